@@ -2,6 +2,7 @@
 // beside others
 /** The web UI as a file manager and as an admin console, at desktop and phone size. */
 import type { Client } from '@cairn/client'
+import { BACKUP_REPORT, encodeBackupReport } from '@cairn/core'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -61,6 +62,13 @@ for (const [screen, size] of Object.entries(SCREENS)) {
         await answer(page, 'Revoke docs/a.txt', true)
         await link(page, 'docs/a.txt').waitFor({ state: 'detached' })
         assert.is((await fetch(url)).status, 404)
+
+        const report = encodeBackupReport(cid, { atMs: Date.now(), unread: 2, hidden: 3, allowShrink: false })
+        await client.refs.set('docs', cid, { metadata: { [BACKUP_REPORT]: report } })
+        await page.getByText('3 hidden entries left out').waitFor()
+        await page.getByText('Incomplete: 2 entries could not be read', { exact: true }).waitFor()
+        await page.getByText('The backup docs is incomplete').waitFor()
+        await review(page, `${screen}-incomplete-backup`)
       })
     }))
 

@@ -59,6 +59,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/access.ts'
   ],
   'schedules and ages that span restarts or sleep': [
+    'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',
     'cli/local/backup-scheduler.ts',
@@ -75,6 +76,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'comparison with the clock of another machine or of the file system': [
     'blocks/disk/read-file.ts',
+    'cli/commands/backup-prune.ts',
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',
     'node/buckets/peer-clocks.ts',

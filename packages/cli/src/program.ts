@@ -2,6 +2,7 @@
 
 import { CairnError } from '@cairn/core'
 import { type Argument, Command, CommanderError, Help, type Option } from 'commander'
+import { COMMAND_HINTS } from './output/command-hints.ts'
 import { EXIT_MEANINGS } from './output/failure.ts'
 import { operand } from './output/format.ts'
 import { collect, parseDuration } from './session/parse.ts'
@@ -199,8 +200,9 @@ export function usageError(error: CommanderError, command: string): CairnError |
     })
   }
   const known = error.code === 'commander.unknownCommand' ? command.replace(wordIn(message), '') : command
+  const equivalent = known === 'cairn' ? COMMAND_HINTS.get(wordIn(message).trim()) : undefined
   return new CairnError('BAD_REQUEST', message.trim(), {
-    hint: meant === undefined ? `${known} --help` : `did you mean ${meant}?`
+    hint: equivalent ?? (meant === undefined ? `${known} --help` : `did you mean ${meant}?`)
   })
 }
 

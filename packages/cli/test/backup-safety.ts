@@ -163,7 +163,7 @@ test("another node's state is retained when replaced; a backup without a quorum 
     assert.is((await cairn('cat', 'etc/a.txt')).stdout, 'host 2', 'a plain name is readable without a quorum')
     const refused = await cairn('put', tree, '--name', 'etc')
     assert.match(refused.stderr, /no quorum for etc /)
-    const pending = await cairn('backup', tree, '--name', 'd')
+    const pending = await cairn('backup', tree, '--name', 'd', '--keep-daily', '9')
     assert.is(pending.exit, 6, pending.stderr)
     assert.match(pending.stderr, /backup saved, but the name d has no quorum/)
     const byDate = await cairn('cat', 'd@2999-01-01/a.txt')
@@ -174,6 +174,7 @@ test("another node's state is retained when replaced; a backup without a quorum 
       assert.ok(await until(publish, { limitMs: 60_000, everyMs: 1_000 }))
       const byName = await cairn('cat', 'd/a.txt')
       assert.is(byName.stdout, 'host 2', `by name: ${byName.stderr}`)
+      assert.match((await cairn('backup', 'ls', 'd')).stderr, 'Settings: --keep-daily 9')
     } finally {
       await back.stop()
     }

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { leftOf, parseEvery } from '../src/commands/backup.ts'
 import { delayAfter, readRecords } from '../src/local/backup-schedule.ts'
 import { until } from '../src/local/processes.ts'
-import { nextTitle } from '../src/trees/backup-states.ts'
+import { nextStateMs, titleAt } from '../src/trees/backup-states.ts'
 import { cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const backup = suite('backup')
@@ -67,12 +67,15 @@ backup('a backup is due by either clock, after sleep or a clock change', () => {
   assert.throws(() => parseEvery('10ms'), /too often/)
 })
 
-backup('states stay in order when the clock is set back', () => {
-  const at = (latest: string | undefined) => nextTitle('a@b', latest, new Date('2026-12-21T03:04:05Z'))
-  assert.is(at(undefined), 'a@b@2026-12-21T030405')
-  assert.is(at('a@b@2026-12-20T030405'), 'a@b@2026-12-21T030405')
-  assert.is(at('a@b@2027-12-31T235959'), 'a@b@2028-01-01T000000')
-  assert.is(at('a@b@2026-12-21T030405'), 'a@b@2026-12-21T030406')
+backup('states stay in order when the clock is set back a little, but follow no state in the future', () => {
+  const at = (...times: string[]) => {
+    const states = times.map((time) => ({ atMs: Date.parse(`${time}Z`) }))
+    return titleAt('a@b', nextStateMs(states, Date.parse('2026-12-21T03:04:05.678Z')))
+  }
+  assert.is(at(), 'a@b@2026-12-21T030405')
+  assert.is(at('2026-12-20T03:04:05'), 'a@b@2026-12-21T030405')
+  assert.is(at('2026-12-21T03:30:00'), 'a@b@2026-12-21T033001')
+  assert.is(at('2027-12-31T23:59:59', '2026-12-21T03:04:05'), 'a@b@2026-12-21T030406')
 })
 
 backup('a schedule survives a restart of the node, reports its failures, and ends when removed', async () => {

@@ -7,7 +7,7 @@ import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretsOf } from '../src/session/secret.ts'
-import { nextTitle } from '../src/trees/backup-states.ts'
+import { titleAt } from '../src/trees/backup-states.ts'
 import { jsonLines } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 
@@ -17,7 +17,7 @@ const versions = suite('versioned buckets')
 async function stateNow(name: string): Promise<string> {
   const now = new Date()
   while (Math.floor(Date.now() / 1_000) === Math.floor(now.getTime() / 1_000)) await nextTurn()
-  return nextTitle(name, undefined, now)
+  return titleAt(name, now.getTime())
 }
 
 versions('a locked bucket refuses every command that would drop it, and is restored as it was', () =>

@@ -88,7 +88,7 @@ const CALLS: Calls<Client> = {
     get: [1, { ...REF, latest: true }],
     set: [2, REF_SET],
     rm: [1, REF_SET],
-    list: [0, { ...REF, all: true, name: true }],
+    list: [0, { ...REF, all: true, name: true, metadataKey: true }],
     watch: [1, REF]
   },
   mirrors: {

@@ -135,6 +135,13 @@ export { readLatestRef } from './refs/latest-read.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
+export {
+  BACKUP_REPORT,
+  type BackupReport,
+  backupReportOf,
+  encodeBackupReport,
+  incompleteBackups
+} from './refs/rules/backup-report.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
   COUNTED_MARK,

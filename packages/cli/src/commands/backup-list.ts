@@ -1,29 +1,61 @@
 /** `cairn backup ls|versions|rm`: list backups, their states or the versions of one file; remove a backup. */
 import { stat } from '@cairn/blocks'
-import { putFacts } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { isOverdue, readRecords, removeRecord } from '../local/backup-schedule.ts'
+import { putFacts, type Ref } from '@cairn/client'
+import { backupReportOf, CairnError } from '@cairn/core'
+import { isOverdue, readRecord, readRecords, removeRecord } from '../local/backup-schedule.ts'
+import { settingsText } from '../local/backup-settings.ts'
+import { isInFuture, shrunkFrom } from '../local/retention.ts'
+import { hiddenText, incompleteText, shrunkText } from '../output/backups.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
-import { allBackups, statesOf } from '../trees/backup-states.ts'
+import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../trees/backup-record.ts'
+import { allBackups, type BackupState, latestState, statesOf } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
+import { misdatedText } from './backup-prune.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
+
+/** The settings of a backup, and what its last run left out or warned of. */
+async function detailsOf(home: string, name: string, states: readonly BackupState[], ref: Ref | undefined) {
+  const nowMs = Date.now()
+  const record = await readBackupRecord(ref?.metadata, await readSecret(home))
+  const pending = (await readRecord(home, 'pending', name))?.run
+  const skipped = pending?.skipped ?? (ref && skippedOf(ref, record))
+  const dated = states.filter(({ atMs }) => !isInFuture(atMs, nowMs))
+  const larger =
+    (pending ?? (ref && backupReportOf(ref)))?.allowShrink === true ? undefined : shrunkFrom(dated)
+  const incomplete = skipped !== undefined && skipped.unread.count > 0
+  const warnings = [
+    incomplete ? incompleteText(name, skipped.unread) : undefined,
+    larger && `${safe(name)}: ${shrunkText(dated[0]?.bytes ?? 0, larger)}`,
+    misdatedText(name, states, nowMs)
+  ].filter((warning) => warning !== undefined)
+  const { scheduleMs: _, ...settings } = record.settings
+  return { settings, incomplete, skipped, warnings }
+}
+
+function printDetails({ out }: Session, name: string, details: Awaited<ReturnType<typeof detailsOf>>): void {
+  const { warnings, skipped } = details
+  for (const warning of warnings) out.warn(warning)
+  if (skipped !== undefined && skipped.hidden.count > 0) out.note(hiddenText(name, skipped.hidden))
+}
 
 export async function listBackups(session: Session): Promise<void> {
   const { home, out, signal } = session
   const client = await session.client()
-  const refs = await client.refs.list({ signal })
+  const refs = Map.groupBy(await client.refs.list({ signal }), ({ name }) => name)
   const stored = await allBackups(client, signal)
   const [schedules, runs] = [await readRecords(home, 'schedule'), await readRecords(home, 'runs')]
-  const backups = [...new Set([...stored.keys(), ...schedules.keys()])].sort().map((name) => {
+  const backups = []
+  for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {
     const states = stored.get(name) ?? []
-    const [latest] = states
+    const latest = latestState(states, Date.now()) ?? states[0]
     // A run that finds no change adds no state, but it renews the time of the name's last put.
-    const ref = refs.find((one) => one.name === name && one.root?.equals(latest?.root) === true)
-    const lastSuccessMs = latest && Math.max(latest.createdMs, (ref && putFacts(ref)?.putMs) ?? 0)
+    const current = refs.get(name)?.find(({ root }) => root?.equals(latest?.root))
+    const lastSuccessMs = latest && Math.max(latest.createdMs, (current && putFacts(current)?.putMs) ?? 0)
     const schedule = schedules.get(name)
     const plan = schedule && {
       path: schedule.path,
@@ -31,15 +63,10 @@ export async function listBackups(session: Session): Promise<void> {
       overdue: isOverdue(schedule, runs.get(name), Date.now()),
       error: runs.get(name)?.error
     }
-    return {
-      name,
-      states: states.length,
-      bytes: latest?.bytes,
-      lastSuccessMs,
-      latest: latest?.name,
-      schedule: plan
-    }
-  })
+    const details = await detailsOf(home, name, states, current ?? refs.get(name)?.[0])
+    const summary = { states: states.length, bytes: latest?.bytes, lastSuccessMs, latest: latest?.name }
+    backups.push({ name, ...summary, schedule: plan, ...details })
+  }
   await out.list(
     backups,
     ['NAME', '>STATES', '>SIZE', '>LAST SUCCESS', 'SCHEDULE'],
@@ -47,29 +74,49 @@ export async function listBackups(session: Session): Promise<void> {
       safe(one.name),
       `${one.states}`,
       one.bytes === undefined ? '-' : size(one.bytes),
-      one.lastSuccessMs === undefined ? 'never' : ago(one.lastSuccessMs),
+      one.lastSuccessMs === undefined
+        ? 'never'
+        : `${one.incomplete ? 'INCOMPLETE, ' : ''}${ago(one.lastSuccessMs)}`,
       schedule === undefined
         ? '-'
         : `every ${duration(schedule.everyMs)}${schedule.overdue ? ', OVERDUE' : ''}`
     ]
   )
-  for (const { name, schedule } of backups) {
+  for (const { name, schedule, ...details } of backups) {
     if (schedule?.error !== undefined) out.warn(`${safe(name)}: ${safe(schedule.error)}`)
+    printDetails(session, name, details)
   }
   if (backups.length === 0) out.note('No backups yet. Create one: cairn backup PATH --name NAME')
 }
 
 export async function listStates(session: Session, name: string): Promise<number> {
-  const { out, signal } = session
-  const states = await statesOf(await session.client(), name, signal)
-  await out.list(states, ['STATE', '>SINCE', '>SIZE'], (state) => {
-    return [safe(state.name), ago(state.createdMs), size(state.bytes)]
+  const { home, out, signal } = session
+  const client = await session.client()
+  const [states, ref] = await Promise.all([statesOf(client, name, signal), backupRef(client, name, signal)])
+  const rows = states.map((state) => ({ ...state, incomplete: isIncomplete(state.root, ref?.metadata) }))
+  const titles = [
+    'STATE',
+    '>SINCE',
+    '>SIZE',
+    ...(rows.some(({ incomplete }) => incomplete) ? ['RESULT'] : [])
+  ]
+  await out.list(rows, titles, (state) => {
+    const cells = [
+      safe(state.name),
+      ago(state.createdMs),
+      size(state.bytes),
+      state.incomplete ? 'INCOMPLETE' : '-'
+    ]
+    return cells.slice(0, titles.length)
   })
-  const [latest] = states
+  const latest = latestState(states, Date.now()) ?? states[0]
   if (latest === undefined) {
     out.note(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)
     return EXIT.notFound
   }
+  const details = await detailsOf(home, name, states, ref)
+  printDetails(session, name, details)
+  if (settingsText(details.settings) !== '') out.note(`Settings: ${settingsText(details.settings)}`)
   out.note(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${latest.name}/FILE`)}`)
   return EXIT.ok
 }

@@ -1,17 +1,26 @@
 /** `cairn backup schedule|unschedule|publish`: the work that a node does for backups in the background. */
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { walkPath } from '@cairn/blocks/fs'
 import { putFacts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { readRecords, removeRecord, writeRecord } from '../local/backup-schedule.ts'
+import { readRecord, removeRecord, writeRecord } from '../local/backup-schedule.ts'
+import { type BackupSettings, settingsOf, settingsText } from '../local/backup-settings.ts'
+import { isInFuture } from '../local/retention.ts'
 import { duration, safe } from '../output/format.ts'
 import { encryptionFor } from '../session/encryption-choice.ts'
 import { hasNode, readRunning } from '../session/home.ts'
+import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { keyOf } from '../session/settings.ts'
-import { statesOf } from '../trees/backup-states.ts'
+import { backupRef, readBackupRecord, withBackupRecord } from '../trees/backup-record.ts'
+import { latestState, statesOf } from '../trees/backup-states.ts'
+import { selectFiles } from '../trees/file-selection.ts'
 import { type BackupFlags, flagsOf } from './backup-run.ts'
+
+/** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
+const PREVIEW_ENTRIES_MAX = 10_000
 
 export async function schedule(session: Session, given: string, command: Command): Promise<void> {
   const { home, out } = session
@@ -28,15 +37,32 @@ export async function schedule(session: Session, given: string, command: Command
   const encrypt = flags.encrypt ?? session.settings.encrypt
   if (isRunning || encrypt !== undefined) await encryptionFor(session, { encrypt })
   const { name } = flags
+  const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
+  const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
+  const settings = { ...remembered, ...settingsOf(flags) }
+  const hidden = await previewHidden(path, settings)
   await writeRecord(home, 'schedule', { name, path, everyMs, args: argsOf(flags), createdMs: Date.now() })
   out.result(
-    { name, path, everyMs },
+    { name, path, everyMs, hidden },
     () => `scheduled ${safe(name)}: ${safe(path)} every ${duration(everyMs)}`
   )
+  if (settingsText(settings) !== '') out.note(`It uses: ${settingsText(settings)}`)
+  if (settings.hidden !== true) {
+    const examples = hidden.length === 0 ? '' : `, such as ${hidden.map(safe).join(', ')}`
+    out[hidden.length === 0 ? 'note' : 'warn'](`hidden files are left out${examples}; --hidden includes them`)
+  }
   out.note(
     `The first backup begins ${isRunning ? 'now' : 'when the node starts'}; see cairn backup ls.\n` +
       'Backups run only while the node does. To start it at boot: cairn service install'
   )
+}
+
+/** The first hidden entries that a backup with these settings leaves out. */
+async function previewHidden(path: string, settings: BackupSettings): Promise<string[]> {
+  const selection = selectFiles({ ...settings, preserve: false }, path)
+  let entries = 0
+  for await (const _ of walkPath(path, selection.how)) if (++entries >= PREVIEW_ENTRIES_MAX) break
+  return selection.skipped().hidden.paths
 }
 
 /** Converts parsed options back to arguments. */
@@ -59,21 +85,25 @@ export async function unschedule({ home, out }: Session, name: string): Promise<
 /** Points a name to its pending state, unless a later backup or put has superseded that. */
 export async function publish(session: Session, name: string): Promise<void> {
   const { home, signal } = session
-  const pending = (await readRecords(home, 'pending')).get(name)
+  const pending = await readRecord(home, 'pending', name)
   if (pending === undefined) return
   const client = await session.client()
-  const [latest] = await statesOf(client, name, signal)
+  const latest = latestState(await statesOf(client, name, signal), Date.now())
   const ref = await client.refs.get(name, { latest: true, signal }).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
   })
-  const isSuperseded =
-    latest?.name !== pending.title || ((ref && putFacts(ref)?.putMs) ?? 0) > pending.savedMs
-  if (latest !== undefined && !isSuperseded && !latest.root.equals(ref?.root)) {
-    const hide = await client.isEncrypted(latest.root, { signal })
-    const options = { keep: 0, hide, replicas: latest.replicas, ifSequence: ref?.sequence ?? 0, signal }
-    await client.refs.set(name, latest.root, options)
+  const putMs = (ref && putFacts(ref)?.putMs) ?? 0
+  if (latest?.name === pending.title && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))) {
+    const { root, replicas } = latest
+    const { run } = pending
+    const encrypt = await client.isEncrypted(root, { signal })
+    const previous = ref?.root && ref.metadata
+    const secret = await readSecret(home)
+    const metadata = run && (await withBackupRecord(previous ?? {}, { previous, root, encrypt, secret, run }))
+    const options = { keep: 0, hide: encrypt, replicas, ifSequence: ref?.sequence ?? 0, signal }
+    await client.refs.set(name, root, { ...options, ...(metadata && { metadata }) })
   }
   // A newer pending state may have been recorded meanwhile.
-  const isSame = (await readRecords(home, 'pending')).get(name)?.title === pending.title
+  const isSame = (await readRecord(home, 'pending', name))?.title === pending.title
   if (isSame) await removeRecord(home, 'pending', name)
 }

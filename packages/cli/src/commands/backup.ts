@@ -1,13 +1,16 @@
 /** `cairn backup`: subcommands, options, and the foreground loop of `--every`. */
+import { existsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { delayAfter } from '../local/backup-schedule.ts'
+import { BACKUP_COMMAND_HINTS } from '../output/command-hints.ts'
 import { SAVED } from '../output/failure.ts'
 import { duration } from '../output/format.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { listBackups, listStates, listVersions, removeBackup } from './backup-list.ts'
+import { redate } from './backup-prune.ts'
 import { backUp, flagsOf, KEEP_DEFAULT } from './backup-run.ts'
 import { publish, schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
@@ -27,13 +30,19 @@ export function addBackup(root: Command, program: Program): void {
         'was on a given day (UTC) with cairn get photos@2026-12-25.'
     )
     .helpCommand(false)
+    .hook('preSubcommand', ({ args: [first = ''] }) => {
+      // Without this, the default command takes the word for a path.
+      const hint = BACKUP_COMMAND_HINTS.get(first)
+      if (hint === undefined || existsSync(first)) return
+      throw new CairnError('BAD_REQUEST', `there is no command or folder '${first}'`, { hint })
+    })
   const once = backup
     .command('run', { isDefault: true })
     .argument('<PATH>')
     .summary('back up a folder (the default command)')
     .description(
-      'Back up a folder. Unchanged files are not read again. Exit codes 0, 6 and 10 mean that the backup ' +
-        'was saved.'
+      'Back up a folder. Unchanged files are not read again. Retention and file selection are remembered ' +
+        'for later backups of the name. Exit codes 0, 6 and 10 mean that the backup was saved.'
     )
     .option('--every <TIME>', 'stay in the foreground and repeat at this interval, e.g. 1d', parseEvery)
   backupFlags(once).action(act(program, run))
@@ -79,6 +88,12 @@ export function addBackup(root: Command, program: Program): void {
     .argument('<NAME>', '', parseName)
     .summary('remove a backup and all its states')
     .action(act(program, removeBackup))
+  backup
+    .command('redate')
+    .argument('<NAME>', '', parseName)
+    .summary('correct the dates of states that were made with a wrong clock')
+    .option('--yes', 'do not ask for confirmation')
+    .action(act(program, redate))
 }
 
 function backupFlags(command: Command): Command {
@@ -87,7 +102,7 @@ function backupFlags(command: Command): Command {
     .requiredOption('--name <NAME>', 'name of the backup (required)', parseName)
     .option(
       '--keep <N>',
-      `keep the last N states (default: ${KEEP_DEFAULT}, if no rule below is given)`,
+      `keep the last N states (default: ${KEEP_DEFAULT}, if the backup has no rule)`,
       count
     )
     .option('--keep-last <N>', 'same as --keep', count)
@@ -99,12 +114,17 @@ function backupFlags(command: Command): Command {
     .option('--encrypt', 'encrypt on this machine; later backups stay encrypted')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
     .option('--hidden', 'include hidden files')
+    .option('--no-hidden', 'leave out hidden files (default)')
     .option('--exclude <PATTERN>', 'exclude paths that match a .gitignore pattern (repeatable)', collect)
+    .option('--no-exclude', 'forget the remembered patterns')
     .option('--preserve', 'store modes and modification times (default)')
     .option('--no-preserve', 'store file contents only')
     .option('--hard-links', 'record hard links, for cairn get --hard-links')
+    .option('--no-hard-links', 'stop recording hard links')
     .option('--owners', 'record numeric owners, for cairn get --owners')
+    .option('--no-owners', 'stop recording owners')
     .option('--xattrs', 'record extended attributes, for cairn get --xattrs')
+    .option('--no-xattrs', 'stop recording extended attributes')
     .addOption(replicasOption())
 }
 

@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
-import type { Client, Put, PutResult, RefWithReceipts } from '@cairn/client'
+import type { Client, Put, PutResult, Ref, RefUpdate, RefWithReceipts } from '@cairn/client'
 import { given } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
@@ -41,6 +41,8 @@ export interface PutFlags extends SelectionFlags {
   replicas?: number
   /** Without a name: the pin's label, instead of the file name. */
   title?: string
+  /** With a name: returns its final metadata, once the content is stored. */
+  amend?(metadata: Ref['metadata'], update: RefUpdate, selection: FileSelection): Promise<Ref['metadata']>
 }
 
 /** The most distinct reasons printed for under-replicated blocks. */
@@ -101,7 +103,7 @@ export async function putPath(
   session: Session,
   path: string,
   asked: PutFlags
-): Promise<{ exit: number; result: PutResult }> {
+): Promise<{ exit: number; result: PutResult; selection: FileSelection }> {
   const { out } = session
   const flags = { ...given({ replicas: session.settings.replicas }), ...asked }
   const { encrypt, turnsOn } = await encryptionFor(session, flags)
@@ -132,7 +134,7 @@ export async function putPath(
   const tookMs = performance.now() - startedMs
   const exit = report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
   if (turnsOn && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
-  return { exit, result }
+  return { exit, result, selection: taken }
 }
 
 interface Begin {
@@ -157,6 +159,8 @@ interface Begun {
 async function begin({ client, session, flags, path, taken, receipts, encrypt }: Begin): Promise<Begun> {
   const { signal, out } = session
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime } = flags
+  const hook = flags.amend
+  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, taken))
   const noCache = flags.cache === false
   const about = {
     ack,
@@ -168,7 +172,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     ...(receipts === undefined ? {} : { onReceipt: receipts.add }),
     ...(refName === undefined
       ? {}
-      : { ref: { name: refName, ...given({ replicas, keep, lifetimeMs: lifetime }) } }),
+      : { ref: { name: refName, ...given({ replicas, keep, lifetimeMs: lifetime, amend }) } }),
     ...(replicas === undefined ? {} : { replicas })
   }
   if (path === '-') {

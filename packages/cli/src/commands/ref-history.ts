@@ -6,7 +6,8 @@ import { operand, plural, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { parseTitle } from '../trees/backup-states.ts'
+import { parseTitle, resolveState } from '../trees/backup-states.ts'
+import { parseNameAtTime } from '../trees/time-suffix.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
   ref.command('log').argument('<NAME>').summary('show the history of a name').action(act(program, log))
@@ -60,10 +61,13 @@ async function diff(
   second: string | undefined
 ): Promise<void> {
   const client = await session.client()
-  const name = first.replace(/@\d+$/, '')
+  const state = await resolveState(first, client, signal)
+  const dated = state === first ? undefined : parseNameAtTime(first)
+  const name = dated === undefined ? first.replace(/@\d+$/, '') : dated.name + dated.path
   const from =
-    first === name && second === undefined ? rootBefore(await client.refs.get(name, { signal })) : first
-  const [old, now] = [await tree(client, from, signal), await tree(client, second ?? name, signal)]
+    first === name && second === undefined ? rootBefore(await client.refs.get(name, { signal })) : state
+  const to = await resolveState(second ?? name, client, signal)
+  const [old, now] = [await tree(client, from, signal), await tree(client, to, signal)]
   let changes = 0
   const tell = (path: string, what: string): void => {
     changes++

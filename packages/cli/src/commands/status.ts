@@ -6,6 +6,7 @@ import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { backupProblems } from './backup-problems.ts'
 import { scrubText } from './scrub.ts'
 
 /** The exit codes, by verdict. */
@@ -33,8 +34,9 @@ async function status(session: Session, text: string | undefined): Promise<numbe
   const { out, signal } = session
   const client = await session.client()
   if (text === undefined) {
-    const seen = await client.status()
-    out.result(seen, () => networkText(out, seen))
+    const [seen, backups] = await Promise.all([client.status(), backupProblems(session)])
+    const lines = backups.map(({ message }) => `\n  ! ${message}`).join('')
+    out.result({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
     return EXITS[seen.verdict]
   }
   const dag = await client.status(text, { signal })

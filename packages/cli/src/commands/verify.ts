@@ -8,6 +8,7 @@ import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveState } from '../trees/backup-states.ts'
 import { compare } from '../trees/compare.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 
@@ -77,7 +78,8 @@ async function verifyRemote(session: Session, what: string): Promise<number> {
   const client = await session.client()
   const onProgress = ({ blocks, bytes }: { blocks: number; bytes: number }): void =>
     out.live.show(() => `asking for proof: ${plural(blocks, 'block')}, ${size(bytes)}`)
-  const result = await client.prove(await client.locate(what, { signal }), { signal, onProgress })
+  const cid = await client.locate(await resolveState(what, client, signal), { signal })
+  const result = await client.prove(cid, { signal, onProgress })
   out.result(result, () => proofText(result))
   const { byProofs, holders, wanted } = result
   if ((byProofs[0] ?? 0) > 0 || holders.some(({ wrong }) => wrong > 0)) return EXIT.integrity

@@ -2,8 +2,11 @@
 import { readFile, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { openName } from '@cairn/blocks'
+import { fromRefName, incompleteBackups } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
+import { readSecret } from '../session/secret.ts'
 import { type AddressedNotice, deliveries, type Receivers } from './alert-delivery.ts'
 import { noticesDue, type Troubles } from './alert-rules.ts'
 import { overdueBackups } from './backup-schedule.ts'
@@ -33,14 +36,29 @@ async function sendAll({ deliver, waiting }: DeliveryQueue): Promise<void> {
   }
 }
 
+type WatchedNode = Pick<CairnNode, 'id' | 'name' | 'network' | 'status' | 'peers' | 'refs'>
+
+/** The incomplete backups of a private network, or this node's in an open one. */
+async function listIncomplete(
+  node: WatchedNode,
+  home: string
+): Promise<ReturnType<typeof incompleteBackups>> {
+  const backups = incompleteBackups(await node.refs.list(node.network.open ? node.id : undefined))
+  const secret = await readSecret(home)
+  for (const one of backups)
+    one.name = fromRefName((secret && (await openName(secret, one.name))) ?? one.name)
+  return backups
+}
+
 /** Runs until the signal aborts. A failed delivery is logged and retried. */
-export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers'>, options: WatchOptions) {
+export async function watchNode(node: WatchedNode, options: WatchOptions) {
   const { home, receivers, out, signal, everyMs = EVERY_MS } = options
   const path = join(home, FILE)
   const lines: DeliveryQueue[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
   const troubles = await readTroubles(path)
   // Durations are measured on the monotonic clock, anchored to the wall clock so that they survive a restart.
   const startMs = Date.now() - performance.now()
+  let incomplete: ReturnType<typeof incompleteBackups> = []
   while (!signal.aborted) {
     try {
       const atMs = Date.now()
@@ -49,10 +67,20 @@ export async function watchNode(node: Pick<CairnNode, 'name' | 'status' | 'peers
       const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
         { name: 'schedule', error: message }
       ])
+      incomplete = await listIncomplete(node, home).catch(({ message }: Error) => {
+        out.warn(`could not check for incomplete backups: ${message}`)
+        return incomplete
+      })
       const status = await node.status()
       // The free space of the data directory limits the blocks only if they are all stored there.
       const isAtHome = (status.disks ?? []).every(({ path, state }) => path === home || state === 'drained')
-      const seen = { status, peers: node.peers(), ...(isAtHome && { freeBytes: bavail * bsize }), overdue }
+      const seen = {
+        status,
+        peers: node.peers(),
+        ...(isAtHome && { freeBytes: bavail * bsize }),
+        overdue,
+        incomplete
+      }
       const due = noticesDue(troubles, seen, startMs + performance.now())
       for (const { waiting } of lines) {
         waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))

@@ -3,6 +3,7 @@
  * full disk. Each condition is reported once when it starts and once when it ends, across restarts.
  */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
+import { incompleteText, overdueText } from '../output/backups.ts'
 import { plural, size } from '../output/format.ts'
 
 /** Delay before at-risk data is reported, ms. A single copy is normal for seconds during a repair. */
@@ -24,6 +25,8 @@ export interface NodeSnapshot {
   freeBytes?: number
   /** Scheduled backups that are overdue, each with its last error. */
   overdue?: readonly { name: string; error?: string | undefined }[]
+  /** Backups whose last run left out unreadable entries. */
+  incomplete?: readonly { name: string; unread: number }[]
 }
 
 export interface Notice {
@@ -66,7 +69,7 @@ export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number
 }
 
 function troublesIn(
-  { status, peers, freeBytes = Number.POSITIVE_INFINITY, overdue = [] }: NodeSnapshot,
+  { status, peers, freeBytes = Number.POSITIVE_INFINITY, overdue = [], incomplete = [] }: NodeSnapshot,
   known: Troubles
 ): Trouble[] {
   const { verdict, reason, usage } = status
@@ -102,8 +105,16 @@ function troublesIn(
     found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been offline for a day`, who })
   }
   for (const { name, error } of overdue) {
-    const text = `the backup ${name} is overdue${error === undefined ? '' : `: ${error}`}`
+    const text = overdueText(name, error)
     found.push({ about: `backup ${name}`, lastsMs: OVERDUE_LASTS_MS, text, who: name })
+  }
+  for (const { name, unread } of incomplete) {
+    found.push({
+      about: `incomplete ${name}`,
+      lastsMs: 0,
+      text: incompleteText(name, { count: unread }),
+      who: name
+    })
   }
   return found
 }
@@ -113,6 +124,7 @@ function overText(about: string, who: string | undefined, { status, peers }: Nod
   if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (about === 'names fork') return 'all forks are resolved'
   if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
+  if (about.startsWith('incomplete ')) return `the backup ${who} is no longer incomplete`
   if (about.startsWith('disk at ')) return `the problem with the disk ${who} is over`
   if (about === 'disk fails') return 'the disk accepts writes again'
   if (about === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`

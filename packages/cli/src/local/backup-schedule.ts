@@ -8,6 +8,8 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promise
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { ifThere } from '../session/text-file.ts'
+import type { BackupRun } from './backup-settings.ts'
+import { isInFuture } from './retention.ts'
 
 const VERSION = 1
 /** The delay before the first retry of a failed backup, ms. It doubles up to the maximum. */
@@ -20,7 +22,7 @@ export interface Schedule {
   name: string
   path: string
   everyMs: number
-  /** The options of `cairn backup run`. */
+  /** The options of `cairn backup run`. Those that the backup remembers are applied once. */
   args: string[]
   createdMs: number
 }
@@ -42,6 +44,8 @@ export interface Pending {
   savedMs: number
   /** The signing key that owns the name, if it is not the node's. */
   key?: string | undefined
+  /** The update of the backup's record. Version 0.2.0 wrote none. */
+  run?: BackupRun
 }
 
 interface Records {
@@ -78,21 +82,34 @@ export async function readRecords<K extends keyof Records>(
 ): Promise<Map<string, Records[K]>> {
   const records = new Map<string, Records[K]>()
   for (const file of (await ifThere(readdir(folderOf(home)))) ?? []) {
-    const path = join(folderOf(home), file)
-    const text = file.endsWith(`.${kind}`) ? await ifThere(readFile(path, 'utf8')) : undefined
-    if (text === undefined) continue
-    try {
-      const { v, ...record } = JSON.parse(text)
-      if (v !== VERSION) throw new TypeError(`unknown version ${v}`)
-      records.set(record.name, record)
-    } catch (cause) {
-      throw new CairnError('BAD_CONFIG', `${path} is damaged or from a newer version`, {
-        cause,
-        hint: 'remove the file, and schedule that backup again'
-      })
-    }
+    const record = file.endsWith(`.${kind}`) ? await readJson<K>(join(folderOf(home), file)) : undefined
+    if (record !== undefined) records.set(record.name, record)
   }
   return records
+}
+
+/** @throws CairnError BAD_CONFIG for a damaged file */
+export function readRecord<K extends keyof Records>(
+  home: string,
+  kind: K,
+  name: string
+): Promise<Records[K] | undefined> {
+  return readJson<K>(fileOf(home, kind, name))
+}
+
+async function readJson<K extends keyof Records>(path: string): Promise<Records[K] | undefined> {
+  const text = await ifThere(readFile(path, 'utf8'))
+  if (text === undefined) return undefined
+  try {
+    const { v, ...record } = JSON.parse(text)
+    if (v !== VERSION) throw new TypeError(`unknown version ${v}`)
+    return record
+  } catch (cause) {
+    throw new CairnError('BAD_CONFIG', `${path} is damaged or from a newer version`, {
+      cause,
+      hint: 'remove the file, and schedule that backup again'
+    })
+  }
 }
 
 /** The time until the next attempt, after this many consecutive failures. */
@@ -109,7 +126,8 @@ export function isDue({ everyMs, createdMs }: Schedule, runs: Runs | undefined, 
 
 /** True once a backup is late by half its interval, or by an hour if that is longer. */
 export function isOverdue({ everyMs, createdMs }: Schedule, runs: Runs | undefined, nowMs: number): boolean {
-  const dueMs = runs?.successMs === undefined ? createdMs : runs.successMs + everyMs
+  const dueMs =
+    runs?.successMs === undefined || isInFuture(runs.successMs, nowMs) ? createdMs : runs.successMs + everyMs
   return nowMs - dueMs > Math.max(GRACE_MIN_MS, everyMs / 2)
 }
 

@@ -2,19 +2,32 @@
  * Backup scheduler of a running node. It polls the schedules, so it catches up after a reboot or sleep, and
  * runs one backup at a time in a child process, so that a large tree does not use the node's memory.
  */
+import type { Readable } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
+import { hiddenText, prunedText } from '../output/backups.ts'
 import { EXIT, SAVED } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { isDue, readRecords, writeRecord } from './backup-schedule.ts'
+import { isDue, readRecord, readRecords, writeRecord } from './backup-schedule.ts'
+import { isSettingArg, type Skipped, settingsText } from './backup-settings.ts'
 import { ownCommand } from './own-command.ts'
+import type { RetentionRules } from './retention.ts'
 
 /** The interval between reads of the schedules, ms. */
 const POLL_MS = 5_000
 /** The interval between attempts to update the name of a pending state, and after an error, ms. */
 const RETRY_MS = 30_000
-/** The most output kept of a child process: its error is the last line. */
-const OUTPUT_CHARS_MAX = 16_384
+/** Longer lines of a child process are skipped. Only a put's list of all unreadable entries is that long. */
+const LINE_CHARS_MAX = 256 * 1024
+
+/** The fields of a command's JSON lines that the scheduler uses. */
+interface OutputLine {
+  error?: { message: string }
+  warning?: string
+  skipped?: Skipped
+  pruned?: string
+  retention?: RetentionRules
+}
 
 export interface SchedulerOptions {
   home: string
@@ -46,21 +59,16 @@ async function runDue(options: SchedulerOptions): Promise<void> {
   const { home, out } = options
   for (const name of (await readRecords(home, 'schedule')).keys()) {
     // Read again: it may have been changed or removed while an earlier backup ran.
-    const schedule = (await readRecords(home, 'schedule')).get(name)
-    const before = (await readRecords(home, 'runs')).get(name)
+    const schedule = await readRecord(home, 'schedule', name)
+    const before = await readRecord(home, 'runs', name)
     const startedMs = Date.now()
     if (schedule === undefined || !isDue(schedule, before, startedMs)) continue
-    const { exit, error } = await runCommand(options, [
-      'backup',
-      'run',
-      ...schedule.args,
-      '--',
-      schedule.path
-    ])
+    // The run reads the settings from the schedule itself, unless its backup has them already.
+    const args = schedule.args.filter((arg) => !isSettingArg(arg))
+    const { exit, error } = await runCommand(options, name, ['backup', 'run', ...args, '--', schedule.path])
     if (SAVED.includes(exit) && error === undefined) {
       await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
-      if (exit === EXIT.incomplete) out.warn(`backup ${safe(name)} was saved without some unreadable files`)
-      else out.note(`  backup ${safe(name)} saved`)
+      out.note(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
     } else {
       const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
       await writeRecord(home, 'runs', {
@@ -74,22 +82,32 @@ async function runDue(options: SchedulerOptions): Promise<void> {
   }
 }
 
+function log({ out }: SchedulerOptions, name: string, line: OutputLine): void {
+  const { warning, skipped, pruned, retention = {} } = line
+  if (warning !== undefined) out.warn(`backup ${safe(name)}: ${safeProse(warning)}`)
+  if (skipped !== undefined && skipped.hidden.count > 0) out.note(`  ${hiddenText(name, skipped.hidden)}`)
+  if (pruned !== undefined) out.note(`  ${prunedText(pruned, settingsText({ retention }))}`)
+}
+
 /** Returns true if there was a pending state. */
 async function publishPending(options: SchedulerOptions): Promise<boolean> {
   const pending = await readRecords(options.home, 'pending')
   for (const { name, key } of pending.values()) {
     const signer = key === undefined ? [] : [`--key=${key}`]
-    const { exit, error } = await runCommand(options, [...signer, 'backup', 'publish', '--', name])
+    const { exit, error } = await runCommand(options, name, [...signer, 'backup', 'publish', '--', name])
     if (exit === EXIT.ok || exit === EXIT.underReplicated) continue // done, or still no quorum
     options.out.warn(`cannot update the name ${safe(name)}: ${safeProse(error ?? `exit code ${exit}`)}`)
   }
   return pending.size > 0
 }
 
+/** Runs a command for one backup, and logs its warnings, what it left out and what it removed. */
 async function runCommand(
-  { home, url, signal }: SchedulerOptions,
+  options: SchedulerOptions,
+  name: string,
   args: readonly string[]
 ): Promise<{ exit: number; error: string | undefined }> {
+  const { home, url, signal } = options
   const { spawn } = await import('node:child_process')
   const own = ownCommand()
   // The node's own variables, such as CAIRN_NAME or CAIRN_JOIN, are not meant for the child.
@@ -97,18 +115,30 @@ async function runCommand(
     Object.entries(process.env).filter(([key]) => !/^CAIRN_(?!CACHE$)/.test(key))
   )
   const child = spawn(own.command, [...own.args, '--home', home, '--node', url, '--json', ...args], {
-    stdio: ['ignore', 'pipe', 'ignore'],
+    stdio: ['ignore', 'pipe', 'pipe'],
     env,
     signal
   })
-  let output = ''
-  child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    output = (output + text).slice(-OUTPUT_CHARS_MAX)
-  })
+  let error: string | undefined
+  for (const stream of [child.stdout, child.stderr]) {
+    onJsonLines(stream, (line) => {
+      error ??= line.error?.message
+      log(options, name, line)
+    })
+  }
   const exit = await new Promise<number | null>((resolve, reject) => {
     child.once('error', reject).once('close', resolve)
   })
-  const last = output.trimEnd().split('\n').at(-1) ?? ''
-  const error = /^\{"v":\d+,"error":/.test(last) ? String(JSON.parse(last).error.message) : undefined
   return { exit: exit ?? EXIT.failure, error }
+}
+
+function onJsonLines(stream: Readable, onLine: (line: OutputLine) => void): void {
+  let partial = ''
+  stream.setEncoding('utf8').on('data', (text: string) => {
+    const lines = (partial + text).split('\n')
+    partial = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX)
+    for (const line of lines) {
+      if (line.length < LINE_CHARS_MAX && line.startsWith('{"v":')) onLine(JSON.parse(line))
+    }
+  })
 }

@@ -3,7 +3,7 @@
  * source that shrank drastically never displaces the larger states before it, unless the user allows that.
  */
 
-export interface RetentionPolicy {
+export interface RetentionRules {
   /** The number of newest states to keep. */
   last?: number | undefined
   /** Each keeps the newest state of that many periods (UTC). Periods without a state do not count. */
@@ -11,6 +11,9 @@ export interface RetentionPolicy {
   weekly?: number | undefined
   monthly?: number | undefined
   yearly?: number | undefined
+}
+
+export interface RetentionPolicy extends RetentionRules {
   allowShrink?: boolean | undefined
 }
 
@@ -25,8 +28,18 @@ const DAYS_SINCE_MONDAY = 3
 /** A state counts as drastically smaller than another below this fraction of its size. */
 const SHRUNK_BELOW = 0.5
 
+/** No backup is older. A clock that has lost its time starts in 1970, 2000 or at a firmware date. */
+const EARLIEST_MS = Date.UTC(2020, 0)
+/** A state may be this far ahead of the clock, since machines differ a little. */
+const AHEAD_MAX_MS = 3_600_000
+
+export const isInFuture = (atMs: number, nowMs: number): boolean => atMs > nowMs + AHEAD_MAX_MS
+
+export const isMisdated = (atMs: number, nowMs: number): boolean =>
+  atMs < EARLIEST_MS || isInFuture(atMs, nowMs)
+
 const PERIODS = {
-  last: (atMs: number) => atMs,
+  last: (_: number, index: number) => index,
   daily: (atMs: number) => Math.floor(atMs / DAY_MS),
   weekly: (atMs: number) => Math.floor((atMs / DAY_MS + DAYS_SINCE_MONDAY) / 7),
   monthly: (atMs: number) => new Date(atMs).toISOString().slice(0, 7),
@@ -66,12 +79,12 @@ function select<T extends DatedState>(states: readonly T[], policy: RetentionPol
   const kept = new Set(states.slice(0, 1))
   for (const rule of Object.keys(PERIODS) as (keyof typeof PERIODS)[]) {
     const seen = new Set<unknown>()
-    for (const state of states) {
-      const period = PERIODS[rule](state.atMs)
-      if (seen.has(period)) continue
+    for (const [i, state] of states.entries()) {
       if (seen.size >= (policy[rule] ?? 0)) break
+      const period = PERIODS[rule](state.atMs, i)
+      // A rule with unused periods also keeps the oldest state, so that the history is as long as possible.
+      if (!seen.has(period) || i === states.length - 1) kept.add(state)
       seen.add(period)
-      kept.add(state)
     }
   }
   return kept

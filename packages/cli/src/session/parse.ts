@@ -265,6 +265,6 @@ export function parseDagPath(text: string): DagPath {
   return { cid, path: path.filter((name) => name !== '') }
 }
 
-export function collect(value: string, previous: string[] | undefined): string[] {
-  return [...(previous ?? []), value]
+export function collect(value: string, previous: string[] | false | undefined): string[] {
+  return [...(previous || []), value]
 }

@@ -3,10 +3,9 @@ import { bucketAt, type GetBlock, type parseCid } from '@cairn/blocks'
 import type { Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
+import { parseNameAtTime } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>
-
-const AT_TIME = /^(.+?)@(\d{4}-\d\d-\d\d)(?:T(\d\d):?(\d\d):?(\d\d)(\.\d+)?(Z|[+-]\d\d:?\d\d)?)?(?:\/(.*))?$/s
 
 export interface PastBucket {
   name: string
@@ -19,24 +18,22 @@ export interface PastBucket {
 }
 
 /**
- * Finds `NAME@2026-12-25T120000/path` or `NAME@2026-12-25T13:00:00+01:00/path`. A date or a whole second
- * means its end, in UTC unless it has an offset. Undefined for other text, and if NAME does not exist.
+ * Finds `NAME@TIME/path`. Undefined for other text, and if NAME does not exist.
  * @throws CairnError NOT_FOUND if NAME is not a versioned bucket
  */
 export async function findPastBucket(
   text: string,
   { client, getBlock, signal }: { client: Client; getBlock: GetBlock; signal: AbortSignal }
 ): Promise<PastBucket | undefined> {
-  const [, name, day, hour = '23', minute = '59', second = '59', fraction = '.999', zone = 'Z', path = ''] =
-    AT_TIME.exec(text) ?? []
-  const atMs = Date.parse(`${day}T${hour}:${minute}:${second}${fraction}${zone}`)
-  if (name === undefined || Number.isNaN(atMs)) return undefined
+  const wanted = parseNameAtTime(text)
+  if (wanted === undefined) return undefined
+  const { name, untilMs, path } = wanted
   // A name with a date in it takes precedence, as it always has.
   if ((await resolved(client, text, signal)) !== undefined) return undefined
   const { root, path: below = [] } = (await resolved(client, name, signal)) ?? {}
   if (root === undefined || below.length > 0) return undefined
-  const folder = await bucketAt(root, atMs, getBlock)
-  if (folder !== undefined) return { name, root, folder, path }
+  const folder = await bucketAt(root, untilMs, getBlock)
+  if (folder !== undefined) return { name, root, folder, path: path.slice(1) }
   throw new CairnError('NOT_FOUND', `${safe(name)} has no versioning, and no backup state of that time`, {
     hint: `if it is a backup, list its states: cairn backup ls ${operand(name)}`
   })

@@ -7,6 +7,7 @@ import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { findState } from './backup-states.ts'
 import { findPastBucket, type PastBucket } from './bucket-history.ts'
+import { timeSpellingError } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>
 
@@ -27,7 +28,10 @@ export async function find(typed: string, client: Client, signal: AbortSignal): 
   const getBlock = blocksOf(client, signal)
   const past = backup === undefined ? await findPastBucket(typed, { client, getBlock, signal }) : undefined
   if (past !== undefined) return await findInPast(past, typed, getBlock)
-  const place = `${await client.place(where, { signal })}`
+  const located = await client.place(where, { signal }).catch((error: unknown) => {
+    throw (CairnError.is(error, 'NOT_FOUND') && timeSpellingError(where)) || error
+  })
+  const place = `${located}`
   const { cid: word, path } = parseDagPath(place)
   const root = parseCid(word)
   const name = path.findLast((one) => one !== '.') ?? (place === text ? `${root}` : nameOfRef(text))

@@ -1,8 +1,9 @@
 /** File selection for a put (hidden, excluded and unreadable entries), and the report of what was skipped. */
 
 import type { BigIntStats } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
+import type { Skipped } from '../local/backup-settings.ts'
 import { plural, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
@@ -26,6 +27,8 @@ export interface FileSelection {
   readonly how: WalkPathOptions
   /** Entries that vanished or could not be read, up to a limit. */
   readonly unread: readonly Unread[]
+  /** The unreadable and the hidden entries so far, with paths relative to the root. */
+  skipped(): Skipped
   /** Reports skipped and unreadable entries, and dropped modes. Call it after the walk. */
   tell(out: Output): void
 }
@@ -72,6 +75,13 @@ export function selectFiles(
       ...(strict ? {} : { onUnread })
     },
     unread,
+    skipped() {
+      const summary = (entries: readonly { path: string }[]) => ({
+        count: entries.length,
+        paths: entries.slice(0, LEFT_OUT_NAMED_MAX).map(({ path }) => relative(root ?? '', path))
+      })
+      return { unread: summary(unread), hidden: summary(leftOut.filter(({ why }) => why === 'hidden')) }
+    },
     tell(out) {
       reportExcluded(out, leftOut)
       if (modes > 0 && !preserve) {

@@ -79,7 +79,13 @@ notices('an alert is delivered by URL, command and mail, and its text is never i
     const over = new AbortController()
     const warned: string[] = []
     const status = { verdict: 'lost', reason: HOSTILE, usage: seen().status.usage }
-    const node = { name: 'pc', status: async () => status, peers: () => [] }
+    const node = {
+      name: 'pc',
+      status: async () => status,
+      peers: () => [],
+      network: {},
+      refs: { list: async () => [] }
+    }
     try {
       const receivers = {
         url,

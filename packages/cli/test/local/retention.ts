@@ -21,6 +21,7 @@ test('each rule keeps the newest state of its periods, and rules add up', () => 
   assert.equal(expired({ weekly: 3 }), [1, 3, 5])
   assert.equal(expired({ monthly: 3 }), [1, 2, 4])
   assert.equal(expired({ last: 2, yearly: 2 }), [2, 4, 5])
+  assert.equal(expired({ yearly: 3 }), [1, 2, 4], 'a rule with an unused period keeps the oldest state')
 })
 
 test('shrunken states never displace full ones, and are still bounded', () => {

@@ -220,17 +220,20 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
 /** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
   scene: Scene,
-  wanted: { owner?: PeerId | undefined; name?: string },
+  wanted: { owner?: PeerId | undefined; name?: string; metadataKey?: string | undefined },
   signal: AbortSignal | undefined
 ): Promise<Ref[]> {
   const network = await networkOf(scene, signal)
-  const { owner, name } = wanted
+  const { owner, name, metadataKey } = wanted
   const query = new URLSearchParams(READS_DELTAS)
   if (owner !== undefined) query.set('owner', owner)
   if (name !== undefined) query.set('name', name)
+  if (metadataKey !== undefined) query.set('metadataKey', metadataKey)
   const path = `/v1/refs?${query}`
   const isWanted = (ref: Ref): boolean =>
-    (owner === undefined || ref.owner === owner) && (name === undefined || toRefName(ref.name) === name)
+    (owner === undefined || ref.owner === owner) &&
+    (name === undefined || toRefName(ref.name) === name) &&
+    (metadataKey === undefined || metadataKey in ref.metadata)
   const refOfOne = async (one: Json): Promise<Ref> => {
     return refOf(await signed((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
   }

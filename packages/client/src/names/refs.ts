@@ -51,11 +51,11 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
       return owner && createInline(scene, owner, { name: toRefName(typed), options, brought })
     },
     creator: async (signal) => key?.id ?? (await networkFacts(scene, signal)).owner ?? firstId(scene, signal),
-    list: ({ all = false, name, owner: given, signal } = {}) =>
+    list: ({ all = false, name, metadataKey, owner: given, signal } = {}) =>
       listOfAll(async () => {
         const named = name === undefined ? {} : { name: toRefName(name) }
         const whose = given ?? (all ? undefined : key?.id)
-        const refs = await list(scene, { owner: whose as PeerId | undefined, ...named }, signal)
+        const refs = await list(scene, { owner: whose as PeerId | undefined, ...named, metadataKey }, signal)
         const own = all || whose !== undefined ? undefined : await ownersByName(scene, signal)
         return refs.filter((ref) => ref.metadata.pin !== '1' && own?.includes(ref.owner) !== false)
       }),

@@ -11,7 +11,17 @@ import type { UploadRoot } from '../nodes/upload-blocks.ts'
 /** Length limit of a value in a ref's metadata. */
 const VALUE_CHARS_MAX = 512
 
-export type RefToPoint = RefSetOptions & { name: string }
+export type RefToPoint = RefSetOptions & {
+  name: string
+  /** Returns the final metadata, for values that are known only once the content is stored. */
+  amend?: (metadata: Ref['metadata'], update: RefUpdate) => Promise<Ref['metadata']>
+}
+
+export interface RefUpdate {
+  before: Ref | undefined
+  root: UploadRoot['cid']
+  encrypted: boolean
+}
 
 export interface PointDependencies extends RetentionDependencies {
   refs: Pick<BringingRefs, 'get' | 'set' | 'owners' | 'bring'>
@@ -24,12 +34,12 @@ export interface Pointed {
 
 export async function pointRef(
   { refs, ...means }: PointDependencies,
-  { name, signal, ...options }: RefToPoint,
+  { name, signal, amend, ...options }: RefToPoint,
   root: UploadRoot
 ): Promise<Pointed> {
   const before = await currentRef(refs, name, signal)
   const [writer] = await refs.owners(signal)
-  const metadata = metadataOf(before, { ...options, writer }, root)
+  const metadata = await metadataOf(before, { ...options, amend, writer }, root)
   const ref = await refs.set(name, root.cid, {
     hide: root.encrypted !== undefined,
     ...options,
@@ -62,26 +72,33 @@ function foreignState(before: Ref | undefined, after: Ref, writer: string | unde
   return (writerOf(before) ?? writer) === writer ? undefined : before
 }
 
-function metadataOf(
+async function metadataOf(
   before: Ref | undefined,
-  { metadata, writer }: Pick<RefSetOptions, 'metadata'> & { writer: string | undefined },
+  {
+    metadata,
+    amend,
+    writer
+  }: Pick<RefSetOptions, 'metadata'> & { amend: RefToPoint['amend']; writer: string | undefined },
   root: UploadRoot
-): Record<string, string> {
+): Promise<Record<string, string>> {
   const given = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
-  return { ...given, ...factsOf(root, Object.keys(given), writer) }
+  const merged = { ...given, ...factsOf(root, Object.keys(given), writer) }
+  return (
+    (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined })) ?? merged
+  )
 }
 
 /** Fast path for small content under a new name, in one request. Undefined if it does not apply. */
 export async function pointNew(
   { refs }: Pick<PointDependencies, 'refs'>,
-  { name, ...options }: RefToPoint,
+  { name, amend, ...options }: RefToPoint,
   { root, car, ack }: { root: UploadRoot; car: Uint8Array; ack: Ack | undefined }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
   const isPlain = root.encrypted === undefined && root.loose !== true
   const isFree = options.ifSequence === undefined && options.ifMatch === undefined
   if (!isPlain || !isFree) return undefined
   const [writer] = await refs.owners(options.signal)
-  const metadata = metadataOf(undefined, { ...options, writer }, root)
+  const metadata = await metadataOf(undefined, { ...options, amend, writer }, root)
   return await refs.bring?.(name, { root: root.cid, car, ack }, { ...options, metadata })
 }
 

@@ -13,7 +13,12 @@ export const QUERIES = {
     name: text.describe('label of the pin, if the CID has several'),
     all: flag.describe('if present, removes all pins of the CID')
   }),
-  refs: z.object({ owner: text.describe('self, or the id of a key'), name: text, deltas }),
+  refs: z.object({
+    owner: text.describe('self, or the id of a key'),
+    name: text,
+    metadataKey: text.describe('only names with this metadata key'),
+    deltas
+  }),
   ref: z.object({ latest: text.describe('1: read from a quorum of the voters'), deltas }),
   scrub: z.object({ network: flag.describe('if present, all nodes scrub their disks') }),
   revocation: z.object({ force: flag.describe('if present, goes ahead although most nodes do not answer') }),

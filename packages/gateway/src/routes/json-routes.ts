@@ -183,9 +183,11 @@ function dataRoutes(node: CairnNode) {
 function nameRoutes(node: CairnNode) {
   return {
     refs: async (asked) => {
-      const { owner, name, deltas } = queryOf(QUERIES.refs, asked.query)
+      const { owner, name, metadataKey, deltas } = queryOf(QUERIES.refs, asked.query)
       const refs = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
-      const wanted = name === undefined ? refs : refs.filter((ref) => ref.name === name)
+      const wanted = refs.filter(
+        (ref) => ref.name === (name ?? ref.name) && (metadataKey === undefined || metadataKey in ref.metadata)
+      )
       return { self: node.id, refs: deltas === '1' ? wanted : await foldedRefs(node, wanted) }
     },
     ref: async (asked) => {

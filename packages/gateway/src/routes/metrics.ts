@@ -1,11 +1,12 @@
 /**
  * Prometheus metrics (text format 0.0.4), computed on each scrape. Only the event loop delay accumulates
- * between scrapes. The only free-text labels are names that are mirrored or need attention, and both sets are
- * bounded.
+ * between scrapes. The only free-text labels are names that are mirrored, are backups or need attention, and
+ * these sets are bounded.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import type { CairnNode, Mirror, NodeStatus, PeerInfo, Verdict } from '@cairn/node'
 import { type RequestTotals, requestTotalsOf } from '../s3/request-records.ts'
+import { backupReports, type NamedReport } from './backup-reports.ts'
 
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
@@ -34,9 +35,14 @@ export interface Metrics {
 /** Sampling starts with the first scrape. */
 export function createMetrics(node: CairnNode): Metrics {
   let loop: IntervalHistogram | undefined
+  const listBackups = backupReports(node)
   return {
     async text() {
-      const [status, mirrors] = await Promise.all([node.status({ foretell: false }), node.mirrors.list()])
+      const [status, mirrors, backups = []] = await Promise.all([
+        node.status({ foretell: false }),
+        node.mirrors.list(),
+        listBackups()
+      ])
       const metrics = [
         gauge('cairn_build_info', 'Always 1; the version is a label.', [[{ version: node.version }, 1]]),
         ...diskMetrics(status),
@@ -46,6 +52,7 @@ export function createMetrics(node: CairnNode): Metrics {
         ...flowMetrics(node),
         gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
         ...mirrorMetrics(mirrors),
+        ...backupMetrics(backups),
         ...s3Metrics(requestTotalsOf(node)),
         ...processMetrics(loop)
       ]
@@ -204,6 +211,23 @@ function mirrorMetrics(mirrors: readonly Mirror[]): Metric[] {
       'cairn_mirror_heard_seconds',
       'Time since a quorum last confirmed the name; absent before the first time.',
       by(({ lag }) => lag.heardMs && lag.heardMs / 1_000)
+    )
+  ]
+}
+
+function backupMetrics(backups: readonly NamedReport[]): Metric[] {
+  const by = (of: (backup: NamedReport) => number): Sample[] =>
+    backups.map((backup) => [{ owner: backup.owner, name: backup.name }, of(backup)])
+  return [
+    gauge(
+      'cairn_backup_unread_entries',
+      'Entries that the last run could not read; above 0 it is incomplete.',
+      by(({ unread }) => unread)
+    ),
+    gauge(
+      'cairn_backup_saved_time_seconds',
+      'Time of the last saved run since the Unix epoch.',
+      by(({ atMs }) => atMs / 1_000)
     )
   ]
 }

@@ -1,5 +1,5 @@
 /** Filter that hides earlier versions and the network's own settings from the file list. */
-import { COPIES_NAME } from '@cairn/core'
+import { backupReportOf, COPIES_NAME } from '@cairn/core'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */
 export function nameOfPast(title: string): string | undefined {
@@ -17,7 +17,7 @@ export function ownFiles<T extends { name: string; ref: unknown }>(all: readonly
 interface Row {
   name: string
   root: unknown
-  ref: unknown
+  ref: Parameters<typeof backupReportOf>[0] | undefined
   bytes: number | undefined
   putMs: number | undefined
 }
@@ -30,9 +30,13 @@ export function backupsIn(all: readonly Row[]) {
     if (name !== undefined && row.ref === undefined) states.get(name)?.push(row) ?? states.set(name, [row])
   }
   return [...states].map(([name, rows]) => {
-    const latest = rows.reduce((a, b) => (b.name > a.name ? b : a))
-    const current = all.find((row) => row.ref && row.name === name && `${row.root}` === `${latest.root}`)
+    const named = all.find((row) => row.ref && row.name === name)
+    const ofName = rows.filter(({ root }) => `${root}` === `${named?.root}`)
+    // The name decides first, because a state made with a wrong clock may have the latest title.
+    const latest = (ofName.length > 0 ? ofName : rows).reduce((a, b) => (b.name > a.name ? b : a))
+    const current = ofName.length > 0 ? named : undefined
+    const { unread = 0, hidden = 0 } = (current?.ref && backupReportOf(current.ref)) ?? {}
     const successMs = Math.max(latest.putMs ?? 0, current?.putMs ?? 0)
-    return { name, states: rows.length, bytes: latest.bytes ?? 0, successMs }
+    return { name, states: rows.length, bytes: latest.bytes ?? 0, successMs, unread, hidden }
   })
 }

@@ -2,6 +2,7 @@
 import { connectionError, rate, repairHistory, status } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { summarize } from '../text/verdict.ts'
+import { IncompleteBackups } from './backups.tsx'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
@@ -34,6 +35,7 @@ export function Verdict() {
               <code>{printable(command)}</code>
             </li>
           ))}
+          <IncompleteBackups />
         </ul>
         <RepairChart course={repairHistory.value} rate={rate.value} />
       </div>

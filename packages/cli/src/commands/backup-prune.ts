@@ -1,0 +1,109 @@
+/** Removal of expired backup states. Each is reported, and none happens while the dates are in doubt. */
+import type { RefReceiptInfo } from '@cairn/client'
+import { CairnError } from '@cairn/core'
+import type { Command } from 'commander'
+import { settingsText } from '../local/backup-settings.ts'
+import { applyRetention, isMisdated, type RetentionRules, shrunkFrom } from '../local/retention.ts'
+import { prunedText, shrunkText } from '../output/backups.ts'
+import { duration, operand, plural, safe } from '../output/format.ts'
+import { confirm } from '../session/confirm.ts'
+import type { Session } from '../session/session.ts'
+import { type BackupState, statesOf, titleAt } from '../trees/backup-states.ts'
+
+const DAY_MS = 86_400_000
+/** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
+const AHEAD_OF_NODES_MAX_MS = DAY_MS
+/** A longer gap before a new state may be a jump of the clock that the nodes share. */
+const GAP_MAX_MS = 366 * DAY_MS
+
+export interface Pruning {
+  name: string
+  /** Newest first, with the state that this run added, if any. */
+  states: readonly BackupState[]
+  added: BackupState | undefined
+  /** The receipts for the update of the name, which carry the clocks of the nodes. */
+  receipts: readonly RefReceiptInfo[]
+  retention: RetentionRules | undefined
+  allowShrink: boolean
+}
+
+export async function prune(session: Session, pruning: Pruning): Promise<void> {
+  const { out } = session
+  const { name, states, retention, allowShrink } = pruning
+  const doubt = dateDoubt(pruning, Date.now())
+  if (doubt !== undefined) return out.warn(`no old states were removed: ${doubt}`)
+  const larger = allowShrink ? undefined : shrunkFrom(states)
+  if (larger !== undefined) out.warn(shrunkText(states[0]?.bytes ?? 0, larger))
+  if (retention === undefined) {
+    return out.warn(
+      `no old states were removed: ${safe(name)} has ${plural(states.length, 'state')}, and its ` +
+        'retention is not known.\n  Set it once, for example with --keep-last 100; later backups remember it.'
+    )
+  }
+  const client = await session.client()
+  const { expired, held } = applyRetention(states, { ...retention, allowShrink })
+  if (held.length > 0) out.note(`Keeping ${plural(held.length, 'extra state')} until then.`)
+  for (const { root, name: title } of expired) {
+    await client.pins.rm(root, { name: title })
+    out.result({ pruned: title, root, retention }, () => prunedText(title, settingsText({ retention })))
+  }
+}
+
+function dateDoubt({ name, states, added, receipts }: Pruning, nowMs: number): string | undefined {
+  const clocks = receipts.map(({ timeMs }) => timeMs).sort((a, b) => a - b)
+  const aheadMs = nowMs - (clocks[clocks.length >> 1] ?? nowMs)
+  if (aheadMs > AHEAD_OF_NODES_MAX_MS) {
+    return `this machine's clock is ${duration(aheadMs)} ahead of the nodes'.\n  Correct the wrong clock.`
+  }
+  if (isMisdated(nowMs, nowMs)) return `this machine's clock shows ${minuteText(nowMs)}.\n  Correct it.`
+  const gapMs = added === undefined ? 0 : added.atMs - (states[1] ?? added).atMs
+  const gap = `the previous state is ${duration(gapMs)} older.\n  Check the clock before the next run.`
+  return misdatedText(name, states, nowMs) ?? (gapMs > GAP_MAX_MS ? gap : undefined)
+}
+
+const minuteText = (ms: number): string => new Date(ms).toISOString().slice(0, 16).replace('T', ' ')
+
+/** Undefined if every state has a plausible date. */
+export function misdatedText(
+  name: string,
+  states: readonly BackupState[],
+  nowMs: number
+): string | undefined {
+  const [first, ...others] = states.filter(({ atMs }) => isMisdated(atMs, nowMs))
+  if (first === undefined) return undefined
+  const subject = others.length === 0 ? 'has' : `and ${others.length} more have`
+  return (
+    `${safe(first.name)} ${subject} an implausible date; the clock shows ${minuteText(nowMs)} UTC.\n` +
+    `  Retention is paused. If the clock is right, run: cairn backup redate ${operand(name)}`
+  )
+}
+
+/** Gives each misdated state the time at which a node stored it, or else the present time. */
+export async function redate(session: Session, name: string, command: Command): Promise<void> {
+  const { out, signal } = session
+  const client = await session.client()
+  const states = await statesOf(client, name, signal)
+  if (states.length === 0) {
+    throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, { hint: 'cairn backup ls' })
+  }
+  const nowMs = Date.now()
+  if (isMisdated(nowMs, nowMs)) {
+    throw new CairnError('BAD_REQUEST', `this machine's clock shows ${minuteText(nowMs)}`, {
+      hint: 'correct it first'
+    })
+  }
+  const misdated = states.filter(({ atMs }) => isMisdated(atMs, nowMs))
+  if (misdated.length === 0) return out.note(`Every state of ${safe(name)} has a plausible date.`)
+  const cost = `${plural(misdated.length, 'state')} will be redated, assuming it is ${minuteText(nowMs)} UTC.`
+  if (command.opts().yes !== true) await confirm(session, cost)
+  const titles = new Set(states.map((state) => state.name))
+  for (const { name: previous, root, replicas, createdMs, hiddenAs } of misdated) {
+    let atMs = isMisdated(createdMs, nowMs) ? nowMs : createdMs
+    while (titles.has(titleAt(name, atMs))) atMs -= 1_000
+    const title = titleAt(name, atMs)
+    titles.add(title)
+    await client.pins.add(root, { name: title, hide: hiddenAs !== undefined, replicas, signal })
+    await client.pins.rm(root, { name: previous })
+    out.result({ title, previous, root }, () => `${safe(previous)} is now ${safe(title)}`)
+  }
+}

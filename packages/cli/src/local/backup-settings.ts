@@ -1,0 +1,85 @@
+/**
+ * The settings that belong to a backup rather than to one run: retention and file selection. Flags and
+ * schedules only change them. The retention flags replace the whole policy, and `--exclude` the whole list.
+ */
+import { given } from '@cairn/core'
+import { quoted, safe } from '../output/format.ts'
+import type { RetentionRules } from './retention.ts'
+
+export interface SelectionSettings {
+  hidden?: boolean
+  exclude?: string[]
+  preserve?: boolean
+  hardLinks?: boolean
+  owners?: boolean
+  xattrs?: boolean
+}
+
+export interface BackupSettings extends SelectionSettings {
+  retention?: RetentionRules
+  /** The `createdMs` of the schedule whose options were applied. They apply once, so later flags stay. */
+  scheduleMs?: number
+}
+
+export interface SettingFlags extends Omit<SelectionSettings, 'exclude'> {
+  /** False after `--no-exclude`. */
+  exclude?: string[] | false
+  keep?: number
+  keepLast?: number
+  keepDaily?: number
+  keepWeekly?: number
+  keepMonthly?: number
+  keepYearly?: number
+}
+
+/** The entries that a run left out: their number, and the first few paths. */
+export type Skipped = Record<'unread' | 'hidden', { count: number; paths: string[] }>
+
+/** What one run adds to the record of its backup. */
+export interface BackupRun {
+  changes: BackupSettings
+  /** Applies if neither the record nor the changes have a retention. */
+  defaultRetention?: RetentionRules | undefined
+  skipped: Skipped
+  allowShrink: boolean
+  atMs: number
+}
+
+const SETTING_ARG = /^--(no-)?(keep(?:-\w+)?|hidden|exclude|preserve|hard-links|owners|xattrs)(?:=(.*))?$/s
+
+export const isSettingArg = (arg: string): boolean => SETTING_ARG.test(arg)
+
+/** The settings that these flags change. */
+export function settingsOf(flags: SettingFlags): BackupSettings {
+  const { hidden, preserve, hardLinks, owners, xattrs } = flags
+  const { keepDaily: daily, keepWeekly: weekly, keepMonthly: monthly, keepYearly: yearly } = flags
+  const rules = given({ last: flags.keepLast ?? flags.keep, daily, weekly, monthly, yearly })
+  const retention = Object.keys(rules).length > 0 ? rules : undefined
+  const exclude = flags.exclude === false ? [] : flags.exclude
+  return given({ retention, hidden, exclude, preserve, hardLinks, owners, xattrs })
+}
+
+/** The settings that a schedule's arguments change. */
+export function settingsOfArgs(args: readonly string[]): BackupSettings {
+  const flags: Record<string, unknown> = {}
+  for (const arg of args) {
+    const [, negated, key, value] = SETTING_ARG.exec(arg) ?? []
+    if (key === undefined) continue
+    const field = key.replace(/-(\w)/, (_, letter: string) => letter.toUpperCase())
+    if (value === undefined) flags[field] = negated === undefined
+    else if (field === 'exclude') flags.exclude = [...((flags.exclude || []) as string[]), value]
+    else flags[field] = Number(value)
+  }
+  return settingsOf(flags)
+}
+
+/** The settings as flags, without those that have their default. */
+export function settingsText({ retention = {}, exclude = [], ...selection }: BackupSettings): string {
+  const { hidden, preserve, hardLinks, owners, xattrs } = selection
+  const switches = { hidden, 'no-preserve': preserve === false, 'hard-links': hardLinks, owners, xattrs }
+  return [
+    ...Object.entries(retention).map(([rule, count]) => `--keep-${rule} ${count}`),
+    ...Object.entries(switches).flatMap(([flag, isSet]) => (isSet === true ? [`--${flag}`] : [])),
+    ...exclude.map((pattern) => `--exclude ${safe(quoted(pattern))}`)
+  ].join(' ')
+}

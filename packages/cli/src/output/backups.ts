@@ -1,0 +1,38 @@
+/** Messages about backups that several commands, the log and the alerts share. */
+import { plural, safe, size } from './format.ts'
+
+interface Entries {
+  count: number
+  paths?: readonly string[]
+}
+
+export function incompleteText(name: string, unread: Entries): string {
+  const entries = plural(unread.count, 'entry', 'entries')
+  return `the backup ${safe(name)} is incomplete: ${entries} could not be read${pathsText(unread)}`
+}
+
+export function overdueText(name: string, error: string | undefined): string {
+  return `the backup ${safe(name)} is overdue${error === undefined ? '' : `: ${safe(error)}`}`
+}
+
+export function hiddenText(name: string, hidden: Entries): string {
+  const entries = plural(hidden.count, 'hidden entry', 'hidden entries')
+  return `the backup ${safe(name)} left out ${entries}${pathsText(hidden)}; --hidden includes hidden files`
+}
+
+export function shrunkText(bytes: number, larger: { name: string; bytes: number }): string {
+  return (
+    `this backup is much smaller than before (${size(bytes)}, down from ${size(larger.bytes)} in ` +
+    `${safe(larger.name)}).\n  Larger states do not expire until you confirm the change with --allow-shrink.`
+  )
+}
+
+/** @param rules the retention, as flags */
+export function prunedText(title: string, rules: string): string {
+  return `removed ${safe(title)}, which expired under ${rules}`
+}
+
+function pathsText({ count, paths = [] }: Entries): string {
+  if (paths.length === 0) return ''
+  return ` (${paths.map(safe).join(', ')}${count > paths.length ? `, and ${count - paths.length} more` : ''})`
+}

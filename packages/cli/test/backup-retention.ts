@@ -1,0 +1,214 @@
+/** A backup remembers its settings, reports what it removes or leaves out, and distrusts wrong dates. */
+// limit: 300 s
+import { chmod, readFile, rm, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { createClient } from '@cairn/client'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { watchNode } from '../src/local/alert-monitor.ts'
+import { writeRecord } from '../src/local/backup-schedule.ts'
+import { runScheduler } from '../src/local/backup-scheduler.ts'
+import { until } from '../src/local/processes.ts'
+import { jsonLines, type RunOptions, cairn as spawnCairn } from './support/run.ts'
+import { inProcess, inScope, type Scope } from './support/scope.ts'
+
+const test = suite('backup retention')
+const DAY_MS = 86_400_000
+const titleOf = (atMs: number) => `b@${new Date(atMs).toISOString().slice(0, 19).replaceAll(':', '')}`
+
+/** Helpers for the backup `b` of a small folder, which changes before each run. */
+function backupIn({ cairn, folder, url, node }: Scope) {
+  const tree = join(folder, 'tree', 'sub')
+  const client = createClient({ url, token: node.token })
+  let runs = 0
+  const args = async (flags: string[]) => {
+    await rm(join(tree, 'big'), { force: true })
+    await writeFile(join(tree, 'version'), `${++runs}`.padEnd(100))
+    return ['backup', tree, '--name', 'b', ...flags]
+  }
+  const list = async (...what: string[]) => jsonLines((await cairn('--json', ...what)).stdout)
+  return {
+    tree,
+    client,
+    list,
+    run: async (...flags: string[]) => cairn(...(await args(flags))),
+    async elsewhere(...flags: string[]) {
+      return inProcess([...(await args(flags)), '--home', join(folder, 'other'), '--node', url], node.token)
+    },
+    async spawn({ env, ...options }: RunOptions) {
+      const own = { CAIRN_HOME: join(folder, 'home'), CAIRN_NODE: url, CAIRN_TOKEN: node.token }
+      return spawnCairn(await args([]), { ...options, env: { ...own, ...env } })
+    },
+    states: async () => (await list('backup', 'ls', 'b')).map(({ name }) => `${name}`),
+    files: async () => (await list('ls', 'b')).map(({ name }) => `${name}`),
+    /** Adds states as version 0.2.0 made them. */
+    async addStates(...times: number[]) {
+      for (const atMs of times) await client.put(`${atMs}`.padEnd(100), { name: titleOf(atMs) })
+    }
+  }
+}
+
+const daysAgo = (days: number) => Array.from({ length: days }, (_, i) => Date.now() - (i + 1) * DAY_MS)
+
+test('every machine uses the remembered retention and selection, until flags change them', () =>
+  inScope(async (scope) => {
+    const b = backupIn(scope)
+    for (const name of ['.env', 'ä.tmp']) await writeFile(join(b.tree, name), 'x')
+    await b.run('--keep-last', '2', '--hidden', '--exclude', 'ä.*', '--exclude', 'new*')
+    const [first] = await b.states()
+    await b.run()
+    const { stdout } = await b.elsewhere('-q')
+    assert.match(stdout, `removed ${first}, which expired under --keep-last 2\n`)
+    assert.equal(await b.files(), ['.env', 'version'])
+    const before = await b.states()
+    const changed = jsonLines((await b.run('--json', '--keep', '1', '--no-hidden', '--no-exclude')).stdout)
+    assert.equal(
+      changed.flatMap(({ pruned }) => pruned ?? []),
+      before
+    )
+    await b.elsewhere()
+    assert.equal(await b.files(), ['new\nline', 'version', 'ä.tmp'])
+    assert.is((await b.states()).length, 1)
+    await scope.cairn('backup', 'rm', 'b')
+    assert.match((await b.run()).stderr, 'Later backups also use: --keep-last 30\n')
+  }))
+
+test('nodes cannot read the settings of an encrypted backup, and too many patterns are reported', () =>
+  inScope(async (scope) => {
+    const b = backupIn(scope)
+    await writeFile(join(b.tree, '.diary'), 'x')
+    const patterns = (count: number) => Array.from({ length: count }, (_, i) => `--exclude=diary-${i}`)
+    await b.run('--encrypt', '--exclude', 'new*', ...patterns(100))
+    await b.run()
+    assert.equal(await b.files(), ['version'])
+    assert.not.match(JSON.stringify((await b.client.refs.list()).map(({ metadata }) => metadata)), 'diary')
+    assert.match((await b.run('--keep', '7', ...patterns(1_000))).stderr, 'too long to be remembered')
+    assert.match((await b.run()).stderr, 'Later backups also use: --keep-last 7\n')
+  }))
+
+test('the states and the schedule of version 0.2.0 keep their retention', () =>
+  inScope(async (scope) => {
+    const b = backupIn(scope)
+    const home = join(scope.folder, 'home')
+    await b.addStates(...daysAgo(32))
+    assert.match((await b.elsewhere()).stderr, 'has 33 states, and its retention is not known')
+    const args = ['--name=b', '--keep-last=33', '--exclude=new*']
+    await writeRecord(home, 'schedule', { name: 'b', path: b.tree, everyMs: DAY_MS, args, createdMs: 1 })
+    await b.run()
+    assert.equal([(await b.states()).length, await b.files()], [33, ['version']])
+    await b.elsewhere('--keep-last', '34')
+    await writeFile(join(b.tree, '.ssh'), 'x')
+    await writeFile(join(b.tree, 'version'), 'scheduled'.padEnd(100))
+    const oldest = (await b.states()).at(-1)
+    const log = await scheduledRun(scope)
+    assert.is((await b.states()).length, 34, 'the schedule does not undo the later change')
+    assert.match(log, `removed ${oldest}, which expired under --keep-last 34`)
+    assert.match(log, 'the backup b left out 1 hidden entry (.ssh)')
+    assert.match((await scope.cairn('backup', 'ls')).stderr, 'left out 1 hidden entry (.ssh)')
+    const scheduled = await scope.cairn('backup', 'schedule', b.tree, '--name', 'b', '--every', '1d')
+    assert.match(scheduled.stderr, 'hidden files are left out, such as .ssh')
+    await writeFile(join(b.tree, 'version'), '')
+    assert.match(await scheduledRun(scope), 'backup b: this backup is much smaller')
+    assert.match((await scope.cairn('backup', 'ls')).stderr, 'b: this backup is much smaller')
+  }))
+
+/** Runs the node's scheduler until a backup is saved, and returns its log. */
+async function scheduledRun({ folder, url }: Scope): Promise<string> {
+  const home = join(folder, 'home')
+  // The scheduler's command finds the node's token by this file.
+  await writeFile(join(home, 'running.json'), JSON.stringify({ pid: process.pid, url, addresses: [] }))
+  const log: string[] = []
+  const add = (text: string) => log.push(text)
+  const over = new AbortController()
+  const running = runScheduler({ home, url, out: { note: add, warn: add }, signal: over.signal })
+  await until(() => /backup b saved|NOT saved/.test(log.join()) || undefined, { limitMs: 60_000 })
+  over.abort()
+  await running
+  return log.join('\n')
+}
+
+test('a wrong clock removes nothing and shifts no later title, and redate resumes retention', () =>
+  inScope(async (scope) => {
+    const b = backupIn(scope)
+    const shifted = (days: number) => {
+      const code = `const now=Date.now;Date.now=()=>now()+${days * DAY_MS}`
+      return b.spawn({ env: { NODE_OPTIONS: `--import=data:text/javascript,${encodeURIComponent(code)}` } })
+    }
+    await b.addStates(Date.now() - 400 * DAY_MS)
+    assert.match(
+      (await b.run('--keep', '1')).stderr,
+      'no old states were removed: the previous state is 400 d'
+    )
+    assert.match((await shifted(30)).stderr, "clock is 30 d ahead of the nodes'")
+    assert.match((await shifted(-9_000)).stderr, "no old states were removed: this machine's clock shows")
+    const paused = await b.run()
+    assert.match(paused.stderr, 'and 1 more have an implausible date')
+    assert.match((await scope.cairn('backup', 'ls')).stderr, 'cairn backup redate b')
+    assert.is((await b.states()).length, 5)
+    const soon = new Date(Date.now() + DAY_MS).toISOString().slice(0, 10)
+    assert.is((await scope.cairn('cat', `b@${soon}/version`)).stdout.trim(), '4')
+    assert.is((await scope.cairn('backup', 'redate', 'b')).exit, 2, 'it asks first')
+    assert.is((await b.list('backup', 'redate', 'b', '--yes')).length, 2)
+    assert.is((await b.states()).length, 5)
+    await b.run()
+    assert.is((await b.states()).length, 1)
+  }))
+
+test('an incomplete backup shows in the list, status, metrics and alerts until a run is complete', () =>
+  inScope(async (scope) => {
+    const { cairn, folder, node, url } = scope
+    const b = backupIn(scope)
+    await writeFile(join(b.tree, 'closed'), 'x', { mode: 0 })
+    assert.is((await b.spawn({ unprivileged: true })).exit, 10)
+    const listed = await cairn('backup', 'ls')
+    assert.match(listed.stdout, 'INCOMPLETE')
+    assert.match(listed.stderr, 'the backup b is incomplete: 1 entry could not be read (closed)')
+    assert.match((await cairn('status')).stdout, '! the backup b is incomplete')
+    const metrics = await fetch(`${url}/metrics`, { headers: { authorization: `Bearer ${node.token}` } })
+    assert.match(await metrics.text(), /^cairn_backup_unread_entries\{.*name="b"\} 1$/m)
+    const alerts = join(folder, 'alerts')
+    const alerted = async (text: string) => {
+      const has = async () => (await readFile(alerts, 'utf8').catch(() => '')).includes(text) || undefined
+      assert.ok(await until(has, { limitMs: 60_000 }), text)
+    }
+    const over = new AbortController()
+    const options = { home: join(folder, 'home'), out: { warn() {} }, signal: over.signal, everyMs: 50 }
+    const watching = watchNode(node, { ...options, receivers: { command: `cat >> '${alerts}'` } })
+    try {
+      await alerted('the backup b is incomplete')
+      await chmod(join(b.tree, 'closed'), 0o600)
+      await b.run()
+      await alerted('the backup b is no longer incomplete')
+    } finally {
+      over.abort()
+      await watching
+    }
+    assert.not.match((await cairn('status')).stdout, 'backup')
+    assert.equal(
+      (await b.list('backup', 'ls', 'b')).map(({ incomplete }) => incomplete),
+      [false, true]
+    )
+  }))
+
+test('a time may be written in the usual ways, and other spellings and commands get a hint', () =>
+  inScope(async (scope) => {
+    const { cairn } = scope
+    const [early, late] = [Date.UTC(2024, 0, 5, 9, 30, 10), Date.UTC(2024, 0, 5, 14)]
+    await backupIn(scope).addStates(early, late)
+    const read = async (time: string) => Number((await cairn('cat', `b@${time}`)).stdout)
+    for (const time of ['T09:30', ' 9:30', 'T093010', 'T13:59:59Z', 'T14:30+01:00', '_13', ' 10:00 UTC'])
+      assert.is(await read(`2024-01-05${time}`), early, time)
+    for (const time of ['2024-1-5', '2024-01-05T14:00:00.000Z']) assert.is(await read(time), late, time)
+    assert.match((await cairn('ref', 'diff', 'b@2024-01-05T10:00', 'b@2024-01-06')).stdout, 'changed')
+    assert.is((await cairn('cat', 'b@2024-01-05T093011')).exit, 4, 'a title selects only its own state')
+    for (const time of ['yesterday', '05.01.2024', '2024/01/05', '2024-02-30', '2024-01-05T25:00'])
+      assert.match((await cairn('ls', `b@${time}`)).stderr, 'b@2026-01-31T14:30', time)
+    for (const [hint, ...args] of [
+      ['cairn get', 'restore', 'b'],
+      ['cairn get', 'backup', 'restore', 'b'],
+      ['cairn ref diff', 'backup', 'diff']
+    ])
+      assert.match((await spawnCairn(args)).stderr, `${hint}`)
+  }))
+
+test.run()
