@@ -188,7 +188,8 @@ export interface Usage {
 
 /**
  * `full`, `read-only` and `draining` disks serve their blocks. A `missing` disk is not mounted, and is used
- * again once it is. A `failed` one is out of use until it is added again. A `drained` one can be removed.
+ * again once it is. A `failed` one is out of use until it is added again, or, if it hangs, until it answers.
+ * A `drained` one can be removed.
  */
 export type DiskState = 'ok' | 'full' | 'read-only' | 'draining' | 'drained' | 'missing' | 'failed'
 

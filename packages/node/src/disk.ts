@@ -1,6 +1,6 @@
 /** Startup of the node's disks and their damage reporting. */
 import type { BlockKey } from '@cairn/core'
-import { blockBuffers, type DisksOptions, openDisks } from '@cairn/store'
+import { blockBuffers, type DisksOptions, openDisks, Watchdog } from '@cairn/store'
 import type { NodeOptions } from './api/options.ts'
 import { registerReserve } from './base/disk-reserve.ts'
 import type { Shutdown } from './base/shutdown.ts'
@@ -106,7 +106,12 @@ export async function openDisk(parts: DiskParts) {
   })
   const { store } = disks
   ending.add(() => store.close())
-  registerReserve(home.path, () => disks.releaseBallast())
+  const watchdog = new Watchdog(home.path)
+  watchdog.onHang(({ message }) =>
+    log('error', `${message}: this node cannot vote or update names meanwhile`)
+  )
+  watchdog.start()
+  registerReserve(home.path, () => disks.releaseBallast(), watchdog)
   const besides: SelectSurplus = async (some) => {
     const running = shell()
     return running === undefined ? new Set() : await keptByOthers(running, some)
@@ -123,7 +128,7 @@ export async function openDisk(parts: DiskParts) {
   return {
     store,
     identity: disks.identity,
-    disks: diskCommands(disks),
+    disks: diskCommands(disks, home.path, watchdog),
     damage,
     scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),

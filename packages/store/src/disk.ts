@@ -42,6 +42,7 @@ import {
   type Volume
 } from './disks/volume.ts'
 import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
+import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
 import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
@@ -51,8 +52,6 @@ import { adopt, type Identity, type Known } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
 import { verifyLong } from './segments/verify.ts'
 
-/** Deletions per writer call. */
-const DELETE_OPS = 512
 /** Tombstones per writer call: 80 KB with their proofs, which fits into the smallest store's reserve. */
 const END_OPS = 64
 
@@ -117,6 +116,9 @@ export class DiskStore implements Volume {
     this.#openedMs = this.#nowMs()
     const changes = this.#changes
     this.#writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
+    catalog.watchdog = files.watchdog
+    // The caller of a rejected put reuses its bytes. The next open verifies what was being written.
+    files.watchdog.onHang((error) => this.#writer.end(error))
     const write = (ops: readonly Op[]): Promise<void> => this.#writer.submit(ops, true)
     const { onLost = () => undefined, onError = () => undefined, memory = Buffer.allocUnsafeSlow } = options
     const { onSaved = () => undefined } = options
@@ -160,22 +162,9 @@ export class DiskStore implements Volume {
     this.#room.opening = true
     await this.#background.mend(losses)
     if (losses.length > 0) await this.#measure()
-    if (orphans) await this.#deleteOrphans()
+    if (orphans) await deleteOrphans(this.#catalog, this.#writer)
     this.#room.opening = false
     this.#background.start()
-  }
-
-  /** Deletes live claims whose block is lost. Repair restores them together with the block. */
-  async #deleteOrphans(): Promise<void> {
-    let ops: Op[] = []
-    for await (const [key, { block, claims }] of this.#catalog.all()) {
-      if (block !== undefined || isEnded(claims)) continue
-      ops.push({ type: 'delete', key })
-      if (ops.length < DELETE_OPS) continue
-      await this.#writer.submit(ops, true)
-      ops = []
-    }
-    await this.#writer.submit(ops, true)
   }
 
   async #measure(): Promise<void> {
@@ -202,7 +191,7 @@ export class DiskStore implements Volume {
       this.#reader.lost(damaged)
     }
     try {
-      await this.#order.run(keys, verifyLong(united), submit)
+      await this.#files.watchdog.guard(() => this.#order.run(keys, verifyLong(united), submit))
     } catch (cause) {
       if (CairnError.is(cause, 'FULL')) this.#background.wake()
       throw this.#noticed(cause)
@@ -413,11 +402,10 @@ export class DiskStore implements Volume {
     try {
       await this.#writer.close()
     } finally {
-      await this.#catalog.close()
-      await this.#files.close()
+      await this.#files.watchdog.watch(this.#catalog.close().then(() => this.#files.close()))
     }
     // Removing the marker lets the next open skip the index check.
-    await rm(inUseMark(this.#directory), { force: true }).catch(() => undefined)
+    await this.#files.watchdog.watch(rm(inUseMark(this.#directory), { force: true })).catch(() => undefined)
   }
 
   #usable(): void {
@@ -428,7 +416,7 @@ export class DiskStore implements Volume {
   async #call<T>(work: () => Promise<T>): Promise<T> {
     this.#usable()
     try {
-      return await work()
+      return await this.#files.watchdog.guard(work)
     } catch (cause) {
       throw this.#noticed(cause)
     }

@@ -14,6 +14,7 @@ import { ALIGN_BYTES, isSegmentPage, segmentPage } from './segments/format.ts'
 import { dropBallast, FreeSpace } from './segments/free-space.ts'
 import { identify } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
+import type { Watchdog } from './segments/watchdog.ts'
 
 export interface OpenOptions extends DiskOptions {
   /** Called during replay, after a crash or in a rebuild. */
@@ -24,6 +25,8 @@ export interface OpenOptions extends DiskOptions {
   index?: string | undefined
   /** Set to false to disable O_DIRECT, so that all I/O goes through the page cache. */
   direct?: boolean
+  /** Watches the store's I/O. After a hang the store accepts no writes until it is opened again. */
+  watchdog?: Watchdog
 }
 
 /** Opens or creates a store. @throws CairnError LOCKED, NEWER_VERSION, BAD_CONFIG, FULL, READ_ONLY… */
@@ -39,7 +42,7 @@ export async function openStore(options: OpenOptions): Promise<DiskStore> {
 async function open(options: OpenOptions): Promise<DiskStore> {
   const { directory, capacity, index, onProgress, rebuild = false, direct = true } = options
   const room = new FreeSpace(directory, capacity)
-  const files = await Files.open(directory, { direct })
+  const files = await Files.open(directory, { direct, watchdog: options.watchdog })
   let catalog: Catalog | undefined
   try {
     const sizes = await files.list()

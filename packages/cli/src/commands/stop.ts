@@ -37,7 +37,9 @@ export async function stopNode({ home, out, trust }: Session, targets: readonly 
   const isGone = () => running === undefined || untilGone(running.pid, STOP_WAIT_MS)
   if (!(await during(out.live, `stopping ${safe(name)}`, async () => isGone()))) {
     throw new CairnError('TIMEOUT', `process ${running?.pid} is still running`, {
-      hint: `kill -9 ${running?.pid} is safe: no acknowledged data is lost`
+      hint:
+        `kill -9 ${running?.pid} is safe: no acknowledged data is lost. If a disk hangs, ` +
+        'the system may keep the process until that disk answers'
     })
   }
   return name

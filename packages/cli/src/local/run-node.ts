@@ -81,6 +81,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   if (plan.anew !== true) await refuseUnmounted(plan.home)
   const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
   const ended = Promise.withResolvers<string>()
+  let endLog = async (): Promise<void> => undefined
   try {
     const servers = await runServers(node, plan, { out, onStop: () => ended.resolve('asked to stop') })
     const { api, files, s3, tls } = servers
@@ -102,6 +103,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       })
       report(node, servers, { startedMs, out })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
+      endLog = out.logInBackground(plan.home)
       const own = logEvents(node.events(), out)
       const over = new AbortController()
       const { home, notify: receivers } = plan
@@ -118,11 +120,15 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         if (watched) await withinLimit(watched)
       }
     } finally {
-      await removeRunning(plan.home)
-      await withinLimit(servers.close())
+      await withinLimit(Promise.all([removeRunning(plan.home), servers.close()]))
     }
   } finally {
-    await withinLimit(node.stop())
+    await withinLimit(node.stop().finally(endLog)).catch((error: unknown) => {
+      // A normal exit waits for the threads that a hung disk blocks.
+      if (CairnError.is(error, 'TIMEOUT') || node.disks.list().some(({ state }) => state === 'failed'))
+        process.once('exit', () => process.kill(process.pid, 'SIGKILL'))
+      throw error
+    })
   }
   out.note('stopped')
   return EXIT.ok

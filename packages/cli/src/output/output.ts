@@ -4,6 +4,7 @@
  */
 import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
+import { createBackgroundLog, isFileBeside } from './background-log.ts'
 import { fitted } from './format.ts'
 import { type LiveLine, liveLine } from './progress.ts'
 
@@ -43,6 +44,11 @@ export interface Output {
   warn(text: string): void
   /** Writes raw content. Resolves when more may be written. */
   bytes(chunk: Uint8Array): Promise<void>
+  /**
+   * From now on, lines for a log file on the disk of `folder` do not block.
+   * @returns a function that waits for them, and ends this mode
+   */
+  logInBackground(folder: string): () => Promise<void>
   style(style: Style, text: string): string
   /** Like `style` for stderr, which may be a terminal when stdout is not. */
   prose(style: Style, text: string): string
@@ -61,9 +67,16 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
   const paint = (stream: NodeJS.WriteStream, style: Style, text: string): string =>
     color && wantsColour(stream) ? styleText(style, text, { validateStream: false }) : text
   const room = stdout.isTTY === true && stdout.columns > 0 ? stdout.columns : undefined
+  const log = createBackgroundLog()
+  const logFiles = new Map<NodeJS.WriteStream, number>()
+  const print = (stream: NodeJS.WriteStream, line: string): void => {
+    const fd = logFiles.get(stream)
+    if (fd === undefined) stream.write(`${line}\n`)
+    else log.write(fd, `${line}\n`)
+  }
   const result: Output['result'] = (value, text) => {
     live.clear()
-    stdout.write(`${json ? JSON.stringify({ v: JSON_VERSION, ...value }, plain) : text()}\n`)
+    print(stdout, json ? JSON.stringify({ v: JSON_VERSION, ...value }, plain) : text())
   }
   return {
     json,
@@ -84,14 +97,21 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
     note(text) {
       if (json || quiet) return
       live.clear()
-      stderr.write(`${text}\n`)
+      print(stderr, text)
     },
     warn(text) {
       live.clear()
       const line = json
         ? JSON.stringify({ v: JSON_VERSION, warning: text })
         : `${paint(stderr, 'yellow', 'warning:')} ${text}`
-      stderr.write(`${line}\n`)
+      print(stderr, line)
+    },
+    logInBackground(folder) {
+      for (const stream of [stdout, stderr]) {
+        const { fd } = stream as { fd?: number }
+        if (isFileBeside(fd, folder)) logFiles.set(stream, fd)
+      }
+      return () => log.flushed().then(() => logFiles.clear())
     },
     bytes: (chunk) =>
       new Promise((resolve, reject) => {

@@ -8,7 +8,7 @@ import { basename, dirname, join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
 import { CairnError, isError } from '@cairn/core'
 import { syncDirectory as syncOne } from '@cairn/store'
-import { withDiskReserve } from './disk-reserve.ts'
+import { unlessHung, withDiskReserve } from './disk-reserve.ts'
 
 /** Permission bits of group and others. */
 const OTHERS = 0o077
@@ -64,7 +64,7 @@ export function syncDirectory(path: string): Promise<void> {
 }
 
 function beginSync(path: string): Promise<void> {
-  const running = syncOne(path)
+  const running = unlessHung(path, () => syncOne(path))
   const one: Syncing = { running, next: undefined }
   syncs.set(path, one)
   const over = (): void => {

@@ -1,7 +1,8 @@
 /** The node's side of its disks: the layout file in the data directory, and the operator's input. */
 import { isAbsolute, join, resolve } from 'node:path'
+import type { DiskStatus } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { type Disks, type DisksOptions, LAYOUT_NAME } from '@cairn/store'
+import { type Disks, type DisksOptions, LAYOUT_NAME, type Watchdog } from '@cairn/store'
 import type { NodeDisks } from '../api/disks.ts'
 import type { NodeOptions } from '../api/options.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
@@ -26,9 +27,19 @@ export function diskSpecs({
   }
 }
 
-export function diskCommands(disks: Disks): NodeDisks {
+/** Lists a hung data directory as a failed disk, even if it holds no blocks. */
+function withHungHome(disks: DiskStatus[], path: string, hang: CairnError | undefined): DiskStatus[] {
+  if (hang === undefined) return disks
+  const listed = disks.find((disk) => disk.path === path)
+  const sizes = listed ?? { blocks: 0, diskBytes: 0, capacity: 0, moving: false }
+  const home: DiskStatus = { ...sizes, path, state: 'failed', problem: `${hang.message}: ${hang.hint}` }
+  return [home, ...disks.filter((disk) => disk !== listed)]
+}
+
+/** @param watchdog that of the data directory `home` */
+export function diskCommands(disks: Disks, home: string, watchdog: Watchdog): NodeDisks {
   return {
-    list: () => disks.list(),
+    list: () => withHungHome(disks.list(), home, watchdog.error),
     add: async ({ path, capacity }) => disks.add({ path: absolute(path), capacity }),
     drain: async (path, options) => disks.drain(absolute(path), options)
   }

@@ -9,7 +9,7 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { dropBallast, type HeldLock, holdLock } from '@cairn/store'
-import { forgetReserve, registerReserve } from '../base/disk-reserve.ts'
+import { forgetReserve, registerReserve, unlessHung } from '../base/disk-reserve.ts'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 
 const KERNEL_LOCK = '.lock'
@@ -101,8 +101,8 @@ async function release(home: string, number: number, kernel: HeldLock): Promise<
   try {
     await writeAtomically(notePath(home, number), '{}\n')
   } finally {
-    forgetReserve(home)
-    await kernel.release()
+    // A hung write may still land, so the lock is then left to the exit of the process.
+    await unlessHung(home, () => kernel.release()).finally(() => forgetReserve(home))
   }
 }
 

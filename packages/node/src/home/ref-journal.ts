@@ -19,7 +19,7 @@ import {
   u8,
   varint
 } from '@cairn/core'
-import { withDiskReserve } from '../base/disk-reserve.ts'
+import { unlessHung, withDiskReserve } from '../base/disk-reserve.ts'
 import { readIfExists, syncDirectory } from '../base/files.ts'
 
 const FILE = /^\d{8}\.journal$/
@@ -86,11 +86,14 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
   const sizeOf = (one: number): number => sizes.get(one) ?? 0
   const isFull = (): boolean => [...sizes.values()].reduce((sum, size) => sum + size, 0) >= bytesMax
 
+  const closeFile = async (): Promise<void> => {
+    await unlessHung(directory, async () => file?.handle.close()) // it waits for a write that hangs
+    file = undefined
+  }
   const write = async (bytes: Buffer): Promise<void> => {
     const isNew = file?.number !== number
     if (isNew) {
-      await file?.handle.close()
-      file = undefined
+      await closeFile()
       const path = pathOf(number)
       file = { number, handle: await withDiskReserve(path, () => open(path, 'w', 0o600)) }
     }
@@ -157,8 +160,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
     },
     async close() {
       await writing
-      await file?.handle.close()
-      file = undefined
+      await closeFile()
     }
   }
 }

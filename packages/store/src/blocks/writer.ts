@@ -191,8 +191,9 @@ export class Writer {
 
   async #runRound(round: readonly Job[]): Promise<void> {
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
-    const { room } = this.#context
-    if (round.some(({ urgent, retried }) => !urgent && !retried)) await room.ballast(performance.now())
+    const { room, files } = this.#context
+    if (round.some(({ urgent, retried }) => !urgent && !retried))
+      await files.watchdog.watch(room.ballast(performance.now()))
     const unverified = round.flatMap(({ ops }) => ops.filter(isUnverified))
     const [rows, wrong] = await Promise.all([this.#rowsOf(round), misnamed(unverified)])
     for (const job of round) await this.#plan(job, rows, wrong)

@@ -11,9 +11,10 @@ import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { InlineReads } from '../segments/inline-reads.ts'
 import type { Position } from '../segments/record.ts'
+import { Watchdog } from '../segments/watchdog.ts'
 import { BatchLookups } from './batch-lookups.ts'
 import { cut, cutsOf } from './index-log.ts'
-import { levelDb, openError, reading } from './leveldb.ts'
+import { levelDb, mustBeFree, openError, reading } from './leveldb.ts'
 import { decodeRow, encodeRow, type Row } from './row.ts'
 import { SavedSummaries, type SlotSummaries, SUMMARIES_VERSION } from './saved-summaries.ts'
 
@@ -101,6 +102,8 @@ type Level = ClassicLevel<Buffer, Buffer>
 
 export class Catalog {
   readonly directory: string
+  /** An open store replaces it with that of its disk. */
+  watchdog = new Watchdog('')
   readonly #writeBufferBytes: number
   readonly #atOnce = new InlineReads()
   readonly #summaries = new SavedSummaries()
@@ -189,8 +192,11 @@ export class Catalog {
   /** @throws LevelDB's own errors */
   async #values(names: Buffer[]): Promise<(Buffer | undefined)[]> {
     const few = names.length <= AT_ONCE_ROWS
-    const values = few ? this.#atOnce.read(() => names.map((name) => this.#level.getSync(name))) : undefined
-    return values ?? (few ? this.#level.getMany(names) : this.#lookups.get(this.#level, names))
+    const atOnce = () => names.map((name) => this.#level.getSync(name))
+    const values = few && !this.watchdog.isStalled ? this.#atOnce.read(atOnce) : undefined
+    return (
+      values ?? this.watchdog.watch(few ? this.#level.getMany(names) : this.#lookups.get(this.#level, names))
+    )
   }
 
   /** Writes the batch atomically. It is durable on return only with `sync`. */
@@ -215,7 +221,7 @@ export class Catalog {
       }
       this.#summaries.remove(batch, changedSlots)
       this.#summaries.add(batch, summaries)
-      await batch.write({ sync })
+      await this.watchdog.watch(batch.write({ sync }))
       if (state) this.#lookups.blocks = state.blocks
       this.#summaries.removed(changedSlots.filter((slot) => !summaries.has(slot)))
     } catch (cause) {
@@ -242,7 +248,7 @@ export class Catalog {
 
   /** The saved summaries of those of the slots that have one. */
   async summaries(slots: readonly number[]): Promise<SlotSummaries> {
-    return this.#isGone ? new Map() : this.#summaries.read(this.#level, slots)
+    return this.#isGone ? new Map() : this.watchdog.watch(this.#summaries.read(this.#level, slots))
   }
 
   async segments(): Promise<Map<number, SegmentRow>> {
@@ -263,7 +269,7 @@ export class Catalog {
   }
 
   async setScrubbed(position: Position): Promise<void> {
-    await this.#level.put(SCRUB_KEY, Buffer.from(JSON.stringify(position)))
+    await this.watchdog.watch(this.#level.put(SCRUB_KEY, Buffer.from(JSON.stringify(position))))
   }
 
   /** The rows of a slot in key order, starting after `after`. */
@@ -306,7 +312,7 @@ export class Catalog {
       const isDense = (slots.at(-1) as number) - (slots[0] as number) < 2 * slots.length
       let atOnce = isDense ? Math.min(SCAN_ROWS_MAX, SEEK_ROWS_MIN * slots.length) : SEEK_ROWS_MIN
       for (;;) {
-        const entries = await reading(iterator.nextv(atOnce))
+        const entries = await reading(this.watchdog.watch(iterator.nextv(atOnce)))
         const first = entries[0]?.[0].readUInt16BE(SLOT_AT) ?? SLOTS
         let slot = -1
         for (const [key, value] of entries) {
@@ -338,7 +344,7 @@ export class Catalog {
     const iterator = this.#level.iterator(range)
     try {
       for (;;) {
-        const entries = await reading(iterator.nextv(atOnce))
+        const entries = await reading(this.watchdog.watch(iterator.nextv(atOnce)))
         if (entries.length === 0) return
         for (const [key, value] of entries) {
           yield [key.toString('hex', 1) as BlockKey, decodeRow(value)]
@@ -385,17 +391,6 @@ export class Catalog {
       )
     }
     return bytes
-  }
-}
-
-/** Checks that no other process has the index open. @throws CairnError LOCKED */
-async function mustBeFree(directory: string): Promise<void> {
-  try {
-    // This open always fails, but LevelDB checks the lock first.
-    await new (levelDb())(directory, { createIfMissing: false, errorIfExists: true }).open()
-  } catch (cause) {
-    const error = openError(cause, directory)
-    if (error.code === 'LOCKED') throw error
   }
 }
 

@@ -60,3 +60,14 @@ export function openError(cause: unknown, directory: string): CairnError {
   if (typed.code !== 'DISK_FAILED') return typed
   return new CairnError('STORE_DAMAGED', typed.message, { cause, hint: 'run `cairn store rebuild`' })
 }
+
+/** Checks that no other process has the index open. @throws CairnError LOCKED */
+export async function mustBeFree(directory: string): Promise<void> {
+  try {
+    // This open always fails, but LevelDB checks the lock first.
+    await new (levelDb())(directory, { createIfMissing: false, errorIfExists: true }).open()
+  } catch (cause) {
+    const error = openError(cause, directory)
+    if (error.code === 'LOCKED') throw error
+  }
+}

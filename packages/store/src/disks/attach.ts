@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { CairnError, sized } from '@cairn/core'
 import { indexDirectory } from '../maintenance/recover.ts'
 import { CAPACITY_MIN } from '../segments/free-space.ts'
+import { Watchdog } from '../segments/watchdog.ts'
 import { type Disk, type DiskSet, failed, notMounted } from './disk-set.ts'
 import {
   availableOn,
@@ -38,6 +39,7 @@ export interface VolumeOptions {
   directory: string
   capacity: number
   index: string | undefined
+  watchdog: Watchdog
   onGone(error: CairnError): boolean
 }
 
@@ -71,12 +73,17 @@ export async function attach(context: AttachContext, disk: Disk): Promise<void> 
       if (disk.store === store) set.drop(disk, notMounted(record))
       return true
     }
+    const watchdog = new Watchdog(record.path)
     store = await open({
       directory: storeOn(record.path),
       capacity: record.capacity,
       index: record.index,
+      watchdog,
       onGone
     })
+    watchdog.onHang((error) => set.dropHung(disk, error))
+    watchdog.start()
+    disk.watchdog = watchdog
     disk.store = store
     disk.available = Number.POSITIVE_INFINITY
     disk.fault = undefined
@@ -106,11 +113,16 @@ async function placeIndex(set: DiskSet, record: DiskRecord): Promise<void> {
   await rm(from, { recursive: true, force: true })
 }
 
+const realPathOf = async ({ record, watchdog }: Disk): Promise<string> =>
+  watchdog.error === undefined ? await realPath(record.path) : record.path
+
 /** The listed disk with this path, which may be spelt through a symbolic link. */
 export async function findDisk({ disks }: DiskSet, path: string): Promise<Disk | undefined> {
+  const hung = disks.find(({ record, watchdog }) => record.path === path && watchdog.error !== undefined)
+  if (hung !== undefined) return hung
   const real = await realPath(path)
   const matches: Disk[] = []
-  for (const disk of disks) if ((await realPath(disk.record.path)) === real) matches.push(disk)
+  for (const disk of disks) if ((await realPathOf(disk)) === real) matches.push(disk)
   return (
     matches.find(({ store }) => store) ??
     matches.find(({ record }) => record.role !== 'drained') ??
@@ -151,8 +163,9 @@ export async function examine({ set, node, home }: AttachContext, spec: DiskSpec
       'choose another folder, or remove that one if its data is no longer needed'
     )
   }
-  for (const { record } of set.disks) {
-    if (record.role === 'drained' || !isWithin(real, storeOn(await realPath(record.path)))) continue
+  for (const disk of set.disks) {
+    const { record } = disk
+    if (record.role === 'drained' || !isWithin(real, storeOn(await realPathOf(disk)))) continue
     throw refuse(`it is inside the store of the disk ${record.path}`, 'choose another folder')
   }
   const same = set.disks.find(({ record }) => record.id === label?.disk)

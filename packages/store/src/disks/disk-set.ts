@@ -4,6 +4,7 @@
  * the layout that routed it is saved.
  */
 import { CairnError, SLOTS } from '@cairn/core'
+import { Watchdog } from '../segments/watchdog.ts'
 import { isLabelled } from './folders.ts'
 import { type DiskRecord, formatLayout, type Layout, preferred } from './layout.ts'
 import { SlotGate } from './slot-gate.ts'
@@ -15,6 +16,8 @@ const AVAILABLE_BYTES_MIN = 4 * 1024 * 1024
 export interface Fault {
   state: 'missing' | 'failed'
   problem: string
+  /** The disk is opened again once it has answered, and its store is closed. */
+  hang?: 'pending' | 'over'
 }
 
 export interface Disk {
@@ -23,6 +26,8 @@ export interface Disk {
   /** Undefined while the disk is offline. */
   store: Volume | undefined
   fault: Fault | undefined
+  /** That of its last store. */
+  watchdog: Watchdog
   /** Counts the events that may have left rows here in slots of other disks. */
   strays: number
   /** The free space of its file system at the last look, bytes. */
@@ -61,6 +66,11 @@ export function isCrowded({ store, available }: Disk): boolean {
 export function freeOn(disk: Disk): number {
   const { capacity = 0, diskBytes = 0, full = true } = disk.store?.usage() ?? {}
   return full || isCrowded(disk) ? 0 : Math.max(0, Math.min(capacity - diskBytes, disk.available))
+}
+
+/** An error other than absence says nothing about the mount. The store's own calls report it. */
+export function isMountedNow({ record, watchdog }: Disk): Promise<boolean> {
+  return watchdog.run(() => isLabelled(record.path)).catch(() => true)
 }
 
 export function notMounted({ path }: DiskRecord): Fault {
@@ -103,6 +113,7 @@ export class DiskSet {
     const disk = {
       number: this.disks.length,
       record,
+      watchdog: new Watchdog(record.path),
       strays: 0,
       available: Number.POSITIVE_INFINITY,
       ...offline
@@ -176,15 +187,24 @@ export class DiskSet {
     if (disk.store === undefined) return
     disk.fault = fault
     this.closeDisk(disk)
-    this.markUnmerged(disk)
+    if (this.isManaged) this.markUnmerged(disk)
     this.reassignOrphans()
     this.#options.onError(new CairnError('DISK_FAILED', fault.problem))
     this.#options.onChange()
   }
 
+  /** Takes a disk out of use until it answers again. */
+  dropHung(disk: Disk, { message, hint }: CairnError): void {
+    const fault: Fault = { state: 'failed', problem: `${message}: ${hint}`, hang: 'pending' }
+    this.drop(disk, fault)
+    void disk.closed.then(() => {
+      fault.hang = 'over'
+    })
+  }
+
   /** Takes a disk offline, and closes its store after the running calls. */
   closeDisk(disk: Disk): void {
-    const { store } = disk
+    const { store, watchdog } = disk
     disk.store = undefined
     disk.closed = this.gate
       .settled()
@@ -193,6 +213,8 @@ export class DiskSet {
         // A disk with a fault has been reported, and is expected to fail here.
         if (disk.fault === undefined) this.report(`cannot close the store on ${disk.record.path}`, cause)
       })
+      .then(() => watchdog.answered())
+      .then(() => watchdog.stop())
   }
 
   report(doing: string, cause: unknown): void {
@@ -211,7 +233,7 @@ export class DiskSet {
       if (!this.isManaged || !CairnError.is(cause)) throw cause
       if (cause.code === 'FULL') throw new DiskRefusal(disk, cause)
       if (!['READ_ONLY', 'DISK_FAILED', 'STORE_DAMAGED'].includes(cause.code)) throw cause
-      const isMounted = await isLabelled(record.path)
+      const isMounted = await isMountedNow(disk)
       if (disk.store !== store) throw new DiskRefusal(disk)
       if (!isMounted) this.drop(disk, notMounted(record))
       else if (cause.code !== 'STORE_DAMAGED' && store.usage().readOnly) throw new DiskRefusal(disk, cause)

@@ -7,14 +7,17 @@ import type { ScrubOptions } from '../maintenance/background.ts'
 import type { ScrubReport } from '../maintenance/scrub.ts'
 import type { Identity } from '../segments/identity.ts'
 import { type AttachContext, attach, type DiskSpec, enlist, examine, findDisk } from './attach.ts'
-import { type Disk, DiskRefusal, failed, freeOn, isCrowded, notMounted } from './disk-set.ts'
-import { availableOn, isLabelled, mountOf, realPath, writeLabel } from './folders.ts'
+import { type Disk, DiskRefusal, failed, freeOn, isCrowded, isMountedNow, notMounted } from './disk-set.ts'
+import { availableOn, hasStore, mountOf, realPath, writeLabel } from './folders.ts'
 import { Mover } from './mover.ts'
 import { Router, sum } from './router.ts'
 import type { Volume } from './volume.ts'
 
 /** Interval of the check that every disk is mounted, ms. It reads only the kernel's caches. */
 const WATCH_MS = 2_000
+
+/** Calls that hang keep their threads, and all disks share the pool. */
+const STARVED = 'It may only be waiting for I/O threads that another disk blocks: raise UV_THREADPOOL_SIZE'
 
 export interface DisksContext extends AttachContext {
   onChange(): void
@@ -42,7 +45,8 @@ export class Disks {
     this.store = new Router(set, this.#mover, () => this.#close())
     this.identity = this.#stores()[0]?.identity ?? { id: randomBytes(16).toString('hex'), openings: 1 }
     this.#timer = setInterval(() => {
-      if (set.isManaged && !this.#isLooking) void this.look()
+      const isWatched = set.isManaged || set.online().length === 0
+      if (isWatched && !this.#isLooking) void this.look()
     }, WATCH_MS).unref()
     void this.#mover.wake({ isUrgent: true })
   }
@@ -69,6 +73,8 @@ export class Disks {
       return { path, state, blocks, diskBytes, capacity, moving, ...(problem && { problem }) }
     }
     if (role === 'drained') return status('drained')
+    const isOneOfSeveral = this.#context.set.disks.filter(({ watchdog }) => watchdog.error).length > 1
+    if (fault?.hang === 'pending' && isOneOfSeveral) return status('failed', `${fault.problem}. ${STARVED}`)
     if (store === undefined) return status(fault?.state ?? 'missing', fault?.problem)
     if (readOnly) return status('read-only', `the disk ${path} rejects writes: check the system log`)
     if (role === 'draining') {
@@ -83,7 +89,7 @@ export class Disks {
   /**
    * Adds a disk, replaces or revives an offline one, or cancels a drain. The result's `problem` may be a
    * warning about the size.
-   * @throws CairnError BAD_CONFIG
+   * @throws CairnError BAD_CONFIG, DISK_FAILED
    */
   add(spec: DiskSpec): Promise<DiskStatus> {
     return this.#inTurn(async () => {
@@ -91,6 +97,8 @@ export class Disks {
       const { set, node } = context
       await this.#checkMounts()
       let disk = await findDisk(set, spec.path)
+      const hang = (set.isManaged ? disk : set.disks[0])?.watchdog.error
+      if (hang !== undefined) throw hang
       let problem: string | undefined
       if (disk?.store === undefined) {
         const candidate = await examine(context, spec)
@@ -174,7 +182,7 @@ export class Disks {
 
   async #rebalance(): Promise<void> {
     const { set, onChange } = this.#context
-    if (!set.isManaged) return
+    if (!set.isManaged) return onChange()
     set.reassignOrphans()
     set.wantsRebalance = true
     set.unsettle()
@@ -205,17 +213,20 @@ export class Disks {
     const { set } = this.#context
     if (!set.isManaged) return
     for (const disk of set.online()) {
-      // An error other than absence says nothing about the mount. The store's own calls report it.
-      const isMounted = await isLabelled(disk.record.path).catch(() => true)
-      if (isMounted) disk.available = await availableOn(disk.record.path).catch(() => disk.available)
-      else set.drop(disk, notMounted(disk.record))
+      const { record, watchdog } = disk
+      if (!(await isMountedNow(disk))) set.drop(disk, notMounted(record))
+      else disk.available = await watchdog.run(() => availableOn(record.path)).catch(() => disk.available)
     }
   }
 
   async #revive(disk: Disk): Promise<void> {
     const context = this.#context
     const { record } = disk
-    if (disk.store !== undefined || record.role === 'drained' || disk.fault?.state !== 'missing') return
+    const mayBeBack = disk.fault?.state === 'missing' || disk.fault?.hang === 'over'
+    if (disk.store !== undefined || record.role === 'drained' || !mayBeBack) return
+    if (disk.watchdog.error !== undefined) return // it went missing first, and its store is still closing
+    // This store has no label, and must not be created anew in an empty mount point.
+    if (!context.set.isManaged && !(await hasStore(record.path))) return
     await attach(context, disk).catch((cause: Error) => {
       disk.fault = failed(record, cause.message)
     })
@@ -291,10 +302,10 @@ export class Disks {
     clearInterval(this.#timer)
     await Promise.all([this.#turn, this.#mover.stop()])
     await set.gate.settled()
-    const closing = [
-      ...set.disks.map(({ closed }) => closed),
-      ...this.#stores().map((store) => store.close())
-    ]
+    // A hung store stays open, and so keeps its lock until the process exits.
+    const closing = set.disks.map(({ store, closed, watchdog }) =>
+      watchdog.guard(() => Promise.all([closed, store?.close()])).finally(() => watchdog.stop())
+    )
     for (const end of await Promise.allSettled([set.save(), ...closing])) {
       if (end.status === 'rejected') throw end.reason
     }

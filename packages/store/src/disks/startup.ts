@@ -44,6 +44,7 @@ export async function startDisks(options: StartupOptions): Promise<Disks> {
     set.reassignOrphans()
     await set.save()
   } catch (cause) {
+    for (const { watchdog } of set.disks) watchdog.stop()
     await Promise.allSettled(set.disks.map(({ store }) => store?.close())) // the first error is reported
     throw cause
   }

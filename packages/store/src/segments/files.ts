@@ -15,6 +15,7 @@ import { type Change, type Expected, Presence, statIfThere } from './presence.ts
 import { ReadAhead, STRETCH_BYTES } from './read-ahead.ts'
 import type { Position } from './record.ts'
 import { syncDirectory } from './sync-directory.ts'
+import { Watchdog } from './watchdog.ts'
 
 const openFd = promisify(fs.open)
 const closeFd = promisify(fs.close)
@@ -48,6 +49,7 @@ export interface Lead {
 
 export class Files {
   readonly directory: string
+  readonly watchdog: Watchdog
   /** When a segment was last read or written, on the monotonic clock. The scrub does not count. */
   usedAtMs = performance.now()
   readonly #open = new Map<number, OpenFile>()
@@ -62,7 +64,8 @@ export class Files {
   /** Callers waiting for a descriptor, because all are in use. */
   readonly #waiting: (() => void)[] = []
 
-  private constructor(directory: string, found: fs.Stats, direct: boolean) {
+  private constructor(directory: string, found: fs.Stats, direct: boolean, watchdog: Watchdog) {
+    this.watchdog = watchdog
     this.directory = directory
     this.#directory = found
     this.#direct = direct ? directWriter() : undefined
@@ -70,10 +73,16 @@ export class Files {
   }
 
   /** `direct`: use O_DIRECT for large reads and writes where the file system supports it. */
-  static async open(directory: string, { direct = true }: { direct?: boolean } = {}): Promise<Files> {
+  static async open(
+    directory: string,
+    {
+      direct = true,
+      watchdog = new Watchdog(directory)
+    }: { direct?: boolean; watchdog?: Watchdog | undefined } = {}
+  ): Promise<Files> {
     try {
       await mkdir(directory, { recursive: true })
-      return new Files(directory, await stat(directory), direct)
+      return new Files(directory, await stat(directory), direct, watchdog)
     } catch (cause) {
       throw storeError(cause, `cannot create ${directory}`)
     }
@@ -98,7 +107,7 @@ export class Files {
 
   /** Whether the directory is the one that was opened. False once it was removed or unmounted. */
   async isThere(): Promise<boolean> {
-    const found = await statIfThere(this.directory)
+    const found = await this.watchdog.watch(statIfThere(this.directory))
     if (found?.dev !== this.#directory.dev) return false
     // FAT may renumber a directory. A recreated directory has no identity file.
     return (
@@ -109,7 +118,7 @@ export class Files {
 
   /** Detects external changes to a segment's file. */
   look(segment: number, expected: Expected): Promise<{ change: Change; size: number } | undefined> {
-    return this.#presence.look(this.path(segment), expected)
+    return this.watchdog.watch(this.#presence.look(this.path(segment), expected))
   }
 
   /** Reads up to `length` bytes: fewer at the segment's end, and zeros for unreadable pages. */
@@ -130,7 +139,8 @@ export class Files {
       try {
         if (length <= AT_ONCE_BYTES) {
           const atOnce = (): number => fs.readSync(fd, bytes, 0, length, offset)
-          done = this.#atOnce.read(atOnce) ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
+          const read = this.watchdog.isStalled ? 0 : this.#atOnce.read(atOnce)
+          done = read ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
         } else if (await this.#once?.read(file, bytes, { segment, offset }, onRequest)) done = length
         while (done < length) {
           onRequest()
@@ -169,7 +179,8 @@ export class Files {
   /** Like `write`, for groups: one at a time, with page-aligned offset and length. */
   async append(segment: number, offset: number, buffers: readonly Buffer[]): Promise<void> {
     try {
-      if (await this.#direct?.write(this.path(segment), offset, buffers)) return
+      const direct = this.#direct?.write(this.path(segment), offset, buffers)
+      if (direct !== undefined && (await this.watchdog.watch(direct))) return
     } catch (cause) {
       throw storeError(cause, `cannot write segment ${segment}`)
     }
@@ -197,7 +208,7 @@ export class Files {
     try {
       await this.#direct?.close() // closes the previous segment, which is now sealed
       this.#mayOpen(segment)
-      const fd = await openFd(this.path(segment), 'wx+')
+      const fd = await this.watchdog.watch(openFd(this.path(segment), 'wx+'))
       this.#open.set(segment, openFile(this.path(segment), Promise.resolve(fd)))
       this.#presence.note(this.path(segment), await statFd(fd))
     } catch (cause) {
@@ -205,7 +216,7 @@ export class Files {
     }
     try {
       await this.write(segment, 0, [page])
-      await syncDirectory(this.directory)
+      await this.watchdog.watch(syncDirectory(this.directory))
     } catch (cause) {
       await this.remove(segment).catch(() => undefined) // the first error is the one to report
       throw cause
@@ -215,10 +226,10 @@ export class Files {
   /** Removes a segment's file. Reads in flight can still finish. */
   async remove(segment: number): Promise<void> {
     try {
-      await rm(this.path(segment), { force: true })
+      await this.watchdog.watch(rm(this.path(segment), { force: true }))
       this.#presence.forget(this.path(segment))
       await this.#close(segment)
-      await syncDirectory(this.directory)
+      await this.watchdog.watch(syncDirectory(this.directory))
     } catch (cause) {
       throw storeError(cause, `cannot remove segment ${segment}`)
     }
@@ -250,7 +261,7 @@ export class Files {
     while (!this.#mayOpen(segment)) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     const file = this.#acquire(segment)
     try {
-      return await work(await file.fd, file)
+      return await this.watchdog.watch(file.fd.then((fd) => work(fd, file)))
     } catch (cause) {
       throw storeError(cause, doing)
     } finally {

@@ -10,6 +10,7 @@ import type { Disks } from '../../src/disks/disks.ts'
 import { type StartupOptions, startDisks } from '../../src/disks/startup.ts'
 import type { Volume } from '../../src/disks/volume.ts'
 import { type OpenOptions, openStore } from '../../src/open.ts'
+import type { Watchdog } from '../../src/segments/watchdog.ts'
 import { CAPACITY_BYTES, entry } from '../scratch.ts'
 
 export type Rig = Awaited<ReturnType<typeof createRig>>
@@ -32,6 +33,8 @@ export async function createRig(shared: Partial<OpenOptions> = {}) {
     /** The latest store of each disk, by its directory. */
     stores: new Map<string, Volume>(),
     storeOn: (name: string) => rig.stores.get(join(path(name), 'store')) as Volume,
+    watchdogs: new Map<string, Watchdog>(),
+    watchdogOn: (name: string) => rig.watchdogs.get(join(path(name), 'store')) as Watchdog,
     step: async (_name: string): Promise<void> => undefined,
     spec: (name: string, capacity = CAPACITY_BYTES) => ({ path: path(name), capacity }),
     /** Closes the disks if they are open, and opens them. */
@@ -56,6 +59,7 @@ export async function createRig(shared: Partial<OpenOptions> = {}) {
           store.put = (...args) => stepped('put', () => put(...args))
           store.delete = (keys) => stepped('delete', () => remove(keys))
           rig.stores.set(own.directory, store)
+          rig.watchdogs.set(own.directory, own.watchdog)
           return store
         },
         ...options
