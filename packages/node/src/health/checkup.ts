@@ -1,5 +1,5 @@
 /** Measurements of this node's machine for `cairn doctor`: clock offsets, file descriptors and DNS names. */
-import { readdir, readFile } from 'node:fs/promises'
+import { readdirSync, readFileSync } from 'node:fs'
 import type { Outlook } from '@cairn/blocks'
 import { given } from '@cairn/core'
 import { errnoOf } from '../base/files.ts'
@@ -11,20 +11,19 @@ import { measureClocks } from './clock-skew.ts'
 type Checkup = Pick<Outlook, 'clocks' | 'openFiles' | 'unresolved'>
 
 export async function checkup(shell: Pick<Shell, 'transport' | 'nameOf'>): Promise<Checkup> {
-  const [clocks, openFiles, unresolved] = await Promise.all([
+  const [clocks, unresolved] = await Promise.all([
     measureClocks(shell),
-    countOpenFiles(),
     unresolvedNames(shell.transport.addresses())
   ])
-  return { clocks, unresolved, ...given({ openFiles }) }
+  return { clocks, unresolved, ...given({ openFiles: countOpenFiles() }) }
 }
 
-/** Undefined on systems without /proc. */
-async function countOpenFiles(): Promise<Checkup['openFiles']> {
+/** Undefined on systems without /proc. Synchronous, because a hung disk may block the thread pool. */
+function countOpenFiles(): Checkup['openFiles'] {
   try {
-    const limits = await readFile('/proc/self/limits', 'utf8')
+    const limits = readFileSync('/proc/self/limits', 'utf8')
     const limit = Number(/^Max open files +(\d+)/m.exec(limits)?.[1])
-    return Number.isNaN(limit) ? undefined : { limit, used: (await readdir('/proc/self/fd')).length }
+    return Number.isNaN(limit) ? undefined : { limit, used: readdirSync('/proc/self/fd').length }
   } catch (cause) {
     if (errnoOf(cause) === 'ENOENT' || errnoOf(cause) === 'EACCES') return undefined
     throw cause

@@ -6,7 +6,7 @@ import { open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'no
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type BlockKey, toHex } from '@cairn/core'
-import { withDiskReserve } from '../base/disk-reserve.ts'
+import { unlessHung, withDiskReserve } from '../base/disk-reserve.ts'
 import { errnoOf, makeDirectory } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { openAbandonedUploads } from './abandoned-uploads.ts'
@@ -51,6 +51,7 @@ export function openUploadJournal(home: string): UploadJournal {
   let sweeping: Promise<void> = Promise.resolve()
   /** Serializes journal operations, so that an append never races with a rename. */
   const serial = serialQueue()
+  const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> => unlessHung(directory, () => serial(work))
 
   const begin = async (upload: string, replicas: number): Promise<number> => {
     const path = pathOf(upload)
@@ -86,21 +87,21 @@ export function openUploadJournal(home: string): UploadJournal {
   }
   return {
     note: (upload, keys, replicas) =>
-      serial(async () => {
+      serialUnlessHung(async () => {
         const begun = heads.get(upload)?.begun ?? (await begin(upload, replicas))
         heads.set(upload, { begun, notedMs: performance.now() })
         await withDiskReserve(directory, () => append(pathOf(upload), rowsOf(keys)))
         return begun
       }),
     adopt: (upload) =>
-      serial(async () => {
+      serialUnlessHung(async () => {
         if (await givenUp.has(upload)) return undefined
         const begun = heads.get(upload)?.begun ?? (await headOf(pathOf(upload)))?.begun
         heads.delete(upload)
         await rm(pathOf(upload), { force: true })
         return begun
       }),
-    finish: (upload) => serial(() => finish(upload)),
+    finish: (upload) => serialUnlessHung(() => finish(upload)),
     async abandon(idleMs) {
       const ended: string[] = []
       for (const name of await namesIn(directory)) {
