@@ -40,7 +40,11 @@ export function leaderView(core: { refs: Refs; holders: Holders }, owner: PeerId
   const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
   return {
     self: table.self,
-    candidates: (name) => livingSlotCarriers(table, core.holders, idOf(name)),
+    candidates(name) {
+      // A node whose disk is full, read-only or hung may be unable to log a proposal.
+      const isFull = (peer: PeerId) => Number(core.holders.standing.get(peer)?.full === true)
+      return livingSlotCarriers(table, core.holders, idOf(name)).toSorted((a, b) => isFull(a) - isFull(b))
+    },
     isOutdated(name, version) {
       const best = knownRef(table, idOf(name))?.entry.best?.record
       return best !== undefined && compareRefs(best, version) > 0

@@ -198,8 +198,9 @@ function startTransfer(state: State, action: Fetch): void {
     transfers.delete(transfer)
     shell().dispatch({ type: 'fetch-ended', transfer, reason })
   }
-  // The store has no free space.
-  if (purpose === 'repair' && isOutOfSpace(shell().store.usage())) {
+  // A repair that a reader waits for goes ahead even if the block cannot be stored.
+  const isAwaited = (): boolean => action.keys.some((key) => state.waiting.has(key))
+  if (purpose === 'repair' && isOutOfSpace(shell().store.usage()) && !isAwaited()) {
     ended('no free space on this node')
     return
   }

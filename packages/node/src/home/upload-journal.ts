@@ -51,7 +51,8 @@ export function openUploadJournal(home: string): UploadJournal {
   let sweeping: Promise<void> = Promise.resolve()
   /** Serializes journal operations, so that an append never races with a rename. */
   const serial = serialQueue()
-  const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> => unlessHung(directory, () => serial(work))
+  const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> =>
+    unlessHung(directory, () => serial(work))
 
   const begin = async (upload: string, replicas: number): Promise<number> => {
     const path = pathOf(upload)

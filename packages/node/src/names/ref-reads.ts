@@ -33,6 +33,8 @@ export async function readLatest<T extends object | undefined>(
   ref: RefName,
   answer: (entry: RefEntry) => T
 ): Promise<T> {
+  /** Why this node could not propose, such as a full disk. It could not settle either. */
+  let failure: string | undefined
   const reading = readLatestRef({
     runtime: systemRuntime,
     read: () => promiseTask(readEntry(state, ref, true)),
@@ -41,18 +43,28 @@ export async function readLatest<T extends object | undefined>(
         why === 'finish' && isInline(record)
           ? claimAndPropose(state, record, undefined)
           : ask<'ref-updated'>(state, { type: 'ref-propose', record })
-      return (yield* promiseTask(proposing)).outcome
+      const { outcome } = yield* promiseTask(proposing)
+      failure = outcome.type === 'failed' ? outcome.reason.replace(/; the outcome.*/, '') : undefined
+      return outcome
     },
     *settle() {
-      if (ref.owner !== state.shell().claimer.id) return false
+      if (failure !== undefined || ref.owner !== state.shell().claimer.id) return false
       return (yield* promiseTask(renewRef(state, ref))).type === 'acknowledged'
     },
     answer
   })
   const view = await runTask(reading)
   if (view === 'no-quorum') throw unreadable(state.shell(), ref)
-  if (view === 'split') throw split(ref.name)
+  if (view === 'split')
+    throw failure === undefined ? split(ref.name) : unconfirmed(state.shell(), ref, failure)
   return view
+}
+
+function unconfirmed(shell: RefsDeps, { name }: RefName, failure: string): CairnError {
+  const what = `${shell.nameOf(shell.id)} cannot confirm the latest state of ${fromRefName(name)}`
+  return new CairnError('TOO_FEW_REPLICAS', `${what}: ${failure}`, {
+    hint: 'use another node, and check this one with cairn status'
+  })
 }
 
 function split(name: string): CairnError {
