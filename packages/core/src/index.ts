@@ -129,11 +129,12 @@ export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from '.
 export { seatIn, votersIn } from './placement/seating.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
+export { canVote, catchingUp } from './refs/eligibility.ts'
 export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
 export { mayInline } from './refs/inline-support.ts'
 export { readLatestRef } from './refs/latest-read.ts'
+export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
-export { quorumCount } from './refs/quorum-read.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export {
   BACKUP_REPORT,

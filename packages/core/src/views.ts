@@ -8,6 +8,7 @@ import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorScene } from './mirrors/mirrors.ts'
 import { livingMembers } from './placement/holders.ts'
+import { hasFeature } from './refs/features.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
 import type { RefScene } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
@@ -29,6 +30,7 @@ export function refScene({ holders, membership, bornMs }: Core, nowMs: number): 
     holders,
     nowMs,
     young,
+    supports: (peer, feature) => hasFeature(membership.table.known.get(peer)?.member.version ?? '', feature),
     apart: young && livingMembers(holders).every((id) => id === membership.self)
   }
 }

@@ -65,6 +65,7 @@ const register = fc.record({ claimant: hex(33), sequence: varint, live: fc.boole
 const known = fc.record({ record: bytes(300), receipts: some(bytes(120)) })
 const entry = fc.record({ records: some(known) })
 const refAfter = fc.option(hex(32), { nil: undefined })
+const mark = { start: hex(8), count: varint }
 const refMessages = {
   'ref-propose': fc.record({
     token: varint,
@@ -96,6 +97,11 @@ const refMessages = {
   'ref-want': fc.record({ ids: some(hex(32)) }),
   'ref-boot': fc.record({ id: hex(32), boot: varint, start: hex(8) }),
   'ref-booted': fc.record({ id: hex(32), boot: varint, sequence: varint }),
+  'ref-mark': fc.record({ history: some(fc.record(mark)), signature: bytes(64), isBehind: fc.boolean() }),
+  'ref-marked': fc.record({
+    mark: fc.record(mark),
+    previous: fc.option(fc.record({ ...mark, signature: bytes(64) }), { nil: undefined })
+  }),
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
   'ref-over': fc.record({ token: varint, id: hex(32), hash: hex(32) }),

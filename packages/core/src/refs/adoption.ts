@@ -48,7 +48,7 @@ export function advanceAdoption(refs: Refs, scene: RefScene, directory: NameDire
   if (record === undefined || !needsAdoption(record) || !record.electorate.includes(table.self)) return []
   const adoption = adoptionOf(directory, record)
   const isReached = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.living !== false
-  if (adoption.phase === 'syncing') return []
+  if (adoption.phase === 'syncing' || refs.voter.isBehind) return []
   if (adoption.phase === 'done') {
     if (nowMs < adoption.announceAtMs) return []
     adoption.announceAtMs = nowMs + AGAIN_MS

@@ -7,14 +7,7 @@
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
 import { type Holders, livingMembers } from '../placement/holders.ts'
-import {
-  endListings,
-  type ListAction,
-  type Listings,
-  listPage,
-  onListed,
-  type ListScene as Scene
-} from './listing.ts'
+import { endListings, type ListAction, type Listings, onListed, type ListScene as Scene } from './listing.ts'
 import { REF_PAGE, type RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import {
@@ -44,7 +37,7 @@ const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
 
 type SpreadMessage = RefMessage & {
-  type: 'ref-taken' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-list' | 'ref-listed'
+  type: 'ref-taken' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-listed'
 }
 export type SpreadAction = { type: 'drop-ref'; id: string } | ListAction
 
@@ -170,8 +163,6 @@ export function onAntiEntropyMessage(
       return message.ids.slice(0, ROUND_MAX).flatMap((id) => give(table, from, id))
     case 'ref-taken':
       return onTaken(spread, table, scene, from, message.token)
-    case 'ref-list':
-      return [{ type: 'send', to: from, message: listPage(table, scene, message) }]
     case 'ref-listed':
       return onListed(spread, table, scene, from, message)
   }

@@ -12,6 +12,7 @@ const FEATURES = {
   'bucket-rules': 'r',
   'name-directory': 'n',
   expulsion: 'x',
+  'voter-marks': 'v',
   'inline-commits': 'i'
 } as const
 export type Feature = keyof typeof FEATURES

@@ -6,7 +6,7 @@ import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import { evictOldest } from '../base/lru.ts'
 import { type Holders, livingMembers } from '../placement/holders.ts'
-import { REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
+import { ABSTAINED, isAbstention, REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
 import { isListed } from './rules/directory.ts'
 import {
   type KnownRef,
@@ -17,6 +17,7 @@ import {
 } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import { carriedIds, type HeldRef, type RefTable } from './table.ts'
+import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
@@ -31,7 +32,7 @@ const VERIFIED_MAX = 16_384
 
 export type ListAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
-  /** `heard` answered in full. `pending`: names that an undecided proposal would create or remove. */
+  /** `heard` answered in full, and count. `pending`: names that an undecided proposal would create or remove. */
   | {
       type: 'refs-listed'
       request: number
@@ -53,10 +54,13 @@ type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'>
 
 interface Listing {
   readonly request: number
+  readonly self: PeerId
   readonly owner: PeerId | undefined
   readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
   readonly waiting: Map<PeerId, number>
   readonly heard: PeerId[]
+  /** Nodes whose names are listed, but which count in no quorum. */
+  readonly abstained: Set<PeerId>
   readonly pending: Map<string, Named>
   /** Hashes of the records received so far. Every carrier of a ref sends the same one. */
   readonly seen: Set<string>
@@ -74,15 +78,18 @@ export interface ListScene {
   nowMs: number
   /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
   isOver(known: KnownRef): boolean
+  /** Whether this node's own names count towards the quorums of a listing. */
+  eligibility(): Eligibility
 }
 
 /** Asks every online node for the refs of one owner, or of all owners. */
 export function startListing(
   state: Listings,
   table: RefTable,
-  { holders, nowMs, isOver }: ListScene,
+  scene: ListScene,
   { request, owner }: { request: number; owner: PeerId | undefined }
 ): ListAction[] {
+  const { holders, nowMs, isOver } = scene
   const records: Listing['records'] = new Map()
   const others = livingMembers(holders).filter((peer) => peer !== table.self)
   const silent = state.listings.size < LISTS_MAX ? [] : others
@@ -93,7 +100,9 @@ export function startListing(
     owner,
     records,
     waiting,
+    self: table.self,
     heard: [table.self],
+    abstained: new Set(scene.eligibility() === 'abstains' ? [table.self] : []),
     pending: new Map(),
     seen: new Set()
   }
@@ -105,7 +114,7 @@ export function startListing(
     const { record } = entry.best
     addListed(listing, { ...record, record })
   }
-  if (waiting.size === 0) return [listed(listing, silent)]
+  if (waiting.size === 0) return [listed(listing, scene, silent)]
   const token = state.nextToken++
   state.listings.set(token, listing)
   const message = { type: 'ref-list' as const, token, owner, after: undefined }
@@ -130,32 +139,35 @@ function addPending(listing: Listing, { id, owner, name }: Named): void {
   if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
 }
 
-function listed({ request, records, heard, pending }: Listing, silent: PeerId[]): ListAction {
+function listed(listing: Listing, scene: ListScene, silent: PeerId[]): ListAction {
+  const { request, self, records, heard, abstained, pending } = listing
+  if (scene.eligibility() !== 'counts') abstained.add(self)
   return {
     type: 'refs-listed',
     request,
     records: [...records.values()],
     silent,
-    heard,
+    heard: heard.filter((peer) => !abstained.has(peer)),
     pending: [...pending.values()]
   }
 }
 
 /** Ends listings whose remaining nodes have timed out. */
-export function endListings(state: Listings, { nowMs }: ListScene): ListAction[] {
+export function endListings(state: Listings, scene: ListScene): ListAction[] {
+  const { nowMs } = scene
   const actions: ListAction[] = []
   for (const [token, listing] of state.listings) {
     const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
     if (silent.length < listing.waiting.size) continue
     state.listings.delete(token)
-    actions.push(listed(listing, silent))
+    actions.push(listed(listing, scene, silent))
   }
   return actions
 }
 
 export function listPage(
   table: RefTable,
-  { isOver }: ListScene,
+  { isOver }: Pick<ListScene, 'isOver'>,
   asked: RefMessage & { type: 'ref-list' }
 ): RefMessage {
   const { token, owner, after } = asked
@@ -188,12 +200,14 @@ export function listPage(
 export function onListed(
   state: Listings,
   table: RefTable,
-  { nowMs }: ListScene,
+  scene: ListScene,
   from: PeerId,
-  { token, records, next }: RefMessage & { type: 'ref-listed' }
+  { token: marked, records, next }: RefMessage & { type: 'ref-listed' }
 ): ListAction[] {
+  const token = marked % ABSTAINED
   const listing = state.listings.get(token)
   if (listing === undefined || !listing.waiting.has(from)) return []
+  if (isAbstention(marked)) listing.abstained.add(from)
   for (const { record, receipts } of records) {
     const hash = toHex(table.crypto.sha256(record))
     if (listing.seen.has(hash)) continue
@@ -204,7 +218,7 @@ export function onListed(
     addListed(listing, { ...told, bytes: record })
   }
   if (next !== undefined) {
-    listing.waiting.set(from, nowMs + LIST_MS)
+    listing.waiting.set(from, scene.nowMs + LIST_MS)
     const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
     return [{ type: 'send', to: from, message }]
   }
@@ -212,7 +226,7 @@ export function onListed(
   listing.heard.push(from)
   if (listing.waiting.size > 0) return []
   state.listings.delete(token)
-  return [listed(listing, [])]
+  return [listed(listing, scene, [])]
 }
 
 /**

@@ -15,7 +15,7 @@ import {
   text,
   varint
 } from '../base/codec.ts'
-import { SHA256_BYTES } from '../base/crypto.ts'
+import { SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { PART_BYTES_MAX } from '../claims/claim.ts'
 import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { START_BYTES } from './rules/ballot.ts'
@@ -23,6 +23,7 @@ import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
 import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX } from './rules/inline.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
+import { historyCodec, markCodec, signedMarkCodec } from './rules/rollback-detection.ts'
 
 /** Refs per anti-entropy page, at 40 bytes each. */
 export const REF_PAGE = 1_000
@@ -70,9 +71,13 @@ export const REF_MESSAGES = {
   }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
-  /** Rollback detection: requests the highest boot counter that the receiver has seen from the sender. */
+  /** Rollback detection of 0.2.0: requests the highest boot counter that the receiver has seen from the sender. */
   'ref-boot': tagged(91, { id, boot: varint, start: hex(START_BYTES) }),
   'ref-booted': tagged(92, { id, boot: varint, sequence: varint }),
+  /** Rollback detection: announces the sender's history, whose last mark is signed. */
+  'ref-mark': tagged(97, { history: historyCodec, signature: bytes(SIGNATURE_BYTES), isBehind: bool }),
+  /** Answers the announcement of `mark` with the mark that the sender had stored before. */
+  'ref-marked': tagged(98, { mark: markCodec, previous: optional(signedMarkCodec) }),
   /** Lists the refs that the receiver carries, of one owner or of all. */
   'ref-list': tagged(93, {
     token: varint,
@@ -93,6 +98,13 @@ export const REF_MESSAGES = {
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>
+
+/**
+ * Added to the token of an answer that must not count towards a quorum. Its records are still valid. An older
+ * node does not know such a token, and so ignores the answer.
+ */
+export const ABSTAINED = 2 ** 46
+export const isAbstention = (token: number): boolean => Math.floor(token / ABSTAINED) % 2 === 1
 
 /** Bytes of a page of records. The rest of the message is for its other fields. */
 export const REF_LIST_BYTES_MAX = ENTRY_BYTES_MAX

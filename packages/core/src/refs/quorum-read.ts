@@ -5,16 +5,17 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { type Holders, livingMembers } from '../placement/holders.ts'
+import { livingMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import { draftDirectory, isDirectoryUnknown, isRosterInForce } from './directory.ts'
-import type { RefMessage } from './messages.ts'
+import { eligibilityFor } from './eligibility.ts'
+import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
+import { announce } from './rollback-check.ts'
 import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
 import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import type { QuorumCount } from './rules/errors.ts'
 import { isInline } from './rules/inline.ts'
 import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
 import { askAgainAt, LOOK_AGAIN_MS, PATIENCE_MS } from './rules/update.ts'
@@ -62,8 +63,8 @@ export function read(refs: Refs, scene: RefScene, event: RefEvent & { type: 'ref
 }
 
 /** Whether this node has every ref that it owns. An owner carries its refs regardless of placement. */
-function knowsOwn({ startedMs }: Refs, { nowMs, apart, young }: RefScene): boolean {
-  return !apart && !young && nowMs >= startedMs + OWN_KNOWN_MS
+function knowsOwn({ startedMs, voter }: Refs, { nowMs, apart, young }: RefScene): boolean {
+  return !apart && !young && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
 }
 
 const noEntry = (id: string): RefEntry => ({ id, best: undefined, rivals: [], forks: [] })
@@ -108,11 +109,6 @@ function gather(
   scene: RefScene,
   ask: Pick<QuorumRead, 'request' | 'id' | 'latest' | 'want'>
 ): RefAction[] {
-  if (refs.gathers.size >= GATHERS_MAX) {
-    const never = { againAtMs: 0, startedMs: 0, untilMs: 0, widenAtMs: undefined }
-    return over(refs, scene, { ...ask, asked: new Map(), heard: new Set(), ...never }, false)
-  }
-  const own = isCarrier(refs, scene, ask.id) || refs.table.carried.has(ask.id) ? [refs.table.self] : []
   const { nowMs } = scene
   const times = {
     againAtMs: nowMs + ASK_AGAIN_MS,
@@ -120,9 +116,24 @@ function gather(
     untilMs: nowMs + GATHER_MS,
     widenAtMs: ask.latest ? nowMs + rtoMs(refs.pace, LATE_MS, ASK_AGAIN_MS) : undefined
   }
-  const open: QuorumRead = { ...ask, asked: new Map(), heard: new Set(own), ...times }
+  const open: QuorumRead = {
+    ...{ ...ask, ...times, asked: new Map(), heard: new Set(), abstained: new Set(), own: 'checking' },
+    isCarrier: isCarrier(refs, scene, ask.id) || refs.table.carried.has(ask.id)
+  }
+  if (refs.gathers.size >= GATHERS_MAX) return over(refs, scene, open, false)
   refs.gathers.set(ask.request, open)
-  return [...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
+  countSelf(refs, scene, open)
+  const marks = open.own === 'checking' ? announce(refs, scene) : []
+  return [...marks, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
+}
+
+/** Counts this node's own entry by the same rule as a peer's answer. Returns whether that has changed. */
+function countSelf(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
+  const before = open.own
+  open.own = eligibilityFor(refs, scene, open.id)
+  if (open.own === 'counts' && open.isCarrier) open.heard.add(refs.table.self)
+  else open.heard.delete(refs.table.self)
+  return open.own !== before
 }
 
 /** Asks the nodes that should know the ref, by what has been learned so far. */
@@ -151,7 +162,7 @@ function startLookup({ table }: Refs, open: QuorumRead): PeerId[] {
   if (directory === undefined) return []
   const registrars = registrarGroups(directory).flat()
   if (open.lookup?.under === directory.hash) return registrars
-  open.lookup = { under: directory.hash, answered: new Set([table.self]) }
+  open.lookup = { under: directory.hash, answered: new Set() }
   for (const peer of registrars.filter((one) => one !== table.self)) {
     open.asked.delete(peer)
     open.heard.delete(peer)
@@ -215,14 +226,19 @@ export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAc
   const { nowMs, holders } = scene
   const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, scene, open) : []
   if (isLookupOutdated(refs, open)) more.push(...askMore(refs, scene, open))
+  if (countSelf(refs, scene, open)) more.push(...finishGather(refs, scene, open, true))
+  if (!refs.gathers.has(open.request)) return more
   if (nowMs >= open.untilMs) {
-    const isLate = (peer: PeerId) => !open.heard.has(peer) && holders.standing.get(peer)?.living === true
-    const mayCome = open.latest && !isQuorum(refs, scene, open) && [...open.asked.keys()].some(isLate)
+    const isLate = (peer: PeerId) => !hasAnswered(open, peer) && holders.standing.get(peer)?.living === true
+    const isPending = open.own === 'checking' || [...open.asked.keys()].some(isLate)
+    const mayCome = open.latest && !isQuorum(refs, scene, open) && isPending
     if (!mayCome || nowMs >= open.startedMs + PATIENCE_MS) return finishGather(refs, scene, open, false)
     open.untilMs = nowMs + LOOK_AGAIN_MS
   }
   return nowMs >= open.againAtMs ? [...more, ...askAgain(refs, scene, open)] : more
 }
+
+const hasAnswered = ({ heard, abstained }: QuorumRead, peer: PeerId) => heard.has(peer) || abstained.has(peer)
 
 function askAgain(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
   const { nowMs } = scene
@@ -239,17 +255,22 @@ export function onTold(
   from: PeerId,
   message: RefMessage & { type: 'ref-told' | 'ref-looked-up' }
 ): RefAction[] {
-  const open = refs.gathers.get(message.token)
+  const open = refs.gathers.get(message.token % ABSTAINED)
   const askedMs = open?.asked.get(from)
   if (open === undefined || open.id !== message.id || askedMs === undefined) return []
   const taken = take(refs, scene, message.id, message.entry)
-  if (!open.heard.has(from)) {
+  if (!hasAnswered(open, from)) {
     recordLatency(refs.loads, from, scene.nowMs - askedMs)
     recordGap(refs.pace, scene.nowMs - askedMs)
   }
   const isLookedUp = message.type === 'ref-looked-up' && message.under === open.lookup?.under
-  if (isLookedUp) open.lookup?.answered.add(from)
-  if (isLookedUp || !isLookedUpAt(refs, open, from)) open.heard.add(from)
+  if (isAbstention(message.token)) open.abstained.add(from)
+  else {
+    open.abstained.delete(from)
+    if (isLookedUp) open.lookup?.answered.add(from)
+    if (isLookedUp || !isLookedUpAt(refs, open, from)) open.heard.add(from)
+  }
+  countSelf(refs, scene, open)
   return [...taken, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
 }
 
@@ -260,38 +281,16 @@ function isAbsent({ table, roster }: Refs, { id, latest, want }: QuorumRead): bo
 }
 
 /** The voters on the name's first record, online or not. Undefined in a public network. */
-function rosterVoters({ roster, table }: Refs, id: string): readonly PeerId[] | undefined {
+export function rosterVoters({ roster, table }: Refs, id: string): readonly PeerId[] | undefined {
   return roster && firstConfiguration(roster, id, table.replicas)
 }
 
 /** Whether too few nodes of the slot are silent to have committed a first record with max(3, N) voters. */
-function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, { id, heard }: QuorumRead): boolean {
+function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, open: QuorumRead): boolean {
+  const { id, heard, own } = open
   const voters = firstVoters(table, holders, id)
-  const silent = voters.filter((peer) => !heard.has(peer)).length
+  const silent = voters.filter((peer) => !heard.has(peer)).length + (own === 'counts' ? 0 : 1)
   return silent < majorityOf(voters.slice(0, copiesOf(table, undefined)))
-}
-
-/**
- * Online voters and all voters of a name as this node sees them, for error messages. For an unknown name
- * these are the voters on its first record.
- */
-export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
-  const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.living === true
-  const undecided = rivals
-    .flatMap(({ record }) => record.voters)
-    .find((group) => !hasMajorities([group], isOnline))
-  const known = best?.record.electorate ?? undecided
-  const count = (voters: readonly PeerId[]) => {
-    const online = voters.filter(isOnline).length
-    return { online, voters: voters.length, isKnown: known !== undefined }
-  }
-  const directory = known === undefined ? directoryRecord(refs.table) : undefined
-  const groups = directory === undefined ? [] : registrarGroups(directory).map(count)
-  const lost = groups.find(({ online, voters }) => 2 * online <= voters)
-  const registrars = lost ?? (isRosterInForce(refs) ? undefined : groups[0])
-  if (registrars !== undefined) return { ...registrars, isDirectory: true }
-  return count(known ?? rosterVoters(refs, id) ?? slotCarriers(refs.table, holders, id))
 }
 
 /**
@@ -310,21 +309,26 @@ function provesAbsence(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   if (isDirectoryUnknown(refs) || isLookupOutdated(refs, open)) return false
   const directory = directoryRecord(table)
   const registrars = directory === undefined ? [] : registrarGroups(directory)
-  if (!hasMajorities(registrars, (peer) => lookup?.answered.has(peer) === true)) return false
+  const isSelf = (peer: PeerId) => peer === table.self && open.own === 'counts'
+  if (!hasMajorities(registrars, (peer) => isSelf(peer) || lookup?.answered.has(peer) === true)) return false
   // A registrar may know only the proposal of a name that its voters have long since committed.
   const voters = (knownRef(table, id)?.entry.rivals ?? []).flatMap(({ record }) => record.voters)
   const first = isRosterInForce(refs) ? [firstConfiguration(refs.roster, id, table.replicas)] : []
-  return hasMajorities([...voters, ...first], (peer) => peer === table.self || heard.has(peer))
+  return hasMajorities([...voters, ...first], (peer) => isSelf(peer) || heard.has(peer))
 }
+
+const mayCount = ({ voter }: Refs, { own }: QuorumRead) => own === 'checking' || voter.isBehind
 
 function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, asked, heard } = open
   if (mayWait && scene.young && open.want === undefined && isAbsent(refs, open)) return []
   if (mayWait && isDirectoryUnknown(refs) && isAbsent(refs, open)) return []
   const quorum = isQuorum(refs, scene, open)
-  const all = [...asked.keys()].every((peer) => heard.has(peer))
+  // An abstention may be over in a moment, so a quorum read waits for it like for a missing answer.
+  const isDone = (peer: PeerId) => (latest && !quorum ? heard.has(peer) : hasAnswered(open, peer))
+  const all = [...asked.keys()].every(isDone) && (quorum || !latest || !mayCount(refs, open))
   const held = knownRef(refs.table, id)
-  const found = held?.entry.best !== undefined && [...asked.keys()].some((peer) => heard.has(peer))
+  const found = held?.entry.best !== undefined && [...asked.keys()].some((peer) => hasAnswered(open, peer))
   // Version 0.1.0 gave names fewer voters, so a bare majority does not cut short the wait for online nodes.
   const isSure = quorum && (!isAbsent(refs, open) || excludesSmallQuorum(refs, scene, open))
   const isEnough = latest ? isSure : found && !mayBeBehind(held)

@@ -9,16 +9,19 @@ import { CairnError } from '../base/errors.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
 import { onAdopted, onAdoptionKept, onNamed, onNames } from './adoption.ts'
+import { onAsk, onList } from './answers.ts'
 import {
   antiEntropyDeadline,
   antiEntropyTick,
   createAntiEntropy,
   onAntiEntropyMessage
 } from './anti-entropy.ts'
+import { catchUpDeadline, catchUpTick, createCatchUp, isCatchUpToken, onCopied } from './catch-up.ts'
 import { isConfirmationToken, onShown, onStored } from './confirmation.ts'
 import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
+import { eligibilityToList } from './eligibility.ts'
 import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
 import { advanceWait, watchInline } from './inline-finish.ts'
 import { onSpace } from './inline-support.ts'
@@ -27,14 +30,21 @@ import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advance, onLogged, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
 import { draft, gatherTick, onTold, read } from './quorum-read.ts'
-import { lookedUp, onRegister, onRegistered, registerAndPropose } from './registration.ts'
+import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
+import {
+  onBoot,
+  onBooted,
+  onMark,
+  onMarked,
+  onVoterSaved,
+  rollbackCheckDeadline,
+  rollbackCheckTick
+} from './rollback-check.ts'
 import { createNodeRoster, removeFromRoster } from './roster.ts'
-import { LOST_FLOOR } from './rules/ballot.ts'
 import type { RefWant } from './rules/draft.ts'
-import { type KnownRef, writeEntry } from './rules/entry.ts'
+import type { KnownRef } from './rules/entry.ts'
 import { createInlineCommits } from './rules/inline.ts'
 import { type RefRecord, refId } from './rules/record.ts'
-import { PROOF_WAIT_MS } from './rules/rollback-detection.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { nextOf } from './rules/update.ts'
 import {
@@ -48,8 +58,9 @@ import {
   take,
   takeUnasked
 } from './state.ts'
-import { createRefTable, holdRef, knownRef, loadRef, type RefTable } from './table.ts'
-import { judgeWaiting, onBoot, onPropose, onVoteKept } from './voter.ts'
+import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
+import { onPropose, onVoteKept } from './voter.ts'
+import { createVoterState, witnessOf } from './voter-state.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
 const RENEW_LOOK_MS = 2_000
@@ -58,13 +69,15 @@ export interface RefOptions {
   network: string
   /** Boot counter, including this start. */
   boot: number
-  /** The value from the last `keep-boot`. */
+  /** The bytes of the last `keep-boot`. */
+  voter?: Uint8Array | undefined
+  /** Set if the storage has lost state, to the boot in which that was found. The node then catches up. */
   restored?: number | undefined
   /** Random id of this start, 16 hexadecimal digits. Unique even if the disk was restored. */
   start: string
   /** The stored state of each ref, without damaged files. */
   states: readonly Uint8Array[]
-  /** Ids of refs whose files were damaged. This node's votes on them are unknown. */
+  /** Ids of refs whose files were damaged. Any has the same effect as `restored`. */
   lost?: readonly string[]
   /** The key that all nodes share, if any. It owns the pins and ends the claims of all refs. */
   shared?: PeerId | undefined
@@ -90,16 +103,14 @@ export function createRefs(
     upkeep: createRefGc(options.shared, nowMs),
     inline: createInlineCommits(),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
-    boot: options.boot,
-    start: options.start,
+    voter: createVoterState(options, options.restored !== undefined || Boolean(options.lost?.length), nowMs),
+    deferred: [],
+    markReplies: [],
     startedMs: nowMs,
-    bootKept: options.boot,
-    restored: options.restored,
     updates: new Map(),
     gathers: new Map(),
     loads: new Map(),
     pace: createRtoEstimator(),
-    proofs: new Map(),
     kept: new Map(),
     unkept: new Map(),
     mine: new Set(),
@@ -109,7 +120,12 @@ export function createRefs(
     settled: undefined
   }
   for (const state of options.states) loadRef(refs.table, state)
-  for (const id of options.lost ?? []) holdRef(refs.table, id, true).ballot.floor = LOST_FLOOR
+  for (const { entry } of refs.table.carried.values()) {
+    const voters = entry.best?.record.electorate ?? []
+    if (voters.includes(table.self))
+      for (const peer of voters) if (peer !== table.self) witnessOf(refs.voter, peer)
+  }
+  refs.voter.catchUp = createCatchUp(refs)
   return refs
 }
 
@@ -186,6 +202,9 @@ function stageOf(refs: Refs, scene: RefScene): RefStage {
   return stage
 }
 
+/** This node can confirm no expiry and is no source for an adoption, and drops no name before it has a floor. */
+const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-over', 'ref-names', 'ref-taken']
+
 function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage): RefAction[] {
   if (message.type === 'ref-taken' && isConfirmationToken(message.token))
     return onStored(refs, scene, from, message.token)
@@ -193,6 +212,9 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     const { update, actions } = onShown(refs, scene, from, message)
     return update === undefined ? actions : [...actions, ...advance(refs, scene, update)]
   }
+  if ((message.type === 'ref-told' || message.type === 'ref-listed') && isCatchUpToken(message.token))
+    return onCopied(refs, scene, from, message)
+  if (refs.voter.isBehind && IGNORED_WHILE_BEHIND.includes(message.type)) return []
   switch (message.type) {
     case 'ref-propose':
       return onPropose(refs, scene, from, message)
@@ -208,11 +230,11 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
       return onCommitted(refs, scene, message)
     case 'ref-space':
       return onSpace(refs, from, message)
-    case 'ref-ask': {
-      const entry = knownRef(refs.table, message.id)?.entry
-      const { token, id } = message
-      const told = entry === undefined ? { records: [] } : writeEntry(entry)
-      return post(refs, scene, from, { type: 'ref-told', token, id, entry: told })
+    case 'ref-ask':
+      return onAsk(refs, scene, from, message)
+    case 'ref-list': {
+      const isOver = isCatchUpToken(message.token) ? () => false : spreadScene(refs, scene).isOver
+      return onList(refs, scene, { from, message }, isOver)
     }
     case 'ref-told':
       if (refs.inline.waits.has(message.token)) return take(refs, scene, message.id, message.entry)
@@ -220,8 +242,11 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     case 'ref-boot':
       return onBoot(refs, scene, from, message)
     case 'ref-booted':
-      refs.proofs.get(message.id)?.proof.told.set(from, message)
-      return judgeWaiting(refs, scene, message.id)
+      return onBooted(refs, scene, from, message)
+    case 'ref-mark':
+      return onMark(refs, scene, from, message)
+    case 'ref-marked':
+      return onMarked(refs, scene, from, message)
     case 'ref-take': {
       const { token, entry } = message
       const after = token === undefined ? undefined : ({ type: 'taken', to: from, token } as const)
@@ -230,7 +255,6 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     case 'ref-over':
     case 'ref-over-too':
       return onRefGcMessage(refs.upkeep, refs.table, scene, from, message)
-    case 'ref-list':
     case 'ref-listed':
     case 'ref-taken':
     case 'ref-compare':
@@ -259,7 +283,7 @@ function receiveForDirectory(
 ): RefAction[] {
   switch (message.type) {
     case 'ref-lookup':
-      return post(refs, scene, from, lookedUp(refs, directory, message))
+      return onLookup(refs, scene, directory, { from, message })
     case 'ref-register':
       return onRegister(refs, scene, directory, { from, message })
     case 'ref-looked-up':
@@ -286,15 +310,10 @@ function receiveForDirectory(
 export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
   const scene = stageOf(refs, outer)
   const { nowMs } = scene
-  const actions: RefAction[] = []
+  const actions = [...catchUpTick(refs, scene), ...rollbackCheckTick(refs, scene)]
   for (const update of [...refs.updates.values()]) actions.push(...advance(refs, scene, update))
   for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, scene, request, wait))
   for (const gather of [...refs.gathers.values()]) actions.push(...gatherTick(refs, scene, gather))
-  for (const [id, { proof }] of [...refs.proofs]) {
-    if (nowMs < proof.againAtMs) continue
-    proof.againAtMs = proof.askedMs + PROOF_WAIT_MS
-    actions.push(...judgeWaiting(refs, scene, id))
-  }
   if (nowMs >= refs.renewAtMs) {
     refs.renewAtMs = nowMs + RENEW_LOOK_MS
     actions.push(...renewals(refs, scene))
@@ -309,8 +328,11 @@ export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
   return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadScene(refs, scene))]
 }
 
-function spreadScene({ upkeep, table }: Refs, { holders, nowMs }: RefScene) {
-  return { holders, nowMs, isOver: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
+function spreadScene(refs: Refs, scene: RefScene) {
+  const { upkeep, table } = refs
+  const { holders, nowMs } = scene
+  const eligibility = () => eligibilityToList(refs, scene)
+  return { holders, nowMs, eligibility, isOver: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
 }
 
 export function refsDeadline(refs: Refs): number {
@@ -320,7 +342,7 @@ export function refsDeadline(refs: Refs): number {
     next = Math.min(next, untilMs, againAtMs, widenAtMs)
   }
   for (const { askAtMs } of refs.inline.waits.values()) next = Math.min(next, askAtMs)
-  for (const { proof } of refs.proofs.values()) next = Math.min(next, proof.againAtMs)
+  next = Math.min(next, rollbackCheckDeadline(refs), catchUpDeadline(refs))
   if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
   const [keepAtMs = next] = refs.unkept.values()
   return Math.min(next, keepAtMs)
@@ -342,6 +364,8 @@ function kept(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-kept' 
     case 'adopted':
       onAdoptionKept(refs, after.hash, event.failed === undefined)
       return []
+    case 'voter':
+      return onVoterSaved(refs, scene, after, event.failed === undefined)
     case 'update':
       return onUpdateKept(refs, scene, after, event)
     case 'vote':

@@ -6,7 +6,10 @@
 import type { PeerId } from '../base/block.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory, Registration } from './directory-state.ts'
+import { eligibilityFor } from './eligibility.ts'
+import { ABSTAINED } from './messages.ts'
 import { propose } from './proposer.ts'
+import { afterCheck } from './rollback-check.ts'
 import { hasMajorities, isListed, isSameGroup, registrarGroups, unanimous } from './rules/directory.ts'
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
@@ -114,17 +117,30 @@ function includesVoters(record: RefRecord, rival: RefRecord): boolean {
   return rival.voters.every((group) => record.voters.some((own) => isSameGroup(own, group)))
 }
 
+export function onLookup(
+  refs: Refs,
+  outer: RefStage,
+  directory: NameDirectory,
+  { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup' } }
+): RefAction[] {
+  return afterCheck(refs, outer, {
+    eligibility: (scene) => eligibilityFor(refs, scene, message.id),
+    respond: (scene, counts) => post(refs, scene, from, lookedUp(refs, directory, message, counts))
+  })
+}
+
 /** A registrar's answer to a lookup. */
-export function lookedUp(
+function lookedUp(
   refs: Refs,
   directory: NameDirectory,
-  { token, id, under }: { token: number; id: string; under: string | undefined }
+  { token, id, under }: { token: number; id: string; under: string | undefined },
+  counts: boolean
 ): DirectoryMessage {
   const entry = knownRef(refs.table, id)?.entry
   const isSame = directoryRecord(refs.table)?.hash === under
   return {
     type: 'ref-looked-up',
-    ...{ token, id, under },
+    ...{ token: counts ? token : token + ABSTAINED, id, under },
     directory: isSame ? NO_ENTRY : directoryBytes(refs, directory),
     entry: entry === undefined ? NO_ENTRY : writeEntry(entry, ENTRY_BYTES_MAX - DIRECTORY_BYTES_MAX)
   }
@@ -150,8 +166,14 @@ export function onRegister(
   const { id } = known.record
   const held = holdRef(table, id, true)
   actions.push(...takeRecords(refs, scene, held, [known]))
-  const reply = lookedUp(refs, directory, { token: message.token, id, under })
-  return [...actions, ...keep(refs, held, { type: 'reply', to: from, message: reply })]
+  const stored = afterCheck(refs, scene, {
+    eligibility: (now) => eligibilityFor(refs, now, id),
+    respond(_now, counts) {
+      const reply = lookedUp(refs, directory, { token: message.token, id, under }, counts)
+      return keep(refs, held, { type: 'reply', to: from, message: reply })
+    }
+  })
+  return [...actions, ...stored]
 }
 
 export function onRegistered(

@@ -9,15 +9,16 @@ import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
+import type { Feature } from './features.ts'
 import type { RefGc, Tidied, UpkeepAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
-import type { Proposal } from './rules/ballot.ts'
+import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
 import type { InlineAction, InlineBlock, InlineCommits } from './rules/inline.ts'
-import type { RefRecord } from './rules/record.ts'
-import type { Proof } from './rules/rollback-detection.ts'
+import { compareRefs, type RefRecord } from './rules/record.ts'
+import type { Mark } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import {
   type HeldRef,
@@ -29,6 +30,7 @@ import {
   readTold,
   stateBytes
 } from './table.ts'
+import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
 
 /**
  * Write-back delay for learned records, which can be fetched again, ms. By then all receipts have arrived,
@@ -52,7 +54,7 @@ export type RefEvent =
   | { type: 'ref-space'; hasSpace: boolean }
   /** Lists the refs that any node carries, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
-  /** The state of a `keep-ref` is on disk, or could not be written. */
+  /** The state of a `keep-ref` or `keep-boot` is on disk, or could not be written. */
   | { type: 'ref-kept'; token: number; atMs: number; failed?: string }
   /** The work of a `tidy-ref` is done, or failed. */
   | ({ type: 'ref-tidied' } & Tidied)
@@ -71,10 +73,10 @@ export type RefAction =
    */
   | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
   /**
-   * Store the boot counter and the first boot after a restore, once all earlier ref writes are durable. The
-   * next start increments the counter.
+   * Store the boot counter and the voter state once all earlier ref writes are durable, and answer `ref-kept`.
+   * The next start increments the counter.
    */
-  | { type: 'keep-boot'; boot: number; restored: number | undefined }
+  | { type: 'keep-boot'; token: number; boot: number; bytes: Uint8Array }
   /**
    * `begun`: rivals that silent voters may have committed. Before answering, a `latest` reader proposes a
    * single one again, or has several settled.
@@ -98,6 +100,11 @@ export interface QuorumRead {
   /** When each node was first asked, ms. */
   readonly asked: Map<PeerId, number>
   readonly heard: Set<PeerId>
+  /** Nodes that have answered, but do not count. */
+  readonly abstained: Set<PeerId>
+  /** Whether this node's own entry counts, and whether the node should have one. */
+  own: Eligibility
+  readonly isCarrier: boolean
   /** For an unknown name: the registrars that have answered under the directory record with this hash. */
   lookup?: { under: string; answered: Set<PeerId> }
   /** When to ask beyond the first majority. Undefined once that has happened. */
@@ -115,10 +122,13 @@ export type AfterKept =
   | { type: 'reply'; to: PeerId; message: RefMessage }
   /** The directory record with this hash is durable; if `adopted`, so are all names. */
   | { type: 'directory' | 'adopted'; hash: string }
+  | { type: 'voter'; history: Mark[]; isBehind: boolean; replies: RefAction[] }
 
-export interface Waiting {
-  readonly proof: Proof
-  readonly proposals: { from: PeerId; token: number; proposal: Proposal }[]
+/** A request that waits for the rollback check. */
+export interface DeferredRequest {
+  eligibility(scene: RefScene): Eligibility
+  respond(scene: RefStage, counts: boolean): RefAction[]
+  readonly untilMs: number
 }
 
 export interface Refs {
@@ -130,19 +140,16 @@ export interface Refs {
   readonly spread: AntiEntropy
   readonly upkeep: RefGc
   readonly inline: InlineCommits
-  /** Boot counter of this run. */
-  readonly boot: number
-  readonly start: string
+  readonly voter: VoterState
+  readonly deferred: DeferredRequest[]
+  /** Answers to marks, which are sent after the next write of the voter state. */
+  readonly markReplies: RefAction[]
   readonly startedMs: number
-  bootKept: number
-  /** The first boot after the disk was restored from a backup. Undefined if no rollback was ever detected. */
-  restored: number | undefined
   readonly updates: Map<number, Update>
   readonly gathers: Map<number, QuorumRead>
   /** Each node's response time for reads, and the timeout estimate. */
   readonly loads: Loads
   readonly pace: RtoEstimator
-  readonly proofs: Map<string, Waiting>
   readonly kept: Map<number, AfterKept>
   /** Refs with unwritten changes, and when each is to be written. */
   readonly unkept: Map<string, number>
@@ -164,6 +171,8 @@ export interface RefScene {
   apart: boolean
   /** This node has just started, and may not know all other nodes yet. */
   young: boolean
+  /** Whether a node's gossiped version has this feature. */
+  supports(peer: PeerId, feature: Feature): boolean
 }
 
 /** The scene inside this module, where a message to the node itself is delivered at once. */
@@ -236,12 +245,31 @@ export function learnRecords(
 ): RefAction[] | undefined {
   const before = held.entry.best?.record
   const forks = held.entry.forks.length
-  if (!learn(refs.table, held, records)) return undefined
+  const hasRestoredVote = restoreVote(refs, held, records)
+  if (!learn(refs.table, held, records) && !hasRestoredVote) return undefined
   const { id, best } = held.entry
   if (id === refs.table.directoryId) return []
   if (best === undefined || (best.record === before && held.entry.forks.length === forks)) return []
   const changed = { record: best.record, forks: held.entry.forks.map(({ record }) => record) }
   return [{ type: 'ref-changed', ...changed }]
+}
+
+/**
+ * Takes a receipt of this node's own for its vote, if it is later. Unless the floor allows for it, such a
+ * receipt proves a loss that no mark shows, such as the end of the write-ahead log.
+ */
+function restoreVote({ table, voter, roster }: Refs, held: HeldRef, records: readonly KnownRef[]): boolean {
+  const { ballot, entry } = held
+  const before = ballot.vote
+  for (const { record, receipts } of records) {
+    if (record.id !== entry.id || !receipts.has(table.self)) continue
+    if (ballot.vote !== undefined && compareRefs(record, ballot.vote) <= 0) continue
+    const { epoch, sequence, hash } = record
+    ballot.vote = { epoch, sequence, hash }
+    const isUnknown = entry.best === undefined || compareRefs(record, entry.best.record) > 0
+    if (isUnknown && sequence >= ballot.floor && roster !== undefined && isListed(record)) fallBehind(voter)
+  }
+  return ballot.vote !== before
 }
 
 /** Merges a pushed entry, and starts to carry the ref if this node should. */

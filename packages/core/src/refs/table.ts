@@ -120,7 +120,9 @@ export function joinStates(
   const { vote, floor, boots } = held.ballot
   const isLater = vote === undefined || (ballot.vote !== undefined && compareRefs(ballot.vote, vote) > 0)
   held.ballot.vote = isLater ? ballot.vote : vote
-  held.ballot.floor = Math.max(floor, ballot.floor)
+  // A vote for a recovery removes the floor.
+  const epochs = (ballot.vote?.epoch ?? 0) - (vote?.epoch ?? 0)
+  held.ballot.floor = Math.max(epochs > 0 ? 0 : floor, epochs < 0 ? 0 : ballot.floor)
   for (const [peer, boot] of ballot.boots) boots.set(peer, Math.max(boot, boots.get(peer) ?? 0))
   mergeEntry(held.entry, recordsOf(entry), held.ballot.vote?.hash)
   return stateBytes(held)

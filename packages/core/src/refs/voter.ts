@@ -1,26 +1,20 @@
 /**
  * Voter (the acceptor of Paxos): judges each proposal by `rules/ballot.ts`, and makes a vote durable before
- * sending it. Before its first vote after a restart it runs rollback detection with the other voters.
+ * sending it. It abstains unless it counts in the record's groups (`eligibility.ts`).
  */
 
 import type { PeerId } from '../base/block.ts'
+import { isNewRecovery } from './catch-up.ts'
+import { checkIn, hasLost } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
-import { judge, LOST_FLOOR, type Proposal } from './rules/ballot.ts'
+import { afterCheck } from './rollback-check.ts'
+import { type Judgement, judge, type Proposal } from './rules/ballot.ts'
 import { type KnownRef, recordsOf, writeEntry } from './rules/entry.ts'
 import { type RefReceipt, signVote } from './rules/receipt.ts'
 import { compareRefs, isAcknowledged, type RefRecord } from './rules/record.ts'
 import {
-  findingOf,
-  latestOf,
-  newProof,
-  noteBoot,
-  noteStart,
-  peerVotersOf
-} from './rules/rollback-detection.ts'
-import {
   type AfterKept,
   keep,
-  keepSoon,
   learnRecords,
   post,
   type RefAction,
@@ -30,9 +24,6 @@ import {
   takeRecords
 } from './state.ts'
 import { type HeldRef, holdRef, learn, readTold } from './table.ts'
-
-/** Proposals queued while rollback detection runs. */
-const WAITING_MAX = 16
 
 export function onPropose(
   refs: Refs,
@@ -57,22 +48,41 @@ export function considerProposal(
   if (!record.voters.some((group) => group.includes(table.self))) return []
   const held = holdRef(table, record.id, true)
   const taken = takeRecords(refs, scene, held, records)
-  const proposal = { record, chain }
-  return [...taken, ...answer(refs, scene, held, { from, token, proposal })]
+  const request = { from, token, proposal: { record, chain } }
+  const answered = afterCheck(refs, scene, {
+    eligibility: (now) => checkIn(refs, now, record.voters),
+    respond: (now, isChecked) =>
+      table.carried.get(record.id) === held ? answer(refs, now, held, { ...request, isChecked }) : []
+  })
+  return [...taken, ...answered]
+}
+
+interface VoteRequest {
+  from: PeerId
+  proposal: Proposal
+  /** Whether the rollback check has passed in the record's groups. */
+  isChecked: boolean
+}
+
+function judgeRequest(refs: Refs, { entry, ballot }: HeldRef, request: VoteRequest): Judgement {
+  const { from, proposal, isChecked } = request
+  const isExempt = isNewRecovery(refs, from, proposal.record)
+  const judgement = judge(isExempt ? { ...ballot, floor: 0 } : ballot, entry, proposal, refs.table.self)
+  const mayVote = isChecked && (isExempt || !hasLost(refs, entry.id))
+  return mayVote || judgement.type === 'refuse' ? judgement : { type: 'refuse', why: 'unproven' }
 }
 
 function answer(
   refs: Refs,
   scene: RefStage,
   held: HeldRef,
-  asked: { from: PeerId; token: number; proposal: Proposal }
+  request: VoteRequest & { token: number }
 ): RefAction[] {
-  const { from, token, proposal } = asked
+  const { from, token, proposal } = request
   const { record } = proposal
-  const { entry, ballot } = held
-  const judgement = judge(ballot, entry, proposal, refs.table.self)
-  const mayAsk = judgement.type === 'refuse' && judgement.why === 'unproven' && !ballot.proven
-  if (judgement.type === 'refuse' && !mayAsk) {
+  const { entry } = held
+  const judgement = judgeRequest(refs, held, request)
+  if (judgement.type === 'refuse') {
     const refusal = { token, why: judgement.why, entry: writeEntry(entry) }
     return post(refs, scene, from, { type: 'ref-refuse', ...refusal })
   }
@@ -81,7 +91,6 @@ function answer(
   if (receipt !== undefined) {
     return post(refs, scene, from, { type: 'ref-vote', token, receipt: receipt.bytes })
   }
-  if (!ballot.proven) return askPeerVoters(refs, scene, held, asked)
   const after = { type: 'vote', id: entry.id, hash: record.hash, to: from, token } as const
   if (judgement.type === 'again' && isUnderWay(refs, after)) return []
   vote(refs, scene, held, known ?? { record, receipts: new Map() })
@@ -106,6 +115,11 @@ function vote(refs: Refs, { nowMs }: RefScene, held: HeldRef, known: KnownRef): 
   const { self, network, crypto } = refs.table
   const { clock } = refs.upkeep
   held.ballot.vote = { epoch, sequence, hash }
+  refs.voter.hasVoted = true
+  if (isNewRecovery(refs, self, known.record)) {
+    held.ballot.floor = 0
+    refs.voter.catchUp?.recovered.add(held.entry.id)
+  }
   learn(refs.table, held, [known])
   overtake(refs, held, known.record, nowMs)
   const timeMs = clock && Math.round(clock.atMs + nowMs - clock.nowMs)
@@ -132,91 +146,13 @@ function overtake({ updates }: Refs, { entry }: HeldRef, by: RefRecord, nowMs: n
  * voted.
  */
 export function voteAtOnce(refs: Refs, scene: RefScene, held: HeldRef, proposal: Proposal): boolean {
-  const { entry, ballot } = held
+  const { entry } = held
   const { record } = proposal
-  if (!ballot.proven || judge(ballot, entry, proposal, refs.table.self).type !== 'vote') return false
+  const isChecked = checkIn(refs, scene, record.voters) === 'counts'
+  if (judgeRequest(refs, held, { from: refs.table.self, proposal, isChecked }).type !== 'vote') return false
   const known = recordsOf(entry).find((one) => one.record.hash === record.hash)
   vote(refs, scene, held, known ?? { record, receipts: new Map() })
   return true
-}
-
-function askPeerVoters(
-  refs: Refs,
-  scene: RefStage,
-  held: HeldRef,
-  asked: { from: PeerId; token: number; proposal: Proposal }
-): RefAction[] {
-  const { id } = held.entry
-  const waiting = refs.proofs.get(id)
-  if (waiting !== undefined) {
-    const { hash } = asked.proposal.record
-    const again = waiting.proposals.some(
-      (one) => one.from === asked.from && one.proposal.record.hash === hash && one.token === asked.token
-    )
-    if (!again && waiting.proposals.length < WAITING_MAX) waiting.proposals.push(asked)
-    return []
-  }
-  refs.proofs.set(id, { proof: newProof(scene.nowMs), proposals: [asked] })
-  const fellows = peerVotersOf(asked.proposal.record, refs.table.self)
-  const asking = fellows.map((to): RefAction => {
-    return { type: 'send', to, message: { type: 'ref-boot', id, boot: refs.bootKept, start: refs.start } }
-  })
-  return [...asking, ...judgeWaiting(refs, scene, id)]
-}
-
-export function judgeWaiting(refs: Refs, scene: RefStage, id: string): RefAction[] {
-  const waiting = refs.proofs.get(id)
-  const held = refs.table.carried.get(id)
-  const first = waiting?.proposals[0]
-  if (waiting === undefined || held === undefined || first === undefined) return []
-  const { self } = refs.table
-  const { ballot } = held
-  const lost = ballot.floor === LOST_FLOOR
-  const isLiving = (peer: PeerId) => scene.holders.standing.get(peer)?.living === true
-  const { boot, restored } = refs
-  const own = { self, boot, restored, proven: ballot.boots.get(self), lost, isLiving }
-  const finding = findingOf(waiting.proof, first.proposal.record, own, scene.nowMs)
-  if (finding.type === 'wait') return []
-  refs.proofs.delete(id)
-  const actions: RefAction[] = []
-  const isRestored = latestOf(waiting.proof) >= boot && boot < (restored ?? Number.POSITIVE_INFINITY)
-  if (isRestored) refs.restored = boot
-  if (finding.type === 'floor') {
-    ballot.floor = lost ? finding.sequence : Math.max(ballot.floor, finding.sequence)
-    refs.bootKept = Math.max(refs.bootKept, finding.boot)
-  }
-  if (finding.type !== 'unknown') {
-    ballot.proven = true
-    if (waiting.proof.told.size > 0) noteStart(ballot, self, refs.bootKept)
-  }
-  if (finding.type === 'floor') actions.push(...keep(refs, held))
-  else if (refs.restored !== undefined && ballot.proven) keepSoon(refs, scene, held)
-  if (isRestored || finding.type === 'floor') {
-    actions.push({ type: 'keep-boot', boot: refs.bootKept, restored: refs.restored })
-  }
-  for (const { from, token, proposal } of waiting.proposals) {
-    if (ballot.proven) actions.push(...answer(refs, scene, held, { from, token, proposal }))
-    else {
-      const refusal = { token, why: 'unproven' as const, entry: writeEntry(held.entry) }
-      actions.push(...post(refs, scene, from, { type: 'ref-refuse', ...refusal }))
-    }
-  }
-  return actions
-}
-
-/** Answers a restarted voter with the boot counter last seen from it, and the highest sequence known here. */
-export function onBoot(
-  refs: Refs,
-  scene: RefStage,
-  from: PeerId,
-  { id, boot, start }: RefMessage & { type: 'ref-boot' }
-): RefAction[] {
-  const held = refs.table.carried.get(id)
-  const known = held === undefined ? 0 : noteBoot(held.ballot, from, { boot, start })
-  const sequence = Math.max(held?.ballot.vote?.sequence ?? 0, held?.entry.best?.record.sequence ?? 0)
-  const told = post(refs, scene, from, { type: 'ref-booted', id, boot: known, sequence })
-  if (held !== undefined && boot > known) keepSoon(refs, scene, held)
-  return told
 }
 
 /** Sends a vote that has become durable. */

@@ -1,6 +1,6 @@
 /**
  * Quorum and fork detection for the refs that this node stores. A ref is unavailable when fewer than a
- * majority of its voters are online. Pins are exempt, because reading them needs no quorum.
+ * majority of its voters can vote: they are online, and not catching up. Pins are exempt, because reading them needs no quorum.
  */
 import type { PeerId } from '../base/block.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
@@ -13,6 +13,7 @@ export interface RefProblem {
   name: string
   problem: 'no-quorum' | 'fork'
   voters: number
+  /** The voters that cannot vote. */
   offline: PeerId[]
 }
 
@@ -28,7 +29,7 @@ export function isConfirmedProblem(found: RefProblem, hasAnswered: (peer: PeerId
 /** @param isGone whether a node has left or was forgotten. Only such voters count against a removed name. */
 export function refProblems(
   refs: Iterable<{ entry: RefEntry }>,
-  isOnline: (peer: PeerId) => boolean,
+  canVote: (peer: PeerId, id: string) => boolean,
   isGone: (peer: PeerId) => boolean = () => false
 ): RefProblem[] {
   const problems: RefProblem[] = []
@@ -39,9 +40,10 @@ export function refProblems(
     if (metadata.some(({ key }) => key === PIN_MARK)) continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
     const groups = isDirectory ? registrarGroups(record) : [electorate]
-    const lost = groups.find((group) => !hasMajorities([group], isOnline))
+    const counts = (peer: PeerId) => canVote(peer, entry.id)
+    const lost = groups.find((group) => !hasMajorities([group], counts))
     const voters = lost ?? electorate
-    const ref = { owner, name, voters: voters.length, offline: voters.filter((peer) => !isOnline(peer)) }
+    const ref = { owner, name, voters: voters.length, offline: voters.filter((peer) => !counts(peer)) }
     if (
       lost !== undefined &&
       (root !== undefined || isDirectory || !hasMajorities([lost], (peer) => !isGone(peer)))

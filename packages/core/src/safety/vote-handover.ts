@@ -6,6 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { type Runtime, sleep, type Task } from '../base/task.ts'
 import { type Holders, livingMembers } from '../placement/holders.ts'
+import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
 import { PIN_MARK } from '../refs/rules/record.ts'
@@ -40,7 +41,7 @@ export function* handOverVotes(node: Node, ports: VoteHandoverPorts): Task<Name[
   const { runtime } = ports
   for (let least = Number.POSITIVE_INFINITY, untilMs = 0; ; yield* sleep(runtime, LOOK_MS)) {
     const asked = livingMembers(node.holders)
-    const silent = yield* ports.inquire()
+    const silent = [...(yield* ports.inquire()), ...catchingUp(node.refs)]
     const names = namesNeeding(
       node,
       asked.filter((peer) => !silent.includes(peer))

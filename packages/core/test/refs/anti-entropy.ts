@@ -9,7 +9,7 @@ import {
   REF_COMPARE_MS,
   type SpreadAction
 } from '../../src/refs/anti-entropy.ts'
-import { startListing } from '../../src/refs/listing.ts'
+import { listPage, startListing } from '../../src/refs/listing.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import { createRefTable, holdRef, learn, livingCarriers, type RefTable } from '../../src/refs/table.ts'
 import { holdersOf, peer } from '../support/data.ts'
@@ -29,12 +29,17 @@ function sceneAt(nowMs: number, at = holders, over: readonly RefRecord[] = []) {
   return {
     holders: at,
     nowMs,
+    eligibility: () => 'counts' as const,
     isOver: ({ record: { hash } }: KnownRef) => over.some((one) => one.hash === hash)
   }
 }
 
 const named = (name: string) => record([], { name })
 const sends = (actions: readonly SpreadAction[]) => actions.filter((one) => one.type === 'send')
+
+const pageFor = (table: RefTable, scene: ReturnType<typeof sceneAt>, request: unknown) => [
+  { message: listPage(table, scene, request as never) }
+]
 
 /** Exchanges messages between two nodes until both are idle, and merges the pushed entries. */
 function talk(one: At, other: At, actions: readonly SpreadAction[]): number {
@@ -185,12 +190,10 @@ spreading('a listing merges the highest record of each ref from all nodes', () =
   assert.is(sends(asked).length, 2)
   const answers = sends(asked).flatMap(({ to, message }) => {
     const there = to === peer(1) ? member(1, second) : member(2, other)
-    return sends(onAntiEntropyMessage(there.spread, there.table, scene, peer(0), message as never)).map(
-      (one) => ({
-        to,
-        ...one.message
-      })
-    )
+    return pageFor(there.table, scene, message).map((one) => ({
+      to,
+      ...one.message
+    }))
   })
   const told = answers.flatMap(({ to, ...message }) =>
     onAntiEntropyMessage(asker.spread, asker.table, scene, to, message as never)
@@ -211,8 +214,8 @@ spreading(
     const scene = sceneAt(0)
     const asked = startListing(asker.spread, asker.table, scene, { request: 7, owner: undefined })
     const [listed] = sends(asked).flatMap(({ to, message }) => {
-      const { spread, table } = to === peer(1) ? voter : member(2)
-      const [answer] = sends(onAntiEntropyMessage(spread, table, scene, peer(0), message as never))
+      const { table } = to === peer(1) ? voter : member(2)
+      const [answer] = pageFor(table, scene, message)
       return onAntiEntropyMessage(asker.spread, asker.table, scene, to, answer?.message as never)
     })
     assert.ok(listed?.type === 'refs-listed')
@@ -238,7 +241,7 @@ spreading('a listing verifies each remote record once, and no local one', () => 
   const list = () => {
     const [asked] = startListing(asker.spread, table, scene, { request: 1, owner: undefined })
     const ask = asked?.type === 'send' && asked.message
-    const [page] = sends(onAntiEntropyMessage(carrier.spread, carrier.table, scene, peer(0), ask as never))
+    const [page] = pageFor(carrier.table, scene, ask)
     const [listed] = onAntiEntropyMessage(asker.spread, table, scene, peer(1), page?.message as never)
     return listed?.type === 'refs-listed' ? listed.records.length : undefined
   }
@@ -255,7 +258,7 @@ spreading('a ref that has expired on every carrier is not listed', () => {
     const [asker, carrier] = [member(0, over), member(1, over, other)]
     const [asked] = startListing(asker.spread, asker.table, scene(0), { request: 1, owner: undefined })
     const ask = asked?.type === 'send' && asked.message
-    const [page] = sends(onAntiEntropyMessage(carrier.spread, carrier.table, scene(1), peer(0), ask as never))
+    const [page] = pageFor(carrier.table, scene(1), ask)
     const [listed] = onAntiEntropyMessage(
       asker.spread,
       asker.table,

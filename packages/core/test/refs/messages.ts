@@ -5,6 +5,8 @@ import { REF_MESSAGES, REF_PAGE } from '../../src/refs/messages.ts'
 import { OWNER } from '../support/refs.ts'
 
 const messages = suite('ref messages')
+const mark = { start: '01'.repeat(8), count: 3 }
+const signature = new Uint8Array(64)
 const id = 'a'.repeat(64)
 const bytes = new Uint8Array(200)
 const entry = { records: [{ record: bytes, receipts: [bytes] }] }
@@ -27,6 +29,8 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-next', after: id },
     { type: 'ref-want', ids: [id] },
     { type: 'ref-boot', id, boot: 3, start: '01'.repeat(8) },
+    { type: 'ref-mark', history: [mark], signature, isBehind: true },
+    { type: 'ref-marked', mark, previous: { ...mark, signature } },
     { type: 'ref-booted', id, boot: 3, sequence: 9 },
     { type: 'ref-list', token: 1, owner: OWNER, after: id },
     { type: 'ref-listed', token: 1, records: entry.records, next: undefined },

@@ -25,7 +25,7 @@ reading('an isolated node drafts no record, unless it is the only voter', () => 
     const at = world(count)
     set(at, 0, 1)
     const again = start(0, 2, [...(at.states[0]?.values() ?? [])])
-    const scene = { holders: holdersOf(1), nowMs: 0, apart: true, young: true }
+    const scene = { ...sceneOf(at), holders: holdersOf(1), apart: true, young: true }
     const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(2) }
     const told = onRefEvent(again, scene, { type: 'ref-draft', request: 1, want })
     told.push(...refsTick(again, { ...scene, nowMs: 5_000 }))

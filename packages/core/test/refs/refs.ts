@@ -7,7 +7,7 @@ import type { Refs } from '../../src/refs/state.ts'
 import { electorateOf } from '../../src/refs/table.ts'
 import { become, peer } from '../support/data.ts'
 import { PHOTOS_ID } from '../support/refs.ts'
-import { set, start, tick, world } from '../support/refs-world.ts'
+import { sceneOf, set, start, tick, world } from '../support/refs-world.ts'
 
 const suiteOfRefs = suite('ref protocol')
 
@@ -24,7 +24,7 @@ suiteOfRefs('an update commits, and every node reads it', () => {
 
 suiteOfRefs('messages with invalid signatures are dropped', () => {
   const at = world(3)
-  const scene = { holders: at.holders, nowMs: 0, apart: false, young: false }
+  const scene = sceneOf(at)
   const junk: RefMessage = {
     type: 'ref-take',
     token: 1,

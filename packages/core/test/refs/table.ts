@@ -37,7 +37,7 @@ tables('stored state is loaded with its votes', () => {
   loadRef(other, bytes)
   const again = other.carried.get(first.id)
   assert.is(again?.entry.best?.record.hash, first.hash)
-  assert.equal(again?.ballot, { ...held.ballot, proven: false })
+  assert.equal(again?.ballot, held.ballot)
   assert.ok(checkRefState(bytes, NETWORK, cryptoOf('anybody')))
   assert.not(checkRefState(bytes.slice(1), NETWORK, cryptoOf('anybody')))
   assert.not(checkRefState(bytes, '8'.repeat(32), cryptoOf('anybody')))

@@ -77,33 +77,34 @@ voting('a rolled-back voter does not vote twice', () => {
   at.down.clear()
   assert.is(set(at, 0, 3), 'acknowledged')
   assert.is(set(at, 0, 4), 'acknowledged')
-  assert.ok([...(at.refs[1] as Refs).table.carried.values()].every(({ ballot }) => ballot.floor > 0))
 })
 
 voting('a rolled-back voter does not vote twice after another restart either', () => {
   const at = world(3)
   set(at, 0, 1)
   const old = [...(at.states[1]?.values() ?? [])]
-  at.refs[1] = start(1, 2, old)
+  const voter = at.voters[1]
+  at.refs[1] = start(1, 2, old, at.voters[1])
   assert.is(set(at, 0, 2), 'acknowledged')
   const record = draft(at, 0, 3) as RefRecord
   const rival = signRef({ ...record, root: Uint8Array.of(9) }, cryptoOf(OWNER))
   at.down = new Set([2])
   assert.is(propose(at, 0, record), 'acknowledged')
   at.down = new Set([0])
-  let restored: number | undefined
+  at.voters[1] = voter
   for (const boot of [2, 3, 4]) {
-    at.refs[1] = start(1, boot, old, restored)
+    at.refs[1] = start(1, boot, old, at.voters[1])
     propose(at, 2, rival)
     for (let i = 0; i < 20; i++) tick(at, 500)
     assert.is.not(outcome(at), 'acknowledged', `start ${boot}`)
-    for (const one of at.told) if (one.type === 'keep-boot') restored = one.restored
   }
   at.down.clear()
+  for (let i = 0; i < 4; i++) tick(at, 1_000)
   assert.is(set(at, 0, 4), 'acknowledged')
   assert.is(set(at, 0, 5), 'acknowledged')
-  at.refs[1] = start(1, 5, [...(at.states[1]?.values() ?? [])], restored)
+  at.refs[1] = start(1, 5, [...(at.states[1]?.values() ?? [])], at.voters[1])
   at.down = new Set([0])
+  for (const ms of [0, 250]) tick(at, ms)
   set(at, 2, 6)
   for (let i = 0; i < 4; i++) tick(at, 250)
   assert.is(outcome(at), 'acknowledged', 'what it voted for since then is on its disk')
@@ -152,7 +153,7 @@ voting('a commit survives all nodes crashing before they store the receipts', ()
   set(at, 0, 1)
   tick(at, 5_000)
   assert.is(set(at, 0, 2), 'acknowledged')
-  at.refs = at.states.map((states, n) => start(n, 2, [...states.values()]))
+  at.refs = at.states.map((states, n) => start(n, 2, [...states.values()], at.voters[n]))
   const id = [...(at.states[1] as Map<string, Uint8Array>).keys()][0] as string
   at.told.length = 0
   const ask = { type: 'ref-read', request: 4, id, latest: false } as const

@@ -3,12 +3,15 @@ import { type PeerId, type RefRecord, type RefWant, signRef } from '@cairn/core'
 import { setClock } from '../../src/refs/gc.ts'
 import { createRefs, onRefEvent, onRefMessage, refsTick } from '../../src/refs/refs.ts'
 import type { RefAction, RefScene, Refs } from '../../src/refs/state.ts'
+import { witnessOf } from '../../src/refs/voter-state.ts'
 import { holdersOf, peer } from './data.ts'
 import { cryptoOf, NETWORK, OWNER } from './refs.ts'
 
 export interface World {
   refs: Refs[]
   states: Map<string, Uint8Array>[]
+  /** Each member's stored voter state. */
+  voters: (Uint8Array | undefined)[]
   holders: ReturnType<typeof holdersOf>
   nowMs: number
   told: RefAction[]
@@ -26,7 +29,7 @@ export interface World {
 }
 
 export function sceneOf({ holders, nowMs, young }: World): RefScene {
-  return { holders, nowMs, apart: false, young }
+  return { holders, nowMs, apart: false, young, supports: () => true }
 }
 
 export function world(count: number): World {
@@ -35,17 +38,23 @@ export function world(count: number): World {
   const writes = states.map(() => 0)
   const none = { writes, told: [], waiting: [], failing: new Set<number>(), sent: [], young: false }
   const down = new Set<number>()
-  return { refs, states, holders: holdersOf(count), nowMs: 0, slowDisk: false, down, ...none }
+  const at = { refs, states, voters: [], holders: holdersOf(count), nowMs: 0, slowDisk: false, down, ...none }
+  // The members have exchanged their marks, as they do when they start.
+  for (const [n, { voter }] of refs.entries())
+    for (const other of refs.keys()) if (other !== n) witnessOf(voter, peer(other))
+  tick(at, 0)
+  at.sent.length = 0
+  return at
 }
 
 let starts = 0
 /** The key that all members have. */
 export const SHARED = 'shared' as PeerId
 
-export function start(n: number, boot: number, states: readonly Uint8Array[], restored?: number): Refs {
+export function start(n: number, boot: number, states: readonly Uint8Array[], voter?: Uint8Array): Refs {
   const table = { self: peer(n), crypto: cryptoOf(peer(n)), replicas: 3 }
   const start = (++starts).toString(16).padStart(16, '0')
-  const refs = createRefs({ network: NETWORK, boot, restored, start, states, shared: SHARED }, table, 0)
+  const refs = createRefs({ network: NETWORK, boot, voter, start, states, shared: SHARED }, table, 0)
   setClock(refs.upkeep, 5, 0)
   return refs
 }
@@ -68,6 +77,13 @@ export function perform(at: World, n: number, actions: readonly RefAction[]): vo
       }
       if (at.slowDisk) at.waiting.push(done)
       else done()
+    } else if (action.type === 'keep-boot') {
+      at.voters[n] = action.bytes
+      perform(
+        at,
+        n,
+        onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-kept', token: action.token, atMs: 5 })
+      )
     } else at.told.push(action)
   }
 }

@@ -7,6 +7,8 @@
 import {
   COPIES_NAME,
   type Codec,
+  canVote,
+  catchingUp,
   counted,
   DATA_LIMITS,
   DIRECTORY_NAME,
@@ -78,7 +80,7 @@ export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] 
     return entry.forks.length > 0 || isStoredBy(refs.table, holders, entry.id, shell.id)
   })
   const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false
-  const all = refProblems(current, (peer) => online.has(peer), isGone)
+  const all = refProblems(current, (peer, id) => online.has(peer) && canVote(refs, peer, id), isGone)
   // Only its owner can update or recover a name that belongs to one node's key.
   return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
 }
@@ -96,7 +98,13 @@ export async function nameProblems(
   }
   const answers = await askNodes(peers, ask)
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
-  const reported = [...answers.values()].flat().filter((one) => isConfirmedProblem(one, hasAnswered))
+  const behind = catchingUp(shell.core.refs)
+  // A node that reports its own vote as missing is catching up on that name.
+  const reported = [...answers].flatMap(([by, all]) =>
+    all.filter((one) =>
+      isConfirmedProblem(one, (peer) => hasAnswered(peer) && peer !== by && !behind.includes(peer))
+    )
+  )
   const found = [...reported, ...localProblems(shell, without)]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)

@@ -31,6 +31,10 @@ const HEAD_BYTES = DIGEST_BYTES + LENGTH_BYTES + ID_BYTES
 const FILE_BYTES = 1024 * 1024
 /** Limit of all log files while checkpoints fail. Above twice the backlog, which a rotation copies. */
 const ALL_BYTES_MAX = 256 * FILE_BYTES
+/** More zeros than a record ends in. A file system leaves them where it has extended a file before a crash. */
+const ZEROS_MIN = 16
+/** Bytes searched for a valid record after an invalid one. Above the record of a ref. */
+const SCAN_BYTES_MAX = 64 * 1024
 /** Tombstone for a ref that was handed over, so that replay does not restore it. */
 export const DROPPED = new Uint8Array(0)
 /** The id of a record of blocks. No ref has it. */
@@ -44,6 +48,12 @@ const blocksCodec = struct({
   blocks: list(struct({ key: blockKeyCodec, bytes: anyBytes, claim: claimCodec }), ALL_BYTES_MAX)
 })
 
+/** A log file, and the bytes of it that are durable. */
+export interface JournalPosition {
+  number: number
+  size: number
+}
+
 export interface RefJournal {
   /** Resolves once this is durable. @throws CairnError FULL while too much awaits a checkpoint */
   add(id: string, bytes: Uint8Array): Promise<void>
@@ -53,6 +63,8 @@ export interface RefJournal {
   blocksSynced(): Promise<void>
   /** Bytes of blocks that are not durable yet. */
   unsyncedBytes(): number
+  /** Undefined if nothing was written since the last rotation. */
+  position(): JournalPosition | undefined
   /** Whether the log file is due for rotation by `turn`. @param carried bytes that would be copied */
   isLong(carried?: number): boolean
   /**
@@ -82,6 +94,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
   /** Records of blocks whose write has failed. */
   let failed: Buffer[] = []
   let unsynced = 0
+  let synced: JournalPosition | undefined
   let writing: Promise<void> | undefined
   const sizeOf = (one: number): number => sizes.get(one) ?? 0
   const isFull = (): boolean => [...sizes.values()].reduce((sum, size) => sum + size, 0) >= bytesMax
@@ -107,6 +120,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
       await handle.datasync()
     })
     if (isNew) await syncDirectory(directory)
+    synced = { number: present, size: size + bytes.length }
   }
   const writeAll = async (): Promise<void> => {
     await undefined // a vote follows its blocks in the same tick, and shares their sync
@@ -150,6 +164,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
       if (unsynced > 0) await append(Buffer.alloc(0), false)
     },
     unsyncedBytes: () => unsynced,
+    position: () => (synced?.number === number ? synced : undefined),
     isLong: (carried = 0) => sizeOf(number) > FILE_BYTES + 2 * carried || isFull(),
     turn() {
       const before = number++
@@ -185,6 +200,10 @@ export interface Replayed {
   blocks: LoggedBlock[]
   /** The number after that of the last file. */
   next: number
+  /** The bytes of valid records in each file, by its number. */
+  sizes: Map<number, number>
+  /** Whether a file has an invalid record that no crash explains. */
+  isDamaged: boolean
 }
 
 export async function readJournals(directory: string): Promise<Replayed['states']> {
@@ -195,23 +214,51 @@ export async function readJournals(directory: string): Promise<Replayed['states'
 export async function replayJournals(directory: string): Promise<Replayed> {
   const found = new Map<string, Uint8Array>()
   const blocks: LoggedBlock[][] = []
+  const sizes = new Map<number, number>()
   let next = 1
+  let isDamaged = false
   for (const name of (await readdir(directory)).sort()) {
     if (!FILE.test(name)) continue
     next = Number.parseInt(name, 10) + 1
     const all = (await readIfExists(join(directory, name))) ?? Buffer.alloc(0) // a running node removes them
-    for (let at = 0; at + HEAD_BYTES <= all.length; ) {
-      const end = at + HEAD_BYTES + all.readUInt32BE(at + DIGEST_BYTES)
-      const record = all.subarray(at, end)
-      if (end > all.length || !record.subarray(0, DIGEST_BYTES).equals(digestOf(record))) break
+    let at = 0
+    for (let record = recordAt(all, at); record !== undefined; record = recordAt(all, at)) {
       const id = record.toString('hex', DIGEST_BYTES + LENGTH_BYTES, HEAD_BYTES)
       if (id === BLOCKS_ID) blocks.push(readBlocks(record.subarray(HEAD_BYTES), name))
       else if (record.length === HEAD_BYTES) found.delete(id)
       else found.set(id, record.subarray(HEAD_BYTES))
-      at = end
+      at += record.length
     }
+    sizes.set(next - 1, at)
+    isDamaged ||= !isTornWrite(all.subarray(at))
   }
-  return { states: found, blocks: blocks.flat(), next }
+  return { states: found, blocks: blocks.flat(), next, sizes, isDamaged }
+}
+
+const endOf = (all: Buffer, at: number): number =>
+  at + HEAD_BYTES + (at + HEAD_BYTES > all.length ? 0 : all.readUInt32BE(at + DIGEST_BYTES))
+
+function recordAt(all: Buffer, at: number): Buffer | undefined {
+  if (endOf(all, at) > all.length) return undefined
+  const record = all.subarray(at, endOf(all, at))
+  return record.subarray(0, DIGEST_BYTES).equals(digestOf(record)) ? record : undefined
+}
+
+/**
+ * Whether the rest of a file is what a crash leaves: a record that is cut short or ends in zeros, and no valid
+ * one after it. A record with a damaged length looks cut short, but is valid with the length that remains.
+ */
+function isTornWrite(rest: Buffer): boolean {
+  if (rest.length < HEAD_BYTES) return true
+  const written = rest.findLastIndex((byte) => byte !== 0) + 1
+  if (endOf(rest, 0) <= rest.length && rest.length - written < ZEROS_MIN) return false
+  const resized = Buffer.from(rest)
+  resized.writeUInt32BE(rest.length - HEAD_BYTES, DIGEST_BYTES)
+  if (recordAt(resized, 0) !== undefined) return false
+  for (let at = HEAD_BYTES; at + HEAD_BYTES <= Math.min(written, SCAN_BYTES_MAX); at++) {
+    if (rest.readUInt32BE(at + DIGEST_BYTES) > 0 && recordAt(rest, at) !== undefined) return false
+  }
+  return true
 }
 
 function readBlocks(bytes: Uint8Array, file: string): LoggedBlock[] {

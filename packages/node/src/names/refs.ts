@@ -113,7 +113,7 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
       background(state, files.drop(action.id))
       return
     case 'keep-boot':
-      background(state, files.keepBoot(action.boot, action.restored))
+      background(state, confirm(state, action.token, files.keepBoot(action.boot, action.bytes)))
       return
     case 'tidy-ref':
       background(state, tidy(state, action))

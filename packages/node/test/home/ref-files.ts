@@ -1,4 +1,14 @@
-import { cp, mkdir, open as openFile, readdir, readFile, rmdir, writeFile } from 'node:fs/promises'
+import {
+  cp,
+  mkdir,
+  open as openFile,
+  readdir,
+  readFile,
+  rm,
+  rmdir,
+  truncate,
+  writeFile
+} from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { cidOf, keyOf } from '@cairn/blocks'
 import { CairnError, type Crypto, type LoggedBlock, recordsInState } from '@cairn/core'
@@ -10,7 +20,7 @@ import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
 import { openRefFiles, type RefFiles } from '../../src/home/ref-files.ts'
 import { readJournals } from '../../src/home/ref-journal.ts'
 import { temporary } from '../support/home.ts'
-import { openNodes } from '../support/nodes.ts'
+import { eventually, openNodes } from '../support/nodes.ts'
 
 const STATES = 4
 
@@ -85,9 +95,10 @@ files('durable state survives a kill at any point of the next record', async () 
     for (const part of [0, 1, 11, 12, 43, 44, more.length >> 1, more.length - 1, more.length]) {
       await writeFile(join(home.directory, name), Buffer.concat([kept, more.subarray(0, part)]))
       const again = await open(home.path)
+      assert.is(again.options.restored, undefined, 'a torn write is no damage')
       assert.equal(sequencesOf(again), [part === more.length ? 3 : 2], `${part} bytes`)
       const left = await readdir(home.directory)
-      assert.equal(left.sort(), [`${id}.ref`, 'boot'].sort(), 'the files have all of it')
+      assert.equal(left.sort(), [`${id}.ref`, 'boot', 'manifest'].sort(), 'the files have all of it')
     }
   } finally {
     for (const one of [home, next]) await one[Symbol.asyncDispose]()
@@ -100,7 +111,7 @@ files('temporary files of a killed node are removed', async () => {
     for (const name of [`.${id}.ref.0123456789ab`, `${id.slice(0, 32)}.0.leaves.ending`])
       await writeFile(join(home.directory, name), 'a part')
     await open(home.path)
-    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot'].sort())
+    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot', 'manifest'].sort())
   } finally {
     await home[Symbol.asyncDispose]()
   }
@@ -113,7 +124,7 @@ files('after a clean stop the files are complete, for versions without the journ
     await running.close()
   })
   try {
-    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot'].sort())
+    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot', 'manifest'].sort())
     assert.equal(new Uint8Array(await readFile(join(home.directory, `${id}.ref`))), new Uint8Array(third))
   } finally {
     await home[Symbol.asyncDispose]()
@@ -146,8 +157,7 @@ files('state that is only in a file survives replay', async () => {
 files('a name that is carried again before its file is gone keeps it', async () => {
   const home = await killed(async (running) => {
     await running.keep(id, first)
-    // The checkpoint is written before the file of the handed-over name is deleted.
-    await Promise.all([running.keepBoot(2, undefined), running.drop(id), running.keep(id, second)])
+    await Promise.all([running.drop(id), running.keep(id, second)])
     await running.close()
   })
   try {
@@ -157,11 +167,11 @@ files('a name that is carried again before its file is gone keeps it', async () 
   }
 })
 
-files('the result of rollback detection survives a restart', async () => {
-  const home = await killed((running) => running.keepBoot(7, 5))
+files('the voter state survives a restart', async () => {
+  const home = await killed((running) => running.keepBoot(7, Buffer.from('state')))
   try {
-    const { boot, restored } = (await open(home.path)).options
-    assert.equal({ boot, restored }, { boot: 8, restored: 5 })
+    const { boot, restored, voter } = (await open(home.path)).options
+    assert.equal([boot, restored, `${voter}`], [8, undefined, 'state'])
   } finally {
     await home[Symbol.asyncDispose]()
   }
@@ -184,7 +194,53 @@ files('a damaged file is reported, also beside a journal', async () => {
   try {
     await writeFile(join(home.directory, `${id}.ref`), last.subarray(0, 99))
     const { options } = await open(home.path)
-    assert.equal([options.states.length, options.lost], [0, [id]])
+    assert.equal([options.states.length, options.lost], [1, [id]])
+  } finally {
+    await home[Symbol.asyncDispose]()
+  }
+})
+
+async function flip(path: string, at: number): Promise<void> {
+  const bytes = await readFile(path)
+  await writeFile(path, bytes.with(at, (bytes.at(at) as number) ^ 1))
+}
+
+const JOURNAL = '00000001.journal'
+const DAMAGES: Record<string, (pathOf: (name: string) => string) => Promise<void>> = {
+  'a byte of the ballot, which no signature covers': (pathOf) => flip(pathOf(`${id}.ref`), -2),
+  'a deleted file': (pathOf) => rm(pathOf(`${id}.ref`)),
+  'an empty file': (pathOf) => truncate(pathOf(`${id}.ref`)),
+  'an older file': (pathOf) => writeFile(pathOf(`${id}.ref`), first),
+  'a deleted manifest': (pathOf) => rm(pathOf('manifest')),
+  'a byte of the manifest': (pathOf) => flip(pathOf('manifest'), 20),
+  'a byte of the voter state': (pathOf) => flip(pathOf('voter'), -1),
+  'a deleted log': (pathOf) => rm(pathOf(JOURNAL)),
+  'a truncated log': (pathOf) => truncate(pathOf(JOURNAL), 100),
+  "a byte of the log's last record": (pathOf) => flip(pathOf(JOURNAL), -50),
+  "the length of the log's last record": (pathOf) => flip(pathOf(JOURNAL), -last.length - 35),
+  'the length of an earlier record': (pathOf) => flip(pathOf(JOURNAL), -last.length - 44 - third.length - 35)
+}
+
+files('any damage is reported until the voter state has recorded it, and a kill is none', async () => {
+  const home = await killed(async (running, directory) => {
+    await running.keepBoot(1, first)
+    await running.keep(id, second)
+    await eventually(async () => (await readdir(directory)).includes(`${id}.ref`), 'a checkpoint')
+    await running.drop('0'.repeat(64)) // writes the manifest after the checkpoint
+    for (const state of [third, last]) await running.keep(id, state)
+  })
+  const isReported = async (path: string) => (await open(path)).options.restored !== undefined
+  try {
+    for (const [name, damage] of Object.entries(DAMAGES)) {
+      const copy = join(home.path, 'copy')
+      await rm(copy, { recursive: true, force: true })
+      await cp(home.directory, join(copy, 'refs'), { recursive: true })
+      await damage((file) => join(copy, 'refs', file))
+      assert.equal([await isReported(copy), await isReported(copy)], [true, true], name)
+      await (await open(copy)).keepBoot(9, first)
+      assert.not(await isReported(copy), name)
+    }
+    assert.not(await isReported(home.path))
   } finally {
     await home[Symbol.asyncDispose]()
   }
@@ -236,7 +292,7 @@ files('a vote is never durable without the blocks before it, also if their write
   }, FULL_STORE)
   try {
     assert.equal(await replayed(home.path), ['own'])
-    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot'].sort())
+    assert.equal((await readdir(home.directory)).sort(), [`${id}.ref`, 'boot', 'manifest'].sort())
   } finally {
     await home[Symbol.asyncDispose]()
   }

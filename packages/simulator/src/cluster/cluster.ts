@@ -62,6 +62,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const role = roleOf(options, node, life)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
       if (directory !== undefined) facts.version = withFeatures('0.2.0')
+      else if (role === undefined) facts.version += '+v'
       facts.version = options.version?.(node) ?? facts.version
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }

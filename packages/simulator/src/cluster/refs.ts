@@ -45,11 +45,12 @@ export function createRefWorld(nodes: number): RefWorld {
 export function refsOf(world: RefWorld, node: number): RefOptions {
   const disk = world.disks[node] as RefWorld['disks'][0]
   const start = (++world.starts).toString(16).padStart(16, '0')
-  const { restored, states } = disk
+  const { restored, voter, states } = disk
   return {
     network: NETWORK,
     boot: ++disk.boot,
     restored,
+    voter,
     start,
     states: [...states.values()],
     shared: SHARED
@@ -78,8 +79,10 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
       disk.states.delete(action.id)
       return
     case 'keep-boot':
-      disk.boot = Math.max(disk.boot, action.boot)
-      disk.restored = action.restored
+      later(cluster, node, KEEP_MS, () => {
+        Object.assign(disk, { boot: action.boot, voter: action.bytes, restored: undefined })
+        feed(cluster, node, { type: 'ref-kept', token: action.token, atMs: cluster.nowMs })
+      })
       return
     case 'renew-ref':
       if (action.name === DIRECTORY_NAME) reconfigure(cluster, node, action)

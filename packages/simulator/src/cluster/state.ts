@@ -32,7 +32,7 @@ export interface ClusterOptions extends MembersOptions {
   capacity?: (node: number) => number
   zone?: (node: number) => string | undefined
   /** The version that a node gossips, with its features. */
-  version?: (node: number) => string
+  version?: (node: number) => string | undefined
   /** Per-node overrides of the settings. */
   configOf?: (node: number) => Partial<Config>
   /** The incarnation that a starting node remembers. By default, its restart count. */
@@ -180,8 +180,17 @@ export interface MirrorWorld {
   readonly waiting: Map<string, (found: boolean) => void>
 }
 
+/** What a node stores of the ref protocol. */
+export interface RefDisk {
+  boot: number
+  /** Set if the storage has found damage. */
+  restored: number | undefined
+  voter?: Uint8Array | undefined
+  states: Map<string, Uint8Array>
+}
+
 export interface RefWorld {
-  readonly disks: { boot: number; restored: number | undefined; states: Map<string, Uint8Array> }[]
+  readonly disks: RefDisk[]
   /** The members that each node has stored for its next run. */
   readonly remembered: Map<number, (CoreEvent & { type: 'remember' })['members']>
   /** The number of starts of all nodes so far. */

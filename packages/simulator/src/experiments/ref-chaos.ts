@@ -185,7 +185,7 @@ function restore(chaos: RefChaos, node: number): void {
   const others = [...cluster.nodes.keys()].filter((other) => other !== node)
   const [deaf = 0] = worst ? others.splice(pick(random, others.length), 1) : []
   const heard = worst ? others[pick(random, others.length)] : undefined
-  const backup = { boot: disk.boot, restored: disk.restored, states: new Map(disk.states) }
+  const backup = { boot: disk.boot, voter: disk.voter, states: new Map(disk.states) }
   runTo(cluster, cluster.nowMs + 4_000)
   // Start a run whose votes are then lost: only then does the backup belong to an earlier run.
   start(chaos, node)
@@ -197,7 +197,7 @@ function restore(chaos: RefChaos, node: number): void {
   kill(cluster, node)
   disk.states.clear()
   for (const [id, bytes] of backup.states) disk.states.set(id, bytes)
-  if (bug !== 'old-disk-unnoticed') Object.assign(disk, { boot: backup.boot, restored: backup.restored })
+  if (bug !== 'old-disk-unnoticed') Object.assign(disk, { boot: backup.boot, voter: backup.voter })
   if (heard !== undefined) {
     kill(cluster, heard)
     heal(cluster.network)

@@ -86,12 +86,12 @@ function forgotten(bug?: RefBug, isRestored = false): string[] {
   const [held] = [...(cluster.cores[0]?.refs.table.carried.values() ?? [])]
   const [a, b, c] = (held?.entry.best?.record.electorate ?? []).map(nodeOf) as [number, number, number]
   const disk = cluster.refs.disks[b] as (typeof cluster.refs.disks)[0]
-  const backup = { boot: disk.boot, states: new Map(disk.states) }
+  // Node `c` can then propose without a quorum read.
+  set(c, 5, 10_000)
+  const backup = { boot: disk.boot, voter: disk.voter, states: new Map(disk.states) }
   restart(cluster, b)
   joinOthers(cluster, b)
   runTo(cluster, cluster.nowMs + 2_000)
-  // Its first vote shows the others the new boot counter, and `c` can then propose without a quorum read.
-  set(c, 5, 10_000)
   partition(cluster.network, [[c]])
   set(c, 2, 100)
   set(a, 3, 500)
@@ -99,7 +99,7 @@ function forgotten(bug?: RefBug, isRestored = false): string[] {
   for (const node of [a, b]) kill(cluster, node)
   if (isRestored || bug === 'forgets-votes') disk.states.clear()
   if (isRestored) for (const [id, bytes] of backup.states) disk.states.set(id, bytes)
-  if (isRestored && bug === undefined) disk.boot = backup.boot
+  if (isRestored && bug === undefined) Object.assign(disk, { boot: backup.boot, voter: backup.voter })
   heal(cluster.network)
   restart(cluster, b)
   joinOthers(cluster, b)
@@ -108,8 +108,8 @@ function forgotten(bug?: RefBug, isRestored = false): string[] {
   return wrongs(chaos)
 }
 
-checker('the checker finds the deliberate bug forgets-votes', () => {
-  assert.ok(forgotten('forgets-votes').length > 0)
+checker('a voter that has lost its files unnoticed learns that from its own receipts', () => {
+  assert.equal(forgotten('forgets-votes'), [])
 })
 
 checker('the checker finds the deliberate bug keeps-late', () => {

@@ -17,7 +17,7 @@ export const START_BYTES = 8
 /** Boot counters stored per ref: enough for two configurations. */
 export const BOOTS_MAX = 64
 
-/** The floor of a voter whose stored ballot was damaged. It abstains until the other voters have answered. */
+/** The floor of a voter that has lost state, until it has copied the name from enough of the other voters. */
 export const LOST_FLOOR = Number.MAX_SAFE_INTEGER
 
 /** A voter's durable state for one ref. */
@@ -26,15 +26,10 @@ export interface Ballot {
   vote: { epoch: number; sequence: number; hash: string } | undefined
   /** It does not vote below this sequence, because it may have done so before its disk was restored. */
   floor: number
-  /**
-   * The last boot counter seen from each peer voter and, for this node, the boot in which it last passed
-   * rollback detection.
-   */
+  /** The last boot counter seen from each voter of version 0.2.0. */
   boots: Map<PeerId, number>
   /** The answer given to each peer voter's first question in its current run. Not stored. */
   asked: Map<PeerId, { start: string; known: number }>
-  /** Whether rollback detection has passed in this run. Not stored. */
-  proven: boolean
 }
 
 /** The entry and the ballot of one ref, as they are on disk. */
@@ -49,7 +44,7 @@ export const REF_STATE_VERSION = 1
 export type RefState = Decoded<typeof refStateCodec>
 
 export function newBallot(): Ballot {
-  return { vote: undefined, floor: 0, boots: new Map(), asked: new Map(), proven: false }
+  return { vote: undefined, floor: 0, boots: new Map(), asked: new Map() }
 }
 
 /** Reason for a refusal. `unproven` is temporary; with the others, the voter knows conflicting records. */
@@ -101,7 +96,7 @@ function isBacked(entry: RefEntry, record: RefRecord, self: PeerId): boolean {
 }
 
 /** Whether a record begins an epoch. Its voters accept it whatever came before. */
-function isRecovery({ epoch, sequence, since }: RefRecord): boolean {
+export function isRecovery({ epoch, sequence, since }: RefRecord): boolean {
   return epoch > 0 && sequence === since
 }
 

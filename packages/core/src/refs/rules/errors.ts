@@ -8,6 +8,8 @@ export interface QuorumCount {
   /** Voters that gossip reports as online. One that has just failed is still counted. */
   readonly online: number
   readonly voters: number
+  /** Online voters that do not count, because they are catching up. */
+  readonly behind?: number
   /** False if this node has no record of the name, and so cannot tell whether it exists. */
   readonly isKnown: boolean
   /** Whether the counts are those of the directory, which decides whether an unknown name exists. */
@@ -24,9 +26,10 @@ export function noQuorum(written: string, outcome: string, count?: QuorumCount):
   })
 }
 
-function countText({ online, voters }: QuorumCount): string {
+function countText({ online, voters, behind }: QuorumCount): string {
   const needed = Math.floor(voters / 2) + 1
   const text = `${online} of ${voters} voters online, ${needed} needed`
+  if (behind !== undefined) return `${text}, but ${behind} cannot vote before catching up with the others`
   return online < needed ? text : `${text}, but too few answered in time`
 }
 

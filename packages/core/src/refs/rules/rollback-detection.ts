@@ -1,108 +1,61 @@
 /**
- * Rollback detection. Before its first vote in a run, a voter asks its peers for the highest boot counter
- * that they have seen from it. A later one means that its disk was restored and it has forgotten votes. It
- * then abstains wherever it may have voted, up to a floor derived from the peers' votes. Later runs have
- * higher counters again, so it stores that the rollback happened, and with each ballot the boot in which it
- * last passed this check.
+ * Rollback detection. A node's disk holds the history of its runs, and each peer stores the last mark that
+ * the node has announced. A mark is durable before it is announced, so one that is missing from the history
+ * proves that the disk is older than what the node has done. Marks are signed, so no peer can invent one.
  */
 
 import type { PeerId } from '../../base/block.ts'
+import { toUtf8 } from '../../base/bytes.ts'
+import { bool, bytes, type Decoded, hex, list, struct, u8, varint } from '../../base/codec.ts'
+import { SIGNATURE_BYTES } from '../../base/crypto.ts'
 import { evictOldest } from '../../base/lru.ts'
-import { type Ballot, BOOTS_MAX } from './ballot.ts'
-import { majorityOf, type RefRecord } from './record.ts'
+import { peerIdCodec } from '../../membership/member.ts'
+import { type Ballot, BOOTS_MAX, START_BYTES } from './ballot.ts'
 
-/** Wait for a majority of the voters, this node included, ms. */
-export const PROOF_WAIT_MS = 700
-/**
- * Wait for the rest once a majority reports no later boot, ms. Short, so that a frozen voter delays nobody.
- */
-export const REST_WAIT_MS = 250
+/** Runs in a history. A peer that has missed more restarts than this cannot detect a rollback. */
+export const RUNS_MAX = 64
+/** Peers whose marks a node stores, at about 130 bytes each. */
+export const MARKS_MAX = 1_024
 
-export interface Told {
-  /** The highest boot counter that the peer had seen from this node before this question. */
-  boot: number
-  /** The sequence of its highest vote. */
-  sequence: number
+const MARK = { start: hex(START_BYTES), count: varint }
+/** A point in a node's history: the random id of a run, and a counter that rises within and across runs. */
+export const markCodec = struct(MARK)
+export type Mark = Decoded<typeof markCodec>
+
+export const signedMarkCodec = struct({ ...MARK, signature: bytes(SIGNATURE_BYTES) })
+export type SignedMark = Decoded<typeof signedMarkCodec>
+
+/** The last mark of each run, oldest first. */
+export const historyCodec = list(markCodec, RUNS_MAX)
+
+/** A node's history and its peers' marks, as they are on disk. */
+export const voterStateCodec = struct({
+  version: u8,
+  isBehind: bool,
+  history: historyCodec,
+  marks: list(struct({ peer: peerIdCodec, mark: signedMarkCodec }), MARKS_MAX)
+})
+export const VOTER_STATE_VERSION = 1
+
+export function markStatement(network: string, { start, count }: Mark): Uint8Array {
+  return toUtf8(`cairn/mark/1\n${network}\n${start}\n${count}`)
 }
 
-export interface Proof {
-  readonly told: Map<PeerId, Told>
-  readonly askedMs: number
-  /** When to judge again if nobody else answers. */
-  againAtMs: number
+/** Whether the history has reached this mark, or is too short to tell. */
+export function includesMark(history: readonly Mark[], mark: Mark): boolean {
+  if (history.some(({ start, count }) => start === mark.start && count >= mark.count)) return true
+  return history.length >= RUNS_MAX && history.every(({ count }) => count > mark.count)
 }
 
-export type Finding =
-  | { type: 'wait' }
-  /** No rollback. */
-  | { type: 'sound' }
-  /** The disk was restored. From this sequence on, no vote was forgotten. */
-  | { type: 'floor'; sequence: number; boot: number }
-  /** Too few peers have answered to rule out a rollback, or to bound it. This node cannot vote yet. */
-  | { type: 'unknown' }
-
-export function newProof(nowMs: number): Proof {
-  return { told: new Map(), askedMs: nowMs, againAtMs: nowMs + REST_WAIT_MS }
-}
-
-/** The other voters on a record. */
-export function peerVotersOf({ voters }: Pick<RefRecord, 'voters'>, self: PeerId): PeerId[] {
-  const groups = voters.filter((group) => group.includes(self))
-  return [...new Set(groups.flat())].filter((peer) => peer !== self)
-}
-
-/** The asking voter's own state. */
-interface Asker {
-  self: PeerId
-  boot: number
-  /** The first boot after the disk was restored, if it ever was. */
-  restored?: number | undefined
-  /** The last boot in which it passed rollback detection for this ref. */
-  proven?: number | undefined
-  /** Whether its votes on this ref were damaged. */
-  lost?: boolean
-  isLiving?: (peer: PeerId) => boolean
-}
-
-export function findingOf(
-  proof: Proof,
-  record: Pick<RefRecord, 'voters' | 'sequence'>,
-  { self, boot, restored = Infinity, proven = 0, lost = false, isLiving = () => true }: Asker,
-  nowMs: number
-): Finding {
-  const groups = record.voters.filter((group) => group.includes(self))
-  const heard = (group: readonly PeerId[]) => group.filter((peer) => proof.told.has(peer)).length
-  const all = groups.every((group) => heard(group) === group.length - 1)
-  const isSilent = (peer: PeerId) => peer !== self && !proof.told.has(peer) && isLiving(peer)
-  const waitedMs = nowMs - proof.askedMs
-  const told = [...proof.told.values()]
-  const latest = latestOf(proof)
-  const isAsLeft = latest < boot && (latest < restored || latest <= proven) && !lost
-  const majority = groups.every((group) => heard(group) + 1 >= majorityOf(group))
-  // Once a majority has answered, dead voters are not awaited.
-  const rest = groups.some((group) => group.some(isSilent)) ? REST_WAIT_MS : 0
-  if (!all && waitedMs < (isAsLeft && majority ? rest : PROOF_WAIT_MS)) return { type: 'wait' }
-  if (isAsLeft) return { type: majority ? 'sound' : 'unknown' }
-  // This many peers intersect every majority that may have committed a forgotten vote.
-  const enough = groups.every((group) => heard(group) >= group.length - majorityOf(group) + 1)
-  const highest = told.reduce((most, one) => Math.max(most, one.sequence), record.sequence - 1)
-  if (!enough || highest > record.sequence) return { type: 'unknown' }
-  return { type: 'floor', sequence: above(highest, 2), boot: Math.max(above(latest, 1), boot) }
-}
-
-/** The highest boot counter that any peer has seen from the asker. */
-export function latestOf({ told }: Proof): number {
-  return [...told.values()].reduce((most, { boot }) => Math.max(most, boot), 0)
-}
-
-/** Saturating addition: peers may report any number, and the result must fit a message. */
-function above(told: number, by: number): number {
-  return Math.min(Number.MAX_SAFE_INTEGER, told + by)
+/** The history with this mark as its latest. */
+export function withMark(history: readonly Mark[], { start, count }: Mark): Mark[] {
+  return [...history.filter((one) => one.start !== start), { start, count }].slice(-RUNS_MAX)
 }
 
 /**
- * Records a peer's boot counter and returns the highest one seen before. A repeated question from the same
- * start gets the same answer, so that a retransmission does not look like a rollback.
+ * Version 0.2.0 detects a rollback per name, by boot counters. Records a peer's counter and returns the
+ * highest one seen before. A repeated request from the same start gets the same answer, so that a
+ * retransmission does not look like a rollback.
  */
 export function noteBoot(
   { boots, asked }: Ballot,
@@ -115,13 +68,8 @@ export function noteBoot(
   asked.delete(peer)
   asked.set(peer, { start, known })
   evictOldest(asked, BOOTS_MAX)
-  if (boot > known) noteStart({ boots }, peer, boot)
-  return known
-}
-
-/** Stores a peer's boot counter, or the boot in which this node last passed rollback detection. */
-export function noteStart({ boots }: Pick<Ballot, 'boots'>, peer: PeerId, boot: number): void {
   boots.delete(peer)
-  boots.set(peer, boot)
+  boots.set(peer, Math.max(boot, known))
   evictOldest(boots, BOOTS_MAX)
+  return known
 }

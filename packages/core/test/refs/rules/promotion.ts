@@ -35,7 +35,7 @@ promotion('a promoted ref is a first record of another owner, committed by one n
   assert.is.not(promoted.id, from.id)
   const read = readRef(promoted.bytes, NETWORK, cryptoOf('any'))
   const proposal = { record: read, chain: [] }
-  const ballot = { ...newBallot(), proven: true }
+  const ballot = newBallot()
   assert.equal(judge(ballot, emptyEntry(read.id), proposal, SELF), { type: 'vote' })
   assert.equal(judge(ballot, emptyEntry(read.id), proposal, 'a' as PeerId).type, 'refuse')
 })

@@ -1,0 +1,226 @@
+/**
+ * Catch-up of a node that has lost state. It lists the names of every online node and copies their entries,
+ * with requests that every version answers. It is behind until that covers the directory, and so all names.
+ * Each name then gets a floor (`rules/catch-up.ts`), and copying goes on for those that it still blocks.
+ */
+import type { PeerId } from '../base/block.ts'
+import { livingMembers } from '../placement/holders.ts'
+import { canVote } from './eligibility.ts'
+import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
+import { isRecovery, LOST_FLOOR } from './rules/ballot.ts'
+import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './rules/catch-up.ts'
+import { hasMajorities, isListedEntry, registrarGroups } from './rules/directory.ts'
+import { type RefEntry, recordsOf } from './rules/entry.ts'
+import { claimedRefId, compareRefs, type RefRecord } from './rules/record.ts'
+import { keep, keepDue, keepSoon, type RefAction, type RefScene, type Refs, take } from './state.ts'
+import { directoryRecord, type HeldRef, holdRef, isStoredBy, knownRef } from './table.ts'
+import { advanceMark, type CatchUp, type Copy } from './voter-state.ts'
+
+/** Interval between checks and between retransmissions, ms. */
+const CHECK_MS = 1_000
+/** Wait for online nodes that are not needed, ms. With all nodes copied, no name needs a new record. */
+const ALL_SOURCES_MS = 5_000
+/** Delay before a source that abstained is copied again, ms. */
+const RECOPY_MS = 5_000
+/** Records requested per check for names that are below their floor. */
+const RENEWALS_MAX = 4
+/** Added to the tokens of these requests, to tell them from those of reads and listings. */
+const TOKEN_OFFSET = 2 ** 44
+
+export const isCatchUpToken = (token: number): boolean => Math.floor(token / TOKEN_OFFSET) % 2 === 1
+
+/** Starts a catch-up if the node is behind, or if its last run left names blocked. */
+export function createCatchUp({ table, voter }: Refs): CatchUp | undefined {
+  const all = [...table.carried.values()]
+  const blocked = new Set(all.filter(isBelowFloor).map(({ entry }) => entry.id))
+  if (!voter.isBehind && blocked.size === 0) return undefined
+  const none = { running: new Map(), finished: new Map(), recovered: new Set<string>(), epochs: new Map() }
+  const catchUp = { startedMs: undefined, checkAtMs: 0, blocked, ...none }
+  for (const { entry } of all) recordEpoch(catchUp, entry)
+  return catchUp
+}
+
+function recordEpoch({ epochs }: CatchUp, entry: RefEntry): void {
+  const epoch = Math.max(...recordsOf(entry).map(({ record }) => record.epoch))
+  if (epoch > 0) epochs.set(entry.id, epoch)
+}
+
+export function catchUpDeadline({ voter: { catchUp, isBehind } }: Refs): number {
+  return catchUp?.checkAtMs ?? (isBehind ? 0 : Number.POSITIVE_INFINITY)
+}
+
+export function catchUpTick(refs: Refs, scene: RefScene): RefAction[] {
+  const { voter } = refs
+  const { nowMs } = scene
+  if (voter.isBehind) voter.catchUp ??= createCatchUp(refs)
+  const { catchUp } = voter
+  if (catchUp === undefined || nowMs < catchUp.checkAtMs) return []
+  catchUp.startedMs ??= nowMs
+  catchUp.checkAtMs = nowMs + CHECK_MS
+  const peers = onlineSources(refs, scene)
+  const isWaiting =
+    peers.some((peer) => !catchUp.finished.has(peer)) && nowMs < catchUp.startedMs + ALL_SOURCES_MS
+  const actions = isWaiting ? [] : setFloors(refs, scene, catchUp)
+  if (!voter.isBehind && catchUp.blocked.size === 0) {
+    voter.catchUp = undefined
+    return actions
+  }
+  const requests = peers.flatMap((peer) => advanceCopy(refs, scene, catchUp, peer))
+  return [...actions, ...requests, ...(isWaiting || voter.isBehind ? [] : renewals(refs, scene, catchUp))]
+}
+
+/** In a public network only fellow voters are copied. */
+function onlineSources({ table, roster, voter }: Refs, { holders }: RefScene): PeerId[] {
+  return livingMembers(holders).filter((peer) => {
+    return peer !== table.self && (roster !== undefined || voter.witnesses.has(peer))
+  })
+}
+
+function sourcesFor({ table }: Refs, { finished }: CatchUp, id: string): Sources {
+  const isReliable = (peer: PeerId): boolean => {
+    const abstained = finished.get(peer)?.abstained ?? 'all'
+    return abstained !== 'all' && !abstained.has(id)
+  }
+  return { self: table.self, isCopied: (peer) => finished.has(peer), isReliable }
+}
+
+/** Whether the copies include every name. Without a directory, any majority of the roster may have one. */
+function knowsAllNames(refs: Refs, scene: RefScene, catchUp: CatchUp): boolean {
+  const { table, roster, directory } = refs
+  if (scene.apart || directory?.hasRoster === false) return false
+  const record = directoryRecord(table)
+  if (record === undefined) {
+    if (roster === undefined) return onlineSources(refs, scene).every((peer) => catchUp.finished.has(peer))
+    return isCovered([[...roster.nodes.keys()]], sourcesFor(refs, catchUp, ''))
+  }
+  const groups = [...registrarGroups(record), ...openGroups(holdRef(table, record.id, true).entry)]
+  return catchUp.recovered.has(record.id) || isCovered(groups, sourcesFor(refs, catchUp, record.id))
+}
+
+function setFloors(refs: Refs, scene: RefScene, catchUp: CatchUp): RefAction[] {
+  const { table, voter, roster, directory } = refs
+  const { blocked, finished, recovered } = catchUp
+  const { isBehind } = voter
+  if (isBehind && !knowsAllNames(refs, scene, catchUp)) return []
+  const isCopied = (peer: PeerId) => peer === table.self || finished.has(peer)
+  const hasRoster = roster !== undefined && directory?.hasRoster !== false && !scene.apart
+  const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
+  const actions: RefAction[] = []
+  for (const id of isBehind ? [...table.carried.keys()] : [...blocked]) {
+    const held = table.carried.get(id) as HeldRef
+    const { entry, ballot } = held
+    if (recordsOf(entry).length === 0) continue
+    // All records of a pin have one root, and nothing would repair a pin that lacks a quorum.
+    const isExempt = recovered.has(id) || !isListedEntry(entry)
+    const found = isExempt ? 0 : floorOf(entry, sourcesFor(refs, catchUp, id), knowsProposals)
+    const floor = isBehind ? found : Math.min(found, ballot.floor)
+    // Only damage leaves a vote above all records. The floor takes its place.
+    const isBogus =
+      isBehind && recordsOf(entry).every(({ record }) => compareRefs(ballot.vote ?? record, record) > 0)
+    if (floor !== ballot.floor || isBogus) {
+      ballot.floor = floor
+      if (isBogus) ballot.vote = undefined
+      actions.push(...keep(refs, held))
+    }
+    if (isBelowFloor(held)) blocked.add(id)
+    else blocked.delete(id)
+  }
+  if (!isBehind) return actions
+  // The write that ends the catch-up on disk follows those of all entries and floors.
+  voter.isBehind = false
+  advanceMark(voter)
+  return [...actions, ...keepDue(refs, Number.POSITIVE_INFINITY)]
+}
+
+/** Has the other voters commit a record with the same value, which takes a name past its floor. */
+function renewals(refs: Refs, { holders }: RefScene, { blocked }: CatchUp): RefAction[] {
+  const { table, upkeep } = refs
+  const actions: RefAction[] = []
+  for (const id of [...blocked]) {
+    const { entry, ballot } = table.carried.get(id) as HeldRef
+    const record = entry.best?.record
+    // A new record would restart a lifetime.
+    if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
+    const { owner, name, electorate } = record
+    const votes = (peer: PeerId) => holders.standing.get(peer)?.living === true && canVote(refs, peer, id)
+    if ((owner !== upkeep.shared && owner !== table.self) || !hasMajorities([electorate], votes)) continue
+    blocked.delete(id) // to the end of the queue
+    blocked.add(id)
+    if (actions.push({ type: 'renew-ref', owner, name }) === RENEWALS_MAX) break
+  }
+  return actions
+}
+
+/** Starts the copy of a node, or repeats its unanswered requests. */
+function advanceCopy(refs: Refs, scene: RefScene, { running, finished }: CatchUp, peer: PeerId): RefAction[] {
+  const last = finished.get(peer)
+  if (last !== undefined && last.abstained !== 'all' && last.abstained.size === 0) return []
+  const copy: Copy = running.get(peer) ?? {
+    ...{ token: TOKEN_OFFSET + refs.nextToken++, after: undefined, wanted: new Set(), abstained: new Set() },
+    againAtMs: last === undefined ? 0 : scene.nowMs + RECOPY_MS
+  }
+  running.set(peer, copy)
+  return scene.nowMs < copy.againAtMs ? [] : requestsOf(scene, peer, copy)
+}
+
+/** The entries of the last page, or else the next page. */
+function requestsOf({ nowMs }: RefScene, to: PeerId, copy: Copy): RefAction[] {
+  const { token, after, wanted } = copy
+  copy.againAtMs = nowMs + CHECK_MS
+  const messages: RefMessage[] =
+    wanted.size > 0
+      ? [...wanted].map((id) => ({ type: 'ref-ask', token, id }))
+      : [{ type: 'ref-list', token, owner: undefined, after: after ?? undefined }]
+  return messages.map((message) => ({ type: 'send', to, message }))
+}
+
+export function onCopied(
+  refs: Refs,
+  scene: RefScene,
+  from: PeerId,
+  message: RefMessage & { type: 'ref-listed' | 'ref-told' }
+): RefAction[] {
+  const { catchUp } = refs.voter
+  const copy = catchUp?.running.get(from)
+  if (catchUp === undefined || copy?.token !== message.token % ABSTAINED) return []
+  const actions: RefAction[] = []
+  if (message.type === 'ref-listed') {
+    if (isAbstention(message.token)) copy.abstained = 'all'
+    for (const { record } of message.records) copy.wanted.add(claimedRefId(record, refs.table.crypto.sha256))
+    copy.after = message.next ?? null
+  } else {
+    if (!copy.wanted.has(message.id)) return []
+    if (isAbstention(message.token) && copy.abstained !== 'all') copy.abstained.add(message.id)
+    actions.push(...take(refs, scene, message.id, message.entry))
+    carry(refs, scene, catchUp, message.id)
+    copy.wanted.delete(message.id)
+    if (copy.wanted.size > 0) return actions
+  }
+  copy.token = TOKEN_OFFSET + refs.nextToken++
+  if (copy.wanted.size > 0 || copy.after !== null) return [...actions, ...requestsOf(scene, from, copy)]
+  catchUp.running.delete(from)
+  catchUp.finished.set(from, copy)
+  catchUp.checkAtMs = scene.nowMs
+  return actions
+}
+
+/** Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter. */
+function carry(refs: Refs, scene: RefScene, catchUp: CatchUp, id: string): void {
+  const { table, roster, voter } = refs
+  const held = knownRef(table, id)
+  if (held === undefined) return
+  recordEpoch(catchUp, held.entry)
+  const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(held.entry)
+  if (!held.carried && (mayBeVoter || isStoredBy(table, scene.holders, id, table.self)))
+    keepSoon(refs, scene, holdRef(table, id, true))
+}
+
+/**
+ * Whether the record is a recovery that began after the loss. It does not build on any vote, so this node may
+ * vote for it. An earlier one, proposed again, may have successors that this node has forgotten.
+ */
+export function isNewRecovery({ voter: { catchUp }, table }: Refs, from: PeerId, record: RefRecord): boolean {
+  if (catchUp === undefined || !isRecovery(record)) return false
+  const isCopied = from === table.self || catchUp.finished.has(from)
+  return isCopied && record.epoch > (catchUp.epochs.get(record.id) ?? 0)
+}

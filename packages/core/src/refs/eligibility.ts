@@ -1,0 +1,77 @@
+/**
+ * Whether this node counts in a quorum. After a start it does once a majority of the group has answered its
+ * mark (`rollback-check.ts`). After a rollback it does once it has caught up (`catch-up.ts`). Votes, reads,
+ * lookups, listings and confirmations all pass through here, and so does the node's own entry.
+ */
+import type { PeerId } from '../base/block.ts'
+import { livingMembers } from '../placement/holders.ts'
+import { LOST_FLOOR } from './rules/ballot.ts'
+import { isBelowFloor } from './rules/catch-up.ts'
+import { hasMajorities, registrarGroups } from './rules/directory.ts'
+import type { RefScene, Refs } from './state.ts'
+import { directoryRecord, knownRef } from './table.ts'
+import { type Eligibility, witnessOf } from './voter-state.ts'
+
+/** Wait for the other online voters once a majority has answered, ms. Short, because one may be frozen. */
+export const REST_WAIT_MS = 250
+
+/** Nodes that are asked in place of the registrars. As many as a name has voters by default. */
+const STAND_INS = 5
+
+type Group = readonly PeerId[]
+
+/** The result of the rollback check in these groups, whose members become witnesses. */
+export function checkIn({ voter, table }: Refs, scene: RefScene, groups: readonly Group[]): Eligibility {
+  const { self } = table
+  const own = groups.filter((group) => group.includes(self))
+  const hasAnswered = (peer: PeerId) => peer === self || witnessOf(voter, peer).hasAnswered
+  const silent = (own.length > 0 ? own : groups).flat().filter((peer) => !hasAnswered(peer))
+  if (silent.length === 0) return 'counts'
+  const online = silent.filter((peer) => scene.holders.standing.get(peer)?.living === true)
+  if (!hasMajorities(own, hasAnswered)) {
+    return hasMajorities(own, (peer) => hasAnswered(peer) || online.includes(peer)) ? 'checking' : 'abstains'
+  }
+  const isAwaited = (peer: PeerId) =>
+    scene.nowMs < (witnessOf(voter, peer).firstSentMs ?? scene.nowMs) + REST_WAIT_MS
+  return online.some(isAwaited) ? 'checking' : 'counts'
+}
+
+/** Whether this node may lack commits of the name that it has voted for. */
+export function hasLost({ voter, table }: Refs, id: string): boolean {
+  if (voter.isBehind) return voter.catchUp?.recovered.has(id) !== true
+  return table.carried.get(id)?.ballot.floor === LOST_FLOOR
+}
+
+/** Whether this node's entry of a name counts, or the fact that it has none. */
+export function eligibilityFor(refs: Refs, scene: RefScene, id: string): Eligibility {
+  if (hasLost(refs, id)) return 'abstains'
+  const best = knownRef(refs.table, id)?.entry.best
+  return checkIn(refs, scene, best === undefined ? registrarsOf(refs, scene) : [best.record.electorate])
+}
+
+/** Whether this node's list of names counts. */
+export function eligibilityToList(refs: Refs, scene: RefScene): Eligibility {
+  const { isBehind, catchUp } = refs.voter
+  if (isBehind || [...(catchUp?.blocked ?? [])].some((id) => hasLost(refs, id))) return 'abstains'
+  return checkIn(refs, scene, registrarsOf(refs, scene))
+}
+
+/** A node without a directory may have lost it, so some online nodes stand in for its registrars. */
+function registrarsOf({ table }: Refs, { holders }: RefScene): Group[] {
+  const directory = directoryRecord(table)
+  if (directory !== undefined) return registrarGroups(directory)
+  return [[...new Set([table.self, ...livingMembers(holders).slice(0, STAND_INS)])]]
+}
+
+/** Whether a node would vote on the name's next record if it is online. Of a peer only its last report is known. */
+export function canVote(refs: Refs, peer: PeerId, id: string): boolean {
+  if (peer !== refs.table.self) return refs.voter.witnesses.get(peer)?.isBehind !== true
+  const held = refs.table.carried.get(id)
+  return !hasLost(refs, id) && (held === undefined || !isBelowFloor(held))
+}
+
+/** The nodes that count in no quorum until they have caught up, this one included. They may be offline. */
+export function catchingUp({ voter, table }: Refs): PeerId[] {
+  const others = [...voter.witnesses].flatMap(([peer, { isBehind }]) => (isBehind ? [peer] : []))
+  return voter.isBehind ? [table.self, ...others] : others
+}

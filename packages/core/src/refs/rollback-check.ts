@@ -1,0 +1,237 @@
+/**
+ * The exchange of marks (`rules/rollback-detection.ts`). A node announces its history after each start, and
+ * again from time to time while it votes, so that a snapshot of a running node is detected too. A witness
+ * syncs the mark before it answers. Requests that arrive before the answers are deferred.
+ */
+import type { PeerId } from '../base/block.ts'
+import { evictOldest } from '../base/lru.ts'
+import { livingMembers } from '../placement/holders.ts'
+import { hasLost, REST_WAIT_MS } from './eligibility.ts'
+import type { RefMessage } from './messages.ts'
+import { includesMark, MARKS_MAX, markStatement, noteBoot, withMark } from './rules/rollback-detection.ts'
+import { askAgainAt } from './rules/update.ts'
+import {
+  type AfterKept,
+  type DeferredRequest,
+  keepSoon,
+  type RefAction,
+  type RefScene,
+  type RefStage,
+  type Refs
+} from './state.ts'
+import {
+  type Announcement,
+  advanceMark,
+  fallBehind,
+  latestMark,
+  voterStateBytes,
+  type Witness,
+  witnessOf
+} from './voter-state.ts'
+
+/** Interval between the marks of a node that votes, ms. Each costs a sync on every witness. */
+export const MARK_INTERVAL_MS = 10_000
+/** In a large network the interval grows by witness instead, which bounds the syncs of each node, ms. */
+const MARK_MS_PER_WITNESS = 1_000
+/** Up to this size, every node of a private network is a witness. Beyond it only fellow voters are. */
+const ALL_WITNESS_NODES = 32
+/** Delay after a failed write, ms. */
+const SAVE_AGAIN_MS = 1_000
+/** Limits on deferred requests and on answers that await a sync. Senders repeat what is dropped. */
+const DEFERRED_MAX = 1_024
+const DEFERRED_MS = 4_000
+
+/** Calls `respond` once the check has ended, which is usually at once. */
+export function afterCheck(
+  refs: Refs,
+  scene: RefStage,
+  request: Pick<DeferredRequest, 'eligibility' | 'respond'>
+): RefAction[] {
+  const eligibility = request.eligibility(scene)
+  if (eligibility !== 'checking') return request.respond(scene, eligibility === 'counts')
+  if (refs.deferred.length < DEFERRED_MAX)
+    refs.deferred.push({ ...request, untilMs: scene.nowMs + DEFERRED_MS })
+  return announce(refs, scene)
+}
+
+function resumeDeferred(refs: Refs, scene: RefStage): RefAction[] {
+  return refs.deferred.splice(0).flatMap((request) => {
+    const eligibility = request.eligibility(scene)
+    if (eligibility !== 'checking') return request.respond(scene, eligibility === 'counts')
+    if (scene.nowMs < request.untilMs) refs.deferred.push(request)
+    return []
+  })
+}
+
+export function rollbackCheckTick(refs: Refs, scene: RefStage): RefAction[] {
+  const { voter } = refs
+  if (voter.hasVoted && scene.nowMs >= voter.markAtMs) {
+    voter.hasVoted = false
+    if (voter.witnesses.size > 0) advanceMark(voter)
+  }
+  return [...announce(refs, scene), ...resumeDeferred(refs, scene)]
+}
+
+export function rollbackCheckDeadline({ voter }: Refs): number {
+  const saveAtMs = voter.isSaving ? Number.POSITIVE_INFINITY : voter.saveAtMs
+  return Math.min(saveAtMs, voter.announceAtMs, voter.hasVoted ? voter.markAtMs : Number.POSITIVE_INFINITY)
+}
+
+/** Writes the state if it has changed, and sends the latest durable mark to the witnesses that lack it. */
+export function announce(refs: Refs, scene: RefScene): RefAction[] {
+  const { voter, table, roster } = refs
+  const { holders, nowMs } = scene
+  const actions = save(refs, scene)
+  if (voter.view === holders.version && nowMs < voter.announceAtMs) return actions
+  if (roster !== undefined && holders.standing.size <= ALL_WITNESS_NODES) {
+    for (const peer of livingMembers(holders)) if (peer !== table.self) witnessOf(voter, peer)
+  }
+  voter.view = holders.version
+  voter.announceAtMs = Number.POSITIVE_INFINITY
+  if (voter.announcement === undefined) return actions
+  for (const [to, witness] of voter.witnesses) {
+    if (holders.standing.get(to)?.living !== true) continue
+    if (nowMs >= witness.sendAtMs) {
+      const message = announcementFor(refs, scene, to, witness)
+      witness.firstSentMs ??= nowMs
+      witness.sendAtMs = askAgainAt({ startedMs: witness.firstSentMs }, REST_WAIT_MS, nowMs)
+      if (message === undefined) Object.assign(witness, ANSWERED)
+      else actions.push({ type: 'send', to, message })
+    }
+    voter.announceAtMs = Math.min(voter.announceAtMs, witness.sendAtMs)
+  }
+  return actions
+}
+
+const ANSWERED = { hasAnswered: true, sendAtMs: Number.POSITIVE_INFINITY }
+
+/** An older node stores boot counters per name. The directory is the one name that every node has. */
+function announcementFor(refs: Refs, scene: RefScene, to: PeerId, witness: Witness): RefMessage | undefined {
+  const { announcement, boot, start } = refs.voter
+  if (witness.hasMarks || scene.supports(to, 'voter-marks')) {
+    return { type: 'ref-mark', ...(announcement as Announcement) }
+  }
+  const id = refs.directory?.id
+  return id === undefined || witness.hasAnswered ? undefined : { type: 'ref-boot', id, boot, start }
+}
+
+function save(refs: Refs, { nowMs }: RefScene): RefAction[] {
+  const { voter } = refs
+  if (voter.isSaving || nowMs < voter.saveAtMs) return []
+  voter.isSaving = true
+  voter.saveAtMs = Number.POSITIVE_INFINITY
+  const { history, isBehind } = voter
+  const token = refs.nextToken++
+  refs.kept.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
+  return [{ type: 'keep-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter) }]
+}
+
+/** A witness that cannot write answers too: it cannot vote either, but its peers need it for reads. */
+export function onVoterSaved(
+  refs: Refs,
+  scene: RefStage,
+  { history, isBehind, replies }: AfterKept & { type: 'voter' },
+  isDurable: boolean
+): RefAction[] {
+  const { voter, table } = refs
+  const { nowMs } = scene
+  const mark = latestMark({ history })
+  voter.isSaving = false
+  if (!isDurable) voter.saveAtMs = nowMs + SAVE_AGAIN_MS
+  else if (voter.announcement === undefined || latestMark(voter.announcement).count < mark.count) {
+    const signature = table.crypto.sign(markStatement(table.network, mark))
+    voter.announcement = { history, isBehind, signature }
+    voter.markAtMs = nowMs + Math.max(MARK_INTERVAL_MS, MARK_MS_PER_WITNESS * voter.witnesses.size)
+    voter.announceAtMs = nowMs
+    for (const witness of voter.witnesses.values()) witness.sendAtMs = nowMs
+  }
+  return [...replies, ...rollbackCheckTick(refs, scene)]
+}
+
+/** Stores a peer's mark if its history includes the previous one. Answers with the previous one. */
+export function onMark(
+  refs: Refs,
+  scene: RefScene,
+  from: PeerId,
+  { history, signature, isBehind }: RefMessage & { type: 'ref-mark' }
+): RefAction[] {
+  const { voter, markReplies } = refs
+  const mark = history.at(-1)
+  if (mark === undefined || markReplies.length >= DEFERRED_MAX) return []
+  const previous = voter.marks.get(from)
+  const witness = witnessOf(voter, from)
+  // A peer that has just started may have dropped this node's mark, or lost it.
+  if (!witness.hasMarks || !witness.hasAnswered || previous?.start !== mark.start)
+    witness.sendAtMs = voter.announceAtMs = 0
+  witness.hasMarks = true
+  const reply = { type: 'send', to: from, message: { type: 'ref-marked', mark, previous } } as const
+  if (previous !== undefined && !includesMark(history, previous)) return [reply, ...announce(refs, scene)]
+  witness.isBehind = isBehind
+  if (previous?.start !== mark.start || previous.count !== mark.count) {
+    voter.marks.delete(from)
+    voter.marks.set(from, { ...mark, signature })
+    evictOldest(voter.marks, MARKS_MAX)
+  }
+  voter.saveAtMs = 0
+  markReplies.push(reply)
+  return announce(refs, scene)
+}
+
+export function onMarked(
+  refs: Refs,
+  scene: RefStage,
+  from: PeerId,
+  { mark, previous }: RefMessage & { type: 'ref-marked' }
+): RefAction[] {
+  const { voter, table } = refs
+  const witness = voter.witnesses.get(from)
+  if (witness === undefined || voter.announcement === undefined || mark.start !== voter.start) return []
+  const isRolledBack =
+    previous !== undefined &&
+    !includesMark(voter.history, previous) &&
+    table.crypto.verify(table.self, markStatement(table.network, previous), previous.signature)
+  if (isRolledBack) {
+    // The lost run joins the history in the same write that records the rollback.
+    const { count } = latestMark(voter)
+    fallBehind(voter)
+    voter.history = withMark(voter.history, previous)
+    advanceMark(voter, count)
+  }
+  witness.hasAnswered = true
+  if (mark.count === latestMark(voter.announcement).count) Object.assign(witness, ANSWERED)
+  return rollbackCheckTick(refs, scene)
+}
+
+/** An older witness has answered with the highest boot counter that it had seen. */
+export function onBooted(
+  refs: Refs,
+  scene: RefStage,
+  from: PeerId,
+  { id, boot }: RefMessage & { type: 'ref-booted' }
+): RefAction[] {
+  const { voter } = refs
+  const witness = voter.witnesses.get(from)
+  if (witness === undefined || witness.hasAnswered || id !== refs.directory?.id) return []
+  if (boot >= voter.boot) {
+    fallBehind(voter)
+    advanceMark(voter, boot)
+  }
+  Object.assign(witness, ANSWERED)
+  return rollbackCheckTick(refs, scene)
+}
+
+/** Answers an older voter with the boot counter last seen from it, and the highest sequence known here. */
+export function onBoot(
+  refs: Refs,
+  scene: RefScene,
+  from: PeerId,
+  { id, boot, start }: RefMessage & { type: 'ref-boot' }
+): RefAction[] {
+  // The sender derives its floor from the sequence.
+  if (hasLost(refs, id) && id !== refs.directory?.id) return []
+  const held = refs.table.carried.get(id)
+  const known = held === undefined ? 0 : noteBoot(held.ballot, from, { boot, start })
+  const sequence = Math.max(held?.ballot.vote?.sequence ?? 0, held?.entry.best?.record.sequence ?? 0)
+  if (held !== undefined && boot > known) keepSoon(refs, scene, held)
+  return [{ type: 'send', to: from, message: { type: 'ref-booted', id, boot: known, sequence } }]
+}

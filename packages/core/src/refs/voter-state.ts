@@ -1,0 +1,142 @@
+/** A node's state as a voter on all names: its run history, what its peers have answered, and its catch-up. */
+import type { PeerId } from '../base/block.ts'
+import { decode, encode } from '../base/codec.ts'
+import { CairnError } from '../base/errors.ts'
+import { evictOldest } from '../base/lru.ts'
+import {
+  type Mark,
+  type SignedMark,
+  VOTER_STATE_VERSION,
+  voterStateCodec,
+  withMark
+} from './rules/rollback-detection.ts'
+
+/** Peers to which a node announces its marks. */
+const WITNESSES_MAX = 4_096
+
+/** Whether this node counts in a quorum. `checking`: online peers have yet to answer its mark. */
+export type Eligibility = 'counts' | 'checking' | 'abstains'
+
+/** A peer that stores this node's marks. */
+export interface Witness {
+  /** When the first announcement of this run was sent to it. */
+  firstSentMs: number | undefined
+  /** Whether it has answered in this run. */
+  hasAnswered: boolean
+  /** When to send the latest mark again. Infinite once it has stored it. */
+  sendAtMs: number
+  /** Whether it has sent a mark itself, which gossip about its version may not show yet. */
+  hasMarks: boolean
+  /** Whether its own last announcement said that it is catching up. */
+  isBehind: boolean
+}
+
+/** Progress of copying the entries of one node. */
+export interface Copy {
+  token: number
+  /** The cursor of the listing, or null after its last page. */
+  after: string | undefined | null
+  readonly wanted: Set<string>
+  againAtMs: number
+  /** The names for which the source does not count in quorums itself. */
+  abstained: Set<string> | 'all'
+}
+
+export interface CatchUp {
+  /** Undefined until the first tick. */
+  startedMs: number | undefined
+  checkAtMs: number
+  readonly running: Map<PeerId, Copy>
+  readonly finished: Map<PeerId, Copy>
+  /** Names on whose next record this node may not vote. Filled once the node is no longer behind. */
+  readonly blocked: Set<string>
+  /** Names for which this node has voted for a recovery since. */
+  readonly recovered: Set<string>
+  /** The highest epoch of each name on the disk or in the copies, if above 0. */
+  readonly epochs: Map<string, number>
+}
+
+export interface VoterState {
+  /** Boot counter and random id of this run. */
+  readonly boot: number
+  readonly start: string
+  /** Ends with this run's latest mark, which may not be durable yet. */
+  history: Mark[]
+  readonly marks: Map<PeerId, SignedMark>
+  /** Whether this node has lost state and not caught up yet. It then counts in no quorum. */
+  isBehind: boolean
+  /** The latest durable mark. */
+  announcement: Announcement | undefined
+  /** When the state is to be written next. Infinite if it is unchanged. */
+  saveAtMs: number
+  isSaving: boolean
+  /** Whether this node has voted since its last mark, and the earliest time of the next. */
+  hasVoted: boolean
+  markAtMs: number
+  readonly witnesses: Map<PeerId, Witness>
+  /** When to look for due announcements, and the membership version of the last look. */
+  announceAtMs: number
+  view: number
+  catchUp: CatchUp | undefined
+}
+
+export interface Announcement {
+  history: Mark[]
+  signature: Uint8Array
+  isBehind: boolean
+}
+
+/** @param hasLostState whether the storage has found damage */
+export function createVoterState(
+  { boot, start, voter: bytes }: { boot: number; start: string; voter?: Uint8Array | undefined },
+  hasLostState: boolean,
+  nowMs: number
+): VoterState {
+  const stored = bytes && decode(voterStateCodec, bytes)
+  if (stored !== undefined && stored.version !== VOTER_STATE_VERSION) {
+    throw new CairnError('NEWER_VERSION', 'refs/voter was written by a newer version of Cairn', {
+      hint: 'run that version'
+    })
+  }
+  const { history = [], marks = [], isBehind = false } = stored ?? {}
+  return {
+    ...{ boot, start, isBehind: isBehind || hasLostState },
+    history: withMark(history, { start, count: Math.max(boot, (history.at(-1)?.count ?? 0) + 1) }),
+    marks: new Map(marks.map(({ peer, mark }) => [peer, mark])),
+    ...{ announcement: undefined, saveAtMs: nowMs, isSaving: false, hasVoted: false, markAtMs: nowMs },
+    ...{ witnesses: new Map(), announceAtMs: nowMs, view: -1, catchUp: undefined }
+  }
+}
+
+export function voterStateBytes({ isBehind, history, marks }: VoterState): Uint8Array {
+  const stored = [...marks].map(([peer, mark]) => ({ peer, mark }))
+  return encode(voterStateCodec, { version: VOTER_STATE_VERSION, isBehind, history, marks: stored })
+}
+
+export const latestMark = ({ history }: Pick<VoterState, 'history'>): Mark => history.at(-1) as Mark
+
+/** Adds a mark, above `least` too, which is announced once it is durable. */
+export function advanceMark(voter: VoterState, least = 0): void {
+  const count = Math.max(latestMark(voter).count, least) + 1
+  voter.history = withMark(voter.history, { start: voter.start, count })
+  voter.saveAtMs = 0
+}
+
+/** Takes this node out of all quorums. What it has copied earlier does not cover the new loss. */
+export function fallBehind(voter: VoterState): void {
+  if (voter.isBehind) return
+  voter.isBehind = true
+  voter.catchUp = undefined
+  advanceMark(voter)
+}
+
+/** Returns the witness, adding the peer if necessary. */
+export function witnessOf(voter: VoterState, peer: PeerId): Witness {
+  const known = voter.witnesses.get(peer)
+  if (known !== undefined) return known
+  const added = { firstSentMs: undefined, hasAnswered: false, sendAtMs: 0, hasMarks: false, isBehind: false }
+  voter.witnesses.set(peer, added)
+  evictOldest(voter.witnesses, WITNESSES_MAX)
+  voter.announceAtMs = 0
+  return added
+}

@@ -1,0 +1,110 @@
+/**
+ * Loading of the ref directory: checks it, and replays the write-ahead log. A forgotten vote could be cast
+ * twice, so any damage is recorded before it is cleaned up, and makes the node catch up with the others.
+ */
+import { randomBytes } from 'node:crypto'
+import { readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
+import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
+import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
+import { createRefFileWriter, matchesManifest, readChecksummed, readManifest } from './ref-manifest.ts'
+
+const NAME = /^([0-9a-f]{64})\.ref(\.damaged)?$/
+export const BOOT_FILE = 'boot'
+export const VOTER_FILE = 'voter'
+/** The boot in which a loss of state was found. It exists until the voter state has taken that over. */
+export const RESTORED_FILE = 'restored'
+/** Leftovers of a crash: temporary files, and lists of blocks whose claims were ending. */
+const LEFT = /^\.|\.ending$/
+
+interface Loading {
+  network: string
+  crypto: Crypto
+  log: (level: 'error', text: string) => void
+}
+
+export async function loadRefDirectory(directory: string, { network, crypto, log }: Loading) {
+  const names = (await readdir(directory)).sort()
+  const files = new Map<string, Uint8Array>()
+  for (const [name, id, suffix] of names.map((one) => NAME.exec(one) ?? [])) {
+    const bytes =
+      name === undefined || suffix !== undefined ? undefined : await readIfExists(join(directory, name))
+    if (bytes !== undefined) files.set(id as string, bytes)
+  }
+  const replayed = await replayJournals(directory)
+  const voter = await readChecksummed(join(directory, VOTER_FILE))
+  const lost = [...files].flatMap(([id, bytes]) => (checkRefState(bytes, network, crypto) ? [] : [id]))
+  const damage =
+    lost.map((id) => `${id}.ref is damaged, and kept as ${id}.ref.damaged`)[0] ??
+    (voter === 'damaged' ? `${VOTER_FILE} is damaged` : await findDamage(directory, names, files, replayed))
+  const boot = (await readCount(directory, BOOT_FILE)) + 1
+  if (damage !== undefined) {
+    await writeAtomically(join(directory, RESTORED_FILE), `${boot}\n`)
+    log(
+      'error',
+      `${directory}: ${damage}. This node votes again once it has copied the names from the others`
+    )
+  }
+  await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
+  for (const id of lost) {
+    await rename(join(directory, `${id}.ref`), join(directory, `${id}.ref.damaged`))
+    files.delete(id)
+  }
+  const write = createRefFileWriter(directory, files)
+  // Either may be ahead: a file also has unlogged state, or was written by a version without the log.
+  const merged = new Map<string, Uint8Array>()
+  for (const [id, bytes] of replayed.states) {
+    const stored = files.get(id)
+    if (stored !== undefined && Buffer.compare(stored, bytes) === 0) continue
+    merged.set(id, stored === undefined ? bytes : joinStates(stored, bytes, { network, crypto }))
+  }
+  if (merged.size > 0) await write(merged)
+  await write(new Map())
+  if (replayed.blocks.length === 0) await removeJournals(directory)
+  for (const name of names) if (LEFT.test(name)) await rm(join(directory, name), { force: true })
+  const options: RefOptions = {
+    ...{ network, boot, start: randomBytes(START_BYTES).toString('hex'), lost },
+    voter: voter === 'damaged' ? undefined : voter,
+    restored: damage !== undefined || names.includes(RESTORED_FILE) ? boot : undefined,
+    states: [...new Map([...files, ...merged]).values()]
+  }
+  return { options, replayed, write }
+}
+
+async function findDamage(
+  directory: string,
+  names: readonly string[],
+  files: ReadonlyMap<string, Uint8Array>,
+  { sizes, isDamaged }: Replayed
+): Promise<string | undefined> {
+  if (isDamaged) return 'the write-ahead log is damaged'
+  const manifest = await readManifest(directory)
+  if (manifest === undefined && !names.includes(VOTER_FILE)) {
+    // Written by a version without the manifest, which may not have repaired an earlier damage yet.
+    const isUnrepaired = ([, id, suffix]: string[]) => suffix !== undefined && !files.has(id as string)
+    return names
+      .map((name) => NAME.exec(name) ?? [])
+      .find(isUnrepaired)?.[0]
+      ?.concat(' is not repaired yet')
+  }
+  if (manifest === undefined || manifest === 'damaged') return 'the manifest is missing or damaged'
+  if (!matchesManifest(manifest, files)) return 'a .ref file is missing or has changed'
+  const { number = 0, size = 0 } = manifest.journal ?? {}
+  return (sizes.get(number) ?? 0) < size ? 'the write-ahead log is missing or truncated' : undefined
+}
+
+async function readCount(directory: string, name: string): Promise<number> {
+  const path = join(directory, name)
+  try {
+    const boot = Number((await readIfExists(path))?.toString().trim() ?? 0)
+    if (Number.isSafeInteger(boot + 1) && boot >= 0) return boot
+  } catch (cause) {
+    if (errnoOf(cause) === undefined) throw cause
+    throw new CairnError('BAD_CONFIG', `${path} can't be read`, {
+      cause,
+      hint: 'make it readable for the user that runs the node'
+    })
+  }
+  return 0 // the voter state has the counter too
+}
