@@ -5,7 +5,7 @@
 import { pick, seeded, sleep, type Task } from '@cairn/core'
 import { LAN, LOSSY } from '../engine/network.ts'
 import type { BucketKind } from './content.ts'
-import { endFaults, type Faults, injectFaults } from './faults.ts'
+import { backupsOf, endFaults, type Faults, injectFaults } from './faults.ts'
 import { createHistory, formatOperation, type History, UNKNOWN, violationOf } from './history.ts'
 import type { BucketWorld } from './hosts.ts'
 import { type BucketCommand, PARTS_PREFIX } from './model.ts'
@@ -44,7 +44,7 @@ export interface BucketOutcome {
   log(): string[]
 }
 
-function drawSetup(seed: number): Required<BucketSetup> {
+function drawSetup(seed: number): Required<Omit<BucketSetup, 'version'>> {
   const random = seeded(seed * 104_729 + 11)
   // Small networks are the most common, and the cheapest to simulate.
   const nodes = SIZES[pick(random, SIZES.length)] as number
@@ -65,7 +65,7 @@ export async function playBuckets(seed: number): Promise<BucketOutcome> {
   const { cluster } = world
   const histories = [createHistory(world, 'early'), createHistory(world, 'late')] as const
   const spares = Array.from({ length: setup.spares }, (_, i) => setup.nodes + i)
-  const faults: Faults = { world, spares, log: [] }
+  const faults: Faults = { world, spares, log: [], ...(seed % 3 === 0 && { backups: backupsOf(world) }) }
   const untilMs = cluster.nowMs + FAULTS_MS
   const switchMs = cluster.nowMs + pick(world.random, FAULTS_MS)
   const historyNow = () => histories[cluster.nowMs < switchMs ? 0 : 1]

@@ -1,12 +1,19 @@
-/** Random faults and changes of membership for a bucket simulation. Disks keep what they have synced. */
+/** Random faults and changes of membership for a bucket simulation. Disks keep what they have synced, but for one loss. */
 import { pick, shuffle, sleep, startTask, type Task } from '@cairn/core'
-import { reopenDisk } from '../cluster/cluster.ts'
-import { later } from '../cluster/state.ts'
+import type { RefDisk } from '../cluster/state.ts'
 import { bridge, cut, heal, LAN, partition } from '../engine/network.ts'
-import { feed, kill, peerOf, restart, stall } from '../engine/simulation.ts'
+import { feed, kill, peerOf, setClock, stall } from '../engine/simulation.ts'
 import type { BucketWorld } from './hosts.ts'
 import { leaveNetwork } from './leave.ts'
-import { boot, REPAIR_DELAY_MS } from './setup.ts'
+import { REPAIR_DELAY_MS } from './setup.ts'
+import {
+  damageState,
+  emptySnapshot,
+  isDetectable,
+  restoreSnapshot,
+  snapshotOf,
+  startNode
+} from './state-loss.ts'
 import { createProcess } from './world.ts'
 
 /** Mean time between two faults, ms. */
@@ -14,20 +21,29 @@ const FAULT_GAP_MS = 1_200
 /** Time for which a long partition lasts: until each side has declared the other dead and replaced it, ms. */
 const LONG_MS = 3 * REPAIR_DELAY_MS
 const PAUSE_MS_MAX = 8_000
+const YEAR_MS = 365 * 24 * 3_600_000
 
 export interface Faults {
   readonly world: BucketWorld
   /** The nodes that have not joined yet. */
   readonly spares: number[]
   readonly log: string[]
+  /**
+   * A snapshot of each node, until one has lost state. In a run that has them no node joins or leaves, because
+   * a newcomer cannot detect a rollback, and a quorum may not survive both a departure and a loss.
+   */
+  readonly backups?: Map<number, RefDisk>
 }
+
+export const backupsOf = ({ cluster, members }: BucketWorld): Map<number, RefDisk> =>
+  new Map([...members].map((node) => [node, snapshotOf(cluster, node)]))
 
 type Fault = (faults: Faults, node: number, others: readonly number[]) => number | undefined
 
 /** Each has a weight, and may return how long no other fault follows. */
 const FAULTS: Record<string, readonly [weight: number, Fault]> = {
   crash: [3, ({ world }, node) => void kill(world.cluster, node)],
-  restart: [2, ({ world }, node) => void start(world, node)],
+  restart: [2, ({ world }, node) => void startNode(world, node)],
   'crash of all': [1, ({ world }) => void crashAll(world)],
   pause: [3, ({ world }, node) => void pause(world, node)],
   'one-way cut': [3, ({ world }, node, [to = node]) => void cut(world.cluster.network, node, to)],
@@ -36,24 +52,29 @@ const FAULTS: Record<string, readonly [weight: number, Fault]> = {
   'long partition': [2, ({ world }, node, others) => split(world, node, others) ?? LONG_MS],
   bridge: [1, ({ world }, node, others) => void bridge(world.cluster.network, node, half(others))],
   heal: [7, ({ world }) => void heal(world.cluster.network)],
+  'wrong clock': [2, ({ world }, node) => void skewClock(world, node)]
+}
+const MEMBERSHIP_FAULTS: typeof FAULTS = {
   join: [2, (faults, node) => void join(faults, node)],
   leave: [2, (faults, node) => void leave(faults, node)]
 }
-const DRAW = Object.entries(FAULTS).flatMap(([name, [weight]]) => Array<string>(weight).fill(name))
+const STORAGE_FAULTS: typeof FAULTS = { 'loss of state': [8, (faults, node) => void loseState(faults, node)] }
 
 export function* injectFaults(faults: Faults, untilMs: number): Task<void> {
   const { world, log } = faults
   const { cluster, random } = world
   const clock = createProcess(world)
+  const all = { ...FAULTS, ...(faults.backups === undefined ? MEMBERSHIP_FAULTS : STORAGE_FAULTS) }
+  const draw = Object.entries(all).flatMap(([name, [weight]]) => Array<string>(weight).fill(name))
   while (cluster.nowMs < untilMs) {
     const [node = 0, ...others] = shuffle(random, [...world.members])
     const down = others.find((other) => !cluster.nodes[other]?.up)
-    const name = cluster.nodes[node]?.up ? (DRAW[pick(random, DRAW.length)] as string) : 'restart'
+    const name = cluster.nodes[node]?.up ? (draw[pick(random, draw.length)] as string) : 'restart'
     log.push(`${cluster.nowMs} ms: ${name}, node ${node} (${others})`)
-    const forMs = FAULTS[name]?.[1](faults, node, others)
+    const forMs = all[name]?.[1](faults, node, others)
     if (down !== undefined && pick(random, 2) === 0) {
       log.push(`${cluster.nowMs} ms: restart, node ${down}`)
-      start(world, down)
+      startNode(world, down)
     }
     yield* sleep(clock, forMs ?? pick(random, 2 * FAULT_GAP_MS))
     if (forMs !== undefined) heal(cluster.network)
@@ -69,16 +90,8 @@ export function endFaults(world: BucketWorld): void {
     const core = cluster.cores[node]
     // A newcomer whose contact has left meanwhile needs another.
     const isAlone = core?.membership.table.known.size === 1
-    if (!cluster.nodes[node]?.up || core?.placed.state === 'leaving' || isAlone) start(world, node)
+    if (!cluster.nodes[node]?.up || core?.placed.state === 'leaving' || isAlone) startNode(world, node)
   }
-}
-
-function start({ cluster, members }: BucketWorld, node: number): void {
-  restart(cluster, node)
-  reopenDisk(cluster, node)
-  boot(cluster, node)
-  const addresses = [...members].filter((other) => other !== node).map(peerOf)
-  later(cluster, node, 1, () => feed(cluster, node, { type: 'join', addresses }))
 }
 
 /** The nodes come back in random order, within seconds. */
@@ -88,7 +101,7 @@ function crashAll(world: BucketWorld): void {
   for (const node of world.members) {
     if (cluster.nodes[node]?.up) kill(cluster, node)
     clock.after(pick(random, 2 * FAULT_GAP_MS), () => {
-      if (!cluster.nodes[node]?.up && world.members.has(node)) start(world, node)
+      if (!cluster.nodes[node]?.up && world.members.has(node)) startNode(world, node)
     })
   }
 }
@@ -96,6 +109,29 @@ function crashAll(world: BucketWorld): void {
 function pause({ cluster, random }: BucketWorld, node: number): void {
   if ((cluster.nodes[node]?.heldUntilMs ?? 0) <= cluster.nowMs)
     stall(cluster, node, 1 + pick(random, PAUSE_MS_MAX))
+}
+
+/** The wall clock is up to a year off, and the monotonic one jumps ahead and drifts. */
+function skewClock({ cluster, random }: BucketWorld, node: number): void {
+  feed(cluster, node, { type: 'ref-clock', atMs: Math.floor(random() * 2 * YEAR_MS) })
+  setClock(cluster, node, { jumpMs: pick(random, PAUSE_MS_MAX), rate: 0.9 + 0.2 * random() })
+}
+
+/** Restores or wipes a node if the others can detect that, and otherwise damages it. */
+function loseState({ world, backups, log }: Faults, node: number): void {
+  const { cluster, random } = world
+  const backup = backups?.get(node)
+  if (backup === undefined) return
+  backups?.clear()
+  const snapshot = [backup, emptySnapshot()]
+    .slice(pick(random, 3))
+    .find((one) => isDetectable(world, node, one))
+  if (snapshot === undefined) damageState(world, node)
+  else restoreSnapshot(cluster, node, snapshot)
+  log.push(
+    `${cluster.nowMs} ms: node ${node} is ${snapshot === undefined ? 'damaged' : `restored to boot ${snapshot.boot}`}`
+  )
+  startNode(world, node)
 }
 
 const half = (nodes: readonly number[]): number[] => nodes.slice(0, nodes.length >> 1)

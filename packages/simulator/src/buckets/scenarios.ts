@@ -12,17 +12,17 @@ import { ANSWER_MS } from './rpc.ts'
 import { type BucketRun, type BucketSetup, REPAIR_DELAY_MS, startBuckets } from './setup.ts'
 import { createProcess, runToEnd, together } from './world.ts'
 
-const NAME = 'photos'
+export const NAME = 'photos'
 const LIMIT_MS = 1_200_000
 /** The longest wait that one cut link may cause, and the longest outage after two losses, ms. */
 const CUT_WAIT_MS_MAX = 5_000
-const LOSS_WAIT_MS_MAX = 10_000
+export const LOSS_WAIT_MS_MAX = 10_000
 /** More client commits than the deduplication table has sessions. */
 const EVICTING_COMMITS = 40
 
 const storageOf = (seed: number) => (seed % 2 === 0 ? 'inline' : 'upload')
 
-interface Stage {
+export interface Stage {
   readonly world: BucketRun
   readonly history: History
   /** All nodes: the leader first, then the other candidates in order. */
@@ -31,7 +31,7 @@ interface Stage {
   wait(ms: number): Task<void>
 }
 
-async function play(
+export async function play(
   setup: BucketSetup,
   scenario: (stage: Stage) => Task<string>
 ): Promise<string | undefined> {
@@ -54,7 +54,11 @@ async function play(
 }
 
 /** Writes through all these nodes at once. Returns what failed or took too long, or ''. */
-function* writeThrough({ world, write }: Stage, nodes: readonly number[], limitMs: number): Task<string> {
+export function* writeThrough(
+  { world, write }: Stage,
+  nodes: readonly number[],
+  limitMs: number
+): Task<string> {
   const { cluster } = world
   const sinceMs = cluster.nowMs
   let failure = ''

@@ -28,6 +28,8 @@ export interface BucketSetup {
   readonly storage?: BucketWorld['storage']
   readonly link?: Link
   readonly config?: Partial<Config>
+  /** The version that the nodes gossip, if not this one. */
+  readonly version?: string
 }
 
 /** The world, and the requests that were part of any proposal. */
@@ -42,7 +44,14 @@ export function boot(cluster: Cluster, node: number): void {
 export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
   const { seed, nodes, spares = 0, kind = 'plain', storage = 'none', link = LAN } = setup
   const config = { repairDelayMs: REPAIR_DELAY_MS, ...(storage === 'none' && NO_BLOCKS), ...setup.config }
-  const cluster = simulateCluster({ seed, nodes: nodes + spares, link: LAN, config, directory: true })
+  const cluster = simulateCluster({
+    seed,
+    nodes: nodes + spares,
+    link: LAN,
+    config,
+    directory: true,
+    version: () => setup.version
+  })
   cluster.refs.onRef = (node, action) => {
     if (action.type === 'renew-ref') reconfigure(cluster, node, action)
   }

@@ -1,6 +1,7 @@
 // limit: 120 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import * as recovery from '../../src/buckets/recovery-scenarios.ts'
 import * as played from '../../src/buckets/scenarios.ts'
 import { seedsOr } from '../support/seeds.ts'
 
@@ -19,9 +20,18 @@ const SCENARIOS = {
   'a leader without a quorum is overruled': played.leaderWithoutQuorum
 }
 
-for (const [name, scenario] of Object.entries(SCENARIOS)) {
+/** Their seeds select among four kinds of loss. */
+const RECOVERY_SCENARIOS = {
+  'a voter that has lost state serves nothing stale': recovery.restoredVoter,
+  'a voter catches up on idle names, so that another can be lost': recovery.lossAfterRestore,
+  'a restart costs no quorum while a node is down': recovery.restartInMinimalQuorum,
+  'a recovery clears a voter that cannot catch up': recovery.recoveryWithRestoredVoter,
+  'a majority that returns after a recovery follows it, and its writes are a fork': recovery.returningMajority
+}
+
+for (const [name, scenario] of Object.entries({ ...SCENARIOS, ...RECOVERY_SCENARIOS })) {
   scenarios(name, async () => {
-    const [first, last] = seedsOr(2)
+    const [first, last] = seedsOr(name in RECOVERY_SCENARIOS ? 4 : 2)
     for (let seed = first; seed <= last; seed++) assert.is(await scenario(seed), undefined, `seed ${seed}`)
   })
 }
