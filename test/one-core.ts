@@ -33,6 +33,7 @@ const END_MS = 60_000
 const NODES = 5
 const WATCHED = 0
 const LINK = { delayMsMin: 1, delayMsMax: 1, loss: 0.05, duplication: 0.02 }
+const VERSION = '0.3.0+v'
 const CONFIG = { repairDelayMs: 3_000 }
 
 interface Told<T> {
@@ -70,7 +71,7 @@ function watch(cluster: Cluster): Lived {
 }
 
 function live(seed: number): Lived {
-  const cluster = simulateCluster({ seed, nodes: NODES, link: LINK, config: CONFIG })
+  const cluster = simulateCluster({ seed, nodes: NODES, link: LINK, config: CONFIG, version: () => VERSION })
   const lived = watch(cluster)
   for (const node of [1, 2, 3, 4]) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
   runTo(cluster, 5_000)
@@ -107,7 +108,7 @@ function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<strin
     }
   }
   const id = peerOf(WATCHED)
-  const facts = { ...factsOf(WATCHED), capacity: 2 ** 40, zone: undefined }
+  const facts = { ...factsOf(WATCHED), capacity: 2 ** 40, zone: undefined, version: VERSION }
   const crypto = { sha256: hash256, ...seals(id) }
   const random = seeded((seed * 1_000_003 + WATCHED * 8_191) | 0)
   const refs = refsOf(createRefWorld(NODES), WATCHED)

@@ -1,4 +1,6 @@
-/** Answers to the requests that make up quorums of readers. One that must not count is marked in its token. */
+/**
+ * Answers to the requests that make up quorums of readers. One that must not count is marked in its token.
+ */
 import type { PeerId } from '../base/block.ts'
 import { isConfirmationToken } from './confirmation.ts'
 import { canVote, eligibilityFor, eligibilityToList } from './eligibility.ts'

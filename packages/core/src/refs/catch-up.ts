@@ -204,7 +204,9 @@ export function onCopied(
   return actions
 }
 
-/** Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter. */
+/**
+ * Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter.
+ */
 function carry(refs: Refs, scene: RefScene, catchUp: CatchUp, id: string): void {
   const { table, roster, voter } = refs
   const held = knownRef(table, id)

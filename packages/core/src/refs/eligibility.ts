@@ -63,7 +63,10 @@ function registrarsOf({ table }: Refs, { holders }: RefScene): Group[] {
   return [[...new Set([table.self, ...livingMembers(holders).slice(0, STAND_INS)])]]
 }
 
-/** Whether a node would vote on the name's next record if it is online. Of a peer only its last report is known. */
+/**
+ * Whether a node would vote on the name's next record if it is online. Of a peer only its last report is
+ * known.
+ */
 export function canVote(refs: Refs, peer: PeerId, id: string): boolean {
   if (peer !== refs.table.self) return refs.voter.witnesses.get(peer)?.isBehind !== true
   const held = refs.table.carried.get(id)

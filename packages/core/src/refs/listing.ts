@@ -32,7 +32,9 @@ const VERIFIED_MAX = 16_384
 
 export type ListAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
-  /** `heard` answered in full, and count. `pending`: names that an undecided proposal would create or remove. */
+  /**
+   * `heard` answered in full, and count. `pending`: names that an undecided proposal would create or remove.
+   */
   | {
       type: 'refs-listed'
       request: number

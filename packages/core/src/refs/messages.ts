@@ -71,7 +71,10 @@ export const REF_MESSAGES = {
   }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
-  /** Rollback detection of 0.2.0: requests the highest boot counter that the receiver has seen from the sender. */
+  /**
+   * Rollback detection of 0.2.0: requests the highest boot counter that the receiver has seen from the
+   * sender.
+   */
   'ref-boot': tagged(91, { id, boot: varint, start: hex(START_BYTES) }),
   'ref-booted': tagged(92, { id, boot: varint, sequence: varint }),
   /** Rollback detection: announces the sender's history, whose last mark is signed. */

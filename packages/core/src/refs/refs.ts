@@ -202,7 +202,9 @@ function stageOf(refs: Refs, scene: RefScene): RefStage {
   return stage
 }
 
-/** This node can confirm no expiry and is no source for an adoption, and drops no name before it has a floor. */
+/**
+ * This node can confirm no expiry and is no source for an adoption, and drops no name before it has a floor.
+ */
 const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-over', 'ref-names', 'ref-taken']
 
 function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage): RefAction[] {

@@ -73,8 +73,8 @@ export type RefAction =
    */
   | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
   /**
-   * Store the boot counter and the voter state once all earlier ref writes are durable, and answer `ref-kept`.
-   * The next start increments the counter.
+   * Store the boot counter and the voter state once all earlier ref writes are durable, and answer
+   * `ref-kept`. The next start increments the counter.
    */
   | { type: 'keep-boot'; token: number; boot: number; bytes: Uint8Array }
   /**

@@ -1,4 +1,6 @@
-/** A node's state as a voter on all names: its run history, what its peers have answered, and its catch-up. */
+/**
+ * A node's state as a voter on all names: its run history, what its peers have answered, and its catch-up.
+ */
 import type { PeerId } from '../base/block.ts'
 import { decode, encode } from '../base/codec.ts'
 import { CairnError } from '../base/errors.ts'

@@ -1,6 +1,7 @@
 /**
  * Quorum and fork detection for the refs that this node stores. A ref is unavailable when fewer than a
- * majority of its voters can vote: they are online, and not catching up. Pins are exempt, because reading them needs no quorum.
+ * majority of its voters can vote: they are online, and not catching up. Pins are exempt, because reading
+ * them needs no quorum.
  */
 import type { PeerId } from '../base/block.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'

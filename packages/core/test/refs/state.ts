@@ -18,7 +18,7 @@ const told = writeEntry({
 
 function stage(count: number): RefStage {
   const { holders, nowMs } = world(count)
-  return { holders, nowMs, apart: false, young: false, receive: () => [] }
+  return { holders, nowMs, apart: false, young: false, supports: () => true, receive: () => [] }
 }
 
 state('a record from a peer is learned, and announced once', () => {

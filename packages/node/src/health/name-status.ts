@@ -109,12 +109,12 @@ export async function nameProblems(
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return {
-    problems: sorted.map(([, one]) => describe(shell, one)),
+    problems: sorted.map(([, one]) => describe(shell, one, without)),
     silent: peers.filter((peer) => !answers.has(peer))
   }
 }
 
-function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {
+function describe(shell: NameStatusDeps, found: RefProblem, without: readonly PeerId[]): NameProblem {
   const { owner, name, problem, voters } = found
   const offline = found.offline.map(shell.nameOf)
   const title = titleOf(name)
@@ -127,9 +127,26 @@ function describe(shell: NameStatusDeps, found: RefProblem): NameProblem {
   const message =
     problem === 'fork'
       ? `${title}: conflicting versions exist, and all are stored. To keep the current one, run`
-      : `${title}: no quorum (${voters - offline.length} of ${counted(voters, 'voter')} online). ` +
-        `Start ${offline.join(', ')}, or if lost for good, run`
+      : `${title}: no quorum ${missingVotes(shell, found, without)}, run`
   return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+}
+
+function missingVotes(
+  shell: NameStatusDeps,
+  { voters, offline }: RefProblem,
+  without: readonly PeerId[]
+): string {
+  const online = onlineNodes(shell).filter((peer) => !without.includes(peer))
+  const [down, behind] = [false, true].map((isOnline) =>
+    offline
+      .filter((peer) => online.includes(peer) === isOnline)
+      .map(shell.nameOf)
+      .join(', ')
+  )
+  const count = `${voters - offline.length} of ${counted(voters, 'voter')}`
+  if (behind === '') return `(${count} online). Start ${down}, or if lost for good`
+  const remedy = down === '' ? 'If that does not end' : `Start ${down}, or if lost for good`
+  return `(${count} can vote; ${behind} must first catch up with the others). ${remedy}`
 }
 
 export function titleOf(name: string): string {

@@ -31,7 +31,9 @@ const HEAD_BYTES = DIGEST_BYTES + LENGTH_BYTES + ID_BYTES
 const FILE_BYTES = 1024 * 1024
 /** Limit of all log files while checkpoints fail. Above twice the backlog, which a rotation copies. */
 const ALL_BYTES_MAX = 256 * FILE_BYTES
-/** More zeros than a record ends in. A file system leaves them where it has extended a file before a crash. */
+/**
+ * More zeros than a record ends in. A file system leaves them where it has extended a file before a crash.
+ */
 const ZEROS_MIN = 16
 /** Bytes searched for a valid record after an invalid one. Above the record of a ref. */
 const SCAN_BYTES_MAX = 64 * 1024
@@ -245,8 +247,9 @@ function recordAt(all: Buffer, at: number): Buffer | undefined {
 }
 
 /**
- * Whether the rest of a file is what a crash leaves: a record that is cut short or ends in zeros, and no valid
- * one after it. A record with a damaged length looks cut short, but is valid with the length that remains.
+ * Whether the rest of a file is what a crash leaves: a record that is cut short or ends in zeros, and no
+ * valid one after it. A record with a damaged length looks cut short, but is valid with the length that
+ * remains.
  */
 function isTornWrite(rest: Buffer): boolean {
   if (rest.length < HEAD_BYTES) return true

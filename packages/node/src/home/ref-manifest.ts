@@ -1,7 +1,7 @@
 /**
- * Integrity of the ref files as a set. The manifest holds the XOR of their digests, so a file that is changed,
- * replaced by an older one or deleted shows at the next start. It is written before each batch of files, with
- * the old and the new digest of each, so a crash at any point leaves a directory that matches it.
+ * Integrity of the ref files as a set. The manifest holds the XOR of their digests, so a file that is
+ * changed, replaced by an older one or deleted shows at the next start. It is written before each batch of
+ * files, with the old and the new digest of each, so a crash at any point leaves a directory that matches it.
  */
 import { hash } from 'node:crypto'
 import { rm } from 'node:fs/promises'

@@ -65,7 +65,10 @@ function cluster() {
       ...{
         id,
         claimer: { id: 'shared', shared: true },
-        core: { refs: { table: { ...table, self: id, crypto: { sha256 } } }, holders }
+        core: {
+          refs: { table: { ...table, self: id, crypto: { sha256 } }, voter: { witnesses: new Map() } },
+          holders
+        }
       },
       ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
       ...{ refs: { get: async () => ref, set, canInline: () => false }, transport: { ask } }

@@ -1,6 +1,6 @@
 // limit: 180 s
 /** Status of names and buckets: lost quorums, shared empty roots, and forgotten nodes. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { KEYS_BUCKET } from '@cairn/core'
 import { suite } from 'uvu'
@@ -30,6 +30,24 @@ names(
       nameProblems.find(({ name }) => name === 'photos')?.message ?? '',
       /1 of 3 voters.*: cairn recover$/
     )
+  })
+)
+
+names(
+  'a voter that has lost a file does not count until it has caught up',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    await net.at(0).buckets.create('photos')
+    await net.stopAll()
+    rmSync(join(net.home(1), 'refs', 'manifest'))
+    for (const i of [0, 1]) await net.restart(i, { config: FAST })
+    const problemAt = async (i: number, without: string[] = []) =>
+      (await net.at(i).status({ without })).nameProblems?.find(({ name }) => name === 'photos')?.message ?? ''
+    const isReported = async (i: number) => /1 of 3 voters can vote.* catch up/.test(await problemAt(i))
+    for (const i of [0, 1]) await eventually(() => isReported(i), 'two nodes are online, but one can vote')
+    await net.restart(2, { config: FAST })
+    await net.gathered()
+    await eventually(async () => (await problemAt(0, [`node:${net.at(2).id}`])) === '', 'it has caught up')
   })
 )
 

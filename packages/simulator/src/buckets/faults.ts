@@ -1,4 +1,7 @@
-/** Random faults and changes of membership for a bucket simulation. Disks keep what they have synced, but for one loss. */
+/**
+ * Random faults and changes of membership for a bucket simulation. Disks keep what they have synced, but for
+ * one loss.
+ */
 import { pick, shuffle, sleep, startTask, type Task } from '@cairn/core'
 import type { RefDisk } from '../cluster/state.ts'
 import { bridge, cut, heal, LAN, partition } from '../engine/network.ts'
@@ -29,8 +32,8 @@ export interface Faults {
   readonly spares: number[]
   readonly log: string[]
   /**
-   * A snapshot of each node, until one has lost state. In a run that has them no node joins or leaves, because
-   * a newcomer cannot detect a rollback, and a quorum may not survive both a departure and a loss.
+   * A snapshot of each node, until one has lost state. In a run that has them no node joins or leaves,
+   * because a newcomer cannot detect a rollback, and a quorum may not survive both a departure and a loss.
    */
   readonly backups?: Map<number, RefDisk>
 }
@@ -128,9 +131,8 @@ function loseState({ world, backups, log }: Faults, node: number): void {
     .find((one) => isDetectable(world, node, one))
   if (snapshot === undefined) damageState(world, node)
   else restoreSnapshot(cluster, node, snapshot)
-  log.push(
-    `${cluster.nowMs} ms: node ${node} is ${snapshot === undefined ? 'damaged' : `restored to boot ${snapshot.boot}`}`
-  )
+  const loss = snapshot === undefined ? 'damaged' : `restored to boot ${snapshot.boot}`
+  log.push(`${cluster.nowMs} ms: node ${node} is ${loss}`)
   startNode(world, node)
 }
 

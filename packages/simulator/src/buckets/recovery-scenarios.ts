@@ -1,4 +1,6 @@
-/** Directed scenarios of lost state and lost quorums. Each plays one seed, and returns the violation, if any. */
+/**
+ * Directed scenarios of lost state and lost quorums. Each plays one seed, and returns the violation, if any.
+ */
 import {
   type Core,
   canVote,

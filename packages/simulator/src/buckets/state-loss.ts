@@ -36,7 +36,10 @@ export function damageState({ cluster, random }: BucketWorld, node: number, ids?
   restoreSnapshot(cluster, node, { ...damaged, restored: damaged.boot + 1 })
 }
 
-/** Whether every other member has stored a mark that the snapshot lacks, so that any quorum detects its restore. */
+/**
+ * Whether every other member has stored a mark that the snapshot lacks, so that any quorum detects its
+ * restore.
+ */
 export function isDetectable({ cluster, members }: BucketWorld, node: number, snapshot: RefDisk): boolean {
   const { announcement, witnesses } = (cluster.cores[node] as Core).refs.voter
   const hasStored = (other: number) => witnesses.get(peerOf(other))?.sendAtMs === Number.POSITIVE_INFINITY

@@ -1,6 +1,7 @@
 /**
  * Rules of a voter's catch-up after a rollback. It has forgotten votes, so it needs the entries of enough
- * others to see every commit that it was part of, and then abstains wherever a forgotten vote may still count.
+ * others to see every commit that it was part of, and then abstains wherever a forgotten vote may still
+ * count.
  */
 import type { PeerId } from '../../base/block.ts'
 import { type Ballot, LOST_FLOOR } from './ballot.ts'
