@@ -84,13 +84,14 @@ posting('a large response of known length is read into one buffer, where its pie
   const answer = `HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`
   await serve([[answer], [answer]], async (url, sockets) => {
     const whole = { headers: {}, body: '{}', signal: new AbortController().signal }
-    for (const nth of [1, 2]) {
-      const posted = await post?.(url, whole)
+    for (const sharedMemory of [false, true]) {
+      const posted = await post?.(url, { ...whole, sharedMemory })
       const pieces: Uint8Array[] = []
       for await (const piece of posted?.pieces ?? []) pieces.push(piece)
       assert.ok(posted?.lasts)
-      assert.is(Buffer.concat(pieces).toString('latin1'), body, `answer ${nth}`)
+      assert.is(Buffer.concat(pieces).toString('latin1'), body, `shared memory: ${sharedMemory}`)
       const [first] = pieces as [Uint8Array]
+      assert.is(first.buffer instanceof SharedArrayBuffer, sharedMemory)
       assert.ok(pieces.every(({ buffer }) => buffer === first.buffer))
     }
     assert.is(sockets.length, 1)

@@ -4,6 +4,8 @@
  * and passes it through three streams, which costs as much as hashing.
  */
 import { connect, type Socket } from 'node:net'
+import { types } from 'node:util'
+import { copyInto } from '@cairn/blocks'
 import type { Post } from './nodes.ts'
 import { RECEIVE_BUFFER_BYTES_MAX, RECEIVE_BUFFER_BYTES_MIN, receiveBuffers } from './receive-buffers.ts'
 import type { Posted } from './responses.ts'
@@ -140,13 +142,15 @@ function wireTo({ hostname, port }: URL): Wire {
   let wake = (): void => {}
   let problem: Error | undefined
   let ended = false
-  const buffer = (): Uint8Array => (landing.length > 0 ? landing : common)
+  // Shared memory crashes `onread` on Node 26, so it is filled by copying.
+  const buffer = (): Uint8Array =>
+    landing.length > 0 && !types.isSharedArrayBuffer(landing.buffer) ? landing : common
   const callback = (count: number, into: Uint8Array): boolean => {
     if (wire.idle || (landing.length > 0 && count > landing.length)) socket.destroy() // unsolicited data
     const piece = into.subarray(0, count)
     if (landing.length === 0 || socket.destroyed) came = piece
     else {
-      if (into === common) landing.set(piece) // this read was set up before the receive buffer
+      if (into === common) copyInto(landing, piece)
       came = came.length === 0 ? landing.subarray(0, count) : joined(came, count)
       landing = landing.subarray(count)
     }

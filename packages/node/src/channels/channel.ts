@@ -58,11 +58,11 @@ export interface Wire {
 
 /** Callbacks from a wire to its channel. */
 export interface WireEvents {
-  /** Returns true if the whole piece was copied, so that its memory can be freed. */
-  received(piece: Uint8Array): boolean
-  /** For zero-copy reads: `space` returns a non-empty target buffer, and `filled` reports the count. */
-  space(): Uint8Array
-  filled(bytes: number): void
+  /**
+   * Returns true if the whole piece was copied, so that its memory can be freed.
+   * @param isReused the wire overwrites the piece after this call, so it is always copied
+   */
+  received(piece: Uint8Array, isReused?: boolean): boolean
   ended(): void
   closed(cause?: unknown): void
 }
@@ -88,9 +88,7 @@ export function makeChannel(
     abort(new CairnError('TIMEOUT', `the transfer with ${peer} stalled for ${stallMs / 1000} s`))
   const incoming = new ReadAhead({ stallMs, stalled, lost, wire: () => wire })
   const wire: Wire = wireOn({
-    received: (piece) => incoming.received(piece),
-    space: () => incoming.space(),
-    filled: (count) => incoming.filled(count),
+    received: (piece, isReused) => incoming.received(piece, isReused),
     ended: () => incoming.ended(),
     closed(cause) {
       gone.abort(lost(cause))

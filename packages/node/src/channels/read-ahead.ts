@@ -8,9 +8,6 @@ import type { CairnError } from '@cairn/core'
 /** High and low watermarks of unread bytes: the wire pauses at the first and resumes at the second. */
 const READ_AHEAD_BYTES_MAX = 1024 * 1024
 export const READ_AHEAD_BYTES_LOW = 256 * 1024
-/** Buffer for bytes that arrive while no read is pending. At most one TLS record (16 KiB) arrives at once. */
-const SPARE_BYTES = 64 * 1024
-const SPARE_BYTES_LEAST = 16 * 1024
 
 /** A pending read. */
 interface Due {
@@ -41,10 +38,6 @@ export class ReadAhead {
   #end: 'open' | 'ended' | 'failed' = 'open'
   #due: Due | undefined
   #watch: NodeJS.Timeout | undefined
-  /** The read whose buffer the wire is filling. Without one it fills `#spare`. */
-  #offered: Due | undefined
-  #spare = new Uint8Array(0)
-  #spareUsed = 0
   /** Received so far. */
   bytes = 0
 
@@ -70,38 +63,19 @@ export class ReadAhead {
   }
 
   /** As `WireEvents.received`. */
-  received(piece: Uint8Array): boolean {
-    this.#count(piece.length)
+  received(piece: Uint8Array, isReused = false): boolean {
+    this.bytes += piece.length
+    this.#movedMs = performance.now()
     const due = this.#due
     const part = due === undefined ? 0 : Math.min(piece.length, due.target.length - due.filled)
     if (due !== undefined && part > 0) {
       copyInto(due.target, part === piece.length ? piece : piece.subarray(0, part), due.filled)
       this.#advance(due, part)
     }
-    if (part < piece.length) this.#keep(part === 0 ? piece : piece.subarray(part))
-    return part === piece.length
-  }
-
-  /** The buffer for the wire's next bytes. `filled` reports how many arrived. */
-  space(): Uint8Array {
-    this.#offered = this.#due
-    if (this.#due !== undefined) return this.#due.target.subarray(this.#due.filled)
-    if (this.#held === 0) this.#spareUsed = 0
-    if (this.#spare.length - this.#spareUsed < SPARE_BYTES_LEAST) {
-      this.#spare = Buffer.allocUnsafeSlow(SPARE_BYTES)
-      this.#spareUsed = 0
-    }
-    return this.#spare.subarray(this.#spareUsed)
-  }
-
-  filled(count: number): void {
-    if (this.#offered === undefined) {
-      this.#spareUsed += count
-      this.received(this.#spare.subarray(this.#spareUsed - count, this.#spareUsed))
-      return
-    }
-    this.#count(count)
-    if (this.#offered === this.#due) this.#advance(this.#offered, count)
+    if (part === piece.length) return true
+    const rest = piece.subarray(part)
+    this.#keep(isReused ? Buffer.from(rest) : rest)
+    return isReused
   }
 
   ended(): void {
@@ -113,11 +87,6 @@ export class ReadAhead {
   fail(): void {
     if (this.#end === 'open') this.#end = 'failed'
     this.#clear()
-  }
-
-  #count(bytes: number): void {
-    this.bytes += bytes
-    this.#movedMs = performance.now()
   }
 
   #keep(piece: Uint8Array): void {

@@ -24,6 +24,8 @@ export const SECURE = {
 
 /** Bytes per socket write. A write that does not complete within the timeout is a stall. */
 const SLICE_BYTES = 256 * 1024
+/** Size of the read buffer: the largest TLS record (RFC 8446 §5.1). */
+const RECORD_BYTES = 16 * 1024
 
 export interface SecureTarget {
   host: string
@@ -53,8 +55,7 @@ export function acceptedChannel(socket: TLSSocket, peer: string, limits: Channel
 }
 
 /**
- * Connects a channel that reads directly into the reader's buffers. Resolves once the peer has proved the
- * key; no data is sent before that.
+ * Connects a channel. Resolves once the peer has proved the key; no data is sent before that.
  * @throws CairnError UNREACHABLE, TIMEOUT
  */
 export async function connectChannel(
@@ -63,8 +64,10 @@ export async function connectChannel(
 ): Promise<ByteChannel> {
   let socket: TLSSocket | undefined
   const channel = makeChannel(peer, limits, (events) => {
-    const onread = { buffer: () => events.space(), callback: (count: number) => reportFilled(events, count) }
-    // `onread` is passed on to net.connect, though the types of tls.connect lack it.
+    // One buffer of its own, not the reader's: those are shared memory, which crashes `onread` on Node 26.
+    const buffer = Buffer.allocUnsafeSlow(RECORD_BYTES)
+    const onread = { buffer, callback: (count: number) => events.received(buffer.subarray(0, count), true) }
+    // The types of tls.connect lack `onread`.
     const options: ConnectionOptions & { onread: typeof onread } = {
       ...SECURE,
       host,
@@ -88,11 +91,6 @@ export async function connectChannel(
     channel.abort(error)
     throw error
   }
-}
-
-function reportFilled(events: WireEvents, count: number): boolean {
-  events.filled(count)
-  return true // backpressure is applied through `pause`
 }
 
 /** Resolves once the handshake is complete and the peer has proved the key. */

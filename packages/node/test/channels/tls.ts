@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { connect, createServer, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import { paged } from '@cairn/blocks/hashing'
 import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -95,7 +96,7 @@ secure(
       const sent = sizes.map((size) => randomBytes(size))
       const whole = Buffer.concat(sent)
       const sending = from.send(sent)
-      const got = Buffer.alloc(whole.length)
+      const got = paged(whole.length) // shared memory, as for blocks
       for (let at = 0, i = 0; at < got.length; i++) {
         const part = got.subarray(at, at + (sizes[(i * 5 + 2) % sizes.length] as number))
         assert.ok(await to.fill(part))
