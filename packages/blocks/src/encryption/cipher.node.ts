@@ -1,5 +1,6 @@
 /** AES-256-GCM on Node, with synchronous OpenSSL calls. `cipher.web.ts` is the browser variant. */
 import { type Cipher, createCipheriv, createDecipheriv, type Decipher } from 'node:crypto'
+import { freeNow } from '../hashing/buffers.ts'
 
 const CIPHER = 'aes-256-gcm'
 const TAG_BYTES = 16
@@ -67,8 +68,8 @@ export async function decryptKnown(
 /** Runs the cipher into `into`. Freeing OpenSSL's output buffers at once saves a third of the time. */
 function pass(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
-    const { buffer, byteOffset, length } = cipher.update(bytes.subarray(at, at + SLICE_BYTES))
-    into.set(new Uint8Array(buffer, byteOffset, length), at)
-    if (buffer.byteLength === length && 'transfer' in buffer) (buffer as ArrayBuffer).transfer(0)
+    const output = cipher.update(bytes.subarray(at, at + SLICE_BYTES))
+    into.set(output, at)
+    freeNow(output)
   }
 }

@@ -39,7 +39,12 @@ export function isShared(buffer: ArrayBufferLike): buffer is SharedArrayBuffer {
  * collections. The bytes become unusable. Buffers that may be shared are left alone.
  */
 export function freeNow({ buffer, length }: Uint8Array): void {
-  if (buffer.byteLength === length && 'transfer' in buffer) (buffer as Movable).transfer(0)
+  if (buffer.byteLength !== length || !('transfer' in buffer)) return
+  try {
+    ;(buffer as Movable).transfer(0)
+  } catch {
+    // Node may forbid detaching a buffer that it allocated. The garbage collector then frees it.
+  }
 }
 
 /** Node's `ArrayBuffer.transfer`, which shared buffers lack. */

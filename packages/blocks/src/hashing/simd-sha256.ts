@@ -13,11 +13,8 @@ const SHA_INSTRUCTIONS_RATE = 800
 const TRIES = 6
 const TRIED_BYTES = 131_072
 
-/**
- * V8 fuses vector pairs into AVX2 only with an experimental flag. It is set only after opt-in, on the tested
- * versions (Node 22 and 24), and while this module compiles.
- */
-const WIDENS = process.arch === 'x64' && /^(12\.4|13\.6)\./.test(process.versions.v8)
+/** V8 fuses vector pairs into AVX2 only with an experimental flag, which is set while this module compiles. */
+const WIDENS = process.arch === 'x64'
 const WIDE_FLAGS = WIDENS ? ['experimental-wasm-revectorize'] : []
 /**
  * Tiered and lazy compilation are disabled meanwhile: they would prevent fusing and distort the measurement.

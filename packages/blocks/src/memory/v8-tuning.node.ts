@@ -33,6 +33,8 @@ export function noteGarbage(length: number): void {
 /** Objects kept alive across a collection, which makes V8 grow the young generation. */
 const SURVIVORS = 16_384
 const ROUNDS_MAX = 64
+/** The share of a semi-space that holds objects, at least. Page headers take 2% on Node 22. */
+const USABLE_SHARE = 0.9
 /** This many minor collections within this time, ms, mean that the process is busy. */
 const BUSY_COLLECTIONS = 16
 const BUSY_MS = 8_000
@@ -51,6 +53,7 @@ const GROWTH_PERCENT_MAX = 100
  */
 export function setYoung(semiSpaceBytes: number): void {
   enableV8Tuning()
+  if (!isV8TuningEnabled()) return
   if (wanted === 0) watchCollections()
   wanted = semiSpaceBytes
   grow()
@@ -73,10 +76,12 @@ function grow(): void {
   collect ??= collector()
   setFlagsFromString('--semi-space-growth-factor=2')
   let survivors: object[] = []
-  for (let round = 0; round < ROUNDS_MAX && semiSpace() < wanted; round++) {
+  for (let round = 0; round < ROUNDS_MAX && isTooSmall(); round++) {
     survivors = Array.from({ length: SURVIVORS }, (_, i) => ({ i, kept: survivors.length }))
     collect({ type: 'minor' })
   }
+  // If V8 does not follow, it decides from now on: these collections would otherwise trigger the next attempt.
+  if (isTooSmall()) wanted = 0
   keepYoung()
 }
 
@@ -94,7 +99,7 @@ function watchCollections(): void {
     startsMs = startsMs.slice(-BUSY_COLLECTIONS)
     const [first = 0] = startsMs
     const isBusy = startsMs.length === BUSY_COLLECTIONS && (startsMs.at(-1) ?? 0) - first < BUSY_MS
-    if (isBusy && semiSpace() < wanted) grow()
+    if (isBusy && isTooSmall()) grow()
   })
   observer.observe({ entryTypes: ['gc'] })
 }
@@ -104,10 +109,10 @@ export function keepYoung(): void {
   if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
 
-/** The size of one semi-space: half of the young generation. */
-function semiSpace(): number {
+/** Compares the capacity of a semi-space. `space_size` is no measure of it: Node 26 counts only pages in use. */
+function isTooSmall(): boolean {
   const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
-  return (space?.space_size ?? Number.POSITIVE_INFINITY) / 2
+  return space !== undefined && space.space_used_size + space.space_available_size < USABLE_SHARE * wanted
 }
 
 /** Obtains V8's `gc` function. */

@@ -31,4 +31,10 @@ buffers('unshared memory is freed at once', () => {
   }
 })
 
+buffers('memory that cannot be detached is left to the garbage collector', () => {
+  const bytes = new Uint8Array(new WebAssembly.Memory({ initial: 1 }).buffer).fill(1)
+  freeNow(bytes)
+  assert.is(bytes.at(-1), 1)
+})
+
 buffers.run()

@@ -6,16 +6,18 @@ import * as assert from 'uvu/assert'
 const source = (path: string): string => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
 
 /** The V8 flags that a process sets while it allocates block buffers and hashes. */
-function flagsSet(optIn: boolean): string {
+function flagsSet(optIn: boolean, version = process.versions.v8): string {
   const program = `
     import { syncBuiltinESMExports } from 'node:module'
     import v8 from 'node:v8'
+    Object.defineProperty(process.versions, 'v8', { value: '${version}' })
     const set = v8.setFlagsFromString
     v8.setFlagsFromString = (flags) => (console.log(flags), set(flags))
     syncBuiltinESMExports()
-    const { enableV8Tuning, noteGarbage } = await import(${source('index.ts')})
+    const { enableV8Tuning, noteGarbage, setYoung } = await import(${source('index.ts')})
     const { createLanes, hashAside, paged } = await import(${source('hashing.ts')})
     if (${optIn}) enableV8Tuning()
+    if (${optIn}) setYoung(2 ** 20)
     noteGarbage(2 ** 26)
     createLanes(4)
     await hashAside('sha256', paged(2 ** 20))`
@@ -31,6 +33,10 @@ optIn('no V8 flag is set by default', () => {
 
 optIn('enableV8Tuning turns on forced collections and the SIMD compiler flags', () => {
   assert.match(flagsSet(true), /--expose-gc.*--no-liftoff/s)
+})
+
+optIn('an untested version of V8 is not tuned, and still hashes', () => {
+  assert.is(flagsSet(true, '99.1.0'), '')
 })
 
 optIn.run()

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { constants, PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics } from 'node:v8'
 import { runInNewContext } from 'node:vm'
@@ -9,6 +10,12 @@ import { noteGarbage as noteOnWeb } from '../../src/memory/v8-tuning.web.ts'
 
 const MIB = 1024 * 1024
 const young = suite('young')
+
+/** The capacity of one semi-space, to the nearest MiB. */
+function size(): number {
+  const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
+  return Math.round(((space?.space_used_size ?? 0) + (space?.space_available_size ?? 0)) / MIB)
+}
 
 /** The minor collections forced while `act` ran. */
 async function forcedBy(act: () => void): Promise<number> {
@@ -37,28 +44,42 @@ young('a minor collection is forced every 4 MiB, however small the pieces', asyn
 })
 
 young('the young generation grows to its target size and stays there', () => {
-  const size = () => getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size
   setYoung(8 * MIB)
-  const made = size() ?? 0
-  assert.ok(made >= 2 * 8 * MIB, `${made} bytes`) // both halves
+  const made = size()
+  assert.ok(made >= 8, `${made} MiB`)
   const kept: object[] = []
   for (let i = 0; i < 1_000_000; i++) kept.push({ i })
   assert.is(size(), made)
 })
 
 young('a young generation that shrank while idle grows again under load', async () => {
-  const size = () =>
-    getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')?.space_size ?? 0
   setYoung(4 * MIB)
   const gc = runInNewContext('gc') as (options: object) => void // `setYoung` has asked V8 for it
   gc({ type: 'major', flavor: 'last-resort' })
-  assert.ok(size() < 2 * 4 * MIB, `${size()} bytes when idle`)
+  assert.ok(size() < 4, `${size()} MiB when idle`)
   let kept: object[] = []
-  for (const endMs = Date.now() + 20_000; size() < 2 * 4 * MIB; ) {
-    assert.ok(Date.now() < endMs, `${size()} bytes in the end`)
+  for (const endMs = Date.now() + 20_000; size() < 4; ) {
+    assert.ok(Date.now() < endMs, `${size()} MiB in the end`)
     kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
     await new Promise((resolve) => setImmediate(resolve))
   }
+})
+
+young('a young generation that cannot reach its target is left alone, instead of collected for ever', () => {
+  const program = `
+    import { PerformanceObserver } from 'node:perf_hooks'
+    import { setImmediate } from 'node:timers/promises'
+    import { setYoung } from ${JSON.stringify(new URL('../../src/index.ts', import.meta.url).href)}
+    setYoung(${4 * MIB})
+    for (let i = 0; i < 2; i++) await setImmediate() // the entries of the first attempt
+    let collections = 0
+    new PerformanceObserver((list) => (collections += list.getEntries().length)).observe({ entryTypes: ['gc'] })
+    for (let i = 0; i < 8; i++) await setImmediate()
+    console.log(collections)
+    process.exit()`
+  const args = [...process.execArgv, '--max-semi-space-size=1', '--input-type=module', '--eval', program]
+  const collections = Number(execFileSync(process.execPath, args, { encoding: 'utf8' }))
+  assert.ok(collections < 16, `${collections} collections`)
 })
 
 young('the old generation at most doubles, and grows less as the live heap grows', () => {

@@ -1,6 +1,6 @@
 /** Opt-in V8 tuning for a process that is dedicated to a node. Nothing here runs unless the host asks. */
 import { setFlagsFromString } from 'node:v8'
-import { enableV8Tuning } from '@cairn/blocks'
+import { enableV8Tuning, isTestedV8 } from '@cairn/blocks'
 
 /**
  * Calls before V8 optimizes a function: four times its default. The first put of thousands of small blocks
@@ -8,12 +8,10 @@ import { enableV8Tuning } from '@cairn/blocks'
  * put ended before that paid off.
  */
 const CALLS_BEFORE_OPTIMIZING = 12_000
-/** V8 versions that have the flag. Others would print a warning. */
-const SUPPORTED_V8 = /^1[23]\./
 
 /** Raises V8's optimization threshold for the whole process. */
 export function optimizeLater(): void {
-  if (!SUPPORTED_V8.test(process.versions.v8)) return
+  if (!isTestedV8()) return
   setFlagsFromString(`--invocation-count-for-turbofan=${CALLS_BEFORE_OPTIMIZING}`)
 }
 

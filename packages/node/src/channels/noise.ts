@@ -72,7 +72,8 @@ export function lowCopyNoise(): (components: Parameters<ReturnType<typeof noise>
   }
 }
 
-function patchConnection<E>(secured: SecuredConnection<E>): SecuredConnection<E> {
+/** An internal that is missing stays unpatched. */
+export function patchConnection<E>(secured: SecuredConnection<E>): SecuredConnection<E> {
   const noisy = secured.connection as NoiseInternals
   const { decoder, encrypt } = noisy
   if (decoder?.lengthDecoder !== undefined) decoder.lengthDecoder = lengthIn

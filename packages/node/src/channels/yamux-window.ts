@@ -24,12 +24,13 @@ export function withBatchedWindowUpdates(factory: StreamMuxerFactory): StreamMux
   }
 }
 
-/** The internal method of a `@libp2p/yamux` muxer that is patched here. */
+/** The internal method of a `@libp2p/yamux` muxer that is patched here. Without it, nothing is batched. */
 interface Yamux extends StreamMuxer {
   send(frame: unknown): boolean
 }
 
 function batchWindowUpdates(muxer: StreamMuxer): StreamMuxer {
+  if (!('send' in muxer) || typeof muxer.send !== 'function') return muxer
   const yamux = muxer as Yamux
   const send = yamux.send.bind(yamux)
   /** Withheld credit in bytes, by stream id. */

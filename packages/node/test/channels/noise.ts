@@ -5,7 +5,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lowCopyNoise, signingOnce } from '../../src/channels/noise.ts'
+import { lowCopyNoise, patchConnection, signingOnce } from '../../src/channels/noise.ts'
 
 type Components = Parameters<ReturnType<typeof lowCopyNoise>>[0]
 
@@ -77,6 +77,13 @@ frugal('a cached signature is never returned for other bytes', async () => {
   for (const text of ['one', 'one', 'other', 'one']) {
     const bytes = new TextEncoder().encode(text)
     assert.ok(await key.publicKey.verify(bytes, await once.sign(bytes)), text)
+  }
+})
+
+frugal('a connection without the patched internals is used as it is', () => {
+  for (const connection of [{}, { decoder: Object.freeze({}) }]) {
+    const secured = { connection: Object.freeze(connection) } as SecuredConnection
+    assert.is(patchConnection(secured).connection, connection)
   }
 })
 

@@ -1,4 +1,4 @@
-import type { Stream } from '@libp2p/interface'
+import type { MessageStream, Stream, StreamMuxer } from '@libp2p/interface'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { yamux } from '@libp2p/yamux'
 import { suite } from 'uvu'
@@ -59,6 +59,12 @@ window('a stream carries many times its window, also when its reader pauses', as
   }
   await all.promise
   for (const muxer of muxers) muxer.abort(new Error('over'))
+})
+
+window('a muxer without the patched method is used as it is', () => {
+  const muxer = Object.freeze({}) as StreamMuxer
+  const factory = withBatchedWindowUpdates({ protocol: 'other', createStreamMuxer: () => muxer })
+  assert.is(factory.createStreamMuxer({} as MessageStream), muxer)
 })
 
 window.run()

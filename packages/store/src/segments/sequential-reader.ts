@@ -17,7 +17,9 @@ const STEP_BYTES = 4 * 1024 * 1024
 const WASM_PAGE_BYTES = 65_536
 
 export class SequentialReader {
-  readonly #fd: number
+  readonly #path: string
+  readonly #allocate: typeof aligned
+  #fd: number
   /** The segment's size. Nothing after it is read ahead. */
   readonly #size: number
   #memory: Buffer = Buffer.alloc(0)
@@ -25,17 +27,19 @@ export class SequentialReader {
   #start = 0
   #end = 0
 
-  private constructor(fd: number, size: number) {
+  private constructor(path: string, fd: number, size: number, allocate: typeof aligned) {
+    this.#path = path
+    this.#allocate = allocate
     this.#fd = fd
     this.#size = size
   }
 
   /** Undefined if the file does not exist. */
-  static async open(path: string, size: number): Promise<SequentialReader | undefined> {
+  static async open(path: string, size: number, allocate = aligned): Promise<SequentialReader | undefined> {
     const { O_RDONLY, O_DIRECT = 0 } = fs.constants
     for (const flags of [O_RDONLY | O_DIRECT, O_RDONLY]) {
       try {
-        return new SequentialReader(await openFd(path, flags), size)
+        return new SequentialReader(path, await openFd(path, flags), size, allocate)
       } catch (cause) {
         if (isErrno(cause, 'ENOENT')) return undefined
         if (!isErrno(cause, 'EINVAL')) throw storeError(cause, `cannot read ${path}`)
@@ -64,15 +68,26 @@ export class SequentialReader {
     const to = Math.max(offset + length, Math.min(from + STEP_BYTES, this.#size))
     const bytes = Math.ceil((to - offset) / ALIGN_BYTES) * ALIGN_BYTES
     const old = this.#memory
-    if (old.length < bytes) this.#memory = aligned(Math.max(bytes, Math.min(2 * STEP_BYTES, this.#size)))
+    if (old.length < bytes)
+      this.#memory = this.#allocate(Math.max(bytes, Math.min(2 * STEP_BYTES, this.#size)))
     if (from > offset) old.copy(this.#memory, 0, offset - this.#start, from - this.#start)
     this.#start = offset
     this.#end = from
-    const got = await readAround(this.#memory.subarray(from - offset, bytes), from, async (part, at) => {
-      const { bytesRead } = await readFd(this.#fd, part, 0, part.length, at)
-      return part.subarray(0, bytesRead)
+    const target = this.#memory.subarray(from - offset, bytes)
+    this.#end += (await readAround(target, from, (part, at) => this.#readAt(part, at))).length
+  }
+
+  /** Reopens the file without O_DIRECT if the kernel refuses the alignment. */
+  async #readAt(part: Buffer, at: number): Promise<Buffer> {
+    const read = () => readFd(this.#fd, part, 0, part.length, at)
+    const { bytesRead } = await read().catch(async (cause) => {
+      if (!isErrno(cause, 'EINVAL')) throw cause
+      const direct = this.#fd
+      this.#fd = await openFd(this.#path, fs.constants.O_RDONLY)
+      await closeFd(direct)
+      return await read()
     })
-    this.#end += got.length
+    return part.subarray(0, bytesRead)
   }
 }
 

@@ -38,4 +38,20 @@ sequential('any range has the bytes of the file, also one that was cut off withi
   })
 )
 
+sequential('memory that is not page-aligned is filled through the page cache', () =>
+  inScratch(async (directory) => {
+    const [path, bytes] = [join(directory, 'file'), randomBytes(MIB)]
+    await writeFile(path, bytes)
+    const reader = (await SequentialReader.open(path, MIB, (length) =>
+      Buffer.alloc(length + 1).subarray(1)
+    )) as SequentialReader
+    try {
+      for (const at of [MIB / 2, 0])
+        assert.ok((await reader.read(at, MIB / 2)).equals(bytes.subarray(at, at + MIB / 2)))
+    } finally {
+      await reader.close()
+    }
+  })
+)
+
 sequential.run()
