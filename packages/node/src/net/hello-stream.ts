@@ -31,7 +31,7 @@ export function helloStreamOf<H extends Typed>(
   { peer, signal }: { peer: PeerId; signal: AbortSignal },
   { codec, version, bytesMax, versionRefusal, errorOf }: HelloFormat<H>
 ): HelloStream<H> {
-  const limits = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 4 * bytes })
+  const limits = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 2 * bytes })
   let frames = lpStream(stream, limits(bytesMax))
   const send = (hello: H, announced = version): Promise<void> => {
     const bytes = encode(codec, { version: announced, hello })
