@@ -3,7 +3,7 @@
  * necessary, then runs the script from source on the pinned Node. Plain JavaScript with no package imports,
  * because it runs before any package is installed.
  */
-import { spawn } from 'node:child_process'
+import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { delimiter, join } from 'node:path'
@@ -14,6 +14,8 @@ import { makeCommand } from './made.mjs'
 const PNPM = 'pnpm@12.21.0'
 /** Number of trailing characters of the installer's output that are shown if it fails. */
 const SAID_CHARS = 8_000
+/** Timeout of the registry check, ms. npm and pnpm by themselves retry for minutes. */
+const PING_MS = 8_000
 /** The first Node that runs TypeScript without a flag. Required only when there is no pinned Node. */
 const NODE_LEAST = [22, 18]
 
@@ -60,10 +62,31 @@ function run(command, args, { onOutput, ...options }) {
   })
 }
 
+/** Like the check in `packages/cli/src/local/node-fallback.ts`, which Node 20 cannot import. */
+function registryAnswers(shell) {
+  const options = { encoding: 'utf8', timeout: PING_MS, killSignal: 'SIGKILL', shell }
+  const { status, stdout } = spawnSync(
+    'npm',
+    ['ping', '--json', '--fetch-retries=0', '--no-update-notifier'],
+    options
+  )
+  return status === 0 || /"E\d{3}"/.test(stdout)
+}
+
 async function install() {
-  const args = ['--yes', PNPM, 'install', '--frozen-lockfile', '--reporter=append-only']
   process.stderr.write('installing dependencies from pnpm-lock.yaml (once; later starts need no network)\n')
   const shell = process.platform === 'win32'
+  // Without a registry, the caches may still have everything.
+  const offline = registryAnswers(shell) ? [] : ['--offline']
+  const args = [
+    ...offline,
+    '--yes',
+    PNPM,
+    'install',
+    '--frozen-lockfile',
+    '--reporter=append-only',
+    ...offline
+  ]
   let said = ''
   // stdout belongs to the script. Only pnpm's progress is shown, unless the install fails.
   const onOutput = (piece) => {
@@ -78,7 +101,7 @@ async function install() {
   if (code !== 0) {
     process.stderr.write(said)
     fail(
-      `the install failed with exit code ${code}`,
+      offline.length > 0 ? "npm's registry does not answer" : `the install failed with exit code ${code}`,
       'the first run needs the network: check it and run the same command again; downloads are cached'
     )
   }

@@ -51,6 +51,7 @@ async function inClone(npx: string | undefined, use: (root: string, bin: string)
   if (npx !== undefined) {
     writeFileSync(join(root, 'bin', 'npx'), `#!/bin/sh\n${npx}\n`)
     chmodSync(join(root, 'bin', 'npx'), 0o755)
+    writeFileSync(join(root, 'bin', 'npm'), '#!/bin/sh\n', { mode: 0o755 }) // answers the registry check
   }
   try {
     await use(root, join(root, 'bin'))
@@ -111,6 +112,15 @@ starts('a failed install says what to do, and the script does not run', () =>
     assert.is(code, 1)
     assert.is(stdout, '')
     assert.match(stderr, /no such registry\nerror: the install failed with exit code 1\nhint: .*network/)
+  })
+)
+
+starts('without a registry, the install uses only the caches, and its failure names the cause', () =>
+  inClone('echo "$*"; exit 1', async (root, bin) => {
+    writeFileSync(join(bin, 'npm'), '#!/bin/sh\nexit 1\n')
+    const { code, stderr } = await bootstrap(root, ['scripts/entry.ts'], { path: bin })
+    assert.is(code, 1)
+    assert.match(stderr, /^--offline .* install .* --offline\nerror: npm's registry does not answer$/m)
   })
 )
 

@@ -5,7 +5,9 @@
 // limit: 300 s
 // beside others
 import { execFile } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -132,6 +134,7 @@ packaging('the published package installs outside the clone, and works as CLI an
     assert.match(old.stderr, /^error: cairn needs Node [\d.]+ or newer, and this is 18\.19\.0$/m)
 
     if (process.platform === 'linux') {
+      await Promise.all((['refusing', 'silent'] as const).map((kind) => mustGiveUp(command, folder, kind)))
       const helped = await ended(process.execPath, ['--import', AS_NODE_20, command, 'version'], place)
       assert.match(helped.stdout, /^cairn .*node 22\./, helped.stderr)
       assert.match(helped.stderr, /^fetching Node 22\S+ for cairn, since this is 20\.19\.0/)
@@ -160,6 +163,32 @@ packaging('the published package installs outside the clone, and works as CLI an
     rmSync(folder, { recursive: true, force: true })
   }
 })
+
+/** On Node 20, with a registry that never answers. npm's own timeout would exceed this file's limit. */
+async function mustGiveUp(command: string, folder: string, kind: 'refusing' | 'silent'): Promise<void> {
+  let connections = 0
+  const registry = createServer((socket) => {
+    connections++
+    socket.on('error', () => {}).resume() // npm is killed
+    if (kind === 'refusing') socket.resetAndDestroy()
+  }).listen(0, '127.0.0.1')
+  try {
+    await once(registry, 'listening')
+    const env = {
+      ...envOf(join(folder, kind)),
+      npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
+      npm_config_cache: join(folder, kind, 'npm'),
+      npm_config_noproxy: '127.0.0.1'
+    }
+    const args = ['--import', AS_NODE_20, command, 'version']
+    const { code, stderr } = await ended(process.execPath, args, { cwd: folder, env })
+    assert.is(code, 1)
+    assert.match(stderr, /registry does not answer\nerror: cairn needs Node .*\nhint: upgrade Node/)
+    assert.ok(connections <= 1, `${connections} attempts`)
+  } finally {
+    registry.close()
+  }
+}
 
 /** Compiles with the strictest settings, which also check the package's declarations. */
 async function mustCompile(folder: string): Promise<void> {

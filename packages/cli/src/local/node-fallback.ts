@@ -10,6 +10,8 @@ import { cacheFolder } from './caches.ts'
 
 /** As in scripts/package.json. */
 const VERSION = '22.23.3'
+/** Timeout of the registry check, ms. npm by itself retries for minutes. */
+const PING_MS = 8_000
 
 /** Undefined if there is no build for this platform or npm cannot fetch it. */
 export function newerNode(): string | undefined {
@@ -23,8 +25,24 @@ export function newerNode(): string | undefined {
   if (existsSync(node)) return node
   process.stderr.write(`fetching Node ${VERSION} for cairn, since this is ${process.versions.node} (once)\n`)
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--loglevel=error', '--prefix', folder]
-  spawnSync('npm', ['install', ...flags, `${name}@${VERSION}`], { stdio: ['ignore', 2, 2] })
-  return existsSync(node) ? node : undefined
+  const isOnline = registryAnswers()
+  // Without a registry, npm's cache may still have the package.
+  const args = ['install', ...flags, ...(isOnline ? [] : ['--offline']), `${name}@${VERSION}`]
+  spawnSync('npm', args, { stdio: isOnline ? ['ignore', 2, 2] : 'ignore' })
+  if (existsSync(node)) return node
+  if (!isOnline) process.stderr.write('could not fetch it: npm is missing, or its registry does not answer\n')
+  return undefined
+}
+
+/** An HTTP error counts as an answer, because some mirrors do not support `npm ping`. */
+function registryAnswers(): boolean {
+  const options = { encoding: 'utf8', timeout: PING_MS, killSignal: 'SIGKILL' } as const
+  const { status, stdout } = spawnSync(
+    'npm',
+    ['ping', '--json', '--fetch-retries=0', '--no-update-notifier'],
+    options
+  )
+  return status === 0 || /"E\d{3}"/.test(stdout)
 }
 
 /** Reruns this command on another Node and exits with its exit code. */
