@@ -9,8 +9,11 @@ import { AsnConvert, OctetString } from '@peculiar/asn1-schema'
 import * as x509 from '@peculiar/asn1-x509'
 
 const DAY_MS = 24 * 3_600_000
-/** Lifetime, ms. Long, because each renewal must be repeated on every client that trusts the certificate. */
-const VALID_MS = 3_650 * DAY_MS
+/**
+ * Lifetime, ms. As long as possible, because every client must trust a renewed certificate again. Apple's
+ * systems refuse more than 825 days, counted with the day before creation and the last second.
+ */
+const VALID_MS = 823 * DAY_MS
 const ECDSA_WITH_SHA256 = '1.2.840.10045.4.3.2'
 const COMMON_NAME = '2.5.4.3'
 

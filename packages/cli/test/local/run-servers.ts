@@ -1,5 +1,6 @@
 // limit: 120 s
 /** TLS, addresses, the access log and request metrics of a node's servers. */
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { readFile, rename, writeFile } from 'node:fs/promises'
 import { get as httpGet, type IncomingMessage } from 'node:http'
@@ -172,6 +173,11 @@ test('the self-signed certificate changes only for a new name, and says so', () 
     assert.is.not(await fingerprint('other.test'), first)
     assert.match(lines.join(), 'was replaced')
   }))
+
+test('the self-signed certificate is valid for no more than the 825 days that Apple accepts', () => {
+  const { validFrom, validTo } = new X509Certificate(createSelfSigned(['nas']).cert)
+  assert.ok(Date.parse(validTo) - Date.parse(validFrom) < 825 * 24 * 3_600_000, validTo)
+})
 
 test('a server on one address also answers on loopback, unless that port is taken', () =>
   withNode(async (node) => {
