@@ -119,6 +119,9 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     assert.not.ok(isAlive(two.pid))
     const known = async () => (await run('one', 'peers', '--json')).stdout.includes('"state":"left"')
     assert.ok(await until(async () => (await known()) || undefined, { limitMs: LIMIT_MS }), 'it is known')
+    const restarted = await run('two', 'start', '--port', '0')
+    assert.is(restarted.exit, 2, restarted.stderr)
+    assert.match(restarted.stderr, /has left its network[\s\S]*cairn join INVITE/)
 
     const last = await run('one', 'leave')
     assert.is(last.exit, 7, last.stderr)

@@ -2,6 +2,7 @@
  * Unattended first start of nodes that share one command line, as in a StatefulSet. A node with an empty data
  * directory waits for the invite file. The founder creates the network instead, but only while there is no
  * such file and every seed is known to be absent, so a founder that lost its disk joins like any other node.
+ * A node that has left stays out, because a supervisor restarts it whatever its exit code.
  */
 import { once } from 'node:events'
 import { stat } from 'node:fs/promises'
@@ -17,6 +18,8 @@ const AGAIN_MS = 1_000
 const SEED_MS = 10_000
 /** Errors that show that no node runs at a seed. Any other, such as a timeout, shows nothing. */
 const ABSENT = ['ECONNREFUSED', 'ENOTFOUND']
+
+const LEFT = 'this node has left its network, and does not rejoin'
 
 export type Bootstrap = { type: 'rejoin' } | { type: 'create' } | { type: 'join'; invite: string }
 
@@ -35,6 +38,10 @@ export interface BootstrapOptions {
 /** Waits until it is safe to start. @throws CairnError BAD_INVITE for an empty file */
 export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
   const { home, inviteFile, seeds, signal, againMs = AGAIN_MS } = options
+  const pause = () => wait(againMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+  if (await hasLeft(home))
+    options.waiting(`${LEFT}; remove its container, or its volume to join as a new node`)
+  while (await hasLeft(home)) await pause()
   if ((await ifThere(stat(join(home, 'network.json')))) !== undefined) return { type: 'rejoin' }
   let mayCreate = options.isFounder
   let why = ''
@@ -56,8 +63,23 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
     }
     if (why !== reported) options.waiting(`${why}waiting for an invite in ${inviteFile}`)
     reported = why
-    await wait(againMs, undefined, { signal }).catch(() => signal.throwIfAborted())
+    await pause()
   }
+}
+
+/** The file that a node writes when it leaves. */
+export const leftFile = (home: string): string => join(home, 'left.json')
+
+async function hasLeft(home: string): Promise<boolean> {
+  return (await ifThere(stat(leftFile(home)))) !== undefined
+}
+
+/** @throws CairnError BAD_CONFIG if the node has left its network */
+export async function refuseIfLeft(home: string): Promise<void> {
+  if (!(await hasLeft(home))) return
+  throw new CairnError('BAD_CONFIG', LEFT, {
+    hint: `remove its container or service; to bring it back, run cairn join INVITE or delete ${leftFile(home)}`
+  })
 }
 
 async function readInvite(file: string): Promise<string | undefined> {

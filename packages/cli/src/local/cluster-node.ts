@@ -1,6 +1,6 @@
 /** One node of a local cluster: spawn its process, wait until it is ready, and find it again later. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdir, open, readFile } from 'node:fs/promises'
+import { mkdir, open, readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
@@ -10,6 +10,7 @@ import { JSON_VERSION } from '../output/output.ts'
 import { CLUSTER_FOLDER, type Running, readRunning, readToken } from '../session/home.ts'
 import { readServing, type ServingSettings } from '../session/serving.ts'
 import { keyOf } from '../session/settings.ts'
+import { leftFile } from './bootstrap.ts'
 import { ownCommand } from './own-command.ts'
 import { type Limits, until } from './processes.ts'
 import { HTTP_PORT } from './run-servers.ts'
@@ -135,6 +136,7 @@ async function startAt(
   { k, home, invite }: { k: number; home: string; invite: string | undefined },
   options: StartOptions
 ): Promise<ClusterNode> {
+  await rm(leftFile(home), { force: true }) // a node that left the cluster returns when it is started
   const log = await open(logPath(home), 'a', 0o600)
   const { whilePid, port, s3Port } = options
   let child: ChildProcess

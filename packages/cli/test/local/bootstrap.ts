@@ -102,4 +102,16 @@ first(
   })
 )
 
+first(
+  'a node that has left waits instead of rejoining, although there is an invite',
+  inScene(async ({ home, publish, start }) => {
+    await publish('the invite')
+    for (const name of ['network.json', 'left.json']) await writeFile(join(home, name), '{}')
+    const { waiting, done } = start()
+    assert.match(await waiting, /^this node has left its network/)
+    await rm(join(home, 'left.json'))
+    assert.equal(await done, { type: 'rejoin' })
+  })
+)
+
 first.run()

@@ -17,6 +17,7 @@ type DecommissionDeps = Pick<
   | 'id'
   | 'claimer'
   | 'core'
+  | 'home'
   | 'refs'
   | 'coreRequests'
   | 'dispatch'
@@ -51,6 +52,10 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   // blocks that are still being received may get a receipt, and then must be handed over, too
   await shell.drained()
   if (options.force !== true) await handedOver(shell, options)
+  // A node with a failed disk must still be able to leave.
+  await shell.home.saveLeft().catch((error: Error) => {
+    shell.log('error', `could not record the departure, so a restart would rejoin: ${error.message}`)
+  })
   shell.dispatch({ type: 'left-now' })
   await wait(FAREWELL_MS)
 }

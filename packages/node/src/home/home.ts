@@ -187,6 +187,8 @@ export interface Home {
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<KeptMember[]>
   saveMembers(members: readonly KeptMember[]): Promise<void>
+  /** Records that the node has left, so that `cairn start` does not rejoin. Opening the directory clears it. */
+  saveLeft(): Promise<void>
   /** Releases the lock on the directory. */
   release(): Promise<void>
 }
@@ -232,6 +234,7 @@ export async function openHome(path: string): Promise<Home> {
     const links = (await readRecord(home, 'links.json', linksFile))?.links ?? []
     const lent = (await readRecord(home, 'lent.json', lentFile))?.hours ?? {}
     const allowed = (await readRecord(home, 'access.json', accessFile)) as AccessRecord | undefined
+    await rm(join(home, 'left.json'), { force: true })
     return {
       path: home,
       store: storeIn(home),
@@ -261,6 +264,7 @@ export async function openHome(path: string): Promise<Home> {
         ((await readRecord(home, 'members.json', membersFile))?.members ?? []) as KeptMember[],
       saveMembers: (members) =>
         writeRecord(home, 'members.json', { members: members.slice(0, KEPT_MEMBERS_MAX) }),
+      saveLeft: () => writeRecord(home, 'left.json', {}),
       release: () => lock.release()
     }
   } catch (cause) {
