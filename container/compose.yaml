@@ -8,17 +8,21 @@ x-node: &node
   restart: unless-stopped
   stop_grace_period: 30s
 
+# A container's address may change at each start, so each node advertises its service name.
 services:
   one:
     <<: *node
+    command: [start, "--listen=0.0.0.0:4001", --advertise=one]
     volumes: [one:/data]
   two:
     <<: *node
     environment: { CAIRN_JOIN: "${CAIRN_JOIN:-}" }
+    command: [start, "--listen=0.0.0.0:4001", --advertise=two]
     volumes: [two:/data]
   three:
     <<: *node
     environment: { CAIRN_JOIN: "${CAIRN_JOIN:-}" }
+    command: [start, "--listen=0.0.0.0:4001", --advertise=three]
     volumes: [three:/data]
 
 volumes: { one: {}, two: {}, three: {} }

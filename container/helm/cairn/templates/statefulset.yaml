@@ -11,8 +11,6 @@ spec:
   replicas: {{ .Values.nodes }}
   # A pod is ready only with a quorum, so starting pods one by one would never get past the first.
   podManagementPolicy: Parallel
-  # Lets a restarted node catch up before a rolling update stops the next.
-  minReadySeconds: 30
   selector:
     matchLabels: {{- include "cairn.selector" . | nindent 6 }}
   template:
@@ -92,6 +90,7 @@ spec:
             {{- end }}
             - --s3-domain={{ $name }}.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
             - --s3-domain={{ $name }}.{{ .Release.Namespace }}.svc
+            - --s3-domain={{ $name }}.{{ .Release.Namespace }}
             - --s3-domain={{ $name }}
             {{- else }}
             - --no-s3
@@ -131,6 +130,9 @@ spec:
             failureThreshold: 6
           readinessProbe:
             httpGet: { path: /readyz, port: api, scheme: {{ $scheme }} }
+            # Lets a restarted node catch up before a rolling update stops the next. Older Kubernetes ignores
+            # minReadySeconds for parallel pods.
+            initialDelaySeconds: 30
             periodSeconds: 10
             timeoutSeconds: 5
           resources: {{- toYaml .Values.resources | nindent 12 }}
