@@ -39,6 +39,8 @@ export interface StartOptions {
   before?: readonly string[]
   /** The CLI entry point of another checkout; see `earlier.ts`. */
   main?: string
+  /** The command line of an installed CLI, which then runs instead of the sources. */
+  program?: readonly string[]
 }
 
 export interface Node {
@@ -64,9 +66,9 @@ export interface Ended {
 }
 
 /** The command line that runs the CLI from source with the test's Node binary. */
-function command(args: readonly string[], { netns, before = [], main = MAIN }: StartOptions): string[] {
-  const node = [process.execPath, ...process.execArgv]
-  const plain = [...before, ...node, main, ...args]
+function command(args: readonly string[], options: StartOptions): string[] {
+  const { netns, before = [], main = MAIN, program = [process.execPath, ...process.execArgv, main] } = options
+  const plain = [...before, ...program, ...args]
   return netns === undefined ? plain : ['ip', 'netns', 'exec', netns, ...plain]
 }
 
@@ -78,7 +80,7 @@ function cleanEnv(extra: Record<string, string>): NodeJS.ProcessEnv {
 /** Runs a CLI command to completion, without the user's `CAIRN_` settings. */
 export async function cairn(
   args: readonly string[],
-  options: Pick<StartOptions, 'netns' | 'main'> & {
+  options: Pick<StartOptions, 'netns' | 'main' | 'program'> & {
     env?: Record<string, string>
     stdin?: string | Uint8Array
   } = {}
