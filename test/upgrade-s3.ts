@@ -1,21 +1,22 @@
 /**
- * Rolling upgrade from the real code of 892b72d2 under S3 load, with a node killed halfway: every
- * acknowledged write survives, and the old library and CLI work against the new nodes, also once these use
- * the directory of names and delta commits. Needs the git history and npm.
+ * Rolling upgrade from the real code of 0.2.0 while it serves S3 and names, with a node killed halfway: every
+ * acknowledged write survives, old and new nodes read each other's changes, and the old library and CLI work
+ * against the new nodes. Needs the git history and npm.
  */
-// limit: 400 s
+// limit: 600 s
 // beside others
+import { randomBytes } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   CreateBucketCommand,
+  DeleteObjectCommand,
   GetObjectCommand,
   HeadBucketCommand,
   PutObjectCommand
 } from '@aws-sdk/client-s3'
 import { isDeltaBlock } from '@cairn/blocks'
 import type { S3Key } from '@cairn/client'
-import { CairnError, DIRECTORY_NAME } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -24,22 +25,27 @@ import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-const RELEASED = '892b72d2'
+const RELEASED = '354d8ba1'
 const Bucket = 'upgrade'
-/** Written only before the upgrade, so that the directory has to adopt it. */
+/** Written only before the upgrade. */
 const IDLE = 'idle'
+/** Updated through every node, at every step. */
+const NAME = 'shared'
+const LARGE_BYTES = 2_500_000
 const FLAGS = [...WITH_S3, '--repair-delay', '1s']
 const WAIT_MS = 90_000
 /** Acknowledged writes through each running node before the next step of the upgrade. */
 const WRITES_PER_STEP = 10
+/** S3 writes for each update of a name. */
+const WRITES_PER_NAME = 5
 
 /** Writes through each of the nodes until `step` is done and each has acknowledged more writes. */
 async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step: () => Promise<void>) {
   let done = false
   const write = async (node: Node): Promise<void> => {
-    const s3 = await s3ClientOf(node, key)
+    const [s3, client] = [await s3ClientOf(node, key), clientOf([node])]
     try {
-      for (let after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
+      for (let count = 0, after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
         // A write may fail while the leader changes. It then counts as not acknowledged.
         const written = await eventually(`${node.name} accepts a write`, WAIT_MS, (report) => {
           const Key = crypto.randomUUID()
@@ -49,6 +55,12 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
           )
         })
         acknowledged.push(written)
+        if (++count % WRITES_PER_NAME !== 0) continue
+        const name = `load-${node.name}`
+        const { cid } = await eventually(`${node.name} updates a name`, WAIT_MS, (report) => {
+          return client.put(written, { ref: { name } }).catch((error: Error) => void report(error.message))
+        })
+        assert.is(`${(await client.refs.get(name, { latest: true })).root}`, `${cid}`)
       }
     } finally {
       s3.destroy()
@@ -75,16 +87,27 @@ for await (const { key } of busy.list()) keys.push(key)
 console.log(JSON.stringify({ keys, texts: [await text(busy, known), await text(own, 'kept')] }))
 `
 
-async function directoryOpened(nodes: readonly Node[]): Promise<void> {
-  await eventually('the directory of names has adopted all names', WAIT_MS, async (report) => {
-    const directory = await clientOf(nodes)
-      .refs.get(DIRECTORY_NAME)
-      .catch((error: unknown) => {
-        if (!CairnError.is(error, 'NOT_FOUND')) throw error
-      })
-    report(directory === undefined ? 'there is none' : `its sequence is ${directory.sequence}`)
-    return directory?.electorate.length === 3 && directory.metadata.opening === undefined ? true : undefined
-  })
+/** Each node creates, updates and deletes objects and a name, and the next node sees each change at once. */
+async function changeThroughEach(nodes: readonly Node[], key: S3Key, step: number): Promise<void> {
+  for (const [i, node] of nodes.entries()) {
+    const next = nodes[(i + 1) % nodes.length] as Node
+    const [writer, reader] = [await s3ClientOf(node, key), await s3ClientOf(next, key)]
+    const [object, Body] = [{ Bucket: `step-${step}-${i}`, Key: 'large' }, randomBytes(LARGE_BYTES)]
+    try {
+      await writer.send(new CreateBucketCommand({ Bucket: object.Bucket }))
+      await writer.send(new PutObjectCommand({ ...object, Body }))
+      const got = await reader.send(new GetObjectCommand(object))
+      assert.ok(got.Body && Body.equals(await got.Body.transformToByteArray()), object.Bucket)
+      await reader.send(new DeleteObjectCommand(object))
+      assert.is(await writer.send(new GetObjectCommand(object)).catch(({ name }) => name), 'NoSuchKey')
+    } finally {
+      for (const s3 of [writer, reader]) s3.destroy()
+    }
+    for (const name of [NAME, `name-${step}-${i}`]) {
+      const { cid } = await clientOf([node]).put(object.Bucket, { ref: { name } })
+      assert.is(`${(await clientOf([next]).refs.get(name, { latest: true })).root}`, `${cid}`, name)
+    }
+  }
 }
 
 async function deltasWritten(node: Node): Promise<void> {
@@ -98,7 +121,7 @@ async function deltasWritten(node: Node): Promise<void> {
 const upgrade = suite('upgrade under S3 load')
 
 upgrade(
-  'no acknowledged object is lost, and the old library and CLI keep working',
+  'S3 and names are served throughout, no acknowledged object is lost, and the old library and CLI keep working',
   withNodes(async (world) => {
     const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
@@ -112,6 +135,7 @@ upgrade(
     await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
     await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
     creator.destroy()
+    await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
 
     const acknowledged: string[] = []
     for (const [i, node] of [...nodes].entries()) {
@@ -121,8 +145,8 @@ upgrade(
         nodes[i] = await world.restart(node, { flags: FLAGS })
         await met(nodes)
       })
+      await changeThroughEach(nodes, key, i)
     }
-    await directoryOpened(nodes)
 
     const run = async (main: string, ...args: string[]): Promise<string> => {
       const { exit, stdout, stderr } = await cairn(args, { main })
