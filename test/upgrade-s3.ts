@@ -121,7 +121,7 @@ async function deltasWritten(node: Node): Promise<void> {
 const upgrade = suite('upgrade under S3 load')
 
 upgrade(
-  'S3 and names are served throughout, no acknowledged object is lost, and the old library and CLI keep working',
+  'S3 and names are served throughout, nothing acknowledged is lost, and the old library and CLI work',
   withNodes(async (world) => {
     const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)

@@ -13,7 +13,7 @@ const SHA_INSTRUCTIONS_RATE = 800
 const TRIES = 6
 const TRIED_BYTES = 131_072
 
-/** V8 fuses vector pairs into AVX2 only with an experimental flag, which is set while this module compiles. */
+/** V8 fuses vector pairs into AVX2 only with an experimental flag, set while this module compiles. */
 const WIDENS = process.arch === 'x64'
 const WIDE_FLAGS = WIDENS ? ['experimental-wasm-revectorize'] : []
 /**

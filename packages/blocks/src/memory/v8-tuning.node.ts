@@ -80,7 +80,7 @@ function grow(): void {
     survivors = Array.from({ length: SURVIVORS }, (_, i) => ({ i, kept: survivors.length }))
     collect({ type: 'minor' })
   }
-  // If V8 does not follow, it decides from now on: these collections would otherwise trigger the next attempt.
+  // Give up if V8 does not follow, because these collections would trigger the next attempt.
   if (isTooSmall()) wanted = 0
   keepYoung()
 }
@@ -109,7 +109,7 @@ export function keepYoung(): void {
   if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
 
-/** Compares the capacity of a semi-space. `space_size` is no measure of it: Node 26 counts only pages in use. */
+/** Compares the capacity of a semi-space, not `space_size`: on Node 26 that counts only pages in use. */
 function isTooSmall(): boolean {
   const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
   return space !== undefined && space.space_used_size + space.space_available_size < USABLE_SHARE * wanted

@@ -73,7 +73,8 @@ young('a young generation that cannot reach its target is left alone, instead of
     setYoung(${4 * MIB})
     for (let i = 0; i < 2; i++) await setImmediate() // the entries of the first attempt
     let collections = 0
-    new PerformanceObserver((list) => (collections += list.getEntries().length)).observe({ entryTypes: ['gc'] })
+    new PerformanceObserver((list) => (collections += list.getEntries().length))
+      .observe({ entryTypes: ['gc'] })
     for (let i = 0; i < 8; i++) await setImmediate()
     console.log(collections)
     process.exit()`

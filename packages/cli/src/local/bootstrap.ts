@@ -78,7 +78,7 @@ async function hasLeft(home: string): Promise<boolean> {
 export async function refuseIfLeft(home: string): Promise<void> {
   if (!(await hasLeft(home))) return
   throw new CairnError('BAD_CONFIG', LEFT, {
-    hint: `remove its container or service; to bring it back, run cairn join INVITE or delete ${leftFile(home)}`
+    hint: `remove its container or service; to rejoin, run cairn join INVITE or delete ${leftFile(home)}`
   })
 }
 

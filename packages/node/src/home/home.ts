@@ -187,7 +187,7 @@ export interface Home {
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<KeptMember[]>
   saveMembers(members: readonly KeptMember[]): Promise<void>
-  /** Records that the node has left, so that `cairn start` does not rejoin. Opening the directory clears it. */
+  /** Records the departure, so that `cairn start` does not rejoin. Opening the directory clears it. */
   saveLeft(): Promise<void>
   /** Releases the lock on the directory. */
   release(): Promise<void>
