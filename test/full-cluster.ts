@@ -61,6 +61,7 @@ full(
             keys.push(Key)
           }
         } catch (error) {
+          assert.match((error as Error).message, 'cairn trash purge')
           assert.is((error as { $metadata?: { httpStatusCode: number } }).$metadata?.httpStatusCode, 507)
         }
       }
@@ -86,6 +87,12 @@ full(
     const { exit, stderr } = await inProcess(rm, node.token)
     assert.is(exit, 0, stderr)
     assert.is(await node.buckets.get(Bucket, last), undefined)
+
+    await refill()
+    const { entry } = await node.client.trash.delete(Bucket, keys.slice(0, 10))
+    assert.is(entry?.bytes, 10 * MIB, 'a full cluster retains what it deletes')
+    const purged = await inProcess(['trash', 'purge', '--all', '--yes', ...rm.slice(2)], node.token)
+    assert.is(purged.exit, 0, purged.stderr)
 
     await refill()
     const Delete = { Objects: keys.map((Key) => ({ Key })) }

@@ -25,6 +25,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
     'node/buckets/settings.ts',
+    'node/buckets/trash.ts',
     'node/cairn-node.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',

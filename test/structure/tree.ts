@@ -41,7 +41,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'gc',
     'safety'
   ],
-  blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'encryption', 'disk'],
+  blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'encryption', 'trash', 'disk'],
   store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'disks'],
   node: [
     'api',

@@ -258,6 +258,8 @@ export interface ScrubResult {
 export interface WorkProgress {
   /** Blocks processed so far. */
   blocks?: number
+  /** Files deleted, moved or restored so far. */
+  files?: number
   /** Names processed so far, out of `of`. */
   names?: number
   /** The total number of blocks or names, if known. */
@@ -294,6 +296,8 @@ export interface NameUsage {
   /** The name, or the pin's label. */
   name: string
   kind: 'ref' | 'pin'
+  /** For a trash entry: its id, and the name whose deleted files it retains. */
+  trash?: { id: string; name: string }
   sequence: number
   replicas: number
   root?: CID

@@ -44,6 +44,7 @@ export {
 } from './bucket/rules.ts'
 export { promiseTask, retryConflicts, runTask, systemRuntime } from './bucket/runtime.ts'
 export * from './bucket/settings.ts'
+export { editOf, isStepChange, newStep, STEP_PATTERN, stepOf } from './bucket/step.ts'
 export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'
 export {
   type BucketUsage,
@@ -112,6 +113,10 @@ export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'
 export { enableV8Tuning, isTestedV8, isV8TuningEnabled } from './memory/v8-opt-in.ts'
 export { decodeText, type TextOptions } from './text/text.ts'
+export type { EditedBucket } from './trash/batches.ts'
+export { type Edited, editPaths, type PathEdit, type TrashUpdate } from './trash/edit.ts'
+export { encodeTrashEntry, type TrashEntry, trashEntryOf } from './trash/entry.ts'
+export { isFullyRestored, type Restored, restoreEntry } from './trash/restore.ts'
 export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
 export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'

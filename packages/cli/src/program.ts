@@ -30,6 +30,7 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
     cat: async () => (await import('./commands/cat.ts')).addCat,
     ls: async () => (await import('./commands/ls.ts')).addLs,
     rm: async () => (await import('./commands/rm.ts')).addRm,
+    trash: async () => (await import('./commands/trash.ts')).addTrash,
     pin: async () => (await import('./commands/pin.ts')).addPin,
     cid: async () => (await import('./commands/cid.ts')).addCid,
     car: async () => (await import('./commands/car.ts')).addCar,

@@ -43,6 +43,7 @@ import type { PutOptions } from './upload/importer.ts'
 import type { Put } from './upload/put.ts'
 import type { Shared, ShareOptions } from './upload/share.ts'
 import type { DirEntry, Source } from './upload/source.ts'
+import type { Trash } from './upload/trash.ts'
 
 export interface ClientOptions {
   /** The URL of one node's HTTP API. */
@@ -205,6 +206,8 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * await notes.get('2025') // undefined
    */
   bucket(name: string): Bucket
+  /** Deletions and moves within a name that can be undone for seven days. */
+  readonly trash: Trash
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
   /** The directories and files that a ref already retains. Undefined if the ref does not exist. */

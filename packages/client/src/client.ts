@@ -15,6 +15,7 @@ import { storedSpelling } from './download/unicode-paths.ts'
 import { createReading, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
+import { lazyTrash } from './lazy-trash.ts'
 import { shownWith, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { createPins, keptBy } from './names/pins.ts'
@@ -179,6 +180,7 @@ export function clientOver(
     },
     refs: retainingRefs({ ...means, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...means, refs: readable }, name)),
+    trash: lazyTrash({ ...means, refs: readable }),
     mirrors: lazyMirrors(nodes, refs, { key, shown }),
     kept: (name, { signal } = {}) => keptBelow(refs, fetchBlock, name, { signal, files: reading.files }),
     s3Keys: createS3Keys(nodes),

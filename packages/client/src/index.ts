@@ -1,6 +1,6 @@
 /** The Cairn client library: the full node API, with every block verified. */
 
-export type { BucketQuota, BucketUsage } from '@cairn/blocks'
+export type { BucketQuota, BucketUsage, Edited, Restored, TrashEntry } from '@cairn/blocks'
 export { CairnError, type ErrorCode } from '@cairn/core'
 export type { Client, ClientOptions } from './api.ts'
 export { createClient } from './client.ts'
@@ -49,3 +49,4 @@ export type { Progress, Put, PutResult } from './upload/put.ts'
 export type { RefUpdate } from './upload/set-name.ts'
 export type { Shared, ShareOptions } from './upload/share.ts'
 export type { DirEntry, PathContent, Source } from './upload/source.ts'
+export type { DeleteOptions, Trash, TrashWork } from './upload/trash.ts'

@@ -91,6 +91,13 @@ const CALLS: Calls<Client> = {
     list: [0, { ...REF, all: true, name: true, metadataKey: true }],
     watch: [1, REF]
   },
+  trash: {
+    delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],
+    move: [2, { ...SIGNAL, onProgress: true }],
+    list: [0, SIGNAL],
+    restore: [1, { ...SIGNAL, onProgress: true, into: true }],
+    purge: [1, SIGNAL]
+  },
   mirrors: {
     add: [1, { ...SIGNAL, lagMs: true, auto: true, leaseMs: true }],
     list: [0, SIGNAL],

@@ -68,6 +68,7 @@ export {
   writeDedup
 } from './buckets/dedup.ts'
 export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
+export { type Edit, type LastEdit, lastEdit, withEdit } from './buckets/last-edit.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
 export type {
   BatchOutcome,
@@ -79,6 +80,7 @@ export type {
 } from './buckets/ports.ts'
 export { BATCH_BYTES_MAX } from './buckets/queue.ts'
 export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './buckets/single-commit.ts'
+export { TRASH_LIFETIME_MS, TRASH_LIFETIME_MS_MAX, trashVerdict } from './buckets/trash-expiry.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'
@@ -206,7 +208,13 @@ export {
   wantsNothingSpared
 } from './refs/rules/replaced-versions.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
-export { DIRECTORY_NAME, INVITE_NAME_PREFIX, KEYS_BUCKET } from './refs/rules/system-names.ts'
+export {
+  DIRECTORY_NAME,
+  INVITE_NAME_PREFIX,
+  isTrashName,
+  KEYS_BUCKET,
+  TRASH_NAME_PREFIX
+} from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
 export {
   newRefWriter,

@@ -1,6 +1,6 @@
 /** `cairn ls` without an argument: all names and pins, each labelled as other commands accept it. */
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
-import { BUCKET_CREATED, CairnError, DEDUP_KEY, KEYS_BUCKET } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
@@ -28,7 +28,9 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
     else kept.push(one)
   }
   const owners = await client.refs.owners(signal)
-  const refs = (await client.refs.list({ all: true, signal })).filter(({ root }) => root !== undefined)
+  const refs = (await client.refs.list({ all: true, signal })).filter(
+    ({ root, name }) => root !== undefined && !isTrashName(name)
+  )
   const isMeant = meaning(refs, owners)
   const shared = (await client.node()).network.owner
   const sizes = await bucketSizes(
@@ -46,7 +48,7 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
       bytes: facts?.bytes ?? sizes.get(ref),
       replicas,
       lifetimeMs,
-      createdMs: facts?.putMs
+      createdMs: facts?.putMs ?? (lastEdit(ref).timeMs || undefined)
     }
     tell({ kind: 'name', name, ...about }, { owner, sequence })
   }

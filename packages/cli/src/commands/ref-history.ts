@@ -1,6 +1,6 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
-import { type Client, type RefState, rootsKept } from '@cairn/client'
-import { CairnError, isSpared } from '@cairn/core'
+import { type Client, type RefState, rootsKept, type TrashEntry } from '@cairn/client'
+import { CairnError, DEDUP_KEY, isSpared, lastEdit } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand, plural, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
@@ -8,6 +8,7 @@ import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { parseTitle, resolveState } from '../trees/backup-states.ts'
 import { parseNameAtTime } from '../trees/time-suffix.ts'
+import { restoreFromTrash } from './trash.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
   ref.command('log').argument('<NAME>').summary('show the history of a name').action(act(program, log))
@@ -81,9 +82,10 @@ async function diff(
   out.note(plural(changes, 'change'))
 }
 
-/** The previous distinct root. Changing the replication factor or lifetime is also an update. */
-function before({ root, history }: RefState): RefState['history'][0] | undefined {
-  return history.find((past) => past.root?.toString() !== root?.toString())
+/** The state before the last edit. Background work and changes of voters or terms are updates, not edits. */
+function before(now: RefState): RefState['history'][0] | undefined {
+  const { sequence } = lastEdit(now)
+  return now.history.find((past) => past.sequence < sequence && `${past.root}` !== `${now.root}`)
 }
 
 function rootBefore(found: RefState): string {
@@ -119,13 +121,31 @@ function digestsFor(
   return { metadata: { ...now.metadata, digests } }
 }
 
+async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Promise<TrashEntry[]> {
+  try {
+    return (await client.trash.list({ signal })).filter(({ name }) => name === (ref.hiddenAs ?? ref.name))
+  } catch (error) {
+    // A node before 0.3.0 has no trash, and a token for one name cannot list it.
+    if (CairnError.is(error, 'WRONG_VERSION') || CairnError.is(error, 'FORBIDDEN')) return []
+    throw error
+  }
+}
+
 async function rollback(
   { out, signal, ...session }: Session,
   name: string,
   sequence: number | undefined
 ): Promise<void> {
-  const { refs } = await session.client()
+  const client = await session.client()
+  const { refs } = client
   const now = await refs.get(name, { signal })
+  // The trash has the files of a deletion even when the state before it has been collected.
+  const entries =
+    sequence === undefined && DEDUP_KEY in now.metadata ? await trashOf(client, now, signal) : []
+  const entry = entries.find(({ id }) => id === lastEdit(now).step)
+  if (entry !== undefined) return await restoreFromTrash({ out, signal }, client, entry)
+  if (entries.length > 0)
+    out.warn(`earlier deletions are not undone by this; list them: cairn trash ls ${operand(name)}`)
   const to = sequence === undefined ? before(now) : now.history.find((past) => past.sequence === sequence)
   if (to?.root === undefined) {
     throw new CairnError(

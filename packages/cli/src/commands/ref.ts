@@ -1,7 +1,7 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
-import { CairnError, given, resolvingForks } from '@cairn/core'
+import { CairnError, given, isTrashName, resolvingForks } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, plural, quoted, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -122,7 +122,8 @@ function printRef(out: Session['out'], found: RefState): void {
 
 async function listRefs({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { all = false } = command.opts<{ all?: boolean }>()
-  const refs = await (await session.client()).refs.list({ all, signal })
+  const listed = await (await session.client()).refs.list({ all, signal })
+  const refs = listed.filter(({ name }) => !isTrashName(name))
   const columns = ['NAME', '>SEQ', '>REPLICAS', '>LIFETIME', ...(all ? ['OWNER'] : []), 'CID']
   await out.list(refs, columns, (ref) => [
     safe(ref.name),

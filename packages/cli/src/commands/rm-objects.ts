@@ -1,23 +1,29 @@
-/**
- * `cairn rm NAME/PATH`: remove one object or a whole folder from a name. This is an ordinary update, so the
- * data stays for as long as the name retains earlier states.
- */
+/** `cairn rm NAME/PATH`: move files and folders of one name to the trash, as one step. */
 import type { Bucket, Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { operand, plural, safe } from '../output/format.ts'
+import { momentText, operand, plural, safe, size } from '../output/format.ts'
+import { GC_DELAY_NOTE } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'
-
-/** Objects removed concurrently, so that they share commits. */
-const TOGETHER = 64
 
 export type MeantByName = Meant & { ref: NonNullable<Meant['ref']> }
 
-/** @param what the argument as typed */
-export async function removeObjects(
-  { out, signal }: Session,
+export interface ExistingPath {
+  ref: MeantByName['ref']
+  /** An object's key, or a folder's prefix. */
+  path: string
+}
+
+export interface TrashFlags {
+  lifetime?: number
+  permanent?: boolean
+}
+
+/** @param what the argument as typed @throws CairnError NOT_FOUND, BAD_REQUEST */
+export async function existingPath(
   client: Client,
-  { what, ref, path, key: typed }: { what: string } & Pick<MeantByName, 'ref' | 'path' | 'key'>
-): Promise<{ removed: string; name: string; objects: number }> {
+  { what, ref, path, key: typed }: { what: string } & MeantByName,
+  signal: AbortSignal
+): Promise<ExistingPath> {
   const called = what
     .split('/')
     .filter((part) => part !== '' && part !== '.')
@@ -35,39 +41,52 @@ export async function removeObjects(
   const bucket = client.bucket(ref.hiddenAs ?? ref.name)
   for (const key of new Set([typed ?? path.join('/'), path.join('/')])) {
     // Some S3 clients store an empty folder marker. It is removed with the folder's contents.
-    if (!key.endsWith('/') && (await bucket.info(key, { signal })) !== undefined) {
-      await remove(bucket, [key], signal)
-      return { removed: key, name: ref.name, objects: 1 }
-    }
+    if (!key.endsWith('/') && (await bucket.info(key, { signal })) !== undefined) return { ref, path: key }
     const folder = key.endsWith('/') ? key : `${key}/`
-    let objects = 0
-    let next: string[] = []
-    for await (const object of bucket.list({ prefix: folder, signal })) {
-      next.push(object.key)
-      if (next.length < TOGETHER) continue
-      await remove(bucket, next, signal)
-      objects += next.length
-      next = []
-      out.live.show(() => `removing: ${plural(objects, 'file')}`)
-    }
-    await remove(bucket, next, signal)
-    objects += next.length
-    if (objects > 0) return { removed: folder, name: ref.name, objects }
+    if (await hasObjects(bucket, folder, signal)) return { ref, path: folder }
   }
   throw new CairnError('NOT_FOUND', `${safe(ref.name)} does not contain ${safe(path.join('/'))}`, {
     hint: `list its contents: cairn ls ${operand(ref.name)}`
   })
 }
 
-async function remove(bucket: Bucket, keys: readonly string[], signal: AbortSignal): Promise<void> {
-  await Promise.all(keys.map((key) => bucket.rm(key, { signal })))
-  const [first] = keys
-  if (first === undefined || (await bucket.info(first, { signal })) === undefined) return
-  throw new CairnError(
-    'UNAUTHORIZED',
-    `${first} was not removed: the name belongs to a key, not to the network`,
-    {
-      hint: 'replace the whole name instead: cairn put DIR --name NAME'
-    }
+async function hasObjects(bucket: Bucket, prefix: string, signal: AbortSignal): Promise<boolean> {
+  for await (const _ of bucket.list({ prefix, signal })) return true
+  return false
+}
+
+/** @param all paths of one name */
+export async function removeObjects(
+  { out, signal }: Session,
+  client: Client,
+  all: readonly ExistingPath[],
+  { lifetime, permanent = false }: TrashFlags
+): Promise<void> {
+  const { name, hiddenAs = name } = (all[0] as ExistingPath).ref
+  const paths = all.map(({ path }) => path)
+  const onProgress = (files: number) => out.live.show(() => `removing: ${plural(files, 'file')}`)
+  const options = { permanent, onProgress, signal, ...(lifetime && { lifetimeMs: lifetime }) }
+  const { objects, entry } = await client.trash.delete(hiddenAs, paths, options).catch((cause) => {
+    if (CairnError.is(cause, 'NOT_FOUND')) throw notOfNetwork(name, cause)
+    if (!permanent) out.note('Any files that were already removed are in the trash: cairn trash ls')
+    throw cause
+  })
+  const removed = paths.join(', ')
+  const trash = entry && { id: entry.id, bytes: entry.bytes, expiresMs: entry.expiresMs }
+  out.result(
+    { removed, name, objects, trash },
+    () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`
   )
+  if (entry === undefined) return out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
+  out.note(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
+  out.note(`To undo: cairn trash restore ${entry.id}    To free the space: cairn trash purge ${entry.id}`)
+}
+
+/** The name was just read, so a node that finds no such bucket looks among the network's own names. */
+function notOfNetwork(name: string, cause: CairnError): CairnError {
+  const message = `nothing was removed: ${safe(name)} belongs to a key, not to the network`
+  return new CairnError('UNAUTHORIZED', message, {
+    cause,
+    hint: 'replace the whole name instead: cairn put DIR --name NAME'
+  })
 }

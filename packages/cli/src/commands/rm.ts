@@ -1,37 +1,70 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
-import type { Client, Meant } from '@cairn/client'
-import { CairnError, RULES_MARK } from '@cairn/core'
-import type { Command } from 'commander'
+import type { Client, Meant, Pin } from '@cairn/client'
+import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
+import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
 import { GC_DELAY_NOTE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
+import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { statesOf } from '../trees/backup-states.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
-import { type MeantByName, removeObjects } from './rm-objects.ts'
+import {
+  type ExistingPath,
+  existingPath,
+  type MeantByName,
+  removeObjects,
+  type TrashFlags
+} from './rm-objects.ts'
 
 export function addRm(root: Command, program: Program): void {
   const command = root
     .command('rm')
-    .argument('<NAME[/PATH]|CID>')
-    .summary('remove a name, a file within it, or a pin')
+    .argument('<NAME[/PATH]|CID...>')
+    .summary('remove a name, files within it, or a pin')
+    .description(
+      'Remove names, pins, or files and folders within a name. Files and folders go to the trash, ' +
+        'and cairn trash restore brings them back.'
+    )
   removalFlags(command)
     .option('--yes', 'do not ask before removing a versioned bucket')
+    .option('--lifetime <TIME>', 'how long removed files stay in the trash (default: 7d)', (text) =>
+      parseDuration(text, 'a lifetime', TRASH_LIFETIME_MS_MAX)
+    )
+    .addOption(new Option('--permanent', 'do not put removed files in the trash').conflicts('lifetime'))
     .action(act(program, remove))
 }
 
-async function remove(session: Session, what: string, command: Command): Promise<void> {
-  const { out, signal } = session
-  const flags = command.opts<RemovalFlags & { yes?: boolean }>()
+/** Every argument is resolved before anything is removed. The paths of one name are one step. */
+async function remove(session: Session, args: string[], command: Command): Promise<void> {
+  const { signal } = session
+  const flags = command.opts<Removal['flags'] & TrashFlags>()
+  if (flags.lifetime === 0)
+    throw new CairnError('BAD_REQUEST', 'the lifetime must be above 0', { hint: 'use --permanent instead' })
   const client = await session.client()
-  const meant = await client.meant(what, { signal })
-  if (isPart(meant, flags) && !(await isPinned(client, meant, signal))) {
-    const told = await removeObjects(session, client, { what, ...meant })
-    const { name, removed, objects } = told
-    out.result(told, () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`)
-    return out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
+  const paths: ExistingPath[] = []
+  const others: Removal[] = []
+  let pins: Promise<Pin[]> | undefined
+  for (const what of new Set(args)) {
+    const meant = await client.meant(what, { signal })
+    if (isPart(meant, flags)) {
+      pins ??= Promise.resolve(client.pins.list({ signal }))
+      if (!(await isPinned(client, meant, await pins, signal))) {
+        paths.push(await existingPath(client, { what, ...meant }, signal))
+        continue
+      }
+    }
+    others.push({ what, meant, flags, session })
   }
-  const told = await removeResolved(client, { what, meant, flags, session })
+  for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
+    await removeObjects(session, client, group, flags)
+  for (const removal of others) await removeNameOrPin(client, removal)
+}
+
+async function removeNameOrPin(client: Client, removal: Removal): Promise<void> {
+  const { what, meant, flags } = removal
+  const { out, signal } = removal.session
+  const told = await removeResolved(client, removal)
   const name = told.name === undefined ? '' : `${safe(told.name)}  `
   out.result(told, () => `no longer kept: ${name}${told.removed}`)
   const states = meant.ref === undefined ? [] : await statesOf(client, meant.ref.name, signal)
@@ -51,15 +84,17 @@ function isPart(meant: Meant, { title, all = false }: RemovalFlags): meant is Me
 }
 
 /** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */
-async function isPinned(client: Client, { root, path }: Meant, signal: AbortSignal): Promise<boolean> {
+async function isPinned(
+  client: Client,
+  { root, path }: Meant,
+  pins: readonly Pin[],
+  signal: AbortSignal
+): Promise<boolean> {
   const cid = await client.locate([root, ...path].join('/'), { signal }).catch((error) => {
     if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is not a path, such as a//b
     throw error
   })
-  for await (const pin of client.pins.list({ signal })) {
-    if (pin.name === undefined && cid?.equals(pin.root)) return true
-  }
-  return false
+  return pins.some((pin) => pin.name === undefined && cid?.equals(pin.root))
 }
 
 interface Removal {

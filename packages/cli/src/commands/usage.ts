@@ -51,8 +51,8 @@ function text(names: readonly NameUsage[], { blocks, bytes }: UsageReport): stri
   const columns = ['OWNER', 'NAME', 'KIND', '>ROOTS', '>BLOCKS', '>SIZE', '>OWN', '>REPLICAS']
   const rows = names.map((one) => [
     `…${one.owner.slice(-OWNER_CHARS)}`,
-    safe(one.name),
-    one.kind,
+    safe(one.trash === undefined ? one.name : `${one.trash.name} (${one.trash.id})`),
+    one.trash === undefined ? one.kind : 'trash',
     String(one.roots),
     count(one.blocks),
     size(one.bytes),
@@ -64,5 +64,13 @@ function text(names: readonly NameUsage[], { blocks, bytes }: UsageReport): stri
     return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} not shared`
   })
   const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}`
-  return [table(columns, rows), ...owners, total].join('\n')
+  return [table(columns, rows), ...owners, ...trashLine(names), total].join('\n')
+}
+
+function trashLine(names: readonly NameUsage[]): string[] {
+  const entries = names.filter(({ trash }) => trash !== undefined)
+  if (entries.length === 0) return []
+  const bytes = size(entries.reduce((sum, one) => sum + one.bytes, 0))
+  const own = size(entries.reduce((sum, one) => sum + one.own.bytes, 0))
+  return [`trash: ${bytes}, of which ${own} not shared; to free it: cairn trash purge --all`]
 }

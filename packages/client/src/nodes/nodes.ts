@@ -56,6 +56,8 @@ export interface Call {
   unwatched?: boolean
   /** Set for an idempotent POST. */
   repeatable?: boolean
+  /** Receives this call's progress, instead of the client's listener. */
+  onProgress?: OnWork
 }
 
 /** A JSON request whose caller detects stalls itself. */
@@ -182,7 +184,7 @@ export function createNodes(
     // on Node, loading `fetch` takes longer than a small request
     const mayRepeat = (asked.method ?? 'GET') === 'GET' || asked.repeatable === true
     const answer = await (mayRepeat ? ownPost : call)(node, question)
-    return jsonOf(answer, { url: node.url, silent, caller, onProgress })
+    return jsonOf(answer, { url: node.url, silent, caller, onProgress: asked.onProgress ?? onProgress })
   }
   const nodes: Nodes = {
     all,

@@ -80,7 +80,7 @@ export interface Bucket {
   setQuota(quota: BucketQuota, options?: Signalled): Promise<void>
 }
 
-interface BucketDependencies extends UploadDependencies {
+export interface BucketDependencies extends UploadDependencies {
   nodes: Nodes
   fetchBlock: FetchBlock
   refs: Refs
@@ -171,7 +171,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
       if (secret === undefined)
         return await change({ key, object: { ...object, cid: `${cid}` }, ...unless }, options.signal)
       const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...unless }
-      await (await sealed()).change(put, secret)
+      await (await sealed()).change([put], secret)
     })
   }
   return {
@@ -204,7 +204,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
       const removed = { key, ...unless }
       // without a bucket there is no such key either
       await undefinedIfNotFound(
-        secret === undefined ? change(removed, signal) : changeSealed(removed, secret)
+        secret === undefined ? change(removed, signal) : changeSealed([removed], secret)
       )
     },
     list: ({ prefix = '', signal } = {}) =>

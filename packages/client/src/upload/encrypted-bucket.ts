@@ -10,6 +10,7 @@ import {
   emptySealedBucket,
   encryptedRoot,
   getObject,
+  isStepChange,
   keptAs,
   linked,
   type ObjectChange,
@@ -21,6 +22,7 @@ import {
   sealFile,
   sealRequest,
   settle,
+  stepOf,
   systemRuntime
 } from '@cairn/blocks'
 import {
@@ -39,6 +41,9 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import { askAny, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+
+/** Changes that are sent to a node concurrently, so that they share commits. */
+const DELEGATED_AT_ONCE = 50
 
 export interface EncryptedBucketDeps {
   readonly nodes: Nodes
@@ -67,14 +72,14 @@ export interface EncryptedBucket {
   /** Returns false if there is a bucket already. */
   create(secret: Uint8Array): Promise<boolean>
   /** @param secret for a bucket that is not there yet @throws PRECONDITION_FAILED, BUSY, REF_STALE */
-  change(change: Change, secret: Uint8Array): Promise<void>
+  change(changes: readonly Change[], secret: Uint8Array): Promise<void>
 }
 
 /**
  * The bucket's encryption key, or undefined for a plain bucket. @throws CairnError WRONG_SECRET if no key
  * opens it, or if it is an encrypted directory
  */
-async function secretAt(
+export async function secretAt(
   { fetchBlock, secrets }: Pick<EncryptedBucketDeps, 'fetchBlock' | 'secrets'>,
   root: CID
 ): Promise<Uint8Array | undefined> {
@@ -118,13 +123,14 @@ async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBloc
   }
 }
 
-/** One change, and the key for a bucket that does not exist yet. */
-type Write = readonly [Change & { readonly secret: Uint8Array }]
+/** Atomic changes, each with the key for a bucket that does not exist yet. */
+type Write = readonly (Change & { readonly secret: Uint8Array })[]
 
 interface Tree {
   readonly root: CID
   readonly blocks: readonly Block[]
   readonly files?: readonly CID[]
+  readonly step?: string | undefined
 }
 
 /** @param name the encoded ref name */
@@ -140,18 +146,22 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
       },
       install: (from, tree) => promiseTask(install(means, name, from, tree))
     },
-    ([{ secret }]) => promiseTask(emptySealedBucket(secret))
+    ([first]) => promiseTask(emptySealedBucket((first as Write[number]).secret))
   )
   return {
     kind: kindOf(means),
     file: sealedFile,
     create: async (secret) => await runTask(writer.create(await emptySealedBucket(secret))),
-    async change(change, secret) {
+    async change(changes, secret) {
       try {
-        await runTask(writer.write([{ ...change, secret }]))
+        await runTask(writer.write(changes.map((change) => ({ ...change, secret }))))
       } catch (error) {
         if (!CairnError.is(error, 'WRONG_VERSION')) throw error
-        await delegate(means, name, change, secret)
+        const own = changes.filter((change) => !isStepChange(change))
+        for (let at = 0; at < own.length; at += DELEGATED_AT_ONCE) {
+          const group = own.slice(at, at + DELEGATED_AT_ONCE).map((one) => delegate(means, name, one, secret))
+          for (const one of await Promise.allSettled(group)) if (one.status === 'rejected') throw one.reason
+        }
       }
     }
   }
@@ -180,7 +190,7 @@ async function prepare(
   const { changes, refused } = await settle(writes, (key) => getObject(before, key, get))
   const { root, blocks } = await sealBucket(secret, await applyChanges(before, changes.map(linked), get))
   const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
-  return { refused, update: root.equals(before) ? undefined : { root, blocks, files } }
+  return { refused, update: root.equals(before) ? undefined : { root, blocks, files, step: stepOf(changes) } }
 }
 
 /**
@@ -191,7 +201,7 @@ async function install(
   { nodes, latest }: EncryptedBucketDeps,
   name: string,
   from: BucketVersion | undefined,
-  { root, blocks, files = [] }: Tree
+  { root, blocks, files = [], step }: Tree
 ): Promise<void> {
   const { epoch, sequence } = from ?? NO_VERSION
   const body = {
@@ -206,12 +216,14 @@ async function install(
   await askAny(nodes, async (node) => {
     const post = (json: object) =>
       nodes.json(node, { method: 'POST', path, type: 'application/json', body: JSON.stringify(json) })
-    await post({ ...body, base: { epoch, sequence }, resent: sends++ > 0 }).catch(async (error: unknown) => {
-      // Older nodes refuse fields that they do not know, or a base for a name that has never existed.
-      const isBaseRefused = from === undefined && CairnError.is(error, 'REF_STALE') && !(await latest())
-      if (!isBaseRefused && !CairnError.is(error, 'BAD_REQUEST')) throw error
-      return await post(body)
-    })
+    await post({ ...body, step, base: { epoch, sequence }, resent: sends++ > 0 }).catch(
+      async (error: unknown) => {
+        // Older nodes refuse fields that they do not know, or a base for a name that has never existed.
+        const isBaseRefused = from === undefined && CairnError.is(error, 'REF_STALE') && !(await latest())
+        if (!isBaseRefused && !CairnError.is(error, 'BAD_REQUEST')) throw error
+        return await post(body)
+      }
+    )
   })
 }
 

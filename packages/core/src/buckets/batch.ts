@@ -40,6 +40,7 @@ const KINDS = [
   ['enabled', ''],
   ['suspended', '']
 ] as const
+const FULL_HINT = 'delete objects, add capacity, or empty the trash: cairn trash purge --all'
 const [APPLIED, FULL, PRECONDITION_FAILED] = [0, 1, 2]
 
 /** Bit 0: the cluster was full, so only removals were applied. Then one bit per conditional caller. */
@@ -75,7 +76,7 @@ export function outcomeFromBits<R>(
   return kinds.map((kind) => {
     const [code, why] = KINDS[kind] ?? []
     if (code === 'enabled' || code === 'suspended') return code
-    const hint = kind === FULL ? 'delete objects, or add capacity' : 'read the object again and retry'
+    const hint = kind === FULL ? FULL_HINT : 'read the object again and retry'
     return code && CairnError.from({ code, message: `the object was not changed: ${why}`, hint })
   })
 }

@@ -1,5 +1,5 @@
 /** Validation of requests that change a bucket. */
-import { parseCid } from '@cairn/blocks'
+import { parseCid, STEP_PATTERN } from '@cairn/blocks'
 import type { Change, ChangedBucket } from '@cairn/node'
 import * as z from 'zod'
 import { check } from './schemas.ts'
@@ -47,6 +47,8 @@ const CHANGED = z.strictObject({
   base: z.strictObject({ epoch: z.int().nonnegative(), sequence: z.int().nonnegative() }).exactOptional(),
   /** An earlier attempt to send this commit may have been applied. */
   resent: z.boolean().exactOptional(),
+  /** Shared by the commits of one user action. */
+  step: z.string().regex(STEP_PATTERN).exactOptional(),
   root: CID_TEXT,
   /** The new blocks of the tree. */
   nodes: z.array(z.base64url()).min(1),
@@ -56,9 +58,16 @@ const CHANGED = z.strictObject({
 
 /** @throws CairnError BAD_REQUEST, BAD_CID */
 export function parseBucketChange(body: unknown): ChangedBucket {
-  const { before, root, nodes, files, ...stamp } = check(CHANGED, body)
+  return withParsedTree(check(CHANGED, body))
+}
+
+/** @throws CairnError BAD_CID */
+export function withParsedTree<
+  T extends Pick<z.infer<typeof CHANGED>, 'before' | 'root' | 'nodes' | 'files'>
+>(request: T) {
+  const { before, root, nodes, files, ...rest } = request
   return {
-    ...stamp,
+    ...rest,
     before: before === undefined ? undefined : parseCid(before),
     root: parseCid(root),
     nodes: nodes.map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),

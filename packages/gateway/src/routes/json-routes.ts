@@ -50,6 +50,7 @@ import { consoleRoutes } from './console.ts'
 import type { History } from './history.ts'
 import { type ContentLinks, LINK_QUERY } from './signed-links.ts'
 import type { JsonRouteName } from './table.ts'
+import { trashRoutes } from './trash.ts'
 
 /** The API's version; a client refuses another. */
 export const API_VERSION = 1
@@ -81,6 +82,7 @@ export function jsonAnswers(
     ...dataRoutes(node),
     ...nameRoutes(node),
     ...bucketSettingsRoutes(node.buckets),
+    ...trashRoutes(node),
     ...uploadRoutes(node),
     ...accessRoutes(node),
     ...consoleRoutes(node, history),

@@ -11,6 +11,7 @@ import { MOVE_SCHEMA } from './console.ts'
 import * as shapes from './schemas.ts'
 import { LINK_QUERY } from './signed-links.ts'
 import type { Route } from './table.ts'
+import { TRASH_DOCS } from './trash.ts'
 
 export interface RouteDoc {
   about: string
@@ -112,6 +113,7 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     about: 'Lists the buckets.',
     answer: json({ buckets: z.array(z.object({ name: text, createdMs: number })) })
   },
+  ...TRASH_DOCS,
   'move-object': {
     about: 'Gives an object of a plain bucket another key, which must not exist.',
     body: MOVE_SCHEMA,

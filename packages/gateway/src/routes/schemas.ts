@@ -240,6 +240,7 @@ export const report = shapeOf<UsageReport>()(
         owner: peer,
         name: text,
         kind: z.enum(['ref', 'pin']),
+        trash: z.object({ id: text, name: text }).optional(),
         sequence: number,
         replicas: number,
         root: cid.optional(),

@@ -64,6 +64,15 @@ const SAMPLES: Samples = (told) => ({
     body: { key: 'a/b', object: { cid: CID_TEXT, size: 9, etag: '0'.repeat(32) } }
   },
   'move-object': { path: { name: 'site' }, body: { from: 'a/b', to: 'a/c' } },
+  'edit-paths': { path: { name: 'site' }, body: { id: '0000000a', edits: [{ path: 'a/' }] } },
+  trash: {},
+  'restore-trash': { path: { name: 'site', id: '0000000a' }, body: {} },
+  'purge-trash': { path: { id: '0000000a' }, status: 404 },
+  'retain-encrypted': {
+    path: { name: 'site' },
+    body: { id: '0000000b', label: '', objects: 0, bytes: 0, root: CID_TEXT, nodes: [], files: [] },
+    status: 400
+  },
   ...{ buckets: {}, 'node-usage': {}, history: {} },
   'replace-bucket': {
     path: { name: 'site' },

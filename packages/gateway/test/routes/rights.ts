@@ -72,7 +72,7 @@ const READS = [
     '/v1/refs'
   ],
   ...['/v1/refs/:owner/:name', '/v1/mirrors', '/v1/events'],
-  ...['/v1/buckets', '/v1/history', '/v1/nodes/usage']
+  ...['/v1/buckets', '/v1/history', '/v1/nodes/usage', '/v1/trash']
 ]
 const ANY = ['GET /v1/node', 'GET /v1/token']
 const SENDS = ['POST /v1/uploads/:id/blocks', 'POST /v1/uploads/:id/keep', 'POST /v1/uploads/:id/end']
@@ -86,6 +86,8 @@ const OPENED: Record<Right, string[]> = {
     ...['POST /v1/refs/:owner/:name/draft', 'POST /v1/refs/:owner/:name/propose'],
     ...['PUT /name/:name/*path', 'DELETE /name/:name/*path'],
     ...['POST /v1/buckets/:name', 'POST /v1/buckets/:name/root', 'POST /v1/buckets/:name/encrypted'],
+    ...['POST /v1/buckets/:name/edits', 'POST /v1/buckets/:name/trash'],
+    'POST /v1/buckets/:name/trash/:id/restore',
     'POST /v1/buckets/:name/move'
   ],
   'name:photo': [...ANY, ...SENDS]

@@ -179,6 +179,7 @@ export function loneNode({
       snapshot: noBucket,
       usage: noBucket,
       folded: async (ref) => ref,
+      trash: { list: async () => [], edit: noBucket, retain: noBucket, restore: noBucket, purge: noBucket },
       changeEncrypted: noBucket,
       updateSettings: noBucket,
       change: noBucket,

@@ -16,6 +16,7 @@ import type {
 import type { CID } from 'multiformats/cid'
 import type { Files } from './files.ts'
 import type { RefRecordView } from './refs.ts'
+import type { Trash } from './trash.ts'
 
 export type {
   Applied,
@@ -124,6 +125,8 @@ export interface ChangedBucket {
   base?: { epoch: number; sequence: number }
   /** An earlier attempt to send this commit failed, and may have been applied. */
   resent?: boolean
+  /** Shared by the commits of one user action. */
+  step?: string
   root: CID
   /** The new nodes of the tree, the root among them. */
   nodes: readonly Uint8Array[]
@@ -132,6 +135,7 @@ export interface ChangedBucket {
 }
 
 export interface NodeBuckets extends Buckets {
+  readonly trash: Trash
   /**
    * For a reader that knows only trees: if the ref's root is a bucket's delta, folds the bucket and returns
    * its later record. Returns any other ref as it is. @throws BUSY, NOT_FOUND, TOO_FEW_REPLICAS

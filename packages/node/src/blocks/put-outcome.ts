@@ -66,7 +66,8 @@ function tooFewReplicas(
     const hours = Math.max(1, Math.round(shell.core.config.uploadIdleFullMs / HOUR_MS))
     return new CairnError('FULL', `not enough free space for the upload: ${why}${disk}`, {
       hint:
-        'delete data, free disk space, add a node or raise its capacity, then put again to resume. ' +
+        'delete data and empty the trash (cairn trash purge --all), free disk space, add a node or raise ' +
+        'its capacity, then put again to resume. ' +
         `Otherwise the partial upload is removed after ${hours === 1 ? 'an hour' : `${hours} hours`}`
     })
   }

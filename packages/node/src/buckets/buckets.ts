@@ -32,6 +32,9 @@ import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
 import { updateSettings } from './settings.ts'
+import { createTrash } from './trash.ts'
+import { createTrashRefs } from './trash-refs.ts'
+import { startTrashSweeps } from './trash-sweep.ts'
 import { createBucketTrees, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
@@ -74,7 +77,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     await counter.count(name)
   }
 
-  const buckets: NodeBuckets = {
+  const buckets: Omit<NodeBuckets, 'trash'> = {
     ...startFolds(shell, votes, committer),
     async list(options) {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
@@ -168,7 +171,9 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     log: (level, text) => shell.log(level, text)
   }
   startLifecycleSweeps(lifecycle, (work) => shell.during(work))
-  return buckets
+  const entries = createTrashRefs(shell, votes)
+  startTrashSweeps({ ...lifecycle, entries }, (work) => shell.during(work))
+  return Object.assign(buckets, { trash: createTrash({ buckets, votes, trees: contents, entries, clocks }) })
 }
 
 function notUpgraded(): CairnError {

@@ -6,8 +6,8 @@ import type { RefRecordView } from '../api/refs.ts'
 import { type BucketRefsDeps, blocksOf } from './bucket-refs.ts'
 
 /** Describes the tree for `commitClientTree`. @throws CairnError BAD_REQUEST */
-export function clientTree(shell: BucketRefsDeps, changed: ChangedBucket) {
-  const { id, base, resent = false, before, root, files } = changed
+export function clientTree(shell: BucketRefsDeps, changed: ChangedBucket, timeMs: number) {
+  const { id, base, resent = false, before, root, files, step } = changed
   const nodes = changed.nodes.map(checkedNode)
   if (!nodes.some(({ cid }) => cid.equals(root))) throw notOfBucket(`the root ${root} is missing`)
   return {
@@ -19,13 +19,13 @@ export function clientTree(shell: BucketRefsDeps, changed: ChangedBucket) {
     isBuiltOn: (ref: RefRecordView | undefined) => `${ref?.root}` === `${before}`,
     *update() {
       const stored = files.map((cid) => ({ cid }))
-      return { root, nodes, files: yield* promiseTask(blocksOf(shell, stored)) }
+      return { root, nodes, edit: { timeMs, step }, files: yield* promiseTask(blocksOf(shell, stored)) }
     }
   }
 }
 
 /** @throws CairnError BAD_REQUEST */
-function checkedNode(bytes: Uint8Array): Block {
+export function checkedNode(bytes: Uint8Array): Block {
   const cid = cidOf(bytes, { codec: 'dag-pb' })
   if (readNode(cid, bytes).type !== 'bucket') throw notOfBucket(`${cid} is another kind of block`)
   return { cid, bytes }

@@ -6,6 +6,7 @@ import {
   type Applied,
   type Block,
   cidOf,
+  editOf,
   isEncrypted,
   isInlined,
   keptAs,
@@ -29,9 +30,11 @@ import {
   commitRemoval,
   createBatchCommitter,
   createBucketLeader,
+  type Edit,
   given,
   leaderView,
-  type PreparedCommit
+  type PreparedCommit,
+  withEdit
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ChangedBucket } from '../api/buckets.ts'
@@ -67,6 +70,8 @@ export interface CommitterParts {
 
 interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
   readonly isOverBase?: boolean
+  /** Undefined for background work. */
+  readonly edit?: Edit | undefined
   /** Changes to the ref's metadata. */
   readonly marks?: Transaction['marks']
 }
@@ -98,14 +103,16 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       return given({ versioning: await runTask(leader.write(name, changes)) })
     },
     create(name, build) {
-      const empty = () => io(build().then(({ root, blocks }) => ({ root, nodes: blocks })))
+      const empty = () =>
+        io(build().then(({ root, blocks }) => ({ root, nodes: blocks, edit: { timeMs: Date.now() } })))
       return runTask(commitCreation(ports, name, { empty, metadata: newMetadata() }))
     },
     remove: (name, refusal) =>
       runTask(commitRemoval(ports, name, (ref) => io(parts.trees.open(ref).then(refusal)))),
     async replace(name, changed) {
       shell.usable()
-      await runTask(commitClientTree(ports, name, { ...clientTree(shell, changed), metadata: newMetadata() }))
+      const tree = clientTree(shell, changed, Date.now())
+      await runTask(commitClientTree(ports, name, { ...tree, metadata: newMetadata() }))
     }
   }
 }
@@ -132,7 +139,11 @@ async function prepare(
     object ? { cid: keptAs(object.cid), bytes } : []
   )
   const files = await blocksOf(shell, stored)
-  return { refused, update: { root, nodes, files, isOverBase: tree.isOverBase, marks: transaction.marks } }
+  const edit = editOf(transaction.changes, Date.now())
+  return {
+    refused,
+    update: { root, nodes, files, edit, isOverBase: tree.isOverBase, marks: transaction.marks }
+  }
 }
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */
@@ -162,6 +173,7 @@ async function swap(
   }
   const {
     isOverBase,
+    edit,
     marks = {},
     ...update
   }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
@@ -171,7 +183,7 @@ async function swap(
   const after = await refs.point(name, roots, {
     ...asked,
     ...retention,
-    metadata: withMarks(metadata, marks)
+    metadata: withMarks(to === 'same' ? metadata : withEdit(from, metadata, edit), marks)
   })
   if (isOverBase === true) onOverlay(name)
   return { ...after, root: update.root }

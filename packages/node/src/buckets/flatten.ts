@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { retryConflicts, treeOfBase, withoutBase } from '@cairn/blocks'
-import { CairnError, fromRefName, isSwapConflict } from '@cairn/core'
+import { CairnError, fromRefName, isSwapConflict, withEdit } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
@@ -73,7 +73,10 @@ export async function flattenBucket(
     const folded = await withoutBase(root, tree, getBlock)
     if (folded === undefined) return true // something else was put under the name
     const to = { root: folded.root, before: ref.root, nodes: folded.blocks, reserve: true }
-    await votes.point(name, to, { ifSequence: ref.sequence, metadata: ref.metadata })
+    await votes.point(name, to, {
+      ifSequence: ref.sequence,
+      metadata: withEdit(ref, ref.metadata, undefined)
+    })
     return true
   }
   return await retryConflicts(() => votes.latest(name), swap).catch((error: unknown) => {

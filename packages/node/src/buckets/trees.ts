@@ -16,6 +16,7 @@ import {
   isDeltaBlock,
   isEncrypted,
   isOverBase,
+  isStepChange,
   linked,
   type ObjectChange,
   openPart,
@@ -147,7 +148,7 @@ export function createBucketTrees(
       mayDefer: mayDefer(),
       nowMs
     })
-    const own = changes.filter(({ key }) => key !== FOLD_KEY)
+    const own = changes.filter((change) => change.key !== FOLD_KEY && !isStepChange(change))
     const written = await writeBucket(root, own, get, { pace })
     activities.set(name, written.hasFolded ? { ...activity, foldedMs: nowMs } : activity)
     return written

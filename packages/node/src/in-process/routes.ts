@@ -1,9 +1,10 @@
 /** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
-import { type BucketQuota, type BucketSettings, HIDDEN, parseCid } from '@cairn/blocks'
+import { type BucketQuota, type BucketSettings, HIDDEN, parseCid, type TrashUpdate } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
 import { CairnError, fromHex, fromRefName, given, type PeerId, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
 import type { BroughtBlocks, CairnNode, PutBlock, PutOptions, RefAsked } from '../api/node.ts'
+import type { TrashEdit, TrashStep } from '../api/trash.ts'
 import { toJson } from '../base/json.ts'
 import { blocksIn } from '../blocks/small-car.ts'
 
@@ -49,6 +50,12 @@ export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> 
 const ref = ([owner, name]: readonly string[]) => ({ owner: owner as PeerId, name: name as string })
 const cid = ([text = '']: readonly string[]) => parseCid(text)
 const upload = (node: Node, { params: [id = ''] }: Asked) => node.upload(id)
+const treeIn = ({ before, root, nodes, files }: Json) => ({
+  before: before === undefined ? undefined : parseCid(String(before)),
+  root: parseCid(String(root)),
+  nodes: (nodes as string[]).map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),
+  files: (files as string[]).map(parseCid)
+})
 const signalOption = ({ signal }: Asked) => (signal === undefined ? {} : { signal })
 
 function losses({ query }: Asked): { without?: string[]; replicas?: number } {
@@ -143,18 +150,27 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
     })
   },
   'POST buckets/:/root': (node, { params: [written = ''], body }) => {
-    const { id, before, root, nodes, files } = body as { nodes: string[]; files: string[] } & Json
     return node.buckets.replace(fromRefName(written), {
-      id: String(id),
+      id: String(body.id),
       ...given({ base: body.base as RefVersion | undefined, resent: body.resent === true }),
-      before: before === undefined ? undefined : parseCid(String(before)),
-      root: parseCid(String(root)),
-      nodes: nodes.map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),
-      files: files.map(parseCid)
+      ...given({ step: body.step as string | undefined }),
+      ...treeIn(body)
     })
   },
   'POST buckets/:/encrypted': (node, { params: [written = ''], body }) =>
     node.buckets.changeEncrypted(fromRefName(written), Buffer.from(String(body.request), 'base64url')),
+  'GET trash': async (node) => ({ entries: await node.buckets.trash.list() }),
+  'DELETE trash/:': (node, { params: [id = ''] }) => node.buckets.trash.purge(id),
+  'POST buckets/:/edits': (node, { params: [written = ''], body, signal }) =>
+    node.buckets.trash.edit(fromRefName(written), body as Json & TrashEdit, given({ signal })),
+  'POST buckets/:/trash': (node, { params: [written = ''], body }) =>
+    node.buckets.trash.retain(fromRefName(written), {
+      ...(body as Json & TrashUpdate & TrashStep),
+      ...treeIn(body),
+      action: 'delete'
+    }),
+  'POST buckets/:/trash/:/restore': (node, { params: [written = '', id = ''], body, signal }) =>
+    node.buckets.trash.restore(fromRefName(written), id, { ...body, ...given({ signal }) }),
   'GET buckets/:/usage': (node, { params: [written = ''] }) => node.buckets.usage(fromRefName(written)),
   'POST buckets/:/settings': async (node, { params: [written = ''], body }) => {
     const quota = body.quota as BucketQuota | null

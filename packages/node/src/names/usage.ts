@@ -2,7 +2,7 @@
  * Storage usage per name and pin, found by walking what each retains. A block that several retain counts
  * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
  */
-import { linksOf } from '@cairn/blocks'
+import { linksOf, trashEntryOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
@@ -71,7 +71,13 @@ function newUsage(ref: RefRecordView): NameUsage {
   const title = pin === undefined ? name : (pin.name ?? '-')
   const none = { roots: 0, blocks: 0, bytes: 0, own: { blocks: 0, bytes: 0 }, unread: 0 }
   const about = { owner, name: title, kind: pin === undefined ? 'ref' : 'pin', sequence, replicas } as const
-  return { ...about, ...(root === undefined ? {} : { root }), ...none }
+  const entry = trashEntryOf(ref)
+  return {
+    ...about,
+    ...(root && { root }),
+    ...(entry && { trash: { id: entry.id, name: entry.name } }),
+    ...none
+  }
 }
 
 /** Yields each block that a name retains, once. Unreadable blocks are counted and skipped. */

@@ -6,3 +6,10 @@ export const DIRECTORY_NAME = '.cairn-directory'
 
 /** The prefix of the refs that record the use of single-use invites. They have no root either. */
 export const INVITE_NAME_PREFIX = '.cairn-invite-'
+
+/** The prefix of the refs that hold trash entries. A number follows. Listings for users leave them out. */
+export const TRASH_NAME_PREFIX = '.cairn-trash-'
+
+export function isTrashName(name: string): boolean {
+  return name.startsWith(TRASH_NAME_PREFIX)
+}

@@ -1,0 +1,15 @@
+/** Lazy proxy for the trash API, to keep the browser bundle small. */
+
+import type { BucketDependencies } from './upload/bucket.ts'
+import type { Trash } from './upload/trash.ts'
+
+export function lazyTrash(means: BucketDependencies): Trash {
+  const load = async () => (await import('./upload/trash.ts')).createTrash(means)
+  return {
+    delete: async (...args) => (await load()).delete(...args),
+    move: async (...args) => (await load()).move(...args),
+    list: async (...args) => (await load()).list(...args),
+    restore: async (...args) => (await load()).restore(...args),
+    purge: async (...args) => (await load()).purge(...args)
+  }
+}

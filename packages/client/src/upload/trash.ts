@@ -1,0 +1,197 @@
+/**
+ * Deletions and moves that can be undone. A node runs them for a plain bucket. For an encrypted one the
+ * client does, so that no node sees a path.
+ */
+import {
+  type Edited,
+  type EditedBucket,
+  editPaths,
+  isFullyRestored,
+  newStep,
+  openLabel,
+  type PathEdit,
+  parseCid,
+  type Restored,
+  restoreEntry,
+  sealLabel,
+  type TrashEntry,
+  type TrashUpdate
+} from '@cairn/blocks'
+import { CairnError, given, isMarked, noSuchBucket, toRefName } from '@cairn/core'
+import { base64url } from 'multiformats/bases/base64'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
+import type { Signalled } from '../nodes/types.ts'
+import { type Bucket, type BucketDependencies, createBucket } from './bucket.ts'
+import { createEncryptedBucket, secretAt } from './encrypted-bucket.ts'
+
+/** Concurrent deletes, which share commits. */
+const DELETES_AT_ONCE = 64
+
+export interface TrashWork extends Signalled {
+  /** Called with the number of files so far. */
+  onProgress?: (files: number) => void
+}
+
+export interface DeleteOptions extends TrashWork {
+  /** How long the files can be restored, ms. Seven days by default. */
+  lifetimeMs?: number
+  /** Skips the trash, so that the space is freed. */
+  permanent?: boolean
+}
+
+export interface Trash {
+  /**
+   * Deletes files and, by paths that end in a slash, folders. Paths that do not exist are ignored. After a
+   * failure, the trash has whatever was deleted. @throws NOT_FOUND if there is no such bucket
+   */
+  delete(name: string, paths: readonly string[], options?: DeleteOptions): Promise<Edited>
+  /** Moves files and folders of a plain bucket. @throws PRECONDITION_FAILED if a file would be overwritten */
+  move(name: string, moves: readonly Required<PathEdit>[], options?: TrashWork): Promise<Edited>
+  /** Newest first. */
+  list(options?: Signalled): Promise<TrashEntry[]>
+  /**
+   * Undoes an entry, and purges it if all of it was restored. A file that exists is skipped, never
+   * overwritten. `into` is a folder of the same name that receives the files.
+   */
+  restore(entry: TrashEntry, options?: { into?: string } & TrashWork): Promise<Restored>
+  /** Deletes an entry for good. Needs the node's own token. @throws NOT_FOUND */
+  purge(id: string, options?: Signalled): Promise<void>
+}
+
+export function createTrash(means: BucketDependencies): Trash {
+  const { secrets } = means.encryption
+  const opened = async (json: unknown): Promise<TrashEntry> => {
+    const entry = json as TrashEntry
+    const root = parseCid(`${entry.root}`)
+    let { label } = entry
+    for (const secret of entry.encrypted ? secrets : []) label = await openLabel(secret, root, label)
+    return { ...entry, root, label }
+  }
+  const editOnNode = async (name: string, edit: object, work: TrashWork): Promise<Edited> => {
+    const { objects, entry } = (await post(
+      means,
+      [name, 'edits'],
+      { id: newStep(), ...edit },
+      work
+    )) as Edited
+    return entry === undefined ? { objects } : { objects, entry: await opened(entry) }
+  }
+  const purge: Trash['purge'] = async (id, { signal } = {}) => {
+    const path = `/v1/trash/${encodeURIComponent(id)}`
+    await means.nodes.anyJson({ method: 'DELETE', path, signal }).catch(explainOldNode)
+  }
+  return {
+    async delete(name, paths, { lifetimeMs, permanent, ...work } = {}) {
+      const edits = paths.map((path) => ({ path }))
+      const { secret, bucket } = await openBucket(means, name, work)
+      if (secret === undefined) {
+        return await editOnNode(name, { edits, lifetimeMs, permanent }, work).catch((error: unknown) => {
+          if (!permanent || !CairnError.is(error, 'WRONG_VERSION')) throw error
+          return deleteByKey(createBucket(means, name), paths, work)
+        })
+      }
+      const id = newStep()
+      const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
+        const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
+        const body = { id, lifetimeMs, ...summary, ...tree, before: before?.toString() }
+        return await opened(await post(means, [name, 'trash'], body, given({ signal: work.signal })))
+      }
+      return await editPaths(bucket(secret), edits, { step: id, retain: permanent ? undefined : retain })
+    },
+    async move(name, edits, work = {}) {
+      if ((await openBucket(means, name, work)).secret === undefined)
+        return await editOnNode(name, { edits }, work)
+      const hint = 'use an S3 client'
+      throw new CairnError('FORBIDDEN', `${name} is encrypted, so its files cannot be moved this way`, {
+        hint
+      })
+    },
+    async list({ signal } = {}) {
+      const answer = await means.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
+      return await Promise.all((answer as { entries: unknown[] }).entries.map(opened))
+    },
+    async restore(entry, { into = '', ...work } = {}) {
+      const { id, name, root } = entry
+      const onNode = async (folder: string) =>
+        (await post(means, [name, 'trash', id, 'restore'], { into: folder }, work)) as Restored
+      const secret = entry.encrypted ? await secretAt({ ...means, secrets }, root) : undefined
+      if (secret === undefined) return await onNode(into)
+      const { ref, encrypted, bucket } = await openBucket(means, name, work)
+      // Only a node may write a bucket with versioning or a quota.
+      if (ref !== undefined && isMarked(ref.metadata))
+        return await onNode(await sealLabel(secret, root, into))
+      await encrypted.create(secret)
+      const restored = await restoreEntry(bucket(secret), entry, into)
+      if (!isFullyRestored(restored)) return restored
+      await purge(id, work).catch((error: unknown) => {
+        // With a restricted token the entry stays until it expires.
+        if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
+      })
+      return restored
+    },
+    purge
+  }
+}
+
+/** The bucket's ref and key, and its adapter for edits on this client. @throws WRONG_SECRET */
+async function openBucket(means: BucketDependencies, name: string, { signal, onProgress }: TrashWork) {
+  const { secrets } = means.encryption
+  const latest = () => undefinedIfNotFound(means.refs.get(name, { latest: true, signal }))
+  const encrypted = createEncryptedBucket({ ...means, secrets, latest }, toRefName(name))
+  const ref = await latest()
+  const bucket = (secret: Uint8Array): EditedBucket => ({
+    async open() {
+      const root = (await latest())?.root
+      if (root === undefined) throw noSuchBucket(toRefName(name))
+      const getBlock = (cid: typeof root) => means.reading.fetchBlock(cid, { signal })
+      return { root, getBlock, secret: await secretAt({ ...means, secrets }, root) }
+    },
+    change: (changes) => encrypted.change(changes, secret),
+    onProgress(files) {
+      onProgress?.(files)
+      signal?.throwIfAborted()
+    }
+  })
+  return { ref, encrypted, bucket, secret: ref?.root && (await secretAt({ ...means, secrets }, ref.root)) }
+}
+
+/** For a node that has no trash. */
+async function deleteByKey(bucket: Bucket, paths: readonly string[], { signal }: TrashWork): Promise<Edited> {
+  let objects = 0
+  for (const path of paths) {
+    const keys = path.endsWith('/')
+      ? (await bucket.list({ prefix: path, signal })).map(({ key }) => key)
+      : [path]
+    for (let at = 0; at < keys.length; at += DELETES_AT_ONCE)
+      await Promise.all(keys.slice(at, at + DELETES_AT_ONCE).map((key) => bucket.rm(key, { signal })))
+    objects += keys.length
+  }
+  return { objects }
+}
+
+/** @param path the name, and the segments after it */
+function post(
+  { nodes }: BucketDependencies,
+  [name, ...rest]: readonly [string, ...string[]],
+  body: object,
+  { signal, onProgress }: TrashWork
+): Promise<unknown> {
+  return nodes
+    .anyJson({
+      method: 'POST',
+      path: `/v1/buckets/${[toRefName(name), ...rest].map(encodeURIComponent).join('/')}`,
+      type: 'application/json',
+      body: JSON.stringify(body),
+      signal,
+      ...(onProgress && { onProgress: ({ files }) => files === undefined || onProgress(files) })
+    })
+    .catch(explainOldNode)
+}
+
+function explainOldNode(cause: unknown): never {
+  if (!CairnError.is(cause, 'NOT_FOUND') || !cause.message.startsWith('no route')) throw cause
+  throw new CairnError('WRONG_VERSION', 'this node has no trash, because it runs a version before 0.3.0', {
+    cause,
+    hint: 'upgrade it or use another node; to delete files for good: cairn rm --permanent NAME/PATH'
+  })
+}

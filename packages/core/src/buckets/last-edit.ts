@@ -1,0 +1,61 @@
+/**
+ * The last edit of a name, as its user sees it. One edit may take several commits, and a fold changes the
+ * root but no object, so the history of roots does not show where an edit began. Commits record that in the
+ * ref's metadata. Invariant: the mark is void once a writer that does not maintain it has changed the root.
+ */
+import { METADATA_MAX } from '../refs/rules/record.ts'
+import type { BucketMetadata } from './ports.ts'
+
+/** Metadata key. Its value is `ROOT_SEQUENCE EDIT_SEQUENCE TIME [STEP]`. */
+const EDIT_MARK = 'bucket.edit'
+/** Metadata keys that a commit may add after this one. */
+const LATER_MARKS = 3
+
+interface Past {
+  readonly sequence: number
+  readonly root?: unknown
+}
+
+export interface EditedRef extends Past {
+  /** Newest first. */
+  readonly history: readonly Past[]
+  readonly metadata: BucketMetadata
+}
+
+export interface Edit {
+  /** Ms since 1970, or 0 if unknown. */
+  readonly timeMs: number
+  /** Shared by the commits of one user action. */
+  readonly step?: string | undefined
+}
+
+export interface LastEdit extends Edit {
+  /** The edit's first commit. Every earlier state precedes the whole edit. */
+  readonly sequence: number
+}
+
+export function lastEdit({ sequence, root, history, metadata }: EditedRef): LastEdit {
+  const replaced = history.find((past) => `${past.root}` !== `${root}`)?.sequence ?? 0
+  const [, at, first, timeMs, step] = /^(\d+) (\d+) (\d+)(?: (\S+))?$/.exec(metadata[EDIT_MARK] ?? '') ?? []
+  const isCurrent = Number(at) > replaced && Number(at) <= sequence
+  return isCurrent
+    ? { sequence: Number(first), timeMs: Number(timeMs), step }
+    : { sequence: replaced + 1, timeMs: 0 }
+}
+
+/**
+ * The metadata of the commit that follows `from` with another root.
+ * @param edit undefined for background work, which changes no object
+ */
+export function withEdit(
+  from: EditedRef | undefined,
+  metadata: BucketMetadata,
+  edit: Edit | undefined
+): BucketMetadata {
+  if (!(EDIT_MARK in metadata) && Object.keys(metadata).length + LATER_MARKS >= METADATA_MAX) return metadata
+  const at = (from?.sequence ?? 0) + 1
+  const last = from && (edit === undefined || edit.step !== undefined) ? lastEdit(from) : undefined
+  const continues = last !== undefined && (edit === undefined || edit.step === last.step)
+  const { timeMs = 0, step = '' } = edit ?? last ?? {}
+  return { ...metadata, [EDIT_MARK]: `${at} ${continues ? last.sequence : at} ${timeMs} ${step}`.trim() }
+}

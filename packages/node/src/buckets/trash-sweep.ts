@@ -1,0 +1,49 @@
+/** Periodic expiry of trash entries. Every node sweeps; the one whose swap succeeds reports it. */
+import { type AgreedTime, counted, sized, trashVerdict } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import type { Shell } from '../shell/shell.ts'
+import { hasStopped } from './flatten.ts'
+import type { TrashRefs } from './trash-refs.ts'
+
+/** Interval between sweeps, ms. Each lists all names. */
+const SWEEP_MS = 15 * 60_000
+
+export interface TrashSweepDeps extends Pick<Shell, 'usable' | 'log'> {
+  readonly entries: Pick<TrashRefs, 'list' | 'replace'>
+  /** @throws CairnError CLOCK_UNCONFIRMED */
+  agreedTime(): Promise<AgreedTime>
+  hasTrustedPeers(): boolean
+}
+
+export function startTrashSweeps(deps: TrashSweepDeps, during: Shell['during']): void {
+  const sweep = async (): Promise<void> => {
+    try {
+      await during(sweepTrash(deps))
+    } catch (error) {
+      if (!hasStopped(deps)) deps.log('warn', `cannot expire the trash: ${asCairnError(error).message}`)
+    }
+    if (!hasStopped(deps)) timer.refresh()
+  }
+  const timer = setTimeout(sweep, SWEEP_MS).unref()
+}
+
+/** An entry that fails waits for the next sweep. */
+export async function sweepTrash(deps: TrashSweepDeps): Promise<void> {
+  const { entries, log } = deps
+  for (const entry of await entries.list()) {
+    deps.usable()
+    const time = await deps.agreedTime()
+    const verdict = trashVerdict(entry, time, deps.hasTrustedPeers())
+    if (verdict === 'retain') continue
+    const size = `${counted(entry.objects, 'file')}, ${sized(entry.bytes)}`
+    const title = `trash entry ${entry.id} of ${entry.name} (${size})`
+    const next = verdict === 'restart' ? { expiresMs: time.latestMs + entry.lifetimeMs } : undefined
+    try {
+      if (!(await entries.replace(entry, next))) continue
+      if (next === undefined) log('info', `${title} has expired and was purged`)
+      else log('warn', `${title} starts its lifetime again: the clock has jumped, or this node was off`)
+    } catch (error) {
+      log('warn', `cannot expire ${title}: ${asCairnError(error).message}`)
+    }
+  }
+}
