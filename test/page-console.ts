@@ -42,6 +42,23 @@ for (const [screen, size] of Object.entries(SCREENS)) {
         assert.equal(await keysOf(client, 'docs'), ['<b>ä & z.txt', ...moved])
         assert.is(await (await client.get('docs/archive/2024/old/c.txt')).text(), 'old/c.txt')
 
+        await page.getByLabel('Select archive').check()
+        await answer(page, 'Delete 1 selected', true)
+        await page.getByText('3 files · 28 B').waitFor()
+        await review(page, `${screen}-trash`)
+        await page.getByLabel('Restore: Deleted archive/').click()
+        await page.getByText('Restored 3 files.').waitFor()
+        await page.getByLabel('Restore: Moved old/').click()
+        await link(page, 'old/').waitFor()
+        assert.equal(await keysOf(client, 'docs'), ['<b>ä & z.txt', 'b.txt', 'old/c.txt', 'old/deep/d.txt'])
+        await link(page, 'Cairn').click()
+        await page.locator('.names tr', { hasText: /^docs33 B.*(just now|ago)$/ }).waitFor()
+        await page.getByText(/^Trash: /).click()
+        await review(page, `${screen}-files`)
+        await answer(page, 'Purge: Moved a.txt', true)
+        await page.getByText('Trash: empty').waitFor()
+        await link(page, 'docs').click()
+
         await page.getByText('Earlier versions', { exact: true }).click()
         await review(page, `${screen}-versions`)
         const restore = `Restore ${await page.locator('.versions a').last().textContent()}`
@@ -69,6 +86,9 @@ for (const [screen, size] of Object.entries(SCREENS)) {
         await page.getByText('Incomplete: 2 entries could not be read', { exact: true }).waitFor()
         await page.getByText('The backup docs is incomplete').waitFor()
         await review(page, `${screen}-incomplete-backup`)
+
+        await page.goto(url.href)
+        await page.getByText(/^This link has expired, was revoked/).waitFor()
       })
     }))
 

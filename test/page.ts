@@ -254,11 +254,13 @@ page('encrypted files open after unlocking', async () => {
   const api = await serveNode(node, { onStop: () => {} })
   try {
     const client = createClient({ url: api.url, token: node.token, secrets: [secret], encrypt: true })
-    await client.putDir([{ path: '2024/notes.txt', content: 'it rained' }], { ref: { name: 'diary' } })
+    const files = [{ path: '2024/notes.txt', content: 'it rained' }]
+    const { cid } = await client.putDir(files, { ref: { name: 'diary' } })
+    await client.pins.add(cid, { name: 'diary@2024-05-01T030000' })
     await inBrowser(await client.page(), async ({ page }) => {
       const sent: string[] = []
       page.on('request', (request) => sent.push(`${request.url()} ${request.postData()}`))
-      await page.locator('.names tbody a').click()
+      await page.locator('.names tbody a').first().click()
       const unlock = async (key: Uint8Array): Promise<void> => {
         await page.getByLabel('recovery phrase').fill(phraseOf(key))
         await page.getByText('Unlock').click()
@@ -278,7 +280,8 @@ page('encrypted files open after unlocking', async () => {
       await page.getByRole('link', { name: 'diary' }).waitFor()
       await page.reload()
       await unlock(secret) // the key is gone, and the overview asks for it too
-      await page.getByRole('link', { name: 'diary' }).waitFor()
+      await page.getByRole('link', { name: 'diary' }).first().waitFor()
+      assert.equal(await page.locator('.names tbody a').allTextContents(), ['diary'])
     })
   } finally {
     await api.close()

@@ -16,6 +16,7 @@ import { parseAddress } from '../web/address.ts'
 import { createAdmission } from '../web/admission.ts'
 import { negotiateFormat } from '../web/formats.ts'
 import { HttpError } from '../web/http-error.ts'
+import { wantsPage } from './web-ui.ts'
 
 const DEFAULT_LIFETIME_MS = 7 * 86_400_000
 const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
@@ -97,8 +98,14 @@ export function createContentLinks(
       const [, token = '', label = '', rest = ''] =
         /^\/v1\/content\/([^/]+)\/([^/?]*)(.*)$/.exec(req.url ?? '') ?? []
       const grant = token.startsWith(PREFIX) ? decrypt(token, key) : legacyGrant(token, label, node.token)
-      if (grant === undefined || !(grant.untilMs >= epochMs()) || !isLabel(label, grant)) throw badLink()
-      if (grant.id !== undefined && !node.links.has(grant.id)) throw badLink()
+      const isRevoked = grant?.id !== undefined && !node.links.has(grant.id)
+      if (grant === undefined || isRevoked || !(grant.untilMs >= epochMs()) || !isLabel(label, grant)) {
+        if (!wantsPage(req)) throw badLink()
+        res.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
+        return void res.end(
+          'This link has expired, was revoked or is not valid. Ask the sender for a new one.\n'
+        )
+      }
       res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
       await admit(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {

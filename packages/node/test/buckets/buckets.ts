@@ -1,5 +1,6 @@
 // limit: 240 s
 import { type Block, cidOf, dagBlocks, type TreeEntry, treeBlocks, walk } from '@cairn/blocks'
+import { lastEdit } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -143,7 +144,10 @@ buckets(
     const there = shell as Shell
     const contents = createBucketTrees(there)
     const before = await keysOf(two, 'photos')
+    const edit = async () => lastEdit(await one.client.refs.get('photos', { latest: true }))
+    const unflattened = await edit()
     assert.ok(await flattenBucket(there, { contents, votes: createBucketRefs(there) }, 'photos'))
+    assert.equal(await edit(), unflattened, 'flattening is no edit')
     assert.not.ok((await blocksOf()).includes(`${root}`), 'what was removed is kept no longer')
     assert.equal(await keysOf(two, 'photos'), before)
     await two.buckets.change('photos', [{ key: 'a/new' }])

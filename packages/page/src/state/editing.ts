@@ -1,21 +1,24 @@
-/** Edits inside a name that the network owns. They go through the bucket API, one key at a time. */
-import type { Bucket } from '@cairn/client'
-import { counted, fromRefName } from '@cairn/core'
+/** Edits inside a name that the network owns. They go through the bucket API and the trash. */
+import type { Bucket, Client } from '@cairn/client'
+import { CairnError, counted, fromRefName } from '@cairn/core'
 import type { Route } from '../text/route.ts'
 import type { Dropped } from '../text/upload-names.ts'
-import { api, forEach } from './api.ts'
 import type { Entry } from './listing.ts'
 import { client, isOwner, node, rights } from './state.ts'
 
+/** @param name in its stored form */
+export const mayWrite = (name: string): boolean => isOwner.value || rights.value.may.includes(`name:${name}`)
+
 export function mayEdit({ at, id, title }: Route): boolean {
-  const hasRight = isOwner.value || rights.value.may.includes(`name:${title}`)
-  return at === 'name' && id === node.value?.network.owner && hasRight
+  return at === 'name' && id === node.value?.network.owner && mayWrite(title)
 }
 
-function bucketOf({ title }: Route): Bucket {
+function connected(): Client {
   if (client.value === undefined) throw new RangeError('no client yet')
-  return client.value.bucket(fromRefName(title))
+  return client.value
 }
+
+const bucketOf = ({ title }: Route): Bucket => connected().bucket(fromRefName(title))
 
 const keyOf = ({ path }: Route, name: string): string => [...path, name].join('/')
 
@@ -43,54 +46,43 @@ export async function createFolder(at: Route, name: string): Promise<void> {
   await bucket.put(`${keyOf(at, name)}/`, new Uint8Array())
 }
 
-/** The keys of an entry: its own, or all below a folder. */
-async function* keysOf(at: Route, { name, type }: Entry): AsyncGenerator<string, void> {
-  if (type !== 'directory') yield keyOf(at, name)
-  else for await (const { key } of bucketOf(at).list({ prefix: `${keyOf(at, name)}/` })) yield key
-}
+/** A folder's path ends in a slash. */
+const pathOf = (key: string, { type }: Entry): string => (type === 'directory' ? `${key}/` : key)
 
-/** Folders are deleted with everything in them. */
+/** Folders are deleted with everything in them. If the trash cannot take the files, the user decides. */
 export async function deleteEntries(
   at: Route,
   entries: readonly Entry[],
-  onProgress: (text: string) => void
+  report: (text: string) => void
 ): Promise<void> {
-  const bucket = bucketOf(at)
-  let done = 0
-  for (const entry of entries) {
-    await forEach(keysOf(at, entry), async (key) => {
-      await bucket.rm(key)
-      onProgress(`Deleted ${counted(++done, 'file')}…`)
-    })
-  }
+  const paths = entries.map((entry) => pathOf(keyOf(at, entry.name), entry))
+  const onProgress = (files: number) => report(`Deleted ${counted(files, 'file')}…`)
+  const remove = (permanent: boolean) =>
+    connected().trash.delete(fromRefName(at.title), paths, { permanent, onProgress })
+  await remove(false).catch((error: unknown) => {
+    if (!CairnError.is(error, 'FULL') && !CairnError.is(error, 'NO_PROVIDER')) throw error
+    if (!confirm(`Not all was deleted: ${error.message}. Delete the rest for good?`)) throw error
+    return remove(true)
+  })
 }
 
 /**
- * Each file moves atomically and overwrites nothing. A folder that is interrupted is left in two parts, and
- * moving the rest merges them.
+ * Overwrites nothing. A folder merges with one of the same name.
  * @param target the new path of an entry, by its name
  */
 export async function moveEntries(
   at: Route,
   entries: readonly Entry[],
   target: (name: string) => string,
-  onProgress: (text: string) => void
+  report: (text: string) => void
 ): Promise<void> {
-  const bucket = bucketOf(at)
-  let done = 0
+  const moves = []
   for (const entry of entries) {
     const [source, path] = [keyOf(at, entry.name), target(entry.name)]
     if (path === source) continue
-    if (path.startsWith(`${source}/`)) throw new Error(`"${entry.name}" cannot be moved into itself.`)
-    if ((await bucket.info(path)) !== undefined) throw new Error(`"${path}" exists already.`)
-    await forEach(keysOf(at, entry), async (from) => {
-      const to = path + from.slice(source.length)
-      await api('POST', `buckets/${encodeURIComponent(at.title)}/move`, { from, to }).catch(
-        (cause: Error) => {
-          throw new Error(`"${from}" was not moved to "${to}": ${cause.message}`)
-        }
-      )
-      onProgress(`Moved ${counted(++done, 'file')}…`)
-    })
+    if ((await bucketOf(at).info(path)) !== undefined) throw new Error(`"${path}" exists already.`)
+    moves.push({ path: pathOf(source, entry), to: pathOf(path, entry) })
   }
+  const onProgress = (files: number) => report(`Moved ${counted(files, 'file')}…`)
+  if (moves.length > 0) await connected().trash.move(fromRefName(at.title), moves, { onProgress })
 }

@@ -1,9 +1,10 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
+import { type TrashEntry, trashEntryOf } from '@cairn/blocks'
 import { type Pin, putFacts, type Ref } from '@cairn/client'
-import { KEYS_BUCKET } from '@cairn/core'
+import { BUCKET_CREATED, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
-import { client, logActivity, status } from './state.ts'
+import { client, logActivity, node, status } from './state.ts'
 import { loadDecryptedNames } from './unlock.ts'
 
 export interface Named {
@@ -20,6 +21,8 @@ export interface Named {
 }
 
 export const names = signal<readonly Named[] | undefined>(undefined)
+/** Newest first. */
+export const trash = signal<readonly TrashEntry[]>([])
 /** Lowest replica count of each root. Loaded only while the network is not healthy. */
 export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 
@@ -60,8 +63,12 @@ function take(next: readonly Named[]): void {
 async function listNames(): Promise<Named[]> {
   if (client.value === undefined) return []
   const refs = await client.value.refs.list({ all: true })
+  const { id, network } = node.value ?? {}
+  trash.value = refs
+    .flatMap((ref) => (ref.owner === (network?.owner ?? id) && trashEntryOf(ref)) || [])
+    .sort((a, b) => b.createdMs - a.createdMs)
   const named = refs.flatMap((ref) =>
-    ref.root === undefined || ref.name === KEYS_BUCKET ? [] : [ofRef(ref, ref.root)]
+    ref.root === undefined || ref.name === KEYS_BUCKET || isTrashName(ref.name) ? [] : [ofRef(ref, ref.root)]
   )
   for await (const pin of client.value.pins.list()) named.push(ofPin(pin))
   return named.sort((a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name))
@@ -77,7 +84,7 @@ function ofRef(ref: Ref, root: Pin['root']): Named {
     replicas,
     ref,
     bytes: facts?.bytes,
-    putMs: facts?.putMs
+    putMs: facts?.putMs ?? (lastEdit(ref).timeMs || Number(ref.metadata[BUCKET_CREATED]) || undefined)
   }
 }
 

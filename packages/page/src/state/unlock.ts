@@ -3,8 +3,11 @@ import { type Client, createClient } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { encryptionKey, token } from './state.ts'
 
-/** Plaintext names of encrypted content, by root CID. */
+/** Plaintext names of encrypted content, by the key of their row. A name and its states share a root. */
 export const decryptedNames = signal<ReadonlyMap<string, string>>(new Map())
+
+export const plainName = ({ key, name }: { key: string; name: string }): string =>
+  decryptedNames.value.get(key) ?? name
 
 export function decryptingClient(key: Uint8Array): Client {
   const auth = token.value === undefined ? {} : { token: token.value }
@@ -16,9 +19,10 @@ export async function loadDecryptedNames(): Promise<void> {
   const names = new Map<string, string>()
   if (key !== undefined) {
     const client = decryptingClient(key)
-    const all: { root?: unknown; name?: string | undefined }[] = [...(await client.refs.list({ all: true }))]
-    for await (const pin of client.pins.list()) all.push(pin)
-    for (const { root, name } of all) if (name && !name.startsWith('encrypted:')) names.set(`${root}`, name)
+    for (const { owner, name, hiddenAs } of await client.refs.list({ all: true }))
+      if (hiddenAs !== undefined) names.set(`name:${owner}/${hiddenAs}`, name)
+    for await (const { root, name = '', hiddenAs } of client.pins.list())
+      if (hiddenAs !== undefined) names.set(`pin:${root}/${hiddenAs}`, name)
   }
   if (encryptionKey.value === key) decryptedNames.value = names
 }

@@ -3,27 +3,28 @@ import { CairnError } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
 import { type Content, contentAt, go, rootAt } from '../state/browse.ts'
 import { linkTo, savedAs } from '../state/links.ts'
-import { client } from '../state/state.ts'
-import { decryptedNames } from '../state/unlock.ts'
+import { client, node } from '../state/state.ts'
+import { plainName } from '../state/unlock.ts'
 import { isEncrypted } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route, titleOf } from '../text/route.ts'
 import { Encrypted } from './encrypted.tsx'
 import { Folder } from './folder.tsx'
 import { CopyLink } from './links.tsx'
+import { Trash } from './trash.tsx'
 import { AddButtons, DropZone } from './upload.tsx'
-import { Remove, Versions } from './versions.tsx'
+import { namedAt, Remove, Versions } from './versions.tsx'
 import { Viewer } from './viewer.tsx'
 
 export function Browse({ at }: { at: Route }) {
   const root = rootAt(at)
   const here = hashOf(at)
   const [read, setRead] = useState<{ of: string; content?: Content; error?: string; isLocked?: boolean }>()
-  const { value: node } = client
+  const { value: reader } = client
   useEffect(() => {
-    if (root === undefined || node === undefined) return
+    if (root === undefined || reader === undefined) return
     const gone = new AbortController()
-    contentAt(node, { root, path: at.path }, gone.signal).then(
+    contentAt(reader, { root, path: at.path }, gone.signal).then(
       (content) => setRead({ of: here, content }),
       (cause: unknown) => {
         if (gone.signal.aborted) return
@@ -35,11 +36,12 @@ export function Browse({ at }: { at: Route }) {
       }
     )
     return () => gone.abort()
-  }, [node, `${root}`, here])
+  }, [reader, `${root}`, here])
   // Content that was read for the previous place is not shown here.
   const { content, error, isLocked = false } = read?.of === here ? read : {}
   const encrypted = isLocked || isEncrypted(content?.entries.map(({ name }) => name) ?? [])
-  const title = (encrypted && decryptedNames.value.get(`${root}`)) || titleOf(at)
+  const named = encrypted ? namedAt(at) : undefined
+  const title = named === undefined ? titleOf(at) : plainName(named)
   // The web UI uploads in the clear, so it must not replace encrypted content.
   const isReplaceable = at.at === 'name' && at.path.length === 0 && content !== undefined && !encrypted
   const into = isReplaceable ? at.title : undefined
@@ -56,6 +58,7 @@ export function Browse({ at }: { at: Route }) {
         {content !== undefined && content.type !== 'directory' && <Viewer at={at} content={content} />}
         {into !== undefined && <AddButtons into={into} />}
       </DropZone>
+      {at.at === 'name' && at.id === node.value?.network.owner && <Trash key={at.title} of={at.title} />}
       <Versions at={at} />
     </section>
   )

@@ -30,7 +30,7 @@ export function FolderActions({ at, selected }: { at: Route; selected: readonly 
   }
   const remove = (): void => {
     const inside = selected.some(({ type }) => type === 'directory') ? ', with everything inside' : ''
-    if (confirm(`Delete ${what}${inside}? Only retained earlier versions will still have it.`))
+    if (confirm(`Delete ${what}${inside}? It can be restored from the trash for seven days.`))
       void run((report) => deleteEntries(at, selected, report))
   }
   const button = (label: string, onClick: () => void, kind = 'quiet') => (

@@ -1,18 +1,26 @@
 /** Table of names and pins, with size, replica count and age. */
 
-import { sized } from '@cairn/core'
+import { DEDUP_KEY, sized } from '@cairn/core'
 import { copiesOf, type Named, names } from '../state/names.ts'
-import { mayPut, status } from '../state/state.ts'
-import { decryptedNames } from '../state/unlock.ts'
+import { client, isOwner, mayPut, node, status } from '../state/state.ts'
+import { plainName } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { ago } from '../text/times.ts'
 import { ownFiles } from '../text/versions.ts'
+import { useLoaded } from './action.tsx'
 import { Unlock } from './encrypted.tsx'
+import { Trash } from './trash.tsx'
 import { AddButtons, DropZone, Puts } from './upload.tsx'
 
+/** Rows whose size is requested if their record lacks it. Each costs a quorum read, or a first count. */
+const MEASURED_MAX = 50
+/** How far a busy bucket's size may lag, ms. */
+const MEASURE_MS = 60_000
+
 export function Names() {
-  const all = names.value && ownFiles(names.value)
+  const all =
+    names.value && ownFiles(names.value.map((named) => ({ named, ref: named.ref, name: plainName(named) })))
   return (
     <section class="panel names" aria-labelledby="names">
       <header>
@@ -40,29 +48,36 @@ export function Names() {
               </tr>
             </thead>
             <tbody>
-              {all.map((named) => (
-                <Row key={named.key} named={named} />
+              {all.map(({ named }, index) => (
+                <Row key={named.key} named={named} isMeasured={index < MEASURED_MAX} />
               ))}
             </tbody>
           </table>
         )}
-        {all?.some(({ name, root }) => name === 'Encrypted' && !decryptedNames.value.has(`${root}`)) && (
+        {all?.some(({ name }) => name === 'Encrypted') && (
           <Unlock text="Enter the recovery phrase to see what is encrypted." />
         )}
         {mayPut.value && <p class="soft small hint">Drop files or folders here to upload them.</p>}
       </DropZone>
+      <Trash />
     </section>
   )
 }
 
-function Row({ named }: { named: Named }) {
-  const { name, bytes, putMs } = named
+function Row({ named, isMeasured }: { named: Named; isMeasured: boolean }) {
+  const { ref, putMs } = named
+  const isBucket = ref !== undefined && ref.owner === node.value?.network.owner && DEDUP_KEY in ref.metadata
+  const needsSize = isMeasured && isBucket && isOwner.value && named.bytes === undefined
+  // The size stays empty without a quorum, or without the key of an encrypted bucket.
+  const { value: usage } = useLoaded(
+    async (signal) => (needsSize ? await client.value?.bucket(ref.name).usage({ signal }) : undefined),
+    [needsSize, Math.floor((putMs ?? 0) / MEASURE_MS)]
+  )
+  const bytes = named.bytes ?? usage?.bytes
   return (
     <tr>
       <th scope="row">
-        <a href={hashOf(placeOf(named))}>
-          {printable((name === 'Encrypted' && decryptedNames.value.get(`${named.root}`)) || name)}
-        </a>
+        <a href={hashOf(placeOf(named))}>{printable(plainName(named))}</a>
       </th>
       <td class="number">{bytes === undefined ? '' : sized(bytes)}</td>
       <td>

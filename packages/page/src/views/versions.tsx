@@ -1,17 +1,18 @@
 /** Retained earlier versions of a name, and the dialog that removes a name or pin. */
 
 import { rootsKept } from '@cairn/client'
-import { fromRefName, isMarked, sized } from '@cairn/core'
+import { fromRefName, isMarked, lastEdit, sized } from '@cairn/core'
 import { useRef, useState } from 'preact/hooks'
-import { mayEdit } from '../state/editing.ts'
+import { mayEdit, mayWrite } from '../state/editing.ts'
 import { loadNames, type Named, names } from '../state/names.ts'
-import { client, isOwner, rights } from '../state/state.ts'
+import { client, isOwner } from '../state/state.ts'
+import { plainName } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { nameOfPast } from '../text/versions.ts'
 import { useAction } from './action.tsx'
 
-function namedAt({ at, id, title }: Route): Named | undefined {
+export function namedAt({ at, id, title }: Route): Named | undefined {
   return names.value?.find(({ ref, root, name }) => {
     return at === 'name'
       ? ref?.owner === id && ref.name === title
@@ -28,13 +29,18 @@ interface Version {
 }
 
 /** The versions that its record tells of, and those that puts and backups pinned. */
-function pastOf({ ref, name }: Named): Version[] {
+function pastOf(named: Named): Version[] {
+  const { ref, name } = named
   if (ref === undefined) return []
-  const pins = (names.value ?? []).filter((one) => one.ref === undefined && nameOfPast(one.name) === name)
+  const pins = (names.value ?? []).filter(
+    (one) => one.ref === undefined && nameOfPast(plainName(one)) === plainName(named)
+  )
   const pinned = new Set(pins.map(({ root }) => `${root}`))
   const kept = new Set(rootsKept(ref).map((root) => `${root}`))
+  // Later roots are a part of the last edit, or the same objects after a fold.
+  const edited = lastEdit(ref).sequence
   const recorded = ref.history.flatMap(({ sequence, root }) => {
-    if (root === undefined || !kept.has(`${root}`) || pinned.has(`${root}`)) return []
+    if (root === undefined || sequence >= edited || !kept.has(`${root}`) || pinned.has(`${root}`)) return []
     return [{ root, title: `${name}@${sequence}`, text: `Version ${sequence}` }]
   })
   return [
@@ -73,7 +79,7 @@ export function Versions({ at }: { at: Route }) {
           const { root, title, text, bytes } = version
           const isCurrent = root.equals(named.root)
           return (
-            <li key={title}>
+            <li key={`${title} ${text}`}>
               <a href={hashOf({ at: 'cid', id: `${root}`, title, path: [] })}>{text}</a>
               <span class="soft">{isCurrent ? 'current' : bytes !== undefined && sized(bytes)}</span>
               {isRestorable && !isCurrent && (
@@ -106,8 +112,7 @@ export function Remove({ at, onDone }: { at: Route; onDone: () => void }) {
   const dialog = useRef<HTMLDialogElement>(null)
   const [error, setError] = useState('')
   const named = namedAt(at)
-  const may =
-    isOwner.value || (named?.ref !== undefined && rights.value.may.includes(`name:${named.ref.name}`))
+  const may = named?.ref === undefined ? isOwner.value : mayWrite(named.ref.name)
   if (named === undefined || !may) return null
   const remove = async (): Promise<void> => {
     try {
