@@ -44,11 +44,13 @@ for (const [screen, size] of Object.entries(SCREENS)) {
 
         await page.getByLabel('Select archive').check()
         await answer(page, 'Delete 1 selected', true)
+        await link(page, 'archive/').waitFor({ state: 'detached' })
         await page.getByText('3 files · 28 B').waitFor()
         await review(page, `${screen}-trash`)
         await page.getByLabel('Restore: Deleted archive/').click()
         await page.getByText('Restored 3 files.').waitFor()
         await page.getByLabel('Restore: Moved old/').click()
+        await page.getByLabel('Restore: Moved old/').waitFor({ state: 'detached' })
         await link(page, 'old/').waitFor()
         assert.equal(await keysOf(client, 'docs'), ['<b>ä & z.txt', 'b.txt', 'old/c.txt', 'old/deep/d.txt'])
         await link(page, 'Cairn').click()
