@@ -24,6 +24,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/web/zip.ts',
     'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
+    'node/buckets/salvage.ts',
     'node/buckets/settings.ts',
     'node/buckets/trash.ts',
     'node/cairn-node.ts',

@@ -41,7 +41,19 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'gc',
     'safety'
   ],
-  blocks: ['memory', 'hashing', 'text', 'dag', 'digests', 'bucket', 'tree', 'encryption', 'trash', 'disk'],
+  blocks: [
+    'memory',
+    'hashing',
+    'text',
+    'dag',
+    'digests',
+    'bucket',
+    'tree',
+    'encryption',
+    'salvage',
+    'trash',
+    'disk'
+  ],
   store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'disks'],
   node: [
     'api',

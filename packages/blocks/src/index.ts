@@ -13,12 +13,14 @@ export {
 export { isDeltaBlock } from './bucket/delta-block.ts'
 export { writeBucket } from './bucket/delta-write.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
-export { type Folder, folderOf } from './bucket/folder.ts'
+export { type Folder, folderOf, hasFolder } from './bucket/folder.ts'
 export { createGroupCommit, type GroupCommit } from './bucket/group-commit.ts'
 export { bucketAt } from './bucket/history.ts'
 export { checkKey, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export * from './bucket/lifecycle.ts'
+export { deletionRecords } from './bucket/lost-ranges.ts'
 export {
+  checkNotLost,
   decodeFacts,
   EMPTY_FILE,
   encodeFacts,
@@ -32,7 +34,16 @@ export {
 export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
 export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
 export { rulesMarkOf, withMarks } from './bucket/protection.ts'
-export { getObject, type Page, type PageOptions, pageOf, walkObjects } from './bucket/read.ts'
+export { describeKeys, type KeyRange, type UnreadablePart } from './bucket/range.ts'
+export {
+  findObject,
+  getObject,
+  lostRangesOf,
+  type Page,
+  type PageOptions,
+  pageOf,
+  walkObjects
+} from './bucket/read.ts'
 export { REQUEST_TRAITS } from './bucket/request-traits.ts'
 export {
   type Amendment,
@@ -112,6 +123,17 @@ export { encryptedRoot } from './encryption/root.ts'
 export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'
 export { enableV8Tuning, isTestedV8, isV8TuningEnabled } from './memory/v8-opt-in.ts'
+export { salvageBucket } from './salvage/bucket.ts'
+export {
+  type Damage,
+  type Losses,
+  type LostKeys,
+  type LostObject,
+  lossesOfTree,
+  noLosses
+} from './salvage/damage.ts'
+export type { BucketRemains } from './salvage/index-blocks.ts'
+export { isBucketNode } from './salvage/orphans.ts'
 export { decodeText, type TextOptions } from './text/text.ts'
 export type { EditedBucket } from './trash/batches.ts'
 export { type Edited, editPaths, type PathEdit, type TrashUpdate } from './trash/edit.ts'

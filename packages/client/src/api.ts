@@ -1,6 +1,6 @@
 /** The client's public interface and its options. */
 
-import type { Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
+import type { Damage, Entry, TreeEntry, WalkEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { Found, WithDigests } from './download/digest-lookup.ts'
 import type { GetOptions, Got } from './download/get.ts'
@@ -252,6 +252,15 @@ export interface Client extends AdminCalls, AdmissionCalls {
     cid: CID | string,
     options?: Signalled & { onProgress?: (progress: ProofProgress) => void }
   ): Promise<ProofResult>
+  /**
+   * Finds the lost blocks of a name, and makes the rest usable again. Lost objects of a bucket then fail with
+   * DATA_LOST. `gone` are the ids of offline nodes that are lost for good. With `discardRanges`, the keys of
+   * lost ranges are absent from now on. @throws UNREACHABLE if another offline node may have the blocks
+   */
+  salvage(
+    ref: Pick<Ref, 'name' | 'owner' | 'hiddenAs'>,
+    options?: Signalled & { gone?: readonly string[]; discardRanges?: boolean }
+  ): Promise<Damage>
   /** Scrubs the first node's disk now. @throws BUSY if a scrub is already running */
   scrub(options?: Signalled & { onProgress?: (progress: ScrubProgress) => void }): Promise<ScrubResult>
   /** Scrubs the disks of all nodes, and sums up the results. */

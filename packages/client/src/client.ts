@@ -2,7 +2,15 @@
  * Client construction: implements `Client` over the HTTP API of one or more nodes, verifying every block
  * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
-import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
+import {
+  carOf,
+  type Damage,
+  folderOf,
+  parseCid,
+  parseDigest,
+  readDirectory,
+  stat as statOf
+} from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
@@ -294,6 +302,11 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
     ...admissionCalls(nodes, first),
     prove: async (cid, options = {}) =>
       (await import('./lazy-calls.ts')).proveDag(nodes, parseCid(cid), options),
+    async salvage({ name, owner, hiddenAs = name }, { signal, ...options } = {}) {
+      const body = JSON.stringify({ ...options, name: toRefName(hiddenAs), owner })
+      const request = { method: 'POST', path: '/v1/salvage', type: 'application/json', body, signal } as const
+      return (await nodes.json(first, request)) as Damage
+    },
     scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),
     scrubNetwork: async (options = {}) =>
       (await import('./lazy-calls.ts')).scrubNetwork(nodes, first, options),

@@ -1,6 +1,15 @@
 /** The Cairn client library: the full node API, with every block verified. */
 
-export type { BucketQuota, BucketUsage, Edited, Restored, TrashEntry } from '@cairn/blocks'
+export type {
+  BucketQuota,
+  BucketUsage,
+  Damage,
+  Edited,
+  LostKeys,
+  LostObject,
+  Restored,
+  TrashEntry
+} from '@cairn/blocks'
 export { CairnError, type ErrorCode } from '@cairn/core'
 export type { Client, ClientOptions } from './api.ts'
 export { createClient } from './client.ts'

@@ -144,6 +144,7 @@ const CALLS: Calls<Client> = {
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },
   prove: [1, WATCHED],
+  salvage: [1, { ...SIGNAL, gone: true, discardRanges: true }],
   scrub: [0, WATCHED],
   scrubNetwork: [0, WATCHED],
   usage: [0, SIGNAL],

@@ -130,6 +130,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-list':
     case 'ref-kept':
     case 'ref-tidied':
+    case 'forks-claimed':
     case 'ref-clock':
     case 'ref-forget-nodes':
       return onRefEvent(core.refs, refScene(core, dataMs), event)

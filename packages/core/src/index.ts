@@ -155,8 +155,10 @@ export {
   writtenByNodesOnly
 } from './refs/rules/bucket-guard.ts'
 export {
+  DAMAGED_MARK,
   digestRoots,
   type Holding,
+  isDamaged,
   keptTrees,
   type NameClaimer,
   NOTED_ROOTS_MAX,
@@ -164,6 +166,7 @@ export {
   type TreeClaims,
   toGiveUp,
   toHold,
+  toHoldForks,
   toLetGo,
   toReplace
 } from './refs/rules/claims.ts'

@@ -295,7 +295,10 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
     },
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
-    gc: (options) => collectGarbage(shell, options)
+    async gc(options) {
+      if (options?.now === true) await shell.refs.claimForks() // no grace period protects them
+      return await collectGarbage(shell, options)
+    }
   }
 }
 

@@ -79,6 +79,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'ref-changed': ofRefs,
   'renew-ref': ofRefs,
   'tidy-ref': ofRefs,
+  'claim-forks': ofRefs,
   'mirror-fetch': ofMirrors,
   'mirror-keep': ofMirrors,
   'mirror-free': ofMirrors,

@@ -5,8 +5,9 @@
 import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'
 import { utf8 } from '../dag/dag-pb.ts'
-import type { StoredObject } from './object.ts'
-import { getObject, listedEntries, pageOf, walkObjects } from './read.ts'
+import { checkNotLost, type StoredObject } from './object.ts'
+import type { OnUnreadable } from './range.ts'
+import { findObject, getObject, listedEntries, pageOf, walkObjects } from './read.ts'
 
 export interface Folder {
   /** The bucket's root. */
@@ -33,8 +34,12 @@ export function cidOfFolder(folder: Folder): CID {
 }
 
 /** All objects below the folder, in key order. */
-export function objectsIn({ bucket, prefix, past }: Folder, getBlock: GetBlock): AsyncIterable<StoredObject> {
-  return past?.objects(prefix) ?? walkObjects(bucket, getBlock, { prefix })
+export function objectsIn(
+  { bucket, prefix, past }: Folder,
+  getBlock: GetBlock,
+  onUnreadable?: OnUnreadable
+): AsyncIterable<StoredObject> {
+  return past?.objects(prefix) ?? walkObjects(bucket, getBlock, { prefix, onUnreadable })
 }
 
 async function firstOf(objects: AsyncIterable<StoredObject>): Promise<StoredObject | undefined> {
@@ -49,14 +54,22 @@ async function firstOf(objects: AsyncIterable<StoredObject>): Promise<StoredObje
 export async function findIn(folder: Folder, path: string, getBlock: GetBlock): Promise<CID | undefined> {
   const { bucket, past } = folder
   const key = folder.prefix + path
-  const object = await (past ? firstOf(past.objects(key)) : getObject(bucket, key, getBlock))
+  const object = await (past ? firstOf(past.objects(key)) : findObject(bucket, key, getBlock))
   const isFolder = path.endsWith('/')
-  if (object?.key === key && !(isFolder && object.size === 0)) return object.cid
+  if (object?.key === key && !(isFolder && object.size === 0)) return checkNotLost(object).cid
   const prefix = isFolder ? key : `${key}/`
-  const first = past
-    ? await firstOf(past.objects(prefix))
-    : (await pageOf(bucket, getBlock, { prefix, limit: 1 })).entries[0]
-  return first && cidOfFolder({ ...folder, prefix })
+  const exists = past ? await firstOf(past.objects(prefix)) : await hasFolder(bucket, prefix, getBlock)
+  return exists ? cidOfFolder({ ...folder, prefix }) : undefined
+}
+
+/**
+ * Whether a key begins with this prefix, which ends in a slash.
+ * @throws CairnError DATA_LOST instead of false if an object with the folder's name may have been lost
+ */
+export async function hasFolder(bucket: CID, prefix: string, getBlock: GetBlock): Promise<boolean> {
+  if ((await pageOf(bucket, getBlock, { prefix, limit: 1, ignoreLost: true })).entries.length > 0) return true
+  await getObject(bucket, prefix.slice(0, -1), getBlock)
+  return false
 }
 
 export interface FolderEntry {
@@ -67,12 +80,19 @@ export interface FolderEntry {
   readonly type: 'file' | undefined
 }
 
-/** A folder's entries by name. A file and a folder with the same name are both listed. */
+/**
+ * A folder's entries by name. A file and a folder with the same name are both listed.
+ * @throws CairnError DATA_LOST or NO_PROVIDER for unreadable keys, after all other entries
+ */
 export async function* entriesIn(folder: Folder, getBlock: GetBlock): AsyncGenerator<FolderEntry, void> {
   const { bucket, prefix, past } = folder
+  let failure: Error | undefined
+  const onUnreadable: OnUnreadable = (_, error) => {
+    failure ??= error
+  }
   const entries = past
     ? grouped(past.objects(prefix), prefix)
-    : listedEntries(bucket, getBlock, { prefix, delimiter: '/' })
+    : listedEntries(bucket, getBlock, { prefix, delimiter: '/', onUnreadable })
   for await (const entry of entries) {
     if ('prefix' in entry) {
       const cid = cidOfFolder({ ...folder, prefix: entry.prefix })
@@ -82,6 +102,7 @@ export async function* entriesIn(folder: Folder, getBlock: GetBlock): AsyncGener
       yield { name: key.slice(prefix.length), cid, size, type: 'file' }
     }
   }
+  if (failure !== undefined) throw failure
 }
 
 /** Replaces the objects of each subfolder by its prefix. */

@@ -8,6 +8,8 @@ import { badDag, textLength } from '../dag/dag-pb.ts'
 export const KEY_BYTES_MAX = 1024
 /** Prefix of internal keys, which are listed only on request. They may embed a user's key. */
 export const HIDDEN = '\0'
+/** The lowest key that is not internal. */
+export const FIRST_KEY = '\x01'
 export const HIDDEN_BYTES_MAX = 1100
 
 /** Compares by the bytes of UTF-8. JavaScript's own order differs where surrogates meet U+E000 to U+FFFF. */

@@ -28,6 +28,8 @@ export interface ObjectFacts {
   retention?: Retention
   /** The version cannot be deleted until the hold is lifted. */
   legalHold?: boolean
+  /** Blocks of the file are lost, so it cannot be read. Set by a recovery. */
+  lost?: true
 }
 
 export interface VersionStamp {
@@ -67,10 +69,18 @@ export const NULL_VERSION = 'null'
 export const NO_ETAG = '0'.repeat(32)
 
 /** Bits of the attribute that holds the flags. */
-const FLAGS = { deleteMarker: 1, governance: 2, holdOn: 4, holdOff: 8 } as const
+const FLAGS = { deleteMarker: 1, governance: 2, holdOn: 4, holdOff: 8, lost: 16 } as const
 
 const ETAG = /^([0-9a-f]{32})(?:-([1-9][0-9]{0,4}))?$/
 const text = new TextDecoder('utf-8', { ignoreBOM: true })
+
+/** Returns the object if its content can be read. @throws CairnError DATA_LOST */
+export function checkNotLost<T extends Pick<StoredObject, 'key' | 'lost'>>(object: T): T {
+  if (object.lost !== true) return object
+  throw new CairnError('DATA_LOST', `${JSON.stringify(object.key)} was lost with the nodes that stored it`, {
+    hint: 'put the object again, or delete it'
+  })
+}
 
 /** @throws CairnError TOO_LARGE */
 export function encodeFacts(object: ObjectFacts): Uint8Array {
@@ -96,10 +106,13 @@ export function encodeFacts(object: ObjectFacts): Uint8Array {
   })
 }
 
-function flagsOf({ deleteMarker, retention, legalHold }: ObjectFacts): number {
+function flagsOf({ deleteMarker, retention, legalHold, lost }: ObjectFacts): number {
   const hold = legalHold === undefined ? 0 : legalHold ? FLAGS.holdOn : FLAGS.holdOff
   return (
-    hold | (deleteMarker ? FLAGS.deleteMarker : 0) | (retention?.mode === 'governance' ? FLAGS.governance : 0)
+    hold |
+    (lost ? FLAGS.lost : 0) |
+    (deleteMarker ? FLAGS.deleteMarker : 0) |
+    (retention?.mode === 'governance' ? FLAGS.governance : 0)
   )
 }
 
@@ -145,6 +158,7 @@ function readNumber(facts: ObjectFacts, field: number, value: number, id: string
 }
 
 function readFlags(facts: ObjectFacts, flags: number): void {
+  if (flags & FLAGS.lost) facts.lost = true
   if (flags & FLAGS.deleteMarker) facts.deleteMarker = true
   if (flags & FLAGS.governance && facts.retention)
     facts.retention = { ...facts.retention, mode: 'governance' }

@@ -26,7 +26,7 @@ import {
   type TreeNode
 } from './node.ts'
 import { decodeFacts, EMPTY_FILE, encodeFacts, NO_ETAG, type StoredObject, SYMLINK_TYPE } from './object.ts'
-import { isAllBefore, isBefore, isPast, type Range } from './range.ts'
+import { isAllBefore, isBefore, isPast, type KeyRange, type Range, skipUnreadable } from './range.ts'
 
 /**
  * Key of the entry that links to the base. It sorts first, so the root's first entry shows whether a base
@@ -190,7 +190,10 @@ export async function* entriesInBase(
 
   async function* below(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
     if (depth > NESTING_MAX) badDag(`directories nested more than ${NESTING_MAX} deep`)
-    const places = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why))
+    const places = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why)).catch(
+      (error: unknown) => skipUnreadable(range, keysBelow(path), error)
+    )
+    if (places === undefined) return
     if (places.length === 0 && path !== '' && !isBefore(path, range))
       yield objectIn(base, path, { cid: EMPTY_FILE, what: NO_BYTES, getBlock })
     const start = startOf(places, path, range)
@@ -205,12 +208,23 @@ export async function* entriesInBase(
         for (asked = Math.max(asked, i); asked < end; asked++)
           entryType(places.at(asked).entry, getBlock).catch(() => {}) // the later await reports the error
       }
-      const what = await entryType(entry, getBlock)
+      const what = await entryType(entry, getBlock).catch((error) =>
+        skipUnreadable(range, keysBelow(key), error)
+      )
+      if (what === undefined) continue
       if (what.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
       if (what.type === 'file' && !isFolder) yield objectIn(base, key, { cid: entry.cid, what, getBlock })
       else if (what.type === 'bucket' && isFolder) yield { key, bucket: entry.cid }
       else if (what.type === 'directory' && isFolder) yield* below(entry.cid, key, depth + 1)
     }
+  }
+}
+
+/** The key of a file, or the keys in a folder. `0` is the character after the slash. */
+function keysBelow(path: string): KeyRange {
+  return {
+    from: path,
+    to: path === '' ? undefined : path.endsWith('/') ? `${path.slice(0, -1)}0` : `${path}\0`
   }
 }
 

@@ -1,5 +1,22 @@
 /** Key range of a listing. The skipped part grows as results are emitted. */
-import { compareKeys, HIDDEN } from './keys.ts'
+import { type CairnError, isUnreadable } from '@cairn/core'
+import { compareKeys, FIRST_KEY, HIDDEN } from './keys.ts'
+
+/** The keys from `from` up to, but not including, `to`. Without `to`, all further keys. */
+export interface KeyRange {
+  readonly from: string
+  readonly to?: string | undefined
+}
+
+/** A part of a tree that cannot be read: the entry at `path`, or with `partly` some entries below it. */
+export interface UnreadablePart {
+  readonly path: string
+  readonly partly?: true
+  /** If the entry is a bucket: the keys of the unreadable objects. */
+  readonly keys?: KeyRange
+}
+
+export type OnUnreadable = (part: UnreadablePart, error: CairnError) => void
 
 export interface Range {
   readonly prefix: string
@@ -7,6 +24,8 @@ export interface Range {
   after?: string
   /** Keys with this prefix are skipped. */
   group?: string | undefined
+  /** Lets the listing continue past keys that cannot be read. */
+  readonly onUnreadable?: OnUnreadable | undefined
 }
 
 function isHidden(key: string, { prefix }: Range): boolean {
@@ -22,6 +41,29 @@ export function isBefore(key: string, range: Range): boolean {
 
 export function isPast(key: string, range: Range): boolean {
   return !key.startsWith(range.prefix) && compareKeys(key, range.prefix) > 0 && !isHidden(key, range)
+}
+
+export function contains({ from, to }: KeyRange, key: string): boolean {
+  return compareKeys(from, key) <= 0 && (to === undefined || compareKeys(key, to) < 0)
+}
+
+/** Whether the listing may still reach one of these keys. */
+export function overlaps({ from, to }: KeyRange, range: Range): boolean {
+  return !isPast(from, range) && (to === undefined || !(to === range.prefix || isBefore(to, range)))
+}
+
+/** Such as `the keys from "a" to before "b"`. */
+export function describeKeys({ from, to }: KeyRange): string {
+  const start = compareKeys(from, FIRST_KEY) <= 0 ? '' : ` from ${JSON.stringify(from)}`
+  if (to === undefined) return start === '' ? 'all keys' : `the keys${start} on`
+  return `the keys${start}${start && ' to'} before ${JSON.stringify(to)}`
+}
+
+/** Reports unreadable keys to a listing that continues past them. @throws the error otherwise */
+export function skipUnreadable({ onUnreadable }: Range, keys: KeyRange, error: unknown): undefined {
+  if (onUnreadable === undefined || !isUnreadable(error)) throw error
+  onUnreadable({ path: '', partly: true, keys }, error)
+  return undefined
 }
 
 /** Whether all keys that begin with `folder` come before the range. */

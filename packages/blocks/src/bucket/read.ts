@@ -2,6 +2,7 @@
  * Lookup and ordered listing of bucket objects. A page costs only what it contains: subtrees under a common
  * prefix or outside the range are skipped unread.
  */
+import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Block, GetBlock } from '../dag/cid.ts'
 import { depthFirst } from '../dag/depth-first.ts'
@@ -12,8 +13,19 @@ import { isDeltaBlock } from './delta-block.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
 import { deltasOf, findInDeltas, mergeDeltas, openLayers } from './layers.ts'
 import {
+  canBeLost,
+  DELETED_PREFIX,
+  decodeRange,
+  type LostRange,
+  lostKeyError,
+  lostRangeError,
+  mayHaveLostRanges,
+  RANGES_PREFIX
+} from './lost-ranges.ts'
+import {
   childPosition,
   countBefore,
+  decodeTreeNode,
   type NodeEntry,
   type NodePosition,
   nodeAt,
@@ -21,8 +33,9 @@ import {
 } from './node.ts'
 import { decodeFacts, type StoredObject } from './object.ts'
 import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
-import { isBefore, isPast, type Range } from './range.ts'
+import { contains, isBefore, isPast, overlaps, type Range, skipUnreadable } from './range.ts'
 import { isLeafWithout } from './scan.ts'
+import { isVersionsOfOneKey } from './versions.ts'
 
 /** Nodes prefetched during a full listing. */
 const READ_AHEAD = 8
@@ -37,6 +50,8 @@ export interface PageOptions {
    */
   after?: string
   limit: number
+  /** Lists what remains in lost key ranges. By default a page ends before one, and the next page fails. */
+  ignoreLost?: boolean
 }
 
 export interface Page {
@@ -46,12 +61,52 @@ export interface Page {
   more: boolean
 }
 
-/** @throws CairnError BAD_DAG if `root` is not a bucket; any error of `getBlock` */
+/** The result of a lookup that found no entry in a bucket that may have lost key ranges. */
+const DOUBTFUL = 'doubtful'
+type Lookup = StoredObject | undefined | typeof DOUBTFUL
+
+/** @throws CairnError BAD_DAG if `root` is not a bucket, DATA_LOST; any error of `getBlock` */
 export async function getObject(
   root: CID,
   key: string,
   getBlock: GetBlock
 ): Promise<StoredObject | undefined> {
+  const found = await lookUp(root, key, getBlock)
+  if (found !== DOUBTFUL) return found
+  if (!canBeLost(key) || !(await lostRangesOf(root, getBlock)).some((range) => contains(range, key)))
+    return undefined
+  if ((await findObject(root, DELETED_PREFIX + key, getBlock)) !== undefined) return undefined
+  throw lostKeyError(key)
+}
+
+/** Like `getObject`, but undefined for a key that may have been lost. */
+export async function findObject(
+  root: CID,
+  key: string,
+  getBlock: GetBlock
+): Promise<StoredObject | undefined> {
+  const found = await lookUp(root, key, getBlock)
+  return found === DOUBTFUL ? undefined : found
+}
+
+/** Sorted by their first keys. Only a recovery changes them, and it writes no deltas. */
+export async function lostRangesOf(root: CID, getBlock: GetBlock): Promise<LostRange[]> {
+  const top = { cid: root, bytes: await getBlock(root) }
+  if (!isDeltaBlock(top)) return await rangesInTree(top, getBlock)
+  const { tree } = await openLayers(top, getBlock)
+  return await rangesInTree({ cid: tree, bytes: await getBlock(tree) }, getBlock)
+}
+
+async function rangesInTree({ cid, bytes }: Block, getBlock: GetBlock): Promise<LostRange[]> {
+  if (!mayHaveLostRanges(decodeTreeNode(cid, bytes))) return []
+  const get: GetBlock = async (one) => (one === cid ? bytes : await getBlock(one))
+  const ranges: LostRange[] = []
+  for await (const entry of ownEntries(cid, get, { prefix: RANGES_PREFIX }, READ_AHEAD))
+    ranges.push(decodeRange(objectOf(entry)))
+  return ranges.sort((a, b) => compareKeys(a.from, b.from))
+}
+
+async function lookUp(root: CID, key: string, getBlock: GetBlock): Promise<Lookup> {
   const top = { cid: root, bytes: await getBlock(root) }
   if (!isDeltaBlock(top)) return await getFromTree(top, key, getBlock)
   const layers = await openLayers(top, getBlock)
@@ -60,18 +115,18 @@ export async function getObject(
   return await getFromTree({ cid: layers.tree, bytes: await getBlock(layers.tree) }, key, getBlock)
 }
 
-async function getFromTree(
-  { cid: root, bytes }: Block,
-  key: string,
-  getBlock: GetBlock
-): Promise<StoredObject | undefined> {
+async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: GetBlock): Promise<Lookup> {
   let place: NodePosition = { cid: root }
+  let absent: Lookup
   let mayBeBelow = false
   for (;;) {
     const block = place.level === undefined ? bytes : await getBlock(place.cid)
-    if (place.level === 0 && !mayBeBelow && isLeafWithout(block, key, place.from as string)) return undefined
+    if (place.level === 0 && !mayBeBelow && isLeafWithout(block, key, place.from as string)) return absent
     const node = nodeAt(place, block)
-    if (place.level === undefined) mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
+    if (place.level === undefined) {
+      mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
+      if (mayHaveLostRanges(node)) absent = DOUBTFUL
+    }
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]
     if (entry !== undefined && node.level > 0) {
@@ -79,7 +134,7 @@ async function getFromTree(
       continue
     }
     if (entry?.key === key) return isRemoved(entry) ? undefined : objectOf(entry)
-    return mayBeBelow ? await getFromBase(root, key, getBlock) : undefined
+    return (mayBeBelow ? await getFromBase(root, key, getBlock) : undefined) ?? absent
   }
 }
 
@@ -95,35 +150,64 @@ async function getFromBase(root: CID, key: string, getBlock: GetBlock): Promise<
 /** One page of the objects, in order. @throws as `getObject` does */
 export async function pageOf(root: CID, getBlock: GetBlock, options: PageOptions): Promise<Page> {
   const entries: (StoredObject | { prefix: string })[] = []
-  for await (const entry of listedEntries(root, getBlock, options)) {
-    if (entries.length >= options.limit) return { entries, more: true }
-    entries.push(entry)
+  try {
+    for await (const entry of listedEntries(root, getBlock, options)) {
+      if (entries.length >= options.limit) return { entries, more: true }
+      entries.push(entry)
+    }
+  } catch (error) {
+    if (entries.length === 0 || !CairnError.is(error, 'DATA_LOST')) throw error
+    return { entries, more: true }
   }
   return { entries, more: false }
 }
+
+interface ListOptions extends Omit<PageOptions, 'limit'>, Pick<Range, 'onUnreadable'> {}
 
 /** Like `pageOf`, without a limit. */
 export async function* listedEntries(
   root: CID,
   getBlock: GetBlock,
-  { prefix = '', delimiter, after }: Omit<PageOptions, 'limit'>
+  { prefix = '', delimiter, after, ignoreLost = false, onUnreadable }: ListOptions
 ): AsyncGenerator<StoredObject | { prefix: string }, void> {
   const groupOf = (key: string): string | undefined => commonPrefix(key, prefix, delimiter)
-  const range: Range = { prefix, ...(after === undefined ? {} : { after, group: groupOf(after) }) }
-  for await (const entry of entriesOf(root, getBlock, range, delimiter === undefined ? READ_AHEAD : 0)) {
+  const range: Range = {
+    prefix,
+    onUnreadable,
+    ...(after === undefined ? {} : { after, group: groupOf(after) })
+  }
+  const readAhead = delimiter === undefined ? READ_AHEAD : 0
+  const { tree, entries } = await entriesOf(root, getBlock, range, readAhead)
+  // The rules of versioning need a key's latest version, and `getObject` reports its loss.
+  const isChecked = !ignoreLost && canBeLost(prefix) && !isVersionsOfOneKey(prefix)
+  const ahead = isChecked ? (await rangesInTree(tree, getBlock)).reverse() : []
+  /** Handles the lost ranges that begin before this entry. A common prefix covers those inside it. */
+  const passRanges = (key?: string, group?: string): void => {
+    for (let lost = ahead.at(-1); lost !== undefined; ahead.pop(), lost = ahead.at(-1)) {
+      const { from, to } = lost
+      if (key !== undefined && compareKeys(from, key) > 0) return
+      const isCovered = group !== undefined && from.startsWith(group) && to?.startsWith(group)
+      if (!isCovered && overlaps(lost, range))
+        skipUnreadable(range, { from, to }, lostRangeError(lost, prefix))
+    }
+  }
+  for await (const entry of entries) {
     const group = groupOf(entry.key)
+    passRanges(entry.key, group)
     yield group === undefined ? await entry.object() : { prefix: group }
     if (group !== undefined) Object.assign(range, { after: group, group })
   }
+  passRanges()
 }
 
 /** All objects with the prefix, in order. Includes internal keys only if the prefix selects them. */
-export async function* walkObjects(
+export function walkObjects(
   root: CID,
   getBlock: GetBlock,
-  { prefix = '' }: { prefix?: string } = {}
+  options: Omit<ListOptions, 'delimiter' | 'after'> = {}
 ): AsyncGenerator<StoredObject, void> {
-  for await (const entry of entriesOf(root, getBlock, { prefix }, READ_AHEAD)) yield await entry.object()
+  // Without a delimiter there are no common prefixes.
+  return listedEntries(root, getBlock, options) as AsyncGenerator<StoredObject, void>
 }
 
 function commonPrefix(key: string, prefix: string, delimiter: string | undefined): string | undefined {
@@ -137,17 +221,16 @@ interface Found {
   object(): StoredObject | Promise<StoredObject>
 }
 
-/** The objects in the range, which may shrink during the iteration. */
-async function* entriesOf(
+/** The root of the tree, and the objects in the range, which may shrink during the iteration. */
+async function entriesOf(
   root: CID,
   getBlock: GetBlock,
   range: Range,
   readAhead: number
-): AsyncGenerator<Found, void> {
-  const top = await getBlock(root)
-  if (!isDeltaBlock({ cid: root, bytes: top }))
-    return yield* inTree({ cid: root, bytes: top }, getBlock, range, readAhead)
-  const layers = await openLayers({ cid: root, bytes: top }, getBlock)
+): Promise<{ tree: Block; entries: AsyncGenerator<Found, void> }> {
+  const top = { cid: root, bytes: await getBlock(root) }
+  if (!isDeltaBlock(top)) return { tree: top, entries: inTree(top, getBlock, range, readAhead) }
+  const layers = await openLayers(top, getBlock)
   const [deltas, bytes] = await Promise.all([deltasOf(layers, getBlock), getBlock(layers.tree)])
   const recent = async function* (): AsyncGenerator<NodeEntry, void> {
     for await (const entry of mergeDeltas(deltas, (key) => isBefore(key, range), getBlock)) {
@@ -155,7 +238,8 @@ async function* entriesOf(
       yield entry
     }
   }
-  yield* laidOver(recent(), inTree({ cid: layers.tree, bytes }, getBlock, range, readAhead), range)
+  const tree = { cid: layers.tree, bytes }
+  return { tree, entries: laidOver(recent(), inTree(tree, getBlock, range, readAhead), range) }
 }
 
 async function* inTree(
@@ -248,11 +332,13 @@ async function* ownEntries(
   readAhead: number
 ): AsyncGenerator<NodeEntry, void> {
   const nodes = new Map<NodePosition, TreeNode>()
-  const walk = depthFirst<NodePosition, Uint8Array>(
+  const walk = depthFirst<NodePosition, Uint8Array | { error: unknown }>(
     { cid: root },
     {
-      fetch: ({ cid }) => getBlock(cid),
+      fetch: ({ cid }) => getBlock(cid).catch((error: unknown) => ({ error })),
       expand(place, bytes) {
+        if ('error' in bytes)
+          return skipUnreadable(range, { from: place.from ?? '', to: place.to }, bytes.error) ?? []
         const node = nodeAt(place, bytes)
         nodes.set(place, node)
         return placesBelow(place, node).filter(({ from }) => !isPast(from as string, range))
@@ -262,9 +348,9 @@ async function* ownEntries(
     }
   )
   for await (const { item } of walk) {
-    const { level, entries } = nodes.get(item) as TreeNode
+    const { level, entries = [] } = nodes.get(item) ?? {}
     nodes.delete(item)
-    if (level > 0) continue
+    if (level !== 0) continue
     const passed = (key: string) => isBefore(key, range)
     for (let i = countBefore(entries, passed); i < entries.length; ) {
       const entry = entries[i] as NodeEntry
@@ -280,6 +366,6 @@ function placesBelow(place: NodePosition, node: TreeNode): NodePosition[] {
   return node.level === 0 ? [] : node.entries.map((_, i) => childPosition(place, node, i))
 }
 
-function objectOf({ key, link, facts }: NodeEntry): StoredObject {
+export function objectOf({ key, link, facts }: NodeEntry): StoredObject {
   return { key, cid: cidOfLink(link), size: link.size, ...decodeFacts(facts) }
 }

@@ -1,9 +1,10 @@
 /** Write transaction on a bucket. Callers are decided in order, and each sees the changes of earlier ones. */
-import type { BatchOutcome } from '@cairn/core'
+import { type BatchOutcome, CairnError } from '@cairn/core'
+import { deletionRecords } from './lost-ranges.ts'
 import type { StoredObject } from './object.ts'
 import type { MadeChange } from './preconditions.ts'
 import { refMarksOf } from './protection.ts'
-import { decide, type RequestedChange } from './rules.ts'
+import { type BucketView, decide, isConditional, type RequestedChange } from './rules.ts'
 import { type BucketSnapshot, viewOfSnapshot } from './version-listing.ts'
 import { createWriteSet } from './write-set.ts'
 
@@ -29,23 +30,35 @@ export async function transact(
 ): Promise<Transaction> {
   /** Every caller reads the same settings, so each key is looked up once. */
   const read = new Map<string, StoredObject | undefined>()
+  const { find = snapshot.get } = snapshot.lost ?? {}
+  const ranges = (await snapshot.lost?.ranges()) ?? []
+  // The rules see what remains of a lost range.
   const view = createWriteSet({
-    ...viewOfSnapshot(snapshot),
+    ...viewOfSnapshot({ get: find, page: (options) => snapshot.page({ ...options, ignoreLost: true }) }),
     async get(key) {
-      if (!read.has(key)) read.set(key, await snapshot.get(key))
+      if (!read.has(key)) read.set(key, await find(key))
       return read.get(key)
     }
   })
   const outcomes: BatchOutcome[number][] = []
   for (const requested of callers) {
-    const decision = await decide(view, requested, nowMs)
+    const error = ranges.length > 0 ? await lostCondition(snapshot, view, requested) : undefined
+    const decision = error ? ({ type: 'refused', error } as const) : await decide(view, requested, nowMs)
     if (decision.type === 'refused') {
       outcomes.push(decision.error)
       continue
     }
     const { changes, versioning } = decision
     outcomes.push(versioning)
-    for (const change of changes) view.write(change)
+    const deleted = requested.filter(({ object, amend, versionId }) => !object && !amend && !versionId)
+    for (const change of [
+      ...changes,
+      ...deletionRecords(
+        ranges,
+        deleted.map(({ key }) => key)
+      )
+    ])
+      view.write(change)
   }
   const changes = view.changes()
   const brought = new Set(
@@ -53,4 +66,20 @@ export async function transact(
   )
   const added = changes.filter(({ object }) => object !== undefined && brought.has(object.cid))
   return { changes, added, outcomes, marks: refMarksOf(changes) }
+}
+
+/** The refusal of a request with a condition on a key whose state is lost. */
+async function lostCondition(
+  snapshot: BucketSnapshot,
+  view: BucketView,
+  requested: readonly RequestedChange[]
+): Promise<CairnError | undefined> {
+  try {
+    for (const { key } of requested.filter((change) => isConditional([change])))
+      if ((await view.get(key)) === undefined) await snapshot.get(key)
+    return undefined
+  } catch (error) {
+    if (CairnError.is(error, 'DATA_LOST')) return error
+    throw error
+  }
 }

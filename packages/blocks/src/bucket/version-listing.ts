@@ -1,5 +1,6 @@
 /** Listing of all versions: a merge of the current objects with the version entries, in key order. */
 import { compareKeys, HIDDEN } from './keys.ts'
+import type { LostRange } from './lost-ranges.ts'
 import type { StoredObject } from './object.ts'
 import type { Page, PageOptions } from './read.ts'
 import {
@@ -22,6 +23,8 @@ const LAST = '\u{10ffff}'
 export interface BucketSnapshot {
   get(key: string): Promise<StoredObject | undefined>
   page(options: PageOptions): Promise<Page>
+  /** For writes to a bucket that may have lost key ranges: these, and a lookup that ignores them. */
+  readonly lost?: { ranges(): Promise<LostRange[]>; find(key: string): Promise<StoredObject | undefined> }
 }
 
 export interface VersionListOptions {
@@ -31,10 +34,18 @@ export interface VersionListOptions {
 }
 
 export function viewOfSnapshot(snapshot: BucketSnapshot): BucketView {
-  return {
+  const view: BucketView = {
     get: (key) => snapshot.get(key),
-    range: async (options) => (await snapshot.page(options)).entries.filter((entry) => 'key' in entry)
+    async range(options) {
+      const page = await snapshot.page(options)
+      const objects = page.entries.filter((entry) => 'key' in entry)
+      const after = objects.at(-1)?.key
+      if (!page.more || after === undefined || objects.length >= options.limit) return objects
+      // The page ended before a lost range. Callers would take a short result for the last one.
+      return [...objects, ...(await view.range({ ...options, after, limit: options.limit - objects.length }))]
+    }
   }
+  return view
 }
 
 /** Keys in order, and the versions of each key from the newest to the oldest. */

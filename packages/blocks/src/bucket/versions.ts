@@ -58,6 +58,9 @@ export function versionsBelow(prefix: string): string {
 /** The common prefix of the version entries of one key. */
 export const versionsOf = (key: string): string => versionsBelow(key) + END
 
+export const isVersionsOfOneKey = (prefix: string): boolean =>
+  prefix.startsWith(VERSIONS_PREFIX) && prefix.endsWith(END)
+
 export function versionKey(key: string, rank: number): string {
   return versionsOf(key) + (RANK_MAX - rank).toString(16).padStart(RANK_DIGITS, '0')
 }

@@ -9,7 +9,7 @@
  */
 import { type FileHandle, mkdir, readdir, readlink, symlink, unlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
-import { CairnError } from '@cairn/core'
+import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { leftOut } from '../bucket/paths.ts'
 import { type Attributes, PERMISSIONS } from '../dag/attributes.ts'
@@ -244,6 +244,7 @@ function conflictError(code: 'UNSAFE_PATH' | 'FILE_EXISTS', path: string, what: 
 async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'file' }): Promise<void> {
   const bytes = Math.min(entry.size, FILE_BYTES_COUNTED)
   const { running } = job
+  const { onUnreadable } = job.options
   const most = isSmall(job, entry) ? SMALL_FILES_AT_ONCE : FILES_AT_ONCE
   while (running.size >= most || (running.size > 0 && job.runningBytes + bytes > BYTES_AT_ONCE)) {
     await new Promise<void>((resolve) => {
@@ -255,6 +256,8 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   const task: Promise<void> = writeFile(job, path, entry)
     .catch((cause: unknown) => {
       if (entry.path.length > 0 && CairnError.is(cause, 'BAD_NAME')) leaveOut(job, entry, cause)
+      else if (entry.path.length > 0 && onUnreadable && isUnreadable(cause))
+        onUnreadable({ path: entry.path.join('/') }, cause)
       else job.failure ??= { error: cause }
     })
     .finally(() => {

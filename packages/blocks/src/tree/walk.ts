@@ -2,11 +2,12 @@
  * Whole-DAG walks: every entry of a tree with its path, or every block below a CID. A few blocks can describe
  * a huge tree (a DAG bomb), so entries are limited and blocks are deduplicated.
  */
-import { CairnError } from '@cairn/core'
+import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
-import { type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
+import { checkNotLost, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
 import { leftOut, pathsOf } from '../bucket/paths.ts'
+import type { OnUnreadable } from '../bucket/range.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { type Block, bytesAt, CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
@@ -33,6 +34,8 @@ export interface WalkOptions {
    * reported by an error at the end.
    */
   onLeftOut?: LeaveOut
+  /** Called for each entry or key range whose blocks cannot be read. Without it, the first ends the walk. */
+  onUnreadable?: OnUnreadable
 }
 
 interface Walked {
@@ -69,7 +72,8 @@ export async function* walk(
   const folder = folderOf(cid)
   const left = leftOut()
   const onLeftOut = options.onLeftOut ?? left.add
-  const below = { getBlock, onLeftOut }
+  const { onUnreadable } = options
+  const below = { getBlock, onLeftOut, onUnreadable }
   if (folder !== undefined) {
     yield* walkFolder({ ...below, cid, folder, path: [] })
     return left.check()
@@ -77,15 +81,17 @@ export async function* walk(
   const nodes = new Map<Step, UnixfsNode | 'no file'>()
   checkReadable(cid)
   const ahead = prefetchNodes(getBlock)
-  const steps = depthFirst<Step, Uint8Array | undefined>(
+  const steps = depthFirst<Step, Uint8Array | CairnError | undefined>(
     { path: [], part: { cid, depth: 0, bits: undefined, places: [] }, dagSize: undefined },
     {
-      fetch: ({ part, dagSize }) =>
+      fetch: ({ path, part, dagSize }) =>
         part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined
           ? undefined
-          : bytesAt(part.cid, ahead.getBlock),
+          : onUnreadable === undefined || (path.length === 0 && part.depth === 0)
+            ? bytesAt(part.cid, ahead.getBlock)
+            : bytesAt(part.cid, ahead.getBlock).catch(unreadableOnly),
       expand(step, bytes) {
-        if (bytes === undefined) return []
+        if (bytes === undefined || CairnError.is(bytes)) return []
         const node = nodeAt(step, bytes)
         nodes.set(step, node)
         if (node === 'no file') return []
@@ -98,7 +104,11 @@ export async function* walk(
   )
   let count = 0
   try {
-    for await (const { item: step } of steps) {
+    for await (const { item: step, value } of steps) {
+      if (CairnError.is(value)) {
+        onUnreadable?.({ path: step.path.join('/'), ...(step.part.depth > 0 && { partly: true }) }, value)
+        continue
+      }
       const node = nodes.get(step)
       nodes.delete(step)
       if (step.part.depth > 0) continue // a shard, whose directory was already yielded
@@ -112,6 +122,11 @@ export async function* walk(
     ahead.end()
   }
   left.check()
+}
+
+function unreadableOnly(error: unknown): CairnError {
+  if (isUnreadable(error)) return error
+  throw error
 }
 
 /** A malformed entry is skipped. A malformed root or shard is an error. */
@@ -131,24 +146,30 @@ interface FolderWalk {
   readonly path: readonly string[]
   readonly getBlock: GetBlock
   readonly onLeftOut: LeaveOut
+  readonly onUnreadable: OnUnreadable | undefined
 }
 
 /** As `walk`, for a folder in a bucket. */
 async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
-  const { cid, folder, path: at, getBlock, onLeftOut } = walk
+  const { cid, folder, path: at, getBlock, onLeftOut, onUnreadable } = walk
   yield { type: 'directory', path: at, cid }
-  for await (const entry of pathsOf(objectsBelow(folder, getBlock), onLeftOut)) {
+  for await (const entry of pathsOf(objectsBelow(walk), onLeftOut)) {
     const path = [...at, ...entry.path]
-    if (entry.type === 'object') yield await entryOfObject(path, entry.object, getBlock)
-    else {
+    if (entry.type === 'object') {
+      const found = await entryOfObject(path, entry.object, getBlock).catch(onUnreadable && unreadableOnly)
+      if (CairnError.is(found)) onUnreadable?.({ path: path.join('/') }, found)
+      else yield found
+    } else {
       const prefix = `${folder.prefix}${entry.path.join('/')}/`
       yield { type: 'directory', path, cid: cidOfFolder({ ...folder, prefix }) }
     }
   }
 }
 
-async function* objectsBelow(folder: Folder, getBlock: GetBlock) {
-  for await (const object of objectsIn(folder, getBlock)) {
+async function* objectsBelow({ folder, path, getBlock, onUnreadable }: FolderWalk) {
+  const report: OnUnreadable | undefined =
+    onUnreadable && ((part, error) => onUnreadable({ ...part, path: path.join('/') }, error))
+  for await (const object of objectsIn(folder, getBlock, report)) {
     const key = object.key.slice(folder.prefix.length)
     if (key !== '') yield { ...object, key } // some clients mark the folder itself with an empty key
   }
@@ -156,9 +177,10 @@ async function* objectsBelow(folder: Folder, getBlock: GetBlock) {
 
 async function entryOfObject(
   path: readonly string[],
-  { cid, size, type }: StoredObject,
+  object: StoredObject,
   getBlock: GetBlock
 ): Promise<WalkEntry> {
+  const { cid, size, type } = checkNotLost(object)
   const node = type === SYMLINK_TYPE ? readNode(cid, await getBlock(cid)) : undefined
   return node?.type === 'symlink'
     ? { type: 'symlink', path, cid, target: node.target }

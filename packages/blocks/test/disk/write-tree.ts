@@ -19,7 +19,15 @@ import * as assert from 'uvu/assert'
 import { encodeDirectory } from '../../src/dag/unixfs.ts'
 import { unsafeName } from '../../src/disk/file-names.ts'
 import { writeTree as plainly, type WriteProgress, walkPath } from '../../src/fs.ts'
-import { type Block, cidOf, symlinkBlock, type TreeEntry, treeBlocks } from '../../src/index.ts'
+import {
+  type Block,
+  cidOf,
+  keyOf,
+  resolvePath,
+  symlinkBlock,
+  type TreeEntry,
+  treeBlocks
+} from '../../src/index.ts'
 import { Blocks, collect, inScratch, noise, rejects } from '../support/dag.ts'
 
 const write = suite('writeTree')
@@ -383,5 +391,27 @@ write('a kill at any moment leaves no partial file under its final name, and a s
     assert.is((await readdir(target)).length, 40)
   })
 )
+
+write('with onUnreadable, all other files are written, and each missing one is reported', async () => {
+  const files = ['a', 'd/b', 'd/c', 'e/f', 'g'].map((path, i): TreeEntry => {
+    return { type: 'file', path: path.split('/'), content: [noise(path === 'd/c' ? 25 : 5, i + 1)] }
+  })
+  const { root, blocks } = await collect(treeBlocks(files, { chunkBytes: 10 }))
+  const lost = [
+    cidOf(noise(5, 1)),
+    cidOf(noise(25, 3).subarray(10, 20)),
+    await resolvePath(root.cid, 'e', blocks.get)
+  ]
+  for (const cid of lost) assert.ok(blocks.all.delete(keyOf(cid)))
+  await inScratch(async ({ path: scratch }) => {
+    const reported: string[] = []
+    await plainly(root.cid, blocks.get, join(scratch, 'out'), {
+      onUnreadable: ({ path }) => reported.push(path)
+    })
+    assert.equal(reported.sort(), ['a', 'd/c', 'e'])
+    const written = (await picture(join(scratch, 'out'))).filter((line) => !line.includes('.part'))
+    assert.equal(written, ['d/', `d/b ${cidOf(noise(5, 2))}`, `g ${cidOf(noise(5, 5))}`])
+  })
+})
 
 write.run()

@@ -1,7 +1,7 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 import { stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { folderOf, stat } from '@cairn/blocks'
+import { describeKeys, folderOf, stat, type UnreadablePart } from '@cairn/blocks'
 import { type WriteProgress, writeTree } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -85,14 +85,16 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   const { dagSize, type } = await stat(cid, getBlock)
   const target = await targetOf(output, called ?? name, type)
   const metadata = metadataRestore(target, flags)
+  const unreadable = unreadableParts(session)
   const written = await writeTree(cid, getBlock, target, {
     ...metadata.options,
     overwrite: force === true,
     atOnce: true,
     done: client.done,
-    onProgress: progressOf(session, dagSize)
+    onProgress: progressOf(session, dagSize),
+    onUnreadable: unreadable.add
   })
-  await metadata.finish(out)
+  await metadata.finish(out).finally(() => unreadable.check(target, written.files))
   const tookMs = performance.now() - startedMs
   const checked = check === true ? await checkFiles(session, client, { what, target }) : undefined
   const { files, directories, symlinks, bytes, kept } = written
@@ -107,6 +109,33 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   const before = kept === 0 ? [] : [`${size(kept)} already present and correct`]
   const speed = `${size(fetched)} verified in ${duration(tookMs)}, ${rate((1_000 * fetched) / tookMs)}`
   out.note(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
+}
+
+/** Lists what cannot be read as it is found, so that the rest is restored before the command fails. */
+function unreadableParts({ out }: Session) {
+  let failure: CairnError | undefined
+  let count = 0
+  return {
+    add({ path, partly, keys }: UnreadablePart, error: CairnError): void {
+      const what = keys ? `${describeKeys(keys)} of ` : partly ? 'some entries of ' : ''
+      out.warn(
+        `not restored: ${safe(what + (path || '.'))} (${error.code === 'DATA_LOST' ? 'lost' : 'unavailable'})`
+      )
+      count++
+      // An offline node may bring a part back, so that error decides the exit code.
+      if (failure === undefined || failure.code === 'DATA_LOST') failure = error
+    },
+    check(target: string, files: number): void {
+      if (failure === undefined) return
+      const missing = `${plural(count, 'entry', 'entries')} could not be read: ${failure.message}`
+      const message = `${plural(files, 'file')} restored to ${target}, but ${missing}`
+      const hint =
+        failure.code === 'DATA_LOST'
+          ? 'restore them from another copy'
+          : 'start any offline nodes and run the command again; if none is offline, those entries are lost'
+      throw new CairnError(failure.code, message, { hint, cause: failure })
+    }
+  }
 }
 
 /**

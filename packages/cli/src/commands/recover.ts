@@ -1,14 +1,29 @@
-/** `cairn recover`: forced reconfiguration of every name of the network that has lost its quorum for good. */
-import type { Client, Ref } from '@cairn/client'
+/**
+ * `cairn recover` and `cairn ref recover`: forced reconfiguration of names that have lost their quorum for
+ * good, and the search for the data that was lost with it. A name that fails does not stop the others.
+ */
+import type { Client, Damage, Ref } from '@cairn/client'
 import { CairnError, DIRECTORY_NAME, fromRefName, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
-import { plural, safe } from '../output/format.ts'
+import { damageText, dataLost, hasLosses } from '../output/damage.ts'
+import { plural, quoted, safe } from '../output/format.ts'
+import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 const LABELS = new Map([
   [KEYS_BUCKET, '(S3 keys)'],
   [DIRECTORY_NAME, '(directory of names)']
 ])
+
+interface RecoverFlags {
+  yes?: boolean
+  discardLostRanges?: boolean
+}
+
+export const DISCARD_FLAG = [
+  '--discard-lost-ranges',
+  'treat the keys in lost key ranges as deleted, so that listings work again'
+] as const
 
 export function addRecover(root: Command, program: Program): void {
   root
@@ -17,79 +32,208 @@ export function addRecover(root: Command, program: Program): void {
     .description(
       'Lists the names that have no quorum. With --yes, continues each from the latest state that an ' +
         'online node knows, with new voters, and forgets its offline voters. Updates that only those nodes ' +
-        'had are missing; if they return, such updates are kept and shown as a fork.'
+        'had are missing; if they return, such updates are kept and shown as a fork. It then checks all ' +
+        'names for lost blocks, lists the lost keys, and exits with 7 if a loss is new.'
     )
     .option('--yes', 'the offline voters are lost for good')
+    .option(...DISCARD_FLAG)
     .action(act(program, recover))
 }
 
+/** The result for one name. */
+interface Row {
+  name: string
+  readonly owner: string
+  readonly sequence: number
+  /** Names of the voters that are offline. */
+  readonly offline: readonly string[]
+  recovered: boolean
+  damage?: Damage
+  error?: CairnError
+}
+
+interface Recovery extends Pick<Session, 'out' | 'signal'> {
+  readonly client: Client
+  readonly owners: readonly string[]
+  readonly online: ReadonlySet<string>
+  /** By owner and name. */
+  readonly rows: Map<string, Row>
+}
+
 async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
+  const { yes = false, discardLostRanges = false } = command.opts<RecoverFlags>()
   const client = await session.firstClient()
-  const peers = await client.peers()
-  const online = new Set<string>(
-    peers.filter(({ state }) => state !== 'dead' && state !== 'left').map(({ id }) => id)
-  )
-  const offlineVoters = ({ electorate }: Ref) => electorate.filter(({ peer }) => !online.has(peer))
-  const all = await client.refs.list({ all: true, signal })
-  const owners: string[] = await client.refs.owners(signal)
-  const listed = all.filter((ref) => 2 * offlineVoters(ref).length >= ref.electorate.length)
-  const lost = [...(await unlisted(client, signal)), ...listed]
-  const ours = lost.filter(({ owner }) => owners.includes(owner))
-  for (const { name, owner } of lost.filter((ref) => !ours.includes(ref))) {
+  const [owners, online] = [await client.refs.owners(signal), await onlineNodes(client)]
+  const job: Recovery = { out, signal, client, owners, online, rows: new Map() }
+  const lost = await withoutQuorum(job)
+  for (const { name, owner } of lost.filter((ref) => !owners.includes(ref.owner))) {
     out.warn(`${safe(name)} has no quorum and belongs to ${owner}: run cairn ref recover with that key`)
   }
-  const isConfirmed = command.opts<{ yes?: boolean }>().yes === true
-  // Offline nodes go first, so that the new configurations leave them out.
-  const gone = new Map(ours.flatMap(offlineVoters).map(({ peer, name }) => [peer, name]))
-  if (isConfirmed) {
-    await forgetAll(client, [...gone.keys()])
-    for (const { name } of ours) await client.refs.set(name, 'same', { recover: true, signal })
-    // Removed names are only reported once their voters are forgotten. They could not be used again.
-    for (const { name, owner } of await unlisted(client, signal)) {
-      if (owners.includes(owner)) await client.refs.set(name, 'same', { recover: true, signal })
-    }
-  }
+  const ours = lost.filter(({ owner }) => owners.includes(owner))
+  if (yes) {
+    await recoverAll(job, ours)
+    await salvageAll(job, discardLostRanges)
+  } else for (const ref of ours) rowOf(job, ref)
+  const rows = [...job.rows.values()]
   // The first client has no keys, so that it never needs a quorum to rule out an encrypted form of a name.
-  const readable = ours.length === 0 ? [] : await (await session.client()).refs.list({ all: true, signal })
+  const readable = rows.length === 0 ? [] : await (await session.client()).refs.list({ all: true, signal })
   const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
-  const rows = ours.map((ref) => {
-    const { owner, sequence } = ref
-    const name = plainNames.get(ref.name) ?? ref.name
-    const offline = offlineVoters(ref).map((voter) => voter.name)
-    return { name, owner, sequence, offline, recovered: isConfirmed }
+  for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
+  await printRows(job, rows)
+  if (yes) return conclude(job, rows)
+  if (rows.length === 0) return out.note('Nothing to recover. To search for lost blocks, add --yes.')
+  const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
+  throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
+    hint: `start ${safe(offline)}; if they are lost for good, run cairn recover --yes`
   })
-  await out.list(rows, ['NAME', '>SEQ', 'OFFLINE VOTERS'], ({ name, sequence, offline }) => [
-    LABELS.get(name) ?? safe(name),
-    String(sequence),
-    safe(offline.join(', '))
-  ])
-  const names = plural(ours.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
-  const hasDirectory = ours.some(({ name }) => name === DIRECTORY_NAME)
-  if (ours.length === 0) out.note('Nothing to recover.')
-  else if (isConfirmed) out.note(`Recovered ${names}${hasDirectory ? ' and the directory of names' : ''}.`)
-  else {
-    throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
-      hint: `start ${safe([...gone.values()].join(', '))}; if they are lost for good, run cairn recover --yes`
-    })
+}
+
+async function onlineNodes(client: Client): Promise<Set<string>> {
+  const peers = await client.peers()
+  return new Set(peers.filter(({ state }) => state !== 'dead' && state !== 'left').map(({ id }) => id))
+}
+
+const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: ReadonlySet<string>) =>
+  electorate.filter(({ peer }) => !online.has(peer))
+
+const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
+const labelOf = ({ name }: Row): string => LABELS.get(name) ?? safe(name)
+
+function rowOf({ rows, online }: Recovery, ref: Ref): Row {
+  const { name, owner, sequence } = ref
+  const offline = offlineVoters(ref, online).map((voter) => voter.name)
+  const row = rows.get(idOf(ref)) ?? { name, owner, sequence, offline, recovered: false }
+  rows.set(idOf(ref), row)
+  return row
+}
+
+/**
+ * The directory comes first. The status knows it, removed names, and voters that are online but cannot vote.
+ * It leaves out pins, and reports only some hundred names.
+ */
+async function withoutQuorum({ client, online, signal }: Recovery): Promise<Ref[]> {
+  const listed = new Map((await client.refs.list({ all: true, signal })).map((ref) => [idOf(ref), ref]))
+  const lost = new Map(
+    [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
+  )
+  const unlisted: Ref[] = []
+  for (const { name: stored, owner, problem } of (await client.status()).nameProblems ?? []) {
+    if (problem !== 'no-quorum') continue
+    const name = fromRefName(stored)
+    const ref = listed.get(idOf({ owner, name }))
+    if (ref === undefined) unlisted.push(await client.refs.get(name, { owner, signal }))
+    else lost.set(idOf(ref), ref)
+  }
+  return [...unlisted, ...lost.values()]
+}
+
+/** Runs one step for a name, and records its failure. */
+async function attempt(job: Recovery, ref: Ref, step: () => Promise<void>): Promise<void> {
+  try {
+    await step()
+  } catch (error) {
+    job.signal.throwIfAborted()
+    if (!CairnError.is(error)) throw error
+    rowOf(job, ref).error = error
   }
 }
 
-/** The refs without a quorum that no listing has: the directory and removed names. */
-async function unlisted(client: Client, signal: AbortSignal | undefined): Promise<Ref[]> {
-  const { nameProblems = [] } = await client.status()
-  const refs: Ref[] = []
-  for (const { name, owner, problem } of nameProblems) {
-    const ref =
-      problem === 'no-quorum' ? await client.refs.get(fromRefName(name), { owner, signal }) : undefined
-    if (ref !== undefined && ref.root === undefined) refs.push(ref)
-  }
-  return refs
-}
-
-async function forgetAll(client: Client, ids: readonly string[]): Promise<void> {
-  for (const id of ids) {
+async function recoverAll(job: Recovery, first: readonly Ref[]): Promise<void> {
+  const { client, out, owners, rows, signal } = job
+  // Offline nodes go first, so that the new configurations leave them out.
+  for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
     await client.forget(id).catch((error: unknown) => {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was forgotten earlier
     })
   }
+  for (let refs = first; refs.length > 0; ) {
+    for (const ref of refs) {
+      const row = rowOf(job, ref)
+      out.live.show(() => `recovering ${labelOf(row)}`)
+      await attempt(job, ref, async () => {
+        await client.refs.set(ref.name, 'same', { recover: true, signal })
+        row.recovered = true
+      })
+    }
+    // Removed names are only reported once their voters are forgotten. They could not be used again.
+    refs = (await withoutQuorum(job)).filter((ref) => owners.includes(ref.owner) && !rows.has(idOf(ref)))
+  }
+}
+
+/** A name can lose blocks and still have its quorum, so all are checked. */
+async function salvageAll(job: Recovery, discardRanges: boolean): Promise<void> {
+  const { client, out, owners, rows, signal } = job
+  const refs = (await client.refs.list({ all: true, signal })).filter(({ owner }) => owners.includes(owner))
+  for (const [i, ref] of refs.entries()) {
+    if (rows.get(idOf(ref))?.error !== undefined) continue
+    out.live.show(() => `searching for lost blocks: name ${i + 1} of ${refs.length}`)
+    await attempt(job, ref, async () => {
+      const damage = await client.salvage(ref, { discardRanges, signal })
+      if (hasLosses(damage)) rowOf(job, ref).damage = damage
+    })
+  }
+}
+
+async function printRows({ out }: Recovery, rows: readonly Row[]): Promise<void> {
+  await out.list(rows, ['NAME', '>SEQ', 'OFFLINE VOTERS'], (row) => [
+    labelOf(row),
+    String(row.sequence),
+    safe(row.offline.join(', '))
+  ])
+  for (const row of rows) {
+    const { damage, error } = row
+    if (damage !== undefined && !out.json)
+      out.result({}, () => damageText(LABELS.get(row.name) ?? row.name, damage))
+    if (error !== undefined) out.warn(`${labelOf(row)}: ${safe(error.message)}`)
+  }
+}
+
+/** @throws the first failure of a name, or else DATA_LOST for a new loss */
+function conclude({ out }: Recovery, rows: readonly Row[]): void {
+  const recovered = rows.filter((row) => row.recovered)
+  const names = plural(recovered.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
+  const directory = recovered.some(({ name }) => name === DIRECTORY_NAME) ? ' and the directory of names' : ''
+  const failed = rows.filter(({ error }) => error !== undefined)
+  const cause = failed[0]?.error
+  if (recovered.length > 0) out.note(`Recovered ${names}${directory}.`)
+  if (cause !== undefined) {
+    throw new CairnError(cause.code, `the recovery is not complete for ${failed.map(labelOf).join(', ')}`, {
+      hint: cause.shellHint ?? 'run the command again',
+      cause
+    })
+  }
+  const damaged = rows.filter(({ damage, recovered }) => damage !== undefined && (damage.isNew || recovered))
+  if (damaged.length > 0)
+    throw dataLost(
+      damaged.map(labelOf),
+      damaged.flatMap(({ damage }) => damage ?? [])
+    )
+  if (recovered.length === 0) out.note(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
+}
+
+export async function recoverRef(
+  { out, signal, ...session }: Session,
+  name: string,
+  command: Command
+): Promise<void> {
+  const { yes = false, discardLostRanges: discardRanges = false } = command.opts<RecoverFlags>()
+  if (!yes) {
+    throw new CairnError(
+      'BAD_REQUEST',
+      `recovering ${name} may fork it, because its old voters are bypassed`,
+      {
+        hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
+      }
+    )
+  }
+  const client = await session.client()
+  const before = await client.refs.get(name, { signal })
+  const gone = offlineVoters(before, await onlineNodes(client)).map(({ peer }) => peer)
+  const found = await client.refs.set(name, 'same', { recover: true, signal })
+  out.note(acknowledgedBy(found.receipts))
+  out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
+  const damage = await client.salvage(found, { gone, discardRanges, signal })
+  if (!hasLosses(damage)) return out.result(found, () => refLine(found))
+  out.result({ ...found, damage }, () => `${refLine(found)}\n${damageText(name, damage)}`)
+  if (damage.isNew) throw dataLost([safe(name)], [damage])
 }

@@ -3,12 +3,13 @@
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
 import { CairnError, given, isTrashName, resolvingForks } from '@cairn/core'
 import type { Command } from 'commander'
-import { duration, plural, quoted, safe } from '../output/format.ts'
+import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import { parseCount, parseName, parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
+import { DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
 
 export function addRef(root: Command, program: Program): void {
@@ -65,6 +66,7 @@ export function addRef(root: Command, program: Program): void {
         'If those nodes return, the name has forked, and both sides are shown.'
     )
     .option('--yes', 'accept the risk of a fork')
+    .option(...DISCARD_FLAG)
     .action(act(program, recoverRef))
   ref
     .command('resolve')
@@ -159,26 +161,6 @@ async function shareRef({ out, signal, ...session }: Session, name: string): Pro
   const found = await (await session.client()).refs.set(name, 'same', { share: true, signal })
   out.result(found, () => refLine(found))
   out.note(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
-}
-
-async function recoverRef(
-  { out, signal, ...session }: Session,
-  name: string,
-  command: Command
-): Promise<void> {
-  if (command.opts<{ yes?: boolean }>().yes !== true) {
-    throw new CairnError(
-      'BAD_REQUEST',
-      `recovering ${name} may fork it, because its old voters are bypassed`,
-      {
-        hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
-      }
-    )
-  }
-  const found = await (await session.client()).refs.set(name, 'same', { recover: true, signal })
-  out.result(found, () => refLine(found))
-  out.note(acknowledgedBy(found.receipts))
-  out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
 }
 
 async function resolveForks({ out, signal, ...session }: Session, name: string): Promise<void> {

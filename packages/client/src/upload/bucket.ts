@@ -6,6 +6,7 @@ import {
   type BucketQuota,
   type BucketUsage,
   bucketOver,
+  checkNotLost,
   getObject,
   parseCid,
   readNode,
@@ -51,6 +52,8 @@ export interface KeyInfo {
   /** Changes with the value. Absent for files that were put as a directory. */
   etag?: string
   modifiedMs?: number
+  /** The value was lost with its nodes: `get` fails with DATA_LOST until the key is put or deleted. */
+  lost?: true
 }
 
 export interface Bucket {
@@ -195,7 +198,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     info: (key, { signal } = {}) => info(key, signal),
     async get(key, options = {}) {
       const found = await info(key, options.signal)
-      return found && getFile(fetchBlock, found.cid, options)
+      return found && getFile(fetchBlock, checkNotLost(found).cid, options)
     },
     put: (key, source, options = {}) => begun(() => putValue(key, source, options)),
     rm: async (key, { signal, ...unless } = {}) => {

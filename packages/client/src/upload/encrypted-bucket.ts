@@ -7,12 +7,14 @@ import {
   type Block,
   CODECS,
   type Condition,
+  deletionRecords,
   emptySealedBucket,
   encryptedRoot,
   getObject,
   isStepChange,
   keptAs,
   linked,
+  lostRangesOf,
   type ObjectChange,
   openPart,
   promiseTask,
@@ -188,7 +190,9 @@ async function prepare(
   const secret = await secretAt(means, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
   const { changes, refused } = await settle(writes, (key) => getObject(before, key, get))
-  const { root, blocks } = await sealBucket(secret, await applyChanges(before, changes.map(linked), get))
+  const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))
+  const all = [...changes, ...deletionRecords(await lostRangesOf(before, get), deleted)]
+  const { root, blocks } = await sealBucket(secret, await applyChanges(before, all.map(linked), get))
   const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
   return { refused, update: root.equals(before) ? undefined : { root, blocks, files, step: stepOf(changes) } }
 }

@@ -33,6 +33,8 @@ const KINDS = {
   NOT_FOUND: { status: 404, exit: 4, retryable: false },
   /** No reachable node delivered a block; it may be on a node that is offline. */
   NO_PROVIDER: { status: 504, exit: 5, retryable: true },
+  /** Stored data was lost together with every node that had it. */
+  DATA_LOST: { status: 500, exit: 7, retryable: false },
   // Network
   /** A message, claim or receipt is malformed or has an invalid signature. */
   BAD_MESSAGE: { status: 400, exit: 1, retryable: false },
@@ -190,6 +192,11 @@ export class CairnError extends Error {
  * reading a small block.
  */
 export const NOT_WANTED = new CairnError('TIMEOUT', 'no longer wanted')
+
+/** True if a read failed because the data is out of reach, for now or for good. */
+export function isUnreadable(error: unknown): error is CairnError {
+  return CairnError.is(error) && ['NO_PROVIDER', 'BLOCK_CORRUPT', 'DATA_LOST'].includes(error.code)
+}
 
 export interface ErrorBody {
   code: ErrorCode

@@ -36,6 +36,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn ref ls', 'client.refs.list()'],
   [`cairn ref get ${ARG}`, "client.refs.get('$1')"],
   [`cairn ref recover ${ARG}`, "client.refs.set('$1', 'same', { recover: true })"],
+  ['cairn recover --yes --discard-lost-ranges', 'client.salvage(REF, { discardRanges: true })'],
   ['cairn recover', "client.refs.set(NAME, 'same', { recover: true }) for the nameProblems of the status"],
   ['cairn ref set --settle', 'client.refs.set with { settle: true }'],
   ['cairn mirror ls', 'client.mirrors.list()'],

@@ -38,7 +38,8 @@ const KINDS = [
   ['BAD_REQUEST', 'the request is not valid for this bucket'],
   ['TOO_LARGE', 'its attributes are too large'],
   ['enabled', ''],
-  ['suspended', '']
+  ['suspended', ''],
+  ['DATA_LOST', 'the key is in a lost range, so its condition cannot be checked']
 ] as const
 const FULL_HINT = 'delete objects, add capacity, or empty the trash: cairn trash purge --all'
 const [APPLIED, FULL, PRECONDITION_FAILED] = [0, 1, 2]

@@ -13,6 +13,7 @@ const FEATURES = {
   'name-directory': 'n',
   expulsion: 'x',
   'voter-marks': 'v',
+  'lost-objects': 'l',
   'inline-commits': 'i'
 } as const
 export type Feature = keyof typeof FEATURES

@@ -4,11 +4,12 @@
  * them: the first online holder of the name's slot, whichever node made the update.
  * Each node measures a lifetime on its own clock, so a name expires only once a majority of the holders
  * agrees, and none of those knows a later record.
+ * The same node claims the blocks of a name's forks, which another node may have released unawares.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import type { RefMessage } from './messages.ts'
-import type { KnownRef } from './rules/entry.ts'
+import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
 import { livingSlotCarriers, type RefTable } from './table.ts'
@@ -24,6 +25,11 @@ const RETRY_MS = 60_000
  * is left. Half of the grace period for removed data.
  */
 const REMOVED_MS = 300_000
+/**
+ * Least interval between two claims on the same forks, ms. They are repeated after each later record, whose
+ * tombstones may come from a node that has not learned of the forks. Well within the grace period.
+ */
+const FORKS_AGAIN_MS = 120_000
 /** Timeout of an expiry poll, ms. */
 const ASK_MS = 5_000
 /** Concurrent expiry polls. */
@@ -33,6 +39,17 @@ export type UpkeepAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
   /** Write tombstones for everything that this record does not retain. Answer with `ref-tidied`. */
   | { type: 'tidy-ref'; id: string; record: RefRecord; expired: boolean }
+  /** Make the claims of `toHoldForks`. Answer with `forks-claimed`. */
+  | { type: 'claim-forks'; best: RefRecord; forks: RefRecord[] }
+
+interface ForkClaims {
+  /** The hashes of the forks. */
+  readonly forks: string
+  /** The hash of the record that their claims outrank. Undefined after a failure. */
+  above: string | undefined
+  /** Infinite while the claims are being made. */
+  againAtMs: number
+}
 
 interface Seen {
   hash: string
@@ -57,6 +74,7 @@ export interface RefGc {
   readonly shared: PeerId | undefined
   readonly seen: Map<string, Seen>
   readonly asks: Map<number, Ask>
+  readonly forks: Map<string, ForkClaims>
   /**
    * The wall clock, and the monotonic time at which it was read. Lifetimes run on while the node is stopped.
    */
@@ -67,7 +85,15 @@ export interface RefGc {
 
 export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
   const lookAtMs = nowMs + LOOK_MS
-  return { shared, seen: new Map(), asks: new Map(), clock: undefined, nextToken: 1, lookAtMs }
+  return {
+    shared,
+    seen: new Map(),
+    asks: new Map(),
+    forks: new Map(),
+    clock: undefined,
+    nextToken: 1,
+    lookAtMs
+  }
 }
 
 export function refGcDeadline({ lookAtMs }: RefGc): number {
@@ -85,12 +111,15 @@ export function refGcTick(state: RefGc, table: RefTable, scene: Scene): UpkeepAc
   state.lookAtMs = nowMs + LOOK_MS
   for (const [token, { untilMs }] of state.asks) if (nowMs >= untilMs) state.asks.delete(token)
   for (const id of state.seen.keys()) if (!table.carried.has(id)) state.seen.delete(id)
+  for (const id of state.forks.keys()) if (!table.carried.get(id)?.entry.forks.length) state.forks.delete(id)
   const actions: UpkeepAction[] = []
   let underWay = [...state.seen.values()].filter(({ busy }) => busy).length
   for (const [id, { entry }] of table.carried) {
     const { best } = entry
     if (best === undefined) continue
     const { record } = best
+    if (entry.forks.length > 0 && isOurs(state, table, scene, record))
+      actions.push(...claimForks(state, record, entry, nowMs))
     const lapses = record.lifetimeMs > 0 && record.root !== undefined
     if (!lapses && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
     const seen = seenOf(state, id, record, nowMs)
@@ -105,6 +134,28 @@ export function refGcTick(state: RefGc, table: RefTable, scene: Scene): UpkeepAc
     }
   }
   return actions
+}
+
+function claimForks(state: RefGc, best: RefRecord, entry: RefEntry, nowMs: number): UpkeepAction[] {
+  const forks = entry.forks.map(({ record }) => record)
+  const hashes = forks.map(({ hash }) => hash).join()
+  const last = state.forks.get(best.id)
+  if (last?.forks === hashes && (last.above === best.hash || nowMs < last.againAtMs)) return []
+  state.forks.set(best.id, { forks: hashes, above: best.hash, againAtMs: Number.POSITIVE_INFINITY })
+  return [{ type: 'claim-forks', best, forks }]
+}
+
+export interface ForksClaimed {
+  id: string
+  /** Whether all their blocks were found and claimed. Others may be on a node that is still offline. */
+  complete: boolean
+}
+
+export function onForksClaimed(state: RefGc, { id, complete }: ForksClaimed, nowMs: number): void {
+  const claims = state.forks.get(id)
+  if (claims === undefined) return
+  claims.againAtMs = nowMs + FORKS_AGAIN_MS
+  if (!complete) claims.above = undefined
 }
 
 function seenOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Seen {

@@ -22,7 +22,16 @@ import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } 
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
-import { createRefGc, isOver, onRefGcMessage, onTidied, refGcDeadline, refGcTick, setClock } from './gc.ts'
+import {
+  createRefGc,
+  isOver,
+  onForksClaimed,
+  onRefGcMessage,
+  onTidied,
+  refGcDeadline,
+  refGcTick,
+  setClock
+} from './gc.ts'
 import { advanceWait, watchInline } from './inline-finish.ts'
 import { onSpace } from './inline-support.ts'
 import { onCommitted, onInline } from './inline-voter.ts'
@@ -174,6 +183,9 @@ export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAct
       return kept(refs, scene, event)
     case 'ref-tidied':
       onTidied(refs.upkeep, event, scene.nowMs)
+      return []
+    case 'forks-claimed':
+      onForksClaimed(refs.upkeep, event, scene.nowMs)
       return []
     case 'ref-forget-nodes':
       for (const id of event.ids) {

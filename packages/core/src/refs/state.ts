@@ -10,7 +10,7 @@ import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
 import type { Feature } from './features.ts'
-import type { RefGc, Tidied, UpkeepAction } from './gc.ts'
+import type { ForksClaimed, RefGc, Tidied, UpkeepAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
@@ -58,6 +58,7 @@ export type RefEvent =
   | { type: 'ref-kept'; token: number; atMs: number; failed?: string }
   /** The work of a `tidy-ref` is done, or failed. */
   | ({ type: 'ref-tidied' } & Tidied)
+  | ({ type: 'forks-claimed' } & ForksClaimed)
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
   /** An operator has declared these nodes lost for good. Names stop waiting for them. */

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createRefGc,
+  onForksClaimed,
   onRefGcMessage,
   onTidied,
   type RefGc,
@@ -45,7 +46,13 @@ function tick({ holders }: World, { state, table }: Member, nowMs: number): Upke
 }
 
 const told = (actions: UpkeepAction[]) =>
-  actions.map((one) => (one.type === 'tidy-ref' ? `tidy${one.expired ? ' all' : ''}` : one.message.type))
+  actions.map((one) =>
+    one.type === 'send'
+      ? one.message.type
+      : one.type === 'tidy-ref'
+        ? `tidy${one.expired ? ' all' : ''}`
+        : one.type
+  )
 
 suiteOfUpkeep('the first online holder collects a record once, and retries only after a failure', () => {
   const one = record([], { history: past, keep: 0 })
@@ -78,6 +85,28 @@ suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
 suiteOfUpkeep('a record that retains its whole history needs no collection', () => {
   const world = carriers(record([], { history: past, keep: 1 }))
   for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
+})
+
+suiteOfUpkeep('a fork is claimed at once, and again after a later record or an incomplete attempt', () => {
+  const first = record([])
+  const recovered = record([first], { epoch: 1, since: 2 })
+  const world = carriers(recovered)
+  const [holder, other] = world.all
+  const tell = (one: RefRecord) => {
+    for (const { table } of world.all)
+      learn(table, holdRef(table, one.id, true), [voted(one, ...one.electorate)])
+  }
+  tell(record([first], { root: Uint8Array.of(9) }))
+  assert.equal(told(tick(world, other, 2_000)), [])
+  assert.equal(told(tick(world, holder, 2_000)), ['claim-forks'])
+  assert.equal(told(tick(world, holder, HOUR)), [], 'under way')
+  onForksClaimed(holder.state, { id: first.id, complete: false }, HOUR)
+  assert.equal(told(tick(world, holder, HOUR + 2_000)), [])
+  assert.equal(told(tick(world, holder, 2 * HOUR)), ['claim-forks'])
+  onForksClaimed(holder.state, { id: first.id, complete: true }, 2 * HOUR)
+  assert.equal(told(tick(world, holder, 3 * HOUR)), [])
+  tell(record([recovered]))
+  assert.equal(told(tick(world, holder, 4 * HOUR)), ['claim-forks'])
 })
 
 /** All carriers know the record, and the first has collected its earlier roots. */

@@ -1,4 +1,5 @@
 /** Routes behind the web UI's file manager and admin console. */
+import { checkNotLost } from '@cairn/blocks'
 import { CairnError, fromRefName, given } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import * as z from 'zod'
@@ -44,7 +45,7 @@ async function moveObject({ buckets }: CairnNode, bucket: string, { from, to }: 
   }
   const found = await snapshot.get(from)
   if (found === undefined) throw new CairnError('NOT_FOUND', `there is no object ${from} in ${bucket}`)
-  const { cid, size, etag, type, headers, metadata, tags } = found
+  const { cid, size, etag, type, headers, metadata, tags } = checkNotLost(found)
   const object = { cid, size, etag, modifiedMs: Date.now(), ...given({ type, headers, metadata, tags }) }
   await buckets.change(bucket, [
     { key: to, object, ifNoneMatch: '*' },

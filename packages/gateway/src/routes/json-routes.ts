@@ -48,6 +48,7 @@ import { changeNamed, checkOpen } from '../web/names.ts'
 import { bucketSettingsRoutes } from './bucket-settings.ts'
 import { consoleRoutes } from './console.ts'
 import type { History } from './history.ts'
+import { salvageRoute } from './salvage.ts'
 import { type ContentLinks, LINK_QUERY } from './signed-links.ts'
 import type { JsonRouteName } from './table.ts'
 import { trashRoutes } from './trash.ts'
@@ -81,6 +82,7 @@ export function jsonAnswers(
     ...nodeRoutes(node),
     ...dataRoutes(node),
     ...nameRoutes(node),
+    salvage: (request) => salvageRoute(node.buckets, request),
     ...bucketSettingsRoutes(node.buckets),
     ...trashRoutes(node),
     ...uploadRoutes(node),

@@ -8,6 +8,7 @@ import { QUERIES } from '../http/schemas-query.ts'
 import { REF_SCHEMAS } from '../http/schemas-refs.ts'
 import { SETTINGS_SCHEMAS } from './bucket-settings.ts'
 import { MOVE_SCHEMA } from './console.ts'
+import { SALVAGE_SCHEMAS } from './salvage.ts'
 import * as shapes from './schemas.ts'
 import { LINK_QUERY } from './signed-links.ts'
 import type { Route } from './table.ts'
@@ -108,6 +109,11 @@ export const ROUTE_DOCS: Readonly<Record<Route['name'], RouteDoc>> = {
     about: 'Replaces the given settings of a bucket, atomically. Null removes one.',
     body: SETTINGS_SCHEMAS.change,
     answer: json({ settings: SETTINGS_SCHEMAS.settings })
+  },
+  salvage: {
+    about: 'Finds the lost blocks of a name or bucket, and makes the rest usable again.',
+    body: SALVAGE_SCHEMAS.request,
+    answer: { json: SALVAGE_SCHEMAS.damage }
   },
   buckets: {
     about: 'Lists the buckets.',

@@ -101,6 +101,7 @@ const TABLE = [
   },
   { kind: 'json', name: 'bucket-usage', path: '/v1/buckets/:name/usage', ...open, access: 'token', may: [] },
   { kind: 'json', name: 'change-bucket-settings', path: '/v1/buckets/:name/settings', ...act, may: [] },
+  { kind: 'json', name: 'salvage', path: '/v1/salvage', ...act, may: [] },
   { kind: 'json', name: 'buckets', path: '/v1/buckets', ...read },
   { kind: 'json', name: 'move-object', path: '/v1/buckets/:name/move', ...act, may: ['name'] },
   { kind: 'json', name: 'edit-paths', path: '/v1/buckets/:name/edits', ...act, may: ['name'] },

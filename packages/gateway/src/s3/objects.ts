@@ -1,5 +1,6 @@
 /** PutObject, GetObject, HeadObject and CopyObject. */
 
+import { checkNotLost } from '@cairn/blocks'
 import { given } from '@cairn/core'
 import type { Change, StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
@@ -116,6 +117,8 @@ const OVERRIDES = [
 export async function getObject(asked: S3Request): Promise<void> {
   const { s3, req, res } = asked
   const object = await requestedObject(asked)
+  // Tools send HEAD first, and its response could not say what is wrong.
+  if (req.method !== 'HEAD') checkNotLost(object)
   if (queryOf(asked, 'versionId') === undefined) (await expirationReporter(asked))(object)
   const verdict = evaluateConditions(asked, object)
   if (verdict === 'failed')
@@ -272,6 +275,7 @@ export async function copySource(asked: S3Request): Promise<CopySource> {
     throw noSuchObject(key, versionId)
   if (object.deleteMarker)
     throw new S3Error('InvalidRequest', 'The source of a copy cannot be a delete marker.')
+  checkNotLost(object)
   if (object.version !== undefined) asked.res.setHeader('x-amz-copy-source-version-id', object.version.id)
   if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, versionId, object }
   throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')

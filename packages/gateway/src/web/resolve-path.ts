@@ -2,11 +2,12 @@
  * Path resolution through directories, buckets and IPLD documents. It records the blocks that prove the path.
  */
 import {
+  checkNotLost,
+  findObject,
   type GetBlock,
-  getObject,
+  hasFolder,
   isInlined,
   type ObjectFacts,
-  pageOf,
   readNode,
   resolvePath,
   type StoredObject
@@ -91,11 +92,10 @@ async function step(
 }
 
 async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<Ended> {
-  const object = await getObject(bucket, key, getBlock)
-  if (object !== undefined) return fileOf(object)
+  const object = await findObject(bucket, key, getBlock)
+  if (object !== undefined) return fileOf(checkNotLost(object))
   const prefix = `${key}/`
-  const { entries } = await pageOf(bucket, getBlock, { prefix, limit: 1 })
-  if (entries.length > 0) return { type: 'directory', cid: bucket, prefix }
+  if (await hasFolder(bucket, prefix, getBlock)) return { type: 'directory', cid: bucket, prefix }
   throw new HttpError(404, `there is no ${key}`)
 }
 

@@ -97,6 +97,7 @@ const SAMPLES: Samples = (told) => ({
     path: { name: 'objects' },
     body: { cors: [{ origins: ['*'], methods: ['GET'] }], policy: null }
   },
+  salvage: { body: { name: 'objects', discardRanges: true } },
   'bucket-usage': { path: { name: 'objects' } },
   'change-encrypted-object': { path: { name: 'objects' }, body: { request: 'AAAA' }, status: 400 },
   'bucket-settings': { path: { name: 'objects' } },

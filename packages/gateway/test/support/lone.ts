@@ -178,6 +178,7 @@ export function loneNode({
       page: noBucket,
       snapshot: noBucket,
       usage: noBucket,
+      salvage: noBucket,
       folded: async (ref) => ref,
       trash: { list: async () => [], edit: noBucket, retain: noBucket, restore: noBucket, purge: noBucket },
       changeEncrypted: noBucket,

@@ -8,11 +8,13 @@ import type {
   BucketSettings,
   BucketUsage,
   Condition,
+  Damage,
   Page,
   PageOptions as PageAsked,
   StoredObject,
   VersionOptions
 } from '@cairn/blocks'
+import type { PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Files } from './files.ts'
 import type { RefRecordView } from './refs.ts'
@@ -134,8 +136,24 @@ export interface ChangedBucket {
   files: readonly CID[]
 }
 
+export interface SalvageOptions {
+  /** The network's key by default. The losses of another key's name are reported, but not recorded. */
+  owner?: PeerId | undefined
+  /** Offline nodes that are lost for good, besides those that were forgotten. */
+  gone?: readonly PeerId[] | undefined
+  /** Accepts the loss of a bucket's key ranges: their keys are then absent, and listings work again. */
+  discardRanges?: boolean | undefined
+  signal?: AbortSignal | undefined
+}
+
 export interface NodeBuckets extends Buckets {
   readonly trash: Trash
+  /**
+   * Finds the lost blocks of a bucket or any other name, and makes the rest usable again.
+   * @param name as the ref stores it
+   * @throws UNREACHABLE if an offline node may have the missing blocks, WRONG_SECRET, WRONG_VERSION, BUSY
+   */
+  salvage(name: string, options?: SalvageOptions): Promise<Damage>
   /**
    * For a reader that knows only trees: if the ref's root is a bucket's delta, folds the bucket and returns
    * its later record. Returns any other ref as it is. @throws BUSY, NOT_FOUND, TOO_FEW_REPLICAS

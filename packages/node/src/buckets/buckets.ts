@@ -20,22 +20,25 @@ import { allNodesSupport, CairnError, createLru, fromRefName, toRefName } from '
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
+import { serveClaimedNodes } from '../blocks/claimed-nodes.ts'
 import { createFiles } from '../files/files.ts'
 import { pinOf } from '../names/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
+import { withLossChecks } from './damaged-base.ts'
 import { createFlattener } from './flatten.ts'
 import { mayWriteDeltas, startFolds } from './folds.ts'
 import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
+import { salvage } from './salvage.ts'
 import { updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
 import { createTrashRefs } from './trash-refs.ts'
 import { startTrashSweeps } from './trash-sweep.ts'
-import { createBucketTrees, timesOf } from './trees.ts'
+import { type BucketRef, createBucketTrees, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
 type BucketsDeps = Pick<
@@ -43,7 +46,9 @@ type BucketsDeps = Pick<
   | 'id'
   | 'home'
   | 'network'
+  | 'crypto'
   | 'claimer'
+  | 'trusted'
   | 'secrets'
   | 'core'
   | 'store'
@@ -68,6 +73,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const folding = createFlattener(shell, contents, votes)
   const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
+  serveClaimedNodes(shell)
   const clocks = createPeerClocks(shell)
   const write = withLargeChanges(shell, withAgreedTime(committer.change, clocks))
   // In a network without a shared key, no other node can write this node's buckets.
@@ -76,6 +82,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     if (!allObeyRules()) throw notUpgraded()
     await counter.count(name)
   }
+  const read = async (ref: BucketRef, signal?: AbortSignal) =>
+    withLossChecks(shell, ref, await contents.open(ref, signal))
 
   const buckets: Omit<NodeBuckets, 'trash'> = {
     ...startFolds(shell, votes, committer),
@@ -105,7 +113,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     async remove(typed) {
       await committer.remove(toRefName(typed), async (tree) => {
         for (const prefix of ['', VERSIONS_PREFIX]) {
-          if ((await tree.page({ prefix, limit: 1 })).entries.length === 0) continue
+          if ((await tree.page({ prefix, limit: 1, ignoreLost: true })).entries.length === 0) continue
           return new CairnError('NOT_EMPTY', `bucket ${typed} is not empty`, {
             hint: `delete its ${prefix === '' ? 'objects' : 'noncurrent versions and delete markers'} first`
           })
@@ -132,10 +140,10 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async get(name, key, { known = false } = {}) {
       const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
-      return await (await contents.open(ref)).get(key)
+      return await (await read(ref)).get(key)
     },
     async page(name, { signal, ...options }) {
-      const tree = await contents.open(await votes.latest(toRefName(name)), signal)
+      const tree = await read(await votes.latest(toRefName(name)), signal)
       return await tree.page(options)
     },
     async snapshot(name, { known = false } = {}) {
@@ -149,10 +157,11 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
           settingsByRoot.set(root, settings)
           return settings
         },
-        get: (key) => tree.get(key),
-        page: async ({ signal, ...options }) => (await contents.open(ref, signal)).page(options)
+        get: (key) => withLossChecks(shell, ref, tree).get(key),
+        page: async ({ signal, ...options }) => (await read(ref, signal)).page(options)
       }
     },
+    salvage: (name, options = {}) => salvage(shell, votes, name, options),
     updateSettings: (name, update) =>
       updateSettings({ ...buckets, plainFiles: createFiles(shell), prepareRules }, name, update),
     change: async (name, changes) => await write(toRefName(name), changes),

@@ -11,6 +11,7 @@ import {
   bucketOver,
   encryptedRoot,
   FOLD_KEY,
+  findObject,
   type GetBlock,
   getObject,
   isDeltaBlock,
@@ -18,6 +19,7 @@ import {
   isOverBase,
   isStepChange,
   linked,
+  lostRangesOf,
   type ObjectChange,
   openPart,
   paceCommit,
@@ -192,7 +194,8 @@ function snapshotOf(name: string, root: CID, getBlock: GetBlock): Omit<BucketTre
     root,
     getBlock,
     get: (key) => getObject(root, key, getBlock),
-    page: (options) => pageOf(root, getBlock, options)
+    page: (options) => pageOf(root, getBlock, options),
+    lost: { ranges: () => lostRangesOf(root, getBlock), find: (key) => findObject(root, key, getBlock) }
   }
 }
 

@@ -126,7 +126,7 @@ function describe(shell: NameStatusDeps, found: RefProblem, without: readonly Pe
   const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'
-      ? `${title}: conflicting versions exist, and all are stored. To keep the current one, run`
+      ? `${title}: conflicting versions exist; cairn ref get lists them. To keep the current one, run`
       : `${title}: no quorum ${missingVotes(shell, found, without)}, run`
   return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
 }

@@ -177,6 +177,8 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
     const update = ({ quota: _, ...others }: BucketSettings) => (quota ? { ...others, quota } : others)
     return { settings: await node.buckets.updateSettings(fromRefName(written), update) }
   },
+  'POST salvage': (node, asked) =>
+    node.buckets.salvage(String(asked.body.name), { ...asked.body, ...signalOption(asked) }),
   'GET tokens': (node) => ({ tokens: node.access.tokens.list() }),
   'GET origins': (node) => ({ origins: node.access.origins.list() }),
   'POST uploads/:/blocks': async (node, asked) =>

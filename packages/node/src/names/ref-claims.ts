@@ -3,39 +3,22 @@
  * proposals.
  */
 import { join } from 'node:path'
-import { keyOf } from '@cairn/blocks'
 import {
-  CairnError,
   type Holding,
   type NotedRoot,
   type RefRecord,
-  signChange,
   toGiveUp,
   toHex,
-  toHold
+  toHold,
+  toHoldForks
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import { type CidSet, cidSet } from '../base/cid-set.ts'
-import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { Added, Pending } from '../shell/subsystems.ts'
+import type { Added } from '../shell/subsystems.ts'
 import { openClaimNotes } from './claim-log.ts'
-import { getHere } from './mirror-walk.ts'
 import type { TombstoneWriter } from './tombstones.ts'
-import { blocksBelow, nameClaimer, uploadFor } from './trees.ts'
-
-type RefClaimsDeps = Pick<
-  Shell,
-  'id' | 'network' | 'crypto' | 'claimer' | 'store' | 'uploads' | 'reads' | 'changed' | 'during' | 'log'
->
-
-/** Claims per batch. */
-const CLAIM_BLOCKS = 2_048
-/** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
-const SHARED_MAX = 1_000_000
-/** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
-const SEND_BLOCKS = 8
+import { claimTrees, putter, type RefClaimsDeps } from './tree-claims.ts'
+import { nameClaimer } from './trees.ts'
 
 export interface RefClaims {
   /**
@@ -50,6 +33,8 @@ export interface RefClaims {
   ): Promise<void>
   /** Claims all that a committed record retains, unless this node has done so. @throws like `hold` */
   renew(record: RefRecord): Promise<void>
+  /** Claims what is left of a name's forks. Returns the number of blocks that were not found. */
+  holdForks(best: RefRecord, forks: readonly RefRecord[]): Promise<number>
   /** Ids of all refs with logged claims of this node. */
   claimed(): Promise<string[]>
   /**
@@ -90,7 +75,8 @@ export function createRefClaims(
           )
           due.add(id)
           if (inline?.(brief) === true) return
-          return await putter(shell(), brief, added)(added.blocks)
+          await putter(shell(), brief, added)(added.blocks)
+          return
         }
         const holding = toHold(by, record, last, await notes.of(id))
         if (holding === undefined) return
@@ -111,6 +97,16 @@ export function createRefClaims(
         await notes.keep(record.id, holding.noted)
         due.add(record.id)
       }),
+    async holdForks(best, forks) {
+      const holding = await serial(best.id, async () => {
+        const planned = toHoldForks(nameClaimer(shell()), { best, forks }, await notes.of(best.id))
+        if (planned !== undefined) await notes.keep(best.id, planned.noted)
+        due.add(best.id)
+        return planned
+      })
+      // Outside the queue, so that the name's updates do not wait for the walk.
+      return holding === undefined ? 0 : await claimTrees(shell(), holding)
+    },
     claimed: notes.names,
     isUrgent: notes.isFilling,
     async check(best, forks, past = []) {
@@ -155,126 +151,4 @@ function isAll({ roots, except }: Holding, added: Added): boolean {
 
 function nameOfNote({ root, sequence }: NotedRoot): string {
   return `${toHex(root)} ${sequence}`
-}
-
-type Putter = (batch: readonly Pending[]) => Promise<void>
-type GetBlock = (cid: CID) => Promise<Uint8Array>
-
-/**
- * Makes the claims of `holding`. The excluded trees are walked first, so that shared blocks are skipped at
- * once.
- */
-async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<void> {
-  const { alone } = holding
-  const shared = cidSet({ apart: true })
-  // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
-  const get = alone ? (cid: CID) => getHere(shell, cid) : undefined
-  for (const root of holding.except) await addBelow(shell, CID.decode(root), shared, get)
-  const put = putter(shell, holding)
-  const [first, ...rest] = holding.roots.map((root) => CID.decode(root)) as [CID, ...CID[]]
-  await claimBelow(shell, first, { shared, put })
-  const keep = alone
-    ? async (batch: readonly Pending[]) => void (await claimHere(shell, holding, batch))
-    : put
-  for (const root of rest) {
-    try {
-      await claimBelow(shell, root, { shared, put: keep, get })
-    } catch (error) {
-      // A root that was released earlier is retained as far as it still exists.
-      if (!CairnError.is(error, 'NO_PROVIDER')) throw error
-    }
-  }
-}
-
-function putter(
-  shell: RefClaimsDeps,
-  holding: Holding,
-  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'> = {}
-): Putter {
-  const { ack = 'quorum', onStored, graceful = false, reserve = false } = added
-  const { kind, id, sequence, live, replicas, alone } = holding
-  const claim = { kind, id, sequence, live, by: shell.claimer }
-  const put = (blocks: readonly Pending[]) =>
-    shell.uploads.put(uploadFor(holding), blocks, {
-      replicas,
-      ack: alone ? 'one' : ack,
-      claim,
-      graceful,
-      reserve
-    })
-  return async (whole) => {
-    const batch = alone ? await claimHere(shell, holding, whole) : whole
-    if (batch.length === 0) return
-    const outcome = await put(batch)
-    const { absent } = outcome
-    onStored?.(outcome)
-    // A new holder does not have the block yet, so it is sent as in any put.
-    for (let at = 0; at < absent.length; at += SEND_BLOCKS) {
-      const next = absent.slice(at, at + SEND_BLOCKS)
-      await put(await Promise.all(next.map(async (cid) => ({ cid, bytes: await shell.reads.get(cid) }))))
-    }
-  }
-}
-
-/**
- * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
- * like any surplus replica. Returns the blocks that are not local.
- */
-async function claimHere(
-  { store, network, claimer, changed, during }: RefClaimsDeps,
-  { kind, id, sequence, live, replicas }: Holding,
-  blocks: readonly Pending[]
-): Promise<Pending[]> {
-  const heads = await store.heads(blocks.map(({ cid }) => keyOf(cid)))
-  const keys = heads.flatMap((head) => (head === undefined ? [] : [head.key]))
-  if (keys.length > 0) {
-    const change = {
-      network: network.id,
-      owner: claimer.id,
-      kind,
-      id,
-      sequence,
-      live,
-      replicas,
-      lifetimeMs: 0
-    }
-    const claims = signChange(change, [...new Set(keys)], claimer.crypto)
-    await during(store.put([...claims].map(([key, claim]) => ({ key, claims: [claim] }))))
-    changed()
-  }
-  return blocks.filter((_, i) => heads[i] === undefined)
-}
-
-async function claimBelow(
-  shell: RefClaimsDeps,
-  root: CID,
-  { shared, put, get }: { shared: CidSet; put: Putter; get?: GetBlock | undefined }
-): Promise<void> {
-  let batch: Pending[] = []
-  for await (const cid of blocksBelow(shell, root, shared, get)) {
-    batch.push({ cid })
-    if (batch.length < CLAIM_BLOCKS) continue
-    await put(batch)
-    batch = []
-  }
-  if (batch.length > 0) await put(batch)
-  shared.add(root) // a later root that contains this one does not claim it again
-}
-
-/** Adds the readable blocks below a root to `found`. Unreadable blocks do not count as claimed. */
-async function addBelow(
-  shell: RefClaimsDeps,
-  root: CID,
-  found: CidSet,
-  get: GetBlock | undefined
-): Promise<void> {
-  try {
-    for await (const cid of blocksBelow(shell, root, found, get)) {
-      if (found.size >= SHARED_MAX) return
-      found.add(cid)
-    }
-  } catch (error) {
-    if (!CairnError.is(error)) throw error
-    shell.log('warn', `could not compare ${root} with its successor: ${asCairnError(error).message}`)
-  }
 }

@@ -1,5 +1,5 @@
 /** Garbage collection of refs. Blocks are released only for a final record. */
-import { CairnError, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
+import { CairnError, counted, fromRefName, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
 import { readLatest } from './ref-reads.ts'
 import { type ActionOf, ask, type State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
@@ -33,6 +33,27 @@ export async function tidy(state: State, { id, record, expired }: ActionOf<'tidy
   } catch (error) {
     shell().dispatch({ ...told, failed: true })
     throw error
+  }
+}
+
+export async function claimForks(state: State, { best, forks }: ActionOf<'claim-forks'>): Promise<void> {
+  const shell = state.shell()
+  let missing: number | undefined
+  try {
+    missing = await state.claims.holdForks(best, forks)
+    if (missing > 0)
+      shell.log('warn', `a fork of ${fromRefName(best.name)} lacks ${counted(missing, 'block')}`)
+  } finally {
+    shell.dispatch({ type: 'forks-claimed', id: best.id, complete: missing === 0 })
+  }
+}
+
+export async function claimKnownForks({ shell, claims }: State): Promise<void> {
+  const { id, claimer, core } = shell()
+  for (const { entry } of [...core.refs.table.carried.values()]) {
+    const forks = entry.forks.map(({ record }) => record)
+    const best = entry.best?.record
+    if (best && forks.length > 0 && (claimer.shared || best.owner === id)) await claims.holdForks(best, forks)
   }
 }
 

@@ -12,7 +12,7 @@ import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, finalEntry, tidy } from './ref-gc.ts'
+import { checkClaims, claimForks, claimKnownForks, finalEntry, tidy } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type RefsDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
@@ -78,6 +78,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best)) await ending.end(one)
     },
     claims,
+    claimForks: () => claimKnownForks(state),
     finalEntry: (id) => finalEntry(state, id, true),
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
@@ -117,6 +118,9 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
       return
     case 'tidy-ref':
       background(state, tidy(state, action))
+      return
+    case 'claim-forks':
+      background(state, claimForks(state, action))
       return
     case 'ref-changed':
       state.shell().events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })

@@ -9,10 +9,12 @@ import { join } from 'node:path'
 import { keyOf } from '@cairn/blocks'
 import {
   type BlockKey,
+  bestRef,
   CairnError,
   claimantOf,
   createLru,
   type HeldClaim,
+  isDamaged,
   type TreeClaims
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -20,6 +22,7 @@ import type { OnWork } from '../api/node.ts'
 import { openSpool, type Spool } from '../base/spool.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
 import { knownClaims } from '../blocks/known-claims.ts'
+import { isLost } from '../blocks/lost-blocks.ts'
 import { isOutOfSpace } from '../blocks/slot-summaries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createFound, type Found, findBelow, uploadFor } from './trees.ts'
@@ -73,7 +76,7 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
     const keep = createFound()
     notBeforeMs.set(id, Number.POSITIVE_INFINITY) // a second walk would double the memory
     try {
-      for (const root of except) await addKept(shell(), CID.decode(root), keep)
+      for (const root of except) await addKept(shell(), id, CID.decode(root), keep)
       return keep
     } finally {
       const endedMs = performance.now()
@@ -112,10 +115,16 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
 
 /**
  * Marks all blocks below a retained root. It must find every one, because an unmarked block would be
- * released.
+ * released. It passes a lost block only in a name whose damage the user has confirmed.
  */
-async function addKept(shell: TombstonesDeps, root: CID, keep: Found): Promise<void> {
-  for await (const _ of findBelow(root, keep, (cid) => shell.reads.get(cid))) {
+async function addKept(shell: TombstonesDeps, id: string, root: CID, keep: Found): Promise<void> {
+  const get = (cid: CID) =>
+    shell.reads.get(cid).catch(async (error: unknown) => {
+      const best = bestRef(shell.core.refs, id)
+      if (best && isDamaged(best) && isAllOnline(shell) && (await isLost(shell, cid, error))) return NOTHING
+      throw error
+    })
+  for await (const _ of findBelow(root, keep, get)) {
     if (keep.blocks.size <= KEPT_MAX) continue
     throw new CairnError(
       'TOO_LARGE',
@@ -169,8 +178,9 @@ async function gather(
       if (!CairnError.is(error, 'NO_PROVIDER')) throw error
       const claim = await claimOn(shell, claims, cid)
       if (claim?.live === false) return NOTHING // its descendants ended before it
-      // The root of a proposal whose blocks were never stored.
-      if (claim === undefined && cid.equals(root) && isAllOnline(shell)) return NOTHING
+      if (claim !== undefined || !isAllOnline(shell)) throw error
+      // The root of a proposal whose blocks were never stored, or a lost block.
+      if (cid.equals(root) || (await isLost(shell, cid, error))) return NOTHING
       throw error
     }
   }

@@ -145,6 +145,8 @@ export interface NodeRefs {
     claimed(): Promise<string[]>
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
   }
+  /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
+  claimForks(): Promise<void>
   /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */
   finalEntry(id: string): Promise<RefEntry | undefined>
   /** Resumes the work of an earlier run. */

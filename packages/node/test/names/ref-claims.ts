@@ -3,9 +3,12 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, fileBlocks } from '@cairn/blocks'
+import { type PeerId, resolvingForks } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { CairnNode } from '../../src/api/node.ts'
+import type { RefAsked } from '../../src/api/refs.ts'
 import { blocksOf, copiesIn, eventually, type Nodes, openNodes, sameBytes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -200,6 +203,56 @@ keeps(
     await eventually(async () => (await copiesIn(net)) === 0, 'nothing is left of it')
     const taken = async () => (await codeOf(net.at(0).upload(nextUpload()).put(blocksOf(1)))) === 'resolved'
     await eventually(taken, 'others find room')
+  })
+)
+
+keeps(
+  'a fork keeps the blocks that were released before it was known, until it is resolved',
+  scoped(async (use) => {
+    const net = use(await openNodes(3, { config: release }))
+    const ref = { owner: net.at(0).network.owner as PeerId, name: 'photos' }
+    const set = (i: number, asked: RefAsked) => net.at(i).refs.set('photos', asked, ref.owner)
+    const move = async (i: number, mark: number) => {
+      const { root, blocks, id } = await putFile(net, i, mark)
+      await set(i, { root, keep: 0 })
+      await net.at(i).upload(id).end()
+      return blocks
+    }
+    const dead = (i: number, count: number) =>
+      eventually(
+        async () =>
+          net
+            .at(i)
+            .peers()
+            .filter(({ state }) => state === 'dead').length === count,
+        'dead'
+      )
+    await move(0, 10)
+    await eventually(async () => (await copiesIn(net)) === 15, 'five blocks on each node')
+    await net.at(0).stop()
+    await dead(1, 1)
+    const forked = await move(1, 11)
+    await net.stopAll()
+    await net.restart(0, { config: release })
+    await dead(0, 2)
+    await set(0, { root: 'same', recover: true })
+    const [other] = blocksOf(1) as [Block]
+    const id = nextUpload()
+    await net.at(0).upload(id).put([other])
+    await set(0, { root: other.cid })
+    await eventually(async () => (await net.at(0).gc()).blocks === 5, 'the shared blocks are released')
+    for (const i of [1, 2]) await net.restart(i, { config: release })
+    await net.gathered()
+    const forksAt = async (node: CairnNode) => (await node.refs.get(ref))?.forks ?? []
+    for (const node of net.nodes) await eventually(async () => (await forksAt(node)).length === 1, 'a fork')
+    const collect = async (copies: number) => {
+      for (const node of net.nodes) await node.gc({ now: true })
+      return (await copiesIn(net)) === copies
+    }
+    await eventually(() => collect(18), 'the fork and the current block remain')
+    for (const { cid, bytes } of forked) assert.ok(sameBytes(await net.at(0).get(cid), bytes))
+    await set(0, { root: 'same', metadata: resolvingForks({}, await forksAt(net.at(0))) })
+    await eventually(() => collect(3), 'the resolved fork is collected')
   })
 )
 

@@ -321,6 +321,7 @@ const ACTS: Acts = {
   'ref-changed': performRef,
   'renew-ref': performRef,
   'tidy-ref': performRef,
+  'claim-forks': performRef,
   'mirror-fetch': performMirror,
   'mirror-keep': performMirror,
   'mirror-free': performMirror,

@@ -90,6 +90,7 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
       return
     case 'ref-changed':
     case 'tidy-ref':
+    case 'claim-forks':
       cluster.refs.onRef(node, action)
       return
     default:

@@ -197,7 +197,10 @@ export interface RefWorld {
   starts: number
   readonly asked: Map<number, { node: number; life: number; tell: (action: RefAction) => void }>
   /** Called when a record is acknowledged, or a ref needs renewal or garbage collection. */
-  onRef: (node: number, action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'tidy-ref' }) => void
+  onRef: (
+    node: number,
+    action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'tidy-ref' | 'claim-forks' }
+  ) => void
   /** Called for every record that a writer signs. */
   onSigned: (record: RefRecord) => void
   /**

@@ -20,6 +20,7 @@ import {
   toGiveUp,
   toHex,
   toHold,
+  toHoldForks,
   toLetGo
 } from '@cairn/core'
 import { readRefAt } from '../cluster/refs.ts'
@@ -80,6 +81,13 @@ export function keepLedger(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   }
   cluster.refs.onRef = (node, action) => {
     onRef(node, action)
+    if (action.type === 'claim-forks') {
+      const holding = toHoldForks(claimerAt(node), action, ledger.noted[node] ?? [])
+      if (holding !== undefined) ledger.noted[node] = holding.noted
+      claimAll(chaos, ledger, node, holding === undefined ? [] : [holding], () => {
+        feed(cluster, node, { type: 'forks-claimed', id: action.best.id, complete: true })
+      })
+    }
     if (action.type !== 'tidy-ref') return
     const { record, expired, id } = action
     const ends = toLetGo(claimerAt(node), record, expired).map((claims) => planted(claims, bug))

@@ -14,6 +14,13 @@ import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 /** Roots logged per name: some minutes of a busy bucket's commits. The claims of any others may leak. */
 export const NOTED_ROOTS_MAX = 65_536
 
+/** Metadata key of a name that was found to have lost blocks. */
+export const DAMAGED_MARK = 'damaged'
+
+export function isDamaged({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
+  return metadata.some(({ key }) => key === DAMAGED_MARK)
+}
+
 /** The signer of names' claims on one node. */
 export interface NameClaimer {
   readonly self: PeerId
@@ -45,14 +52,19 @@ export interface NotedRoot {
 }
 
 /**
- * Trees to claim. The first must be complete. The others were released earlier, so only their remaining
- * blocks are claimed.
+ * Trees to claim. The first must be complete, except for blocks that are also below `incomplete`. The others
+ * were released earlier, so only their remaining blocks are claimed.
  */
 export interface Holding extends TreeClaims {
   /** Must be on disk before the first claim is made. The latest root is last. */
   readonly noted: readonly NotedRoot[]
   /** Whether this node is the ref's only voter. It then claims only what is on its own disk. */
   readonly alone: boolean
+  /**
+   * Trees that may have lost blocks. The claims were lost with them, so a block that is stored again must be
+   * claimed again, even if its tree is in `except`.
+   */
+  readonly incomplete: readonly Uint8Array[]
 }
 
 type Kept = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
@@ -90,7 +102,8 @@ export function toHold(
   const isClaimed = before !== undefined && toClaim(record, before).claimed.length > 0
   const claimed = isClaimed ? keptTrees(before, by) : []
   const roots = keptTrees(record, by)
-  if (roots.every((root) => isIn(claimed, root))) return undefined
+  const incomplete = incompleteTrees(by, record, last)
+  if (roots.every((root) => isIn(claimed, root) && !isIn(incomplete, root))) return undefined
   const { replicas } = record
   const sequence = claimSequence(record)
   const now = roots.map((root) => ({ root, sequence, replicas }))
@@ -100,7 +113,38 @@ export function toHold(
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
     noted: [...others, ...now].slice(-NOTED_ROOTS_MAX),
-    alone: standsAlone(record) === by.self
+    alone: standsAlone(record) === by.self,
+    incomplete
+  }
+}
+
+/** A recovery follows a loss of nodes, which may have taken any block of the state that it continues. */
+function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | undefined): Uint8Array[] {
+  const isRecovery = record.epoch > 0 && record.sequence === record.since
+  if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
+  return last !== undefined && [last, record].some(isDamaged) ? keptTrees(last, by) : []
+}
+
+/**
+ * The trees of a name's forks, as far as they still exist. A node that did not know of a fork may have ended
+ * claims that it needs, at any sequence up to that of `best`, so these claims rank one above. The record that
+ * resolves the fork has at least that sequence, and a tombstone wins a tie.
+ */
+export function toHoldForks(
+  by: NameClaimer,
+  { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
+  noted: readonly NotedRoot[]
+): Holding | undefined {
+  const roots = forks.flatMap((fork) => keptTrees(fork, by))
+  if (roots.length === 0) return undefined
+  const { id, replicas } = best
+  const sequence = claimSequence(best) + 1
+  const others = noted.filter(({ root }) => !isIn(roots, root))
+  return {
+    ...{ kind: 'ref', id, sequence, live: true, replicas, roots, except: [] },
+    noted: [...others, ...roots.map((root) => ({ root, sequence, replicas }))].slice(-NOTED_ROOTS_MAX),
+    alone: false,
+    incomplete: roots
   }
 }
 

@@ -1,0 +1,238 @@
+/**
+ * Salvage of a bucket that has lost blocks: a tree that can be read and written again, in which every loss is
+ * recorded. The records keep their links to the lost blocks. So nothing that may return is released, and a
+ * later salvage restores what has returned.
+ */
+import { COUNTED_MARK, RULES_MARK } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { ObjectChange } from '../bucket/change.ts'
+import { compareKeys, FIRST_KEY, HIDDEN } from '../bucket/keys.ts'
+import {
+  canBeLost,
+  DELETED_PREFIX,
+  encodeRange,
+  type LostRange,
+  RANGES_PREFIX
+} from '../bucket/lost-ranges.ts'
+import { NO_ETAG, type ObjectFacts, type StoredObject } from '../bucket/object.ts'
+import { refMarksOf } from '../bucket/protection.ts'
+import { contains } from '../bucket/range.ts'
+import { findObject, lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
+import { type BucketSettings, decodeSettings, encodeSettings, SETTINGS_KEY } from '../bucket/settings.ts'
+import { type Counters, countersChange, countMore, USAGE_KEY } from '../bucket/usage.ts'
+import { viewOfSnapshot } from '../bucket/version-listing.ts'
+import {
+  createVersionId,
+  keyOfVersion,
+  RANKS_PREFIX,
+  rankOf,
+  VERSION_ID_RANDOM_BYTES,
+  VERSIONS_PREFIX,
+  versionIdOf
+} from '../bucket/versions.ts'
+import type { Block } from '../dag/cid.ts'
+import { addLost, isDamagedFile, type Losses, type LostKeys, noLosses } from './damage.ts'
+import { createDraft, type Draft } from './draft.ts'
+import { type BucketRemains, rebuildIndex } from './index-blocks.ts'
+
+/** Entries that are counted per step. */
+const COUNTED_AT_ONCE = 10_000
+/** The first key after all entries of versions. */
+const VERSIONS_END = `${VERSIONS_PREFIX.slice(0, -1)}\x01`
+
+export interface SalvageOptions {
+  /** The metadata of the bucket's ref. Its marks show which protections lost settings had. */
+  readonly metadata: Readonly<Record<string, string>>
+  readonly secret: Uint8Array | undefined
+  /** The file of entries without content. In an encrypted bucket it is encrypted. */
+  readonly emptyFile: CID
+  /** `ranges` drops the lost ranges, so that their keys are absent. `all` deletes the lost objects too. */
+  readonly discard?: 'ranges' | 'all' | undefined
+  readonly nowMs: number
+  /** Awaited regularly, to yield to other work. */
+  pause(): Promise<void>
+}
+
+export interface Salvaged {
+  readonly root: CID
+  /** The new nodes by CID. The root need not reach all of them. */
+  readonly nodes: ReadonlyMap<string, Block>
+  /** Changes to the ref's metadata, for `withMarks`. */
+  readonly marks: Readonly<Record<string, string | undefined>>
+  readonly losses: Losses
+  /** Whether a loss was not recorded before. */
+  readonly isNew: boolean
+}
+
+interface Salvage extends SalvageOptions {
+  readonly remains: BucketRemains
+  readonly draft: Draft
+  readonly losses: Losses
+  /** The current state. */
+  tree: CID
+  isNew: boolean
+}
+
+export async function salvageBucket(
+  root: CID,
+  remains: BucketRemains,
+  options: SalvageOptions
+): Promise<Salvaged> {
+  const draft = createDraft(remains.getBlock, options.secret, options.pause)
+  const { tree, ranges: found } = await rebuildIndex(root, remains, draft)
+  const state: Salvage = { ...options, remains, draft, losses: noLosses(), tree, isNew: found.length > 0 }
+  const recorded = await lostRangesOf(tree, draft.getBlock)
+  const lost = [...found]
+  for (const range of recorded)
+    lost.push(...(remains.isLost(range.cid) ? [range] : await restoreRange(state, range)))
+  const marks = found.some((range) => contains(range, SETTINGS_KEY)) ? await resetSettings(state) : {}
+  const isVersioned = decodeSettings(await find(state, SETTINGS_KEY)).versioning !== undefined
+  const ranges = lost.flatMap((range) => visiblePart(range, isVersioned))
+  state.losses.ranges = ranges.flatMap(describeRange)
+  const remaining = options.discard === undefined ? ranges : []
+  await write(state, [
+    ...recorded.map((range) => ({ key: encodeRange(range).key })),
+    ...remaining.map(encodeRange)
+  ])
+  await write(state, markObjects(state, remaining))
+  if (!state.tree.equals(tree) || found.length > 0) await recount(state)
+  return { root: state.tree, nodes: draft.nodes, marks, losses: state.losses, isNew: state.isNew }
+}
+
+const find = ({ tree, draft }: Salvage, key: string) => findObject(tree, key, draft.getBlock)
+
+async function write(state: Salvage, changes: Parameters<Draft['apply']>[1]): Promise<void> {
+  state.tree = await state.draft.apply(state.tree, changes)
+}
+
+/** Adds the objects below a block that has returned, unless written since. Returns what is still lost. */
+async function restoreRange(state: Salvage, { cid, outdated }: LostRange): Promise<readonly LostRange[]> {
+  const { draft, remains } = state
+  const { tree, ranges } = await rebuildIndex(cid, remains, draft)
+  const restored = async function* (): AsyncGenerator<ObjectChange, void> {
+    for await (const change of ownChanges(tree, draft.getBlock)) {
+      // Other internal entries leave no record when they are deleted.
+      if (!canBeLost(change.key) && !change.key.startsWith(RANKS_PREFIX)) continue
+      const present = await find(state, change.key)
+      if (present === undefined) {
+        if ((await find(state, DELETED_PREFIX + change.key)) === undefined) yield change
+      } else if (
+        isPlaceholder(present) ||
+        (outdated && present.modifiedMs < (change.object?.modifiedMs ?? 0))
+      )
+        yield change
+    }
+  }
+  await write(state, restored())
+  return [...ranges, ...(await lostRangesOf(tree, draft.getBlock))]
+}
+
+/**
+ * Replaces settings that are lost or may be outdated. Versioning and object lock stay on, and whatever could
+ * publish or delete objects is turned off.
+ */
+async function resetSettings(state: Salvage): Promise<Salvaged['marks']> {
+  const {
+    policy: _policy,
+    acl: _acl,
+    lifecycle: _lifecycle,
+    ...rest
+  } = decodeSettings(await find(state, SETTINGS_KEY))
+  const mark = state.metadata[RULES_MARK]
+  const settings: BucketSettings = {
+    ...rest,
+    ...((mark === 'lock' || mark === 'versioning') && { versioning: 'enabled' }),
+    ...(mark === 'lock' && { objectLock: rest.objectLock ?? {} })
+  }
+  const object = { ...encodeSettings(settings, state.nowMs), cid: state.emptyFile, size: 0 }
+  const changes = [{ key: SETTINGS_KEY, object }]
+  await write(state, changes)
+  state.losses.settings = true
+  return refMarksOf(changes)
+}
+
+/** The range without the internal keys that no reader would miss. */
+function visiblePart(range: LostRange, isVersioned: boolean): LostRange[] {
+  const first = isVersioned && compareKeys(range.from, VERSIONS_END) < 0 ? VERSIONS_PREFIX : FIRST_KEY
+  if (range.to !== undefined && compareKeys(range.to, first) <= 0) return []
+  return [compareKeys(range.from, first) < 0 ? { ...range, from: first } : range]
+}
+
+/** A range in terms of the user's keys. An empty `from` is the start of the bucket. */
+function describeRange({ from, to, outdated }: LostRange): LostKeys[] {
+  const parts: LostKeys[] = []
+  if (from.startsWith(VERSIONS_PREFIX)) {
+    const first = from === VERSIONS_PREFIX ? '' : keyOfVersion(from)
+    // Newer versions of the last key sort before `to`.
+    const end = to?.startsWith(VERSIONS_PREFIX) ? { to: `${keyOfVersion(to)}\0` } : {}
+    parts.push({ of: 'versions', from: first, ...end, outdated })
+  }
+  if (!to?.startsWith(HIDDEN)) {
+    const first = compareKeys(from, FIRST_KEY) <= 0 ? '' : from
+    parts.push({ of: 'objects', from: first, ...(to !== undefined && { to }), outdated })
+  }
+  return parts
+}
+
+/** Sets or clears the `lost` flag of each object, and drops the records of deletions outside all ranges. */
+async function* markObjects(
+  state: Salvage,
+  ranges: readonly LostRange[]
+): AsyncGenerator<ObjectChange, void> {
+  const { remains, draft, losses } = state
+  let lastVersioned: string | undefined
+  for await (const { key, object } of ownChanges(state.tree, draft.getBlock)) {
+    if (object === undefined || key.startsWith(RANGES_PREFIX)) continue
+    if (key.startsWith(DELETED_PREFIX)) {
+      if (!ranges.some((range) => contains(range, key.slice(DELETED_PREFIX.length)))) yield { key }
+      continue
+    }
+    const versioned = key.startsWith(VERSIONS_PREFIX) ? keyOfVersion(key) : undefined
+    if (versioned !== undefined && versioned !== lastVersioned) yield* lostLatest(state, versioned, object)
+    lastVersioned = versioned
+    const { lost = false, ...intact } = object
+    const isLost = isPlaceholder(object) || (await isDamagedFile(remains, object.cid))
+    if (isLost && versioned !== undefined) addLost(losses, { key: versioned, versionId: versionIdOf(object) })
+    else if (isLost && !key.startsWith(HIDDEN)) addLost(losses, { key })
+    // Other internal entries, such as the parts of uploads, are read for their attributes.
+    if (isLost && state.discard === 'all') yield { key }
+    else if (isLost === lost || !canBeLost(key)) continue
+    else yield { key, object: isLost ? { ...intact, lost: true } : intact }
+    state.isNew ||= isLost
+  }
+}
+
+/**
+ * A key whose newest noncurrent version is no delete marker had a later one. If that is lost, a placeholder
+ * takes its place: the rules of versioning rely on it.
+ */
+async function* lostLatest(
+  state: Salvage,
+  key: string,
+  newest: Omit<StoredObject, 'key'>
+): AsyncGenerator<ObjectChange, void> {
+  if (newest.deleteMarker || (await find(state, key)) !== undefined) return
+  const rank = rankOf(newest) + 1
+  const version = { id: createVersionId(rank, new Uint8Array(VERSION_ID_RANDOM_BYTES)), rank }
+  addLost(state.losses, { key })
+  yield {
+    key,
+    object: { cid: state.emptyFile, size: 0, etag: NO_ETAG, modifiedMs: state.nowMs, version, lost: true }
+  }
+}
+
+const isPlaceholder = ({ lost, etag }: ObjectFacts): boolean => lost === true && etag === NO_ETAG
+
+/** A bucket without counters gets them when they are first needed, unless its rules rely on them. */
+async function recount(state: Salvage): Promise<void> {
+  const { tree, draft, metadata } = state
+  if (!(RULES_MARK in metadata || COUNTED_MARK in metadata || (await find(state, USAGE_KEY)))) return
+  const view = viewOfSnapshot({
+    get: (key) => find(state, key),
+    page: (options) => pageOf(tree, draft.getBlock, { ...options, ignoreLost: true })
+  })
+  let counters: Counters | undefined
+  do counters = await countMore(view, counters, COUNTED_AT_ONCE)
+  while (counters.cursor !== undefined)
+  await write(state, [countersChange(counters, state.emptyFile)])
+}

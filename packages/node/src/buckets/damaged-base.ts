@@ -1,0 +1,31 @@
+/**
+ * Reads of a damaged directory as a bucket. Its files have no entries in which a recovery could record their
+ * loss, so each read finds that out by itself.
+ */
+import { type BucketSnapshot, type GetBlock, getObject, isInlined, pageOf } from '@cairn/blocks'
+import { CairnError, DAMAGED_MARK, fromRefName } from '@cairn/core'
+import { isLost, type LostBlocksDeps } from '../blocks/lost-blocks.ts'
+import { createLossScan } from '../names/loss-scan.ts'
+import type { BucketRef, BucketTree } from './trees.ts'
+
+export function withLossChecks(shell: LostBlocksDeps, ref: BucketRef, tree: BucketTree): BucketSnapshot {
+  if (!tree.isOverBase || !(DAMAGED_MARK in ref.metadata)) return tree
+  const getBlock: GetBlock = (cid) =>
+    tree.getBlock(cid).catch(async (cause: unknown) => {
+      if (!(await isLost(shell, cid, cause))) throw cause
+      throw new CairnError('DATA_LOST', `a part of ${fromRefName(ref.name)} was lost with its nodes`, {
+        hint: 'put the directory again',
+        cause
+      })
+    })
+  return {
+    page: (options) => pageOf(tree.root, getBlock, options),
+    async get(key) {
+      const object = await getObject(tree.root, key, getBlock)
+      if (object === undefined || isInlined(object.cid)) return object
+      const scan = createLossScan(shell, {})
+      await scan.add([object.cid])
+      return scan.count() > 0 ? { ...object, lost: true } : object
+    }
+  }
+}

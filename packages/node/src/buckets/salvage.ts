@@ -1,0 +1,245 @@
+/**
+ * Search for the lost blocks of a name. A damaged name is marked, so that updates and garbage collection pass
+ * over those blocks, and a damaged bucket gets a tree that records its losses. Both are ordinary updates by
+ * compare-and-swap, and repeating them changes nothing.
+ */
+import { setImmediate as othersFirst } from 'node:timers/promises'
+import {
+  type BucketRemains,
+  CODECS,
+  type Damage,
+  dagBlocks,
+  EMPTY_FILE,
+  encryptedRoot,
+  keptAs,
+  type Losses,
+  lossesOfTree,
+  noLosses,
+  openPart,
+  readNode,
+  retryConflicts,
+  salvageBucket,
+  sealedIn,
+  withMarks
+} from '@cairn/blocks'
+import {
+  allNodesSupport,
+  BUCKET_CREATED,
+  CairnError,
+  COUNTED_MARK,
+  claimantOf,
+  DAMAGED_MARK,
+  DEDUP_KEY,
+  fromRefName,
+  given,
+  isSwapConflict,
+  KEYS_BUCKET,
+  refId
+} from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { SalvageOptions } from '../api/buckets.ts'
+import { claimedNodes } from '../blocks/claimed-nodes.ts'
+import { createFiles, type FilesDeps } from '../files/files.ts'
+import { createLossScan, type LossScan } from '../names/loss-scan.ts'
+import { pinOf } from '../names/pin-record.ts'
+import { rootsOfView } from '../names/trees.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Pending } from '../shell/subsystems.ts'
+import type { BucketRefs } from './bucket-refs.ts'
+import type { BucketRef } from './trees.ts'
+
+type SalvageDeps = FilesDeps & Pick<Shell, 'claimer' | 'crypto' | 'refs' | 'trusted' | 'nameOf' | 'usable'>
+
+interface Job extends SalvageOptions {
+  readonly shell: SalvageDeps
+  readonly refs: BucketRefs
+  readonly scan: LossScan
+  orphans?: Promise<readonly CID[]>
+  /** Lost blocks that the commit has stored again. */
+  rebuilt: number
+  isNew: boolean
+}
+
+/** Implements `NodeBuckets.salvage`. */
+export async function salvage(
+  shell: SalvageDeps,
+  refs: BucketRefs,
+  name: string,
+  options: SalvageOptions
+): Promise<Damage> {
+  const { owner = shell.claimer.id } = options
+  const job: Job = { ...options, shell, refs, scan: createLossScan(shell, options), rebuilt: 0, isNew: false }
+  const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Losses> => {
+    if (ref?.root === undefined) return noLosses()
+    await job.scan.add(rootsOfView(ref))
+    return await salvageRef(job, { ...ref, root: ref.root })
+  }
+  const read = () => shell.refs.get({ owner, name }, { latest: true })
+  const losses = await retryConflicts(read, attempt).catch((cause: unknown) => {
+    if (!isSwapConflict(cause)) throw cause
+    const message = `the losses of ${fromRefName(name)} were not recorded: other updates kept intervening`
+    throw new CairnError('BUSY', message, { hint: 'pause its writers, and repeat the command', cause })
+  })
+  const blocks = Math.max(0, job.scan.count() - job.rebuilt)
+  return { ...losses, blocks, isNew: job.isNew && blocks + losses.objectCount > 0 }
+}
+
+async function salvageRef(job: Job, found: BucketRef): Promise<Losses> {
+  const { shell, scan } = job
+  const isMarked = DAMAGED_MARK in found.metadata
+  if (scan.count() === 0 && !isMarked) return noLosses()
+  // A pin never changes, and other keys' names cannot be signed here.
+  const isWritable = found.owner === shell.claimer.id && pinOf(found) === undefined
+  const ref = isWritable && !isMarked ? await setMark(job, found, '1') : found
+  job.isNew ||= ref !== found
+  const { losses, after = ref } = (await isBucket(job, ref))
+    ? await rebuildBucket(job, ref, isWritable)
+    : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
+  if (isWritable && scan.count() <= job.rebuilt && losses.objectCount === 0)
+    await setMark(job, after, undefined)
+  return losses
+}
+
+async function setMark({ shell }: Job, ref: BucketRef, mark: string | undefined): Promise<BucketRef> {
+  const metadata = withMarks(ref.metadata, { [DAMAGED_MARK]: mark })
+  const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
+  return { ...(await shell.refs.set(ref.name, update, shell.claimer)), root: ref.root }
+}
+
+async function isBucket(
+  { shell, scan }: Job,
+  { root, metadata }: Pick<BucketRef, 'root' | 'metadata'>
+): Promise<boolean> {
+  if (root.code !== CODECS['dag-pb']) return false
+  if (!scan.isLost(root)) return readNode(root, await shell.reads.get(root)).type === 'bucket'
+  return (BUCKET_CREATED in metadata || DEDUP_KEY in metadata) && !metadata.put?.startsWith(`${root} `)
+}
+
+/** Only a client can read the paths in an encrypted tree. */
+async function lossesOfDirectory({ shell, scan }: Job, root: CID): Promise<Losses> {
+  const getBlock = (cid: CID) => shell.reads.get(cid)
+  if (!scan.isLost(root) && encryptedRoot(root, await getBlock(root)) !== undefined) return noLosses()
+  return await lossesOfTree(root, { getBlock, isLost: scan.isLost })
+}
+
+async function* noBytes(): AsyncGenerator<Uint8Array> {}
+
+async function rebuildBucket(
+  job: Job,
+  ref: BucketRef,
+  isWritable: boolean
+): Promise<{ losses: Losses; after: BucketRef }> {
+  const { shell, scan } = job
+  const { remains, secret, usesHistory } = await openRemains(job, ref)
+  const empty = secret && (await createFiles(shell, secret).put(noBytes(), { carried: true }))
+  try {
+    const { root, nodes, marks, losses, isNew } = await salvageBucket(ref.root, remains, {
+      metadata: ref.metadata,
+      secret,
+      emptyFile: empty?.cid ?? EMPTY_FILE,
+      // A lost S3 key is of no use, and must not fail the listing of the others.
+      discard: ref.name === KEYS_BUCKET ? 'all' : job.discardRanges ? 'ranges' : undefined,
+      nowMs: Date.now(),
+      async pause() {
+        await othersFirst()
+        job.signal?.throwIfAborted()
+        shell.usable()
+      }
+    })
+    const rebuilt = [...nodes.values()].filter(({ cid }) => scan.isLost(cid))
+    if (!isWritable || (root.equals(ref.root) && rebuilt.length === 0)) return { losses, after: ref }
+    if (shell.claimer.shared && !allNodesSupport(shell.core, 'lost-objects')) throw notUpgraded(ref.name)
+    const added = new Map<string, Pending>(nodes)
+    if (empty !== undefined)
+      added.set(`${keptAs(empty.cid)}`, { cid: keptAs(empty.cid), ...given({ bytes: empty.bytes }) })
+    // The blocks of an earlier root may have been released, so all are claimed again.
+    const skip = (cid: CID) => !added.has(`${cid}`) && (!usesHistory() || scan.isLost(cid))
+    const get = async (cid: CID) => added.get(`${cid}`)?.bytes ?? (await shell.reads.get(cid))
+    const files: Pending[] = []
+    for await (const { cid } of dagBlocks(root, get, { skip, unread: true }))
+      files.push(added.get(`${cid}`) ?? { cid })
+    const update = { ifSequence: ref.sequence, metadata: withMarks(ref.metadata, marks) }
+    const after = await job.refs.point(
+      ref.name,
+      { root, before: ref.root, nodes: [], files, reserve: true },
+      update
+    )
+    job.isNew ||= isNew
+    job.rebuilt = rebuilt.length
+    return { losses, after: { ...after, root } }
+  } finally {
+    await empty?.release()
+  }
+}
+
+/** @throws CairnError WRONG_SECRET if the bucket is encrypted, and this node lacks its key */
+async function openRemains(job: Job, ref: BucketRef) {
+  const { shell, scan } = job
+  const secrets = await shell.secrets()
+  const open = async (cid: CID) => {
+    const bytes = new Uint8Array(await shell.reads.get(cid))
+    return (sealedIn(cid, bytes) && (await openPart(secrets, cid, bytes))) ?? { bytes, secret: undefined }
+  }
+  // Roots from before a removal belong to another bucket.
+  const end = ref.history.findIndex(({ root }) => root === undefined)
+  const roots = [
+    ref.root,
+    ...ref.history.slice(0, end < 0 ? undefined : end).flatMap(({ root }) => root ?? [])
+  ]
+  let usesHistory = false
+  const remains: BucketRemains = {
+    getBlock: async (cid) => (await open(cid)).bytes,
+    isLost: scan.isLost,
+    orphans: () => orphansOf(job, ref),
+    async rootBefore(lost) {
+      const at = roots.findLastIndex((root) => root.equals(lost))
+      for (const root of at < 0 ? [] : roots.slice(at + 1)) {
+        await scan.addOthers([root])
+        if (scan.isLost(root)) continue
+        if (!(await isBucket(job, { root, metadata: {} }))) break
+        usesHistory = true
+        return root
+      }
+      return undefined
+    }
+  }
+  const top = scan.isLost(ref.root)
+    ? ((await remains.rootBefore(ref.root)) ?? (await remains.orphans())[0])
+    : ref.root
+  const wasEncrypted = COUNTED_MARK in ref.metadata || shell.network.genesis !== undefined
+  const secret =
+    top === undefined
+      ? wasEncrypted
+        ? (secrets[0] ?? noKey(ref.name))
+        : undefined
+      : (await open(top)).secret
+  return { remains, secret, usesHistory: () => usesHistory }
+}
+
+/** Searched once. Those of the S3 keys are left alone, because they could bring back a revoked key. */
+function orphansOf(job: Job, ref: BucketRef): Promise<readonly CID[]> {
+  const { shell, scan } = job
+  const search = async (): Promise<readonly CID[]> => {
+    const { sha256 } = shell.crypto
+    const claimant = claimantOf({ kind: 'ref', owner: shell.claimer.id, id: refId(ref, sha256) }, sha256)
+    const found = ref.name === KEYS_BUCKET ? [] : await claimedNodes(shell, claimant)
+    const orphans = found.filter((cid) => !scan.has(cid))
+    await scan.addOthers(orphans)
+    return orphans
+  }
+  job.orphans ??= search()
+  return job.orphans
+}
+
+function noKey(name: string): never {
+  throw new CairnError('WRONG_SECRET', `${fromRefName(name)} is encrypted, and this node has no key`, {
+    hint: 'repeat the command on a node that has the key'
+  })
+}
+
+function notUpgraded(name: string): CairnError {
+  const message = `the losses of ${fromRefName(name)} were not recorded: a node may be older than 0.3.0`
+  return new CairnError('WRONG_VERSION', message, {
+    hint: 'upgrade the other nodes, or forget those that are lost; cairn peers lists them'
+  })
+}

@@ -1,0 +1,161 @@
+/** Claims on the blocks of whole trees, some of which may have lost blocks. */
+import { keyOf } from '@cairn/blocks'
+import { CairnError, equalBytes, type Holding, isUnreadable, signChange } from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import { type CidSet, cidSet } from '../base/cid-set.ts'
+import { NOTHING } from '../blocks/dag.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Added, Pending } from '../shell/subsystems.ts'
+import { getHere } from './mirror-walk.ts'
+import { blocksBelow, uploadFor } from './trees.ts'
+
+export type RefClaimsDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'claimer' | 'store' | 'uploads' | 'reads' | 'changed' | 'during' | 'log'
+>
+
+/** Claims per batch. */
+const CLAIM_BLOCKS = 2_048
+/** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
+const SHARED_MAX = 1_000_000
+/** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
+const SEND_BLOCKS = 8
+
+type GetBlock = (cid: CID) => Promise<Uint8Array>
+/** Resolves to undefined for an unreadable block that may be left out. */
+type FindBlock = (cid: CID) => Promise<Uint8Array | undefined>
+type Putter = (batch: readonly Pending[]) => Promise<unknown>
+
+/**
+ * Makes the claims of `holding`. The excluded trees are walked first, so that shared blocks are skipped at
+ * once. Returns the number of unreadable blocks that were left out.
+ */
+export async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<number> {
+  const { alone, incomplete } = holding
+  const isIncomplete = (root: Uint8Array) => incomplete.some((one) => equalBytes(one, root))
+  const getAnywhere: GetBlock = (cid) => shell.reads.get(cid)
+  // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
+  const get: GetBlock = alone ? (cid) => getHere(shell, cid) : getAnywhere
+  const missing = cidSet()
+  const finder =
+    (read: GetBlock, mayLack: (cid: CID) => boolean): FindBlock =>
+    (cid) =>
+      read(cid).catch((error: unknown) => {
+        if (!isUnreadable(error) || !mayLack(cid)) throw error
+        missing.add(cid)
+        return undefined
+      })
+  const findAny = finder(get, () => true)
+
+  const [first, ...rest] = holding.roots as [Uint8Array, ...Uint8Array[]]
+  const claimed = holding.except.filter((root) => !isIncomplete(root))
+  const shared = await blocksIn(shell, claimed, findAny, (cid) => !missing.has(cid))
+  const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny, () => true)
+  const find = finder(getAnywhere, (cid) => inherited?.has(cid) ?? true)
+  await claimBelow(shell, CID.decode(first), { shared, find, put: putter(shell, holding, {}, find) })
+  const put: Putter = alone
+    ? (batch) => claimHere(shell, holding, batch)
+    : putter(shell, holding, {}, findAny)
+  for (const root of rest) await claimBelow(shell, CID.decode(root), { shared, find: findAny, put })
+  return missing.size
+}
+
+export function putter(
+  shell: RefClaimsDeps,
+  holding: Holding,
+  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
+  find: FindBlock = (cid) => shell.reads.get(cid)
+): Putter {
+  const { ack = 'quorum', onStored, graceful = false, reserve = false } = added
+  const { kind, id, sequence, live, replicas, alone } = holding
+  const claim = { kind, id, sequence, live, by: shell.claimer }
+  const put = (blocks: readonly Pending[]) =>
+    shell.uploads.put(uploadFor(holding), blocks, {
+      replicas,
+      ack: alone ? 'one' : ack,
+      claim,
+      graceful,
+      reserve
+    })
+  return async (whole) => {
+    const batch = alone ? await claimHere(shell, holding, whole) : whole
+    if (batch.length === 0) return
+    const outcome = await put(batch)
+    const { absent } = outcome
+    onStored?.(outcome)
+    // A new holder does not have the block yet, so it is sent as in any put.
+    for (let at = 0; at < absent.length; at += SEND_BLOCKS) {
+      const next = absent.slice(at, at + SEND_BLOCKS)
+      const read = await Promise.all(next.map(async (cid) => ({ cid, bytes: await find(cid) })))
+      const found = read.flatMap(({ cid, bytes }) => (bytes === undefined ? [] : [{ cid, bytes }]))
+      if (found.length > 0) await put(found)
+    }
+  }
+}
+
+/**
+ * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
+ * like any surplus replica. Returns the blocks that are not local.
+ */
+async function claimHere(
+  { store, network, claimer, changed, during }: RefClaimsDeps,
+  { kind, id, sequence, live, replicas }: Holding,
+  blocks: readonly Pending[]
+): Promise<Pending[]> {
+  const heads = await store.heads(blocks.map(({ cid }) => keyOf(cid)))
+  const keys = heads.flatMap((head) => (head === undefined ? [] : [head.key]))
+  if (keys.length > 0) {
+    const change = {
+      network: network.id,
+      owner: claimer.id,
+      kind,
+      id,
+      sequence,
+      live,
+      replicas,
+      lifetimeMs: 0
+    }
+    const claims = signChange(change, [...new Set(keys)], claimer.crypto)
+    await during(store.put([...claims].map(([key, claim]) => ({ key, claims: [claim] }))))
+    changed()
+  }
+  return blocks.filter((_, i) => heads[i] === undefined)
+}
+
+async function claimBelow(
+  shell: RefClaimsDeps,
+  root: CID,
+  { shared, put, find }: { shared: CidSet; put: Putter; find: FindBlock }
+): Promise<void> {
+  let batch: Pending[] = []
+  for await (const cid of blocksBelow(shell, root, shared, async (one) => (await find(one)) ?? NOTHING)) {
+    batch.push({ cid })
+    if (batch.length < CLAIM_BLOCKS) continue
+    await put(batch)
+    batch = []
+  }
+  if (batch.length > 0) await put(batch)
+  shared.add(root) // a later root that contains this one does not claim it again
+}
+
+/** The blocks below these roots that pass the filter, as far as they can be found. */
+async function blocksIn(
+  shell: RefClaimsDeps,
+  roots: readonly Uint8Array[],
+  find: FindBlock,
+  filter: (cid: CID) => boolean
+): Promise<CidSet> {
+  const found = cidSet({ apart: true })
+  for (const root of roots.map((bytes) => CID.decode(bytes))) {
+    try {
+      for await (const cid of blocksBelow(shell, root, found, async (one) => (await find(one)) ?? NOTHING)) {
+        if (found.size >= SHARED_MAX) return found
+        if (filter(cid)) found.add(cid)
+      }
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      shell.log('warn', `could not compare ${root} with its successor: ${error.message}`)
+    }
+  }
+  return found
+}
