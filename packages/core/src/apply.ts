@@ -20,6 +20,7 @@ import { receive } from './receive.ts'
 import { probeSpace } from './refs/inline-support.ts'
 import { onRefEvent } from './refs/refs.ts'
 import { repairLost } from './repair.ts'
+import { onRecountListed } from './safety/recount.ts'
 import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
@@ -76,6 +77,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       onSummaries(reconciler, holders, event.summaries, dataMs)
       return []
     case 'listed':
+      onRecountListed(surveys.recounts, event)
       return [
         ...onStoreAnswer(surveys.lookups, event, undefined),
         ...onAuditListed(core.auditing.audits, event, dataMs),

@@ -30,7 +30,7 @@ import { livingCarriers } from './refs/table.ts'
 import { type Missing, mayList, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
 import type { Count } from './safety/replica-count.ts'
-import { surveysDeadline, surveysTick } from './safety/survey.ts'
+import { answerRecounts, surveysDeadline, surveysForget, surveysTick } from './safety/survey.ts'
 import { isDropped } from './seats/lease-expiry.ts'
 import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
 import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
@@ -102,6 +102,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(compareTick(core, dataMs))
   emit(gcTick(core.gc, core, dataMs, membersKnown(core, dataMs)))
   emit(fetchTick(core.fetches, core.holders, dataMs))
+  emit(answerRecounts(core.surveys, core, dataMs))
   emit(surveysTick(core.surveys, dataMs))
   emit(refsTick(core.refs, refScene(core, dataMs)))
   emit(mirrorsTick(core.mirrors, mirrorScene(core, dataMs), dataMs))
@@ -174,11 +175,11 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   }
   core.lives.delete(member.id)
   resetInlinePeer(core.refs, member.id)
-  core.reconciler.lostMs = dataMs
   reconcileForget(core.reconciler, member.id)
   gcForget(core.gc, member.id)
   return [
     ...audit,
+    ...surveysForget(core.surveys, member.id),
     ...writesForget(core.writes, core.holders, member.id, dataMs),
     ...fetchForget(core.fetches, member.id, dataMs)
   ]

@@ -23,7 +23,7 @@ import {
   serveList
 } from './listing.ts'
 import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
-import { forgetFresh, noteFresh, notePeerCount } from './recent-writes.ts'
+import { expireChanges, recordChange } from './recent-writes.ts'
 import {
   expireShrunk,
   finishSweep,
@@ -46,7 +46,7 @@ export function createReconciler(
   nowMs: number
 ): Reconciler {
   const maps = { peers: new Map(), surplusPlaces: new Map(), knownActing: new Map() }
-  const lately = { fresh: new Map(), fewer: new Map(), lostMs: Number.NEGATIVE_INFINITY }
+  const lately = { recent: new Map(), fewer: new Map() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createHeld(), listings: createListings() }
   const turns = { nextTurnMs: nowMs, lastTurnMs: nowMs - config.compareIntervalMs }
@@ -62,7 +62,7 @@ export function onSummaries(
 ): void {
   if (summaries.length === 0) return
   bumpVersion(state)
-  forgetFresh(state, nowMs)
+  expireChanges(state, nowMs)
   expireShrunk(state, nowMs)
   for (const value of summaries) {
     const place = placeOf(value)
@@ -74,13 +74,12 @@ export function onSummaries(
       noteShrunk(state, place, nowMs)
     }
     hold(state, value)
+    recordChange(state, place, nowMs)
     if (value.blocks === 0) {
       state.surplusPlaces.delete(place)
       state.knownActing.delete(place)
-      state.fresh.delete(place)
       for (const peer of state.peers.values()) peer.changed.delete(place)
     } else {
-      if (value.blocks > (before?.blocks ?? 0)) noteFresh(state, value, before?.blocks ?? 0, nowMs)
       updateOwnership(state, holders, place, value)
       for (const peer of state.peers.values()) noteChanged(state, peer, place, value.fingerprint)
     }
@@ -143,6 +142,7 @@ function updateOwnership(state: Reconciler, holders: Holders, place: Place, valu
 export function onView(state: Reconciler, holders: Holders): void {
   if (state.viewVersion === holders.version) return
   state.viewVersion = holders.version
+  state.recent.clear()
   bumpVersion(state)
   for (const peer of state.peers.values()) peer.shares = false
   for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)
@@ -302,8 +302,7 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
 /** The peer is unchanged since it reported all differences, so request the missing blocks again. */
 function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): void {
   if (peer.toList.size > LIMITS.listQueue / 2) return // enough is queued, and a new member differs everywhere
-  for (const [place, value] of [...peer.differing]) {
-    notePeerCount(state, place, value?.blocks ?? 0, nowMs)
+  for (const value of [...peer.differing.values()]) {
     if (value !== undefined) queueMissing({ state, holders, peer, nowMs }, value)
   }
   finishSweep(peer)

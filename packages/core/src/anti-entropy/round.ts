@@ -25,7 +25,6 @@ import {
 } from './hash-tree.ts'
 import { queueList, wasListed } from './listing.ts'
 import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
-import { notePeerCount } from './recent-writes.ts'
 import type { Peer, Reconciler } from './state.ts'
 
 /**
@@ -236,7 +235,6 @@ function compareOne(scene: RoundScene, theirs: SlotSummary): void {
     return
   }
   if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
-  notePeerCount(state, place, theirs.blocks, scene.nowMs)
   markDiffering(peer, place, theirs.blocks === 0 ? undefined : theirs)
   queueMissing(scene, theirs)
 }

@@ -152,10 +152,8 @@ export interface Reconciler extends Held {
   readonly listings: Listings
   /** Places with surplus replicas here. */
   readonly surplusPlaces: Map<Place, SurplusPlace>
-  /** In-sync places with recent writes, oldest first. */
-  readonly fresh: Map<Place, Fresh>
-  /** When a member last died or left. */
-  lostMs: number
+  /** Places that changed recently under the current placement, and when, oldest first. */
+  readonly recent: Map<Place, number>
   /** Places whose local block count recently fell, and when. */
   readonly fewer: Map<Place, number>
   /** The last known acting holders of each local place, used to detect new holders. */
@@ -166,15 +164,6 @@ export interface Reconciler extends Held {
   nextRound: number
   lastTurnMs: number
   nextTurnMs: number
-}
-
-interface Fresh {
-  /** Time of the first write, with the place's block count and the view version at that time. */
-  readonly sinceMs: number
-  readonly blocks: number
-  readonly view: number
-  /** Time of the latest write. */
-  lastMs: number
 }
 
 export function peerOf(state: Reconciler, id: PeerId): Peer {

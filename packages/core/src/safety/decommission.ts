@@ -9,7 +9,8 @@ import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, isUncounted, mayTake } from '../placement/holders.ts'
 import type { Place } from '../placement/place.ts'
-import { add, addShort, type Count, isInSync, type ShortCount, takersIn } from './replica-count.ts'
+import { isInSync } from './place-reports.ts'
+import { add, addShort, type Count, type ShortCount, takersIn } from './replica-count.ts'
 
 export interface Departure {
   /** `go`: handover complete. `wait`: in progress. `stay`: some blocks would have fewer than N copies. */

@@ -1,10 +1,8 @@
 /**
- * Replica counts per slot, derived from anti-entropy state. A replica counts only if its holder has the whole
- * slot. Exactly one node reports each slot (the first holder with all of it), so the nodes' tallies add up to
- * the network's.
+ * Replica counts of the network. Each node tallies the places that it reports (`place-reports.ts`), so the
+ * nodes' tallies add up. A tally is a pessimistic estimate, unless a recount supplies a sample of the stores.
  */
 
-import { isFresh } from '../anti-entropy/recent-writes.ts'
 import { turnMs } from '../anti-entropy/scheduler.ts'
 import type { Reconciler } from '../anti-entropy/state.ts'
 import { type PeerId, SLOTS } from '../base/block.ts'
@@ -12,18 +10,11 @@ import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import type { SlotSummary } from '../claims/fingerprint.ts'
-import {
-  actingHolders,
-  type Holders,
-  livingMembers,
-  mayTake,
-  onlyCounted,
-  vacantInMs
-} from '../placement/holders.ts'
+import { type Holders, livingMembers, mayTake, vacantInMs } from '../placement/holders.ts'
 import type { Place } from '../placement/place.ts'
 import type { Fetches } from '../transfer/fetch.ts'
 import { rateOf } from '../transfer/throughput.ts'
+import { countWithout, type PlaceReport, reportedPlaces } from './place-reports.ts'
 import { etaOf } from './repair-eta.ts'
 
 export interface Count {
@@ -58,10 +49,25 @@ export interface TallyScene {
   fetches: Fetches
 }
 
+/** A block, and the nodes whose stores have it. */
+export interface SampledBlock {
+  readonly size: number
+  readonly holders: Set<PeerId>
+}
+
+/** The result of a recount. */
+export interface Sample {
+  /** For each place that was read, the claimed blocks that this node reports. */
+  readonly places: ReadonlyMap<Place, readonly SampledBlock[]>
+  /** The fewest replicas to assume for the other suspect places. Infinite if they are sound. */
+  readonly copiesMin: number
+}
+
 export interface TallyOptions {
   nowMs: number
   /** Nodes to treat as lost. */
   without?: ReadonlySet<PeerId> | undefined
+  sample?: Sample | undefined
 }
 
 const NOBODY: ReadonlySet<PeerId> = new Set()
@@ -98,27 +104,61 @@ export const tallyCodec: Codec<Tally> = {
 }
 
 /** This node's share of the network's tally. */
-export function tally(scene: TallyScene, { nowMs, without = NOBODY }: TallyOptions): Tally {
+export function tally(scene: TallyScene, { nowMs, without = NOBODY, sample }: TallyOptions): Tally {
   const { holders, fetches } = scene
   const total = emptyTally()
   total.wanted = fetches.wants.byKey.size
   total.rate = rateOf(fetches.repaired, nowMs)
   total.waitMs = vacantInMs(holders, nowMs)
-  for (const { value, told } of reportedPlaces(scene, without, nowMs)) {
-    if (told.isEcho === true) {
-      add(total.unconfirmed, value)
-      continue
+  for (const report of reportedPlaces(scene, without, nowMs)) {
+    const { value, isSuspect, role } = report
+    const short = isSuspect && sample !== undefined ? recounted(report, sample, without) : estimated(report)
+    if (isSuspect && short.length === 0) add(total.unconfirmed, value)
+    if (role !== 'reporter' && short.length === 0) continue
+    // The store may have more blocks than its last summary.
+    const lacking = { blocks: 0, bytes: 0 }
+    for (const one of short) {
+      addShort(total.short, one.copies, one)
+      add(lacking, one)
     }
-    add(total, value)
-    const short = portion(value, told.below)
-    if (told.below > 0) addShort(total.short, told.copies, short)
-    else if (told.unsure) add(total.unconfirmed, value)
-    const { blocks, bytes } = value
-    if (blocks > short.blocks)
-      addShort(total.enough, value.replicas, { blocks: blocks - short.blocks, bytes: bytes - short.bytes })
+    if (role === 'observer') continue
+    const rest = remainder(value, lacking)
+    add(total, lacking)
+    add(total, rest)
+    if (rest.blocks > 0) addShort(total.enough, value.replicas, rest)
   }
   total.short.sort((a, b) => a.copies - b.copies)
   return total
+}
+
+function estimated({ value, below, copies }: PlaceReport): ShortCount[] {
+  return below === 0 ? [] : [{ copies, ...portion(value, below) }]
+}
+
+/** The under-replicated blocks of a suspect place, according to a sample. */
+function recounted(report: PlaceReport, sample: Sample, without: ReadonlySet<PeerId>): ShortCount[] {
+  const { place, value, acting, below } = report
+  const left = countWithout(acting, without)
+  const blocks = sample.places.get(place)
+  const short: ShortCount[] = []
+  const counted = { blocks: 0, bytes: 0 }
+  const count = (copies: number, amount: Count): void => {
+    if (copies < value.replicas && amount.blocks > 0) addShort(short, copies, amount)
+    add(counted, amount)
+  }
+  if (blocks === undefined) {
+    const assumed = Math.min(left, sample.copiesMin - (acting.length - left))
+    count(Math.max(report.copies, assumed), portion(value, below))
+  }
+  for (const { size, holders } of blocks ?? [])
+    count(countWithout([...holders], without), { blocks: 1, bytes: size })
+  if (report.role !== 'observer') count(left, remainder(value, counted))
+  return short
+}
+
+function remainder(all: Count, part: Count): Count {
+  const blocks = Math.max(0, all.blocks - part.blocks)
+  return { blocks, bytes: blocks === 0 ? 0 : Math.max(0, all.bytes - part.bytes) }
 }
 
 /**
@@ -126,41 +166,8 @@ export function tally(scene: TallyScene, { nowMs, without = NOBODY }: TallyOptio
  * not counted; the caller looks them up by key.
  */
 export function atRiskPlaces(scene: TallyScene, without: ReadonlySet<PeerId>): Place[] {
-  const doomed: Place[] = []
-  for (const { place, told } of reportedPlaces(scene, without)) {
-    if (told.below > 0 && told.copies === 0) doomed.push(place)
-  }
-  return doomed.sort((a, b) => a - b)
-}
-
-/** The placement groups that this node reports, each with its report. */
-function* reportedPlaces(
-  { reconciler: state, holders }: Pick<TallyScene, 'reconciler' | 'holders'>,
-  without: ReadonlySet<PeerId>,
-  nowMs = Number.POSITIVE_INFINITY
-): Generator<{ place: Place; value: SlotSummary; told: PlaceReport }> {
-  const doubtful = doubtfulPlaces(state)
-  for (const [place, value] of state.mine) {
-    const all = actingHolders(holders, value.slot, value.replicas)
-    const acting = onlyCounted(holders, all)
-    if (acting.length < all.length && !acting.includes(state.self) && all.includes(state.self)) continue
-    const told = !acting.includes(state.self)
-      ? reportSurplus(state, acting, { place, without, nowMs })
-      : doubtful.has(place)
-        ? reportDiverged(state, acting, { place, value, without, nowMs })
-        : reportInSync(state, acting, value, without)
-    if (told !== undefined) yield { place, value, told }
-  }
-}
-
-interface PlaceReport {
-  /** Under-replicated blocks of the slot, and their lowest replica count. */
-  below: number
-  copies: number
-  /** Whether the slot changed and was not compared with some holder since. */
-  unsure: boolean
-  /** Newly written, and probably also counted by the first holder. */
-  isEcho?: boolean
+  const lost = [...reportedPlaces(scene, without)].filter(({ below, copies }) => below > 0 && copies === 0)
+  return lost.map(({ place }) => place).sort((a, b) => a - b)
 }
 
 function emptyTally(): Tally {
@@ -174,87 +181,6 @@ function emptyTally(): Tally {
     rate: 0,
     waitMs: 0
   }
-}
-
-/** Placement groups that differ from a peer's, or have changed since the last comparison. Usually few. */
-function doubtfulPlaces({ peers }: Reconciler): Set<number> {
-  const places = new Set<number>()
-  for (const { differing, changed } of peers.values()) {
-    for (const place of differing.keys()) places.add(place)
-    for (const place of changed.keys()) places.add(place)
-  }
-  return places
-}
-
-/** All holders are in sync, so the first one reports. */
-function reportInSync(
-  { self }: Reconciler,
-  acting: readonly PeerId[],
-  { blocks, replicas }: SlotSummary,
-  without: ReadonlySet<PeerId>
-): PlaceReport | undefined {
-  if (acting[0] !== self) return undefined
-  const copies = acting.length - countIn(acting, without)
-  return { below: copies < replicas ? blocks : 0, copies, unsure: false }
-}
-
-function countIn(acting: readonly PeerId[], without: ReadonlySet<PeerId>): number {
-  return without.size === 0 ? 0 : acting.filter((id) => without.has(id)).length
-}
-
-/** Surplus replicas are reported only if no holder is known to have any block of the group. */
-function reportSurplus(
-  state: Reconciler,
-  acting: readonly PeerId[],
-  { place, without, nowMs }: { place: number; without: ReadonlySet<PeerId>; nowMs: number }
-): PlaceReport | undefined {
-  const settled = state.surplusPlaces.get(place)?.settled.size ?? 0
-  const has = (id: PeerId) => (state.peers.get(id)?.differing.get(place)?.blocks ?? 0) > 0
-  if (settled > 0 || acting.some(has)) return undefined
-  const { blocks, replicas } = state.mine.get(place) ?? { blocks: 0, replicas: 1 }
-  const copies = without.has(state.self) ? 0 : 1
-  // A hinted-handoff replica. The holders received the same write and will report any gap.
-  if (without.size === 0 && acting.length >= replicas && isFresh(state, place, nowMs)) {
-    return { below: 0, copies, unsure: true, isEcho: true }
-  }
-  // With N = 1 this replica suffices. Anti-entropy will show whether a holder has another.
-  return { below: copies < replicas ? blocks : 0, copies, unsure: true }
-}
-
-function reportDiverged(
-  state: Reconciler,
-  acting: readonly PeerId[],
-  of: { place: number; value: SlotSummary; without: ReadonlySet<PeerId>; nowMs: number }
-): PlaceReport | undefined {
-  const { place, without, nowMs } = of
-  const { blocks, replicas } = of.value
-  const known = acting.map((id) => (id === state.self ? blocks : blocksAt(state, id, place, blocks)))
-  const most = Math.max(...known)
-  if (acting[known.indexOf(most)] !== state.self) return undefined
-  const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)
-  const left = acting.filter((id) => !without.has(id))
-  const copies = left.filter(isWhole).length
-  const unsure = acting.some((id) => state.peers.get(id)?.changed.has(place))
-  if (copies >= replicas) return { below: 0, copies, unsure }
-  if (left.length >= replicas && isFresh(state, place, nowMs)) {
-    return { below: 0, copies, unsure: true, isEcho: known[0] === 0 }
-  }
-  // Blocks missing from the N-th best holder have fewer than N copies. If the counts are equal but the
-  // blocks or claims differ, at least one block is affected.
-  const those = known.filter((_, i) => !without.has(acting[i] as PeerId))
-  const nth = those.sort((a, b) => b - a)[replicas - 1] ?? 0
-  return { below: Math.max(1, most - nth), copies, unsure }
-}
-
-/** Whether the peer matched us for this placement group in the last anti-entropy round. */
-export function isInSync(state: Reconciler, id: PeerId, place: number): boolean {
-  return state.peers.get(id)?.differing.has(place) === false
-}
-
-/** A peer's block count for a slot: ours if in sync, else the count it reported, else 0. */
-function blocksAt(state: Reconciler, id: PeerId, place: number, ours: number): number {
-  if (isInSync(state, id, place)) return ours
-  return state.peers.get(id)?.differing.get(place)?.blocks ?? 0
 }
 
 function portion({ blocks, bytes }: Count, below: number): Count {

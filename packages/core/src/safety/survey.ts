@@ -1,6 +1,7 @@
 /**
  * Scatter-gather queries with a timeout: replica tallies, holders of given blocks, and blocks at risk. Nodes
- * that do not answer are reported as silent, and nothing is assumed about them.
+ * that do not answer are reported as silent, and nothing is assumed about them. In a verified survey, a node
+ * with doubtful counts answers twice: at once with its estimate, and again after a recount.
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
@@ -18,6 +19,15 @@ import {
 import { peerIdCodec } from '../membership/member.ts'
 import { fromPlace, type Place } from '../placement/place.ts'
 import { type AtRiskMessage, type AtRiskPage, PLACES_MAX, pageOf } from './at-risk.ts'
+import {
+  createRecounts,
+  onRecountAnswer,
+  RECOUNT_MS_MAX,
+  type RecountScene,
+  type Recounts,
+  recountDeadline,
+  recountTick
+} from './recount.ts'
 import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
 /** Survey timeout, ms. Above the p99 of a control round trip behind a stalled event loop. */
@@ -35,6 +45,12 @@ export const SURVEYS_MAX = 128
  * they never set it.
  */
 const AND_ENOUGH = 2 ** 40
+/** Token flag that requests a recount. Older nodes ignore it, and their estimate is their final answer. */
+const VERIFIED = 2 ** 41
+/** Token flag of an estimate that the result of a recount will follow. */
+const PROVISIONAL = 2 ** 42
+/** Additional time for that result, ms. A recount may have to wait for the previous one. */
+const FINAL_TIMEOUT_MS = 2 * RECOUNT_MS_MAX
 
 export const SURVEY_MESSAGES = {
   /** Requests a tally, treating the nodes in `without` as lost. */
@@ -54,7 +70,7 @@ type Answer = MessageOf<'tally' | 'inquired' | 'tell-doomed'>
 
 export type SurveyEvent =
   /** Local requests for the network's tally, or for the holders of some blocks. */
-  | { type: 'survey'; request: number; without?: readonly PeerId[] }
+  | { type: 'survey'; request: number; without?: readonly PeerId[]; verified?: boolean }
   | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
   /** Asks one node which blocks would have no holder left. Answered by `doomed`. */
   | { type: 'ask-doomed'; request: number; of: PeerId; without: readonly PeerId[]; from: Place }
@@ -73,7 +89,11 @@ interface Question {
   readonly by: Answer['type']
   readonly waiting: Set<PeerId>
   readonly answers: Map<PeerId, Answer>
-  readonly untilMs: number
+  /** Nodes whose answer is provisional. */
+  readonly recounting: Set<PeerId>
+  untilMs: number
+  /** The first timeout has passed, and only final answers are awaited. */
+  isExtended: boolean
   readonly end: (answers: ReadonlyMap<PeerId, Answer>, silent: PeerId[]) => SurveyAction
 }
 
@@ -89,6 +109,7 @@ export interface Surveys {
   readonly open: Map<number, Question>
   /** Peers' queries that are waiting for the store. */
   readonly lookups: StoreRequests<FromStore, undefined, SurveyAction>
+  readonly recounts: Recounts
 }
 
 /** The sources of this node's own answers, and the peers to query. */
@@ -101,7 +122,8 @@ export interface SurveyScene {
 }
 
 export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
-  return { self, open: new Map(), lookups: createStoreRequests(tokens) }
+  const lookups: Surveys['lookups'] = createStoreRequests(tokens)
+  return { self, open: new Map(), lookups, recounts: createRecounts(lookups.tokens) }
 }
 
 export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyEvent): SurveyAction[] {
@@ -118,11 +140,11 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
   }
   const without = checkLength(event.without ?? [], LIMITS.lossMembers, 'members lost')
   if (event.type === 'survey') {
-    const own = scene.tallyOf(without)
-    return ask(surveys, scene, others, {
-      ...{ by: 'tally', untilMs, message: { type: 'survey', without } },
+    const flags = AND_ENOUGH + (event.verified === true ? VERIFIED : 0)
+    return ask(surveys, scene, [...others, surveys.self], {
+      ...{ by: 'tally', untilMs, flags, message: { type: 'survey', without } },
       end: (answers, silent) => {
-        const tally = addTallies([own, ...[...answers.values()].map((one) => one.tally)])
+        const tally = addTallies([...answers.values()].map((one) => one.tally))
         return { type: 'surveyed', request, tally, silent }
       }
     })
@@ -157,17 +179,19 @@ function ask<K extends Answer['type']>(
   question: {
     by: K
     untilMs: number
+    flags?: number
     message: WithoutToken<MessageOf<'survey' | 'inquiry' | 'ask-doomed'>>
     end: (answers: ReadonlyMap<PeerId, MessageOf<K>>, silent: PeerId[]) => SurveyAction
   }
 ): SurveyAction[] {
   const { self, open, lookups } = surveys
-  const { message: asked, by, untilMs } = question
+  const { message: asked, by, untilMs, flags = 0 } = question
   const end = question.end as Question['end'] // `by` admits only answers of this type
   if (open.size >= SURVEYS_MAX) return [end(new Map(), [...members])]
-  const token = lookups.tokens.next++ + (asked.type === 'survey' ? AND_ENOUGH : 0)
+  const token = lookups.tokens.next++ + flags
   const message = { ...asked, token } as Message
-  open.set(token, { by, waiting: new Set(members), answers: new Map(), untilMs, end })
+  const progress = { waiting: new Set(members), recounting: new Set<PeerId>(), isExtended: false }
+  open.set(token, { by, ...progress, answers: new Map(), untilMs, end })
   const actions = members.flatMap((to): SurveyAction[] =>
     to === self ? onSurveyMessage(surveys, scene, self, message) : [{ type: 'send', to, message }]
   )
@@ -186,8 +210,13 @@ export function onSurveyMessage(
   if (message.type === 'survey') {
     const all = scene.tallyOf(message.without)
     const tally = token >= AND_ENOUGH ? all : { ...all, enough: [] }
-    return sendAnswer(surveys, from, { type: 'tally', token, tally })
+    const isDoubtful = tally.short.length > 0 || tally.unconfirmed.blocks > 0
+    const { requests } = surveys.recounts
+    const recounts = token >= VERIFIED && token < PROVISIONAL && isDoubtful && requests.length < SURVEYS_MAX
+    if (recounts) requests.push({ from, token, without: message.without })
+    return sendAnswer(surveys, from, { type: 'tally', token: token + (recounts ? PROVISIONAL : 0), tally })
   }
+  if (message.type === 'inquired') onRecountAnswer(surveys.recounts, from, message)
   if (message.type !== 'inquiry' && message.type !== 'ask-doomed') return onAnswer(surveys, from, message)
   if (lookups.open.size >= SURVEYS_MAX && from !== self) return []
   if (message.type === 'inquiry') {
@@ -223,27 +252,55 @@ function sendAnswer(surveys: Surveys, to: PeerId, message: Answer): SurveyAction
 }
 
 function onAnswer(surveys: Surveys, from: PeerId, answer: Answer): SurveyAction[] {
-  const question = surveys.open.get(answer.token)
-  if (question?.by !== answer.type || !question.waiting.delete(from)) return []
+  const isProvisional = answer.token >= PROVISIONAL
+  const token = answer.token - (isProvisional ? PROVISIONAL : 0)
+  const question = surveys.open.get(token)
+  if (question?.by !== answer.type) return []
+  if (!question.waiting.delete(from) && (isProvisional || !question.recounting.delete(from))) return []
+  if (isProvisional) question.recounting.add(from)
   question.answers.set(from, answer)
-  return finish(surveys, answer.token, false)
+  return finish(surveys, token, false)
+}
+
+/** Advances the recount, and sends the final answers that it yields. */
+export function answerRecounts(surveys: Surveys, scene: RecountScene, nowMs: number): SurveyAction[] {
+  return recountTick(surveys.recounts, scene, nowMs).flatMap((action) => {
+    if (action.type !== 'recounted') return [action]
+    return sendAnswer(surveys, action.to, { type: 'tally', token: action.token, tally: action.tally })
+  })
+}
+
+/** A node that died or left during its recount counts as silent. */
+export function surveysForget(surveys: Surveys, peer: PeerId): SurveyAction[] {
+  return [...surveys.open].flatMap(([token, { recounting, waiting }]) => {
+    if (!recounting.delete(peer)) return []
+    waiting.add(peer)
+    return finish(surveys, token, false)
+  })
 }
 
 /** Finishes the surveys that have timed out. */
 export function surveysTick(surveys: Surveys, nowMs: number): SurveyAction[] {
   const late = [...surveys.open].filter(([, { untilMs }]) => untilMs <= nowMs)
-  return late.flatMap(([token]) => finish(surveys, token, true))
+  return late.flatMap(([token, question]) => {
+    if (question.isExtended || question.recounting.size === 0) return finish(surveys, token, true)
+    question.isExtended = true
+    question.untilMs += FINAL_TIMEOUT_MS
+    return []
+  })
 }
 
-export function surveysDeadline({ open }: Surveys): number {
-  return Math.min(Number.POSITIVE_INFINITY, ...[...open.values()].map(({ untilMs }) => untilMs))
+export function surveysDeadline({ open, recounts }: Surveys): number {
+  return Math.min(recountDeadline(recounts), ...[...open.values()].map(({ untilMs }) => untilMs))
 }
 
 function finish({ open }: Surveys, token: number, late: boolean): SurveyAction[] {
   const question = open.get(token)
-  if (question === undefined || (question.waiting.size > 0 && !late)) return []
+  if (question === undefined) return []
+  const { waiting, recounting, isExtended } = question
+  if (!late && (recounting.size > 0 || (waiting.size > 0 && !isExtended))) return []
   open.delete(token)
-  return [question.end(question.answers, [...question.waiting])]
+  return [question.end(question.answers, [...waiting, ...recounting])]
 }
 
 function holdersOf(

@@ -62,42 +62,19 @@ safety('no replica counts before anti-entropy has confirmed it', () => {
   assert.is(peerOf((three[0] as Node).state, peer(1)).changed.size, 1)
 })
 
-safety('a new block is under-replicated if no other holder has it after three seconds', () => {
+safety('new blocks that every holder reports are counted once after a recount finds them sound', () => {
   const three = group(3)
-  const keys = [1, 2, 3].map((i) => ({ key: keyIn(5, i) }))
-  for (const one of three) keep(one, keys.slice(0, 1))
   compareFor(three, 20_000)
-  keep(three[0] as Node, keys, 20_000)
-  compareFor(three, 1_000, { fetch: false, fromMs: 20_000 })
-  const at = (nowMs: number) => addTallies(three.map((one) => tallyOf(one, undefined, nowMs)))
-  assert.equal([at(22_999).short, at(22_999).unconfirmed.blocks], [[], 3])
-  assert.is(at(23_000).short[0]?.blocks, 2)
-  become((three[0] as Node).holders, 1, { state: 'dead' })
-  onView((three[0] as Node).state, (three[0] as Node).holders)
-  assert.ok(at(21_000).short.length > 0, 'a member died: nothing is excused')
+  const keys = Array.from({ length: 50 }, (_, i) => ({ key: keyIn(8 * i) }))
+  for (const one of three) keep(one, keys, 20_000)
+  assert.equal(sumOf(three).short, [{ copies: 1, blocks: 150, bytes: 150_000 }], 'the estimate')
+  const sample = { places: new Map(), copiesMin: Number.POSITIVE_INFINITY }
+  const tallies = three.map(({ id, state, holders }) =>
+    tally({ reconciler: state, holders, fetches: createFetches(id, CONFIG) }, { nowMs: 21_000, sample })
+  )
+  const { blocks, short } = addTallies(tallies)
+  assert.equal([blocks, short], [50, []])
 })
-
-safety(
-  'thousands of new blocks are counted once, and under-replicated only where a holder lacks them',
-  () => {
-    const keys = Array.from({ length: 8_000 }, (_, i) => ({ key: keyIn(8 * i) }))
-    for (const lacking of [0, 50]) {
-      const three = group(3)
-      const at = (nowMs: number) => addTallies(three.map((one) => tallyOf(one, undefined, nowMs)))
-      compareFor(three, 20_000)
-      for (const [i, one] of three.entries()) keep(one, keys.slice(i === 2 ? lacking : 0), 20_000)
-      const waiting = at(30_000)
-      assert.equal(waiting.short, [], 'a loaded machine has not come to compare them')
-      assert.ok(
-        waiting.unconfirmed.blocks > 0 && waiting.blocks <= 8_000 && waiting.blocks >= 8_000 - lacking
-      )
-      assert.is(at(60_000).short.length, 1, 'what is never compared is not taken for safe')
-      compareFor(three, 5_000, { fetch: false, fromMs: 30_000 })
-      const { blocks, short } = at(35_000)
-      assert.equal([blocks, short[0]?.blocks ?? 0], [8_000, lacking])
-    }
-  }
-)
 
 safety('after a partition, blocks are not healthy until the holders on the other side have them', () => {
   const five = group(5)

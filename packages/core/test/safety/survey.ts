@@ -13,6 +13,7 @@ import {
   type SurveyScene,
   startSurvey,
   surveysDeadline,
+  surveysForget,
   surveysTick
 } from '../../src/safety/survey.ts'
 import { keyIn, peer } from '../support/data.ts'
@@ -182,6 +183,35 @@ survey('fully replicated counts are sent only to nodes that request them', () =>
   }
   assert.equal(answerTo(sent.message.token), [{ copies: 1, blocks: 5, bytes: 0 }])
   assert.equal(answerTo(1), [], 'as older members ask')
+})
+
+/** A verified survey by a sound node. Peer 1 has a shortage and recounts; peer 2 runs an older release. */
+function recounting() {
+  const surveys = createSurveys(peer(0))
+  const [sent] = startSurvey(surveys, sceneOf(1, [peer(1), peer(2)]), { ...askFor(7), verified: true })
+  if (sent?.type !== 'send') throw new Error('no survey was sent')
+  const short = [{ copies: 1, blocks: 5, bytes: 0 }]
+  const doubtful = { ...sceneOf(0), tallyOf: () => ({ ...tallyOf(10), short }) }
+  const [estimate] = onSurveyMessage(createSurveys(peer(1)), doubtful, peer(0), sent.message)
+  if (estimate?.type !== 'send') throw new Error('no estimate was sent')
+  assert.equal(onSurveyMessage(surveys, sceneOf(0), peer(1), estimate.message), [])
+  assert.equal(tell(surveys, 2, sent.message.token, 100), [])
+  assert.equal(surveysTick(surveys, SURVEY_TIMEOUT_MS), [])
+  return { surveys, token: sent.message.token }
+}
+
+const outcomeOf = ([action]: SurveyAction[]) =>
+  action?.type === 'surveyed' && [action.tally.blocks, action.tally.short.length, action.silent]
+
+survey('the result of a recount replaces the estimate, also after the first timeout', () => {
+  const { surveys, token } = recounting()
+  assert.equal(outcomeOf(tell(surveys, 1, token, 20)), [121, 0, []])
+})
+
+survey('a node that dies or never finishes its recount is silent, and its estimate stands', () => {
+  const { surveys } = recounting()
+  assert.equal(outcomeOf(surveysTick(surveys, surveysDeadline(surveys))), [111, 1, [peer(1)]])
+  assert.equal(outcomeOf(surveysForget(recounting().surveys, peer(1))), [111, 1, [peer(1)]])
 })
 
 survey.run()

@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
-import { members, type PeerId, safeInMs, type Tally, takersIn } from '@cairn/core'
+import { members, type PeerId, safeInMs, type Tally } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
@@ -78,7 +78,7 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
 
 type Surveyed = CoreAnswer & { type: 'surveyed' }
 
-/** Time for anti-entropy to confirm new writes, ms. Longer than core's FRESH_MS. */
+/** Time for anti-entropy to confirm new writes, ms. Idle nodes take 1.4 s. */
 const COMPARED_MS = 3_250
 /** Additional time per local block, because large differences are exchanged in pages. */
 const COMPARED_MS_PER_BLOCK = 0.5
@@ -89,14 +89,11 @@ const WRITING_MS = 30_000
 const AGAIN_MS = 250
 
 /**
- * New writes look under-replicated until anti-entropy has confirmed them. The survey is therefore repeated
- * for a limited time while there are unconfirmed blocks and no other sign of a shortage: no repair queue, no
- * dead node awaiting replacement, and enough nodes with free space. Under continuous writes it returns at
- * once and reports them as unconfirmed.
+ * Until anti-entropy has compared new writes, a block may be counted twice or not at all. A survey without a
+ * shortage is therefore repeated for a limited time while there are unconfirmed blocks. Under continuous
+ * writes it returns at once.
  */
 function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
-  /** Whether the shortage outlasted the wait. The next caller then does not wait. */
-  let isShort = false
   /** End of the assumed continuous write load, ms. */
   let writingUntilMs = 0
   return async () => {
@@ -106,24 +103,12 @@ function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
       const answer = await survey(shell)
       const { short, unconfirmed } = answer.tally
       const nowMs = performance.now()
-      if (short.length === 0) {
-        isShort = false
-        if (unconfirmed.blocks === 0 || nowMs < writingUntilMs || hasShortage(shell, answer)) return answer
-        if (nowMs >= untilMs) writingUntilMs = nowMs + WRITING_MS
-      } else {
-        if (isShort || hasShortage(shell, answer)) return answer
-        if (nowMs >= untilMs) isShort = true
-      }
-      if (nowMs >= untilMs) return answer
+      if (short.length + answer.silent.length > 0 || unconfirmed.blocks === 0) return answer
+      if (nowMs >= untilMs) writingUntilMs = nowMs + WRITING_MS
+      if (nowMs < writingUntilMs) return answer
       await wait(AGAIN_MS)
     }
   }
-}
-
-/** Whether anything besides anti-entropy differences indicates a shortage. */
-function hasShortage({ core: { holders }, network }: StatusDeps, { tally, silent }: Surveyed): boolean {
-  const { wanted, waitMs } = tally
-  return wanted > 0 || waitMs > 0 || silent.length > 0 || takersIn(holders).length < network.replicas
 }
 
 function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {

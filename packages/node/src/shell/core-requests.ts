@@ -12,7 +12,7 @@ const TRIES_MAX = 3
 let nextRequest = 1
 
 type Question =
-  | { type: 'survey'; without?: readonly PeerId[] }
+  | { type: 'survey'; verified: true; without?: readonly PeerId[] }
   | { type: 'inquire'; keys: BlockKey[] }
   | Omit<Extract<CoreEvent, { type: 'ask-doomed' }>, 'request'>
   | Omit<Extract<AuditEvent, { type: 'challenge' }>, 'request'>
@@ -37,13 +37,17 @@ export async function inquire(
   return answer
 }
 
-/** Aggregates all nodes' reports; with `without`, as if those nodes were lost. Retries silent nodes. */
+/** Aggregates all nodes' verified counts; with `without`, as if those nodes were lost. Retries silent nodes. */
 export async function survey(
   shell: CoreRequestsDeps,
   without?: readonly PeerId[]
 ): Promise<CoreAnswer & { type: 'surveyed' }> {
   shell.expediteSummaries()
-  const answer = await askAgain(shell, { type: 'survey', ...(without === undefined ? {} : { without }) })
+  const answer = await askAgain(shell, {
+    type: 'survey',
+    verified: true,
+    ...(without === undefined ? {} : { without })
+  })
   if (answer.type !== 'surveyed') throw new TypeError('unexpected result type for a survey')
   return answer
 }

@@ -4,7 +4,7 @@ import type { Block } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
-import { mute } from '../support/liars.ts'
+import { discards, mute } from '../support/liars.ts'
 import { blocksOf, eventsOf, eventually, openNodes, uploadOn } from '../support/nodes.ts'
 import { until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -60,6 +60,46 @@ safety(
       for (const node of net.nodes) await eventually(() => isTold(node), 'all that was put is counted')
     }
     assert.equal(said, [])
+  })
+)
+
+safety(
+  'under continuous writes and deletes, status is healthy until a node stops storing',
+  scoped(async (use) => {
+    const net = use(await openNodes(2))
+    let isStoring = true
+    await net.addLiar(discards(() => !isStoring))
+    await net.gathered()
+    await net.at(0).buckets.create('b')
+    let isWriting = true
+    let writes = 0
+    const write = async (node: CairnNode): Promise<void> => {
+      while (isWriting) {
+        const [{ cid, bytes }] = blocksOf(1, 3_000) as [Block]
+        const object = { cid, size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
+        if (isStoring) await node.buckets.change('b', [{ key: `${writes % 10}`, object, bytes }])
+        await uploadOn(node).put(blocksOf(1, writes++ % 20 === 0 ? 700_000 : 100))
+        await node.gc({ now: true })
+      }
+    }
+    const writing = Promise.all([write(net.at(0)), write(net.at(1))])
+    const verdicts = async () => {
+      const all = await Promise.all(net.nodes.map((node) => node.status()))
+      return all.map(({ verdict, reason }) => (verdict === 'healthy' ? verdict : `${verdict}: ${reason}`))
+    }
+    try {
+      for (let i = 0; i < 8; i++) {
+        const before = writes
+        await until(() => writes > before + 2, 'the writes go on')
+        assert.equal(await verdicts(), ['healthy', 'healthy', 'healthy'])
+      }
+      isStoring = false
+      await eventually(async () => !(await verdicts()).includes('healthy'), 'the missing copies are reported')
+      for (const one of await verdicts()) assert.match(one, /^under-replicated: .* fewer than 3 copies/)
+    } finally {
+      isWriting = false
+      await writing
+    }
   })
 )
 

@@ -55,6 +55,18 @@ async function proveAnything(
   shell.dispatch({ type: 'proved', token: action.token, digests })
 }
 
+/** Acknowledges uploads and repairs without storing them, while `isDiscarding` holds. */
+export function discards(isDiscarding: () => boolean): FaultHooks {
+  let put: Shell['store']['put'] | undefined
+  return {
+    perform(shell, action) {
+      put ??= shell.store.put
+      shell.store.put = isDiscarding() ? async () => {} : put
+      perform(shell, action)
+    }
+  }
+}
+
 /** Takes part normally, but reports none of its blocks while it is mute. */
 export function mute(deeds: Deeds, isMute: () => boolean): FaultHooks {
   return {

@@ -213,7 +213,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'status counts holders that lack the block',
     seed: 4,
-    file: 'core/src/safety/replica-count.ts',
+    file: 'core/src/safety/place-reports.ts',
     find: 'const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)',
     put: 'const isWhole = (_id: PeerId) => true'
   },

@@ -1,0 +1,281 @@
+/**
+ * Recount of suspect places from the stores. Under load the holders' summaries are seconds apart, so a
+ * difference between them does not show a missing replica. Each pass lists the places here and asks the other
+ * holders for the keys. A block is under-replicated if it is still claimed after they have answered without
+ * it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot extend it.
+ */
+import type { Listed } from '../anti-entropy/messages.ts'
+import { bitAt } from '../base/bitset.ts'
+import type { BlockKey, PeerId } from '../base/block.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { Tokens } from '../base/store-requests.ts'
+import { writeOrder } from '../placement/holders.ts'
+import type { Place } from '../placement/place.ts'
+import type { Writes } from '../transfer/write.ts'
+import type { PlaceReport } from './place-reports.ts'
+import { type Sample, type SampledBlock, type Tally, type TallyScene, tally } from './replica-count.ts'
+import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, selectSuspects } from './sampling.ts'
+
+/** Time for a write to reach all its holders, ms. On a loaded machine 99 % took 0.2 s, and the slowest 3.6 s. */
+export const DELIVERY_MS = 5_000
+/** Wait for the answers of one pass, ms. Later ones count in the next. */
+const PASS_TIMEOUT_MS = 1_000
+/** Pause per inquiry to one node, ms. It answers 32 requests a second, including those of anti-entropy. */
+const PAUSE_MS = 125
+/** Limit on a recount, ms. If the store has not been listed by then, the estimate is the answer. */
+export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
+
+type Lists = readonly (readonly (Listed & { replicas: number })[])[]
+
+export interface RecountScene extends TallyScene {
+  writes: Writes
+}
+
+/** A verified survey that awaits its final answer. */
+interface Request {
+  from: PeerId
+  token: number
+  without: readonly PeerId[]
+}
+
+type RecountAction =
+  | { type: 'send'; to: PeerId; message: { type: 'inquiry'; token: number; keys: BlockKey[] } }
+  | { type: 'list-slots'; token: number; slots: { slot: number; after: undefined }[]; limit: number }
+  | { type: 'recounted'; to: PeerId; token: number; tally: Tally }
+
+interface Block extends SampledBlock {
+  readonly key: BlockKey
+  readonly suspect: PlaceReport
+  /** The latest time at which it can have been written. */
+  readonly writtenMs: number
+  /** The nodes that may have it, and those of them that have not answered. */
+  readonly targets: readonly PeerId[]
+  readonly unanswered: Set<PeerId>
+}
+
+interface Recount {
+  readonly requests: readonly Request[]
+  readonly selection: Selection
+  readonly view: number
+  readonly startedMs: number
+  /** Undefined until the first listing. */
+  blocks: Block[] | undefined
+  readonly inquiries: Map<number, { to: PeerId; blocks: readonly Block[] }>
+  step:
+    | { type: 'listing'; token: number; suspects: readonly PlaceReport[]; lists?: Lists }
+    | { type: 'inquiring'; tokens: readonly number[]; untilMs: number }
+    | { type: 'pausing' }
+  /** When the last pass began to inquire. */
+  inquiredMs: number
+}
+
+export interface Recounts {
+  readonly tokens: Tokens
+  /** Requests for the next recount. The running one may have read the stores before they arrived. */
+  requests: Request[]
+  running: Recount | undefined
+  /** The earliest time of the next inquiries. */
+  resumeMs: number
+  /** `writtenMs` of the blocks that the last recount found short, so that the next need not wait for them. */
+  short: Map<BlockKey, number>
+  /** The nodes that never answered the last recount. The next waits only one pass for them. */
+  silent: Set<PeerId>
+}
+
+export function createRecounts(tokens: Tokens): Recounts {
+  return { tokens, requests: [], running: undefined, resumeMs: 0, short: new Map(), silent: new Set() }
+}
+
+export function onRecountListed(
+  { running }: Recounts,
+  { token, lists }: { token: number; lists: Lists }
+): void {
+  if (running?.step.type === 'listing' && running.step.token === token) running.step.lists = lists
+}
+
+export function onRecountAnswer(
+  { running }: Recounts,
+  from: PeerId,
+  { token, held }: { token: number; held: Uint8Array }
+): void {
+  const inquiry = running?.inquiries.get(token)
+  if (inquiry?.to !== from) return
+  running?.inquiries.delete(token)
+  for (const [i, { holders, unanswered }] of inquiry.blocks.entries()) {
+    unanswered.delete(from)
+    if (bitAt(held, i)) holders.add(from)
+  }
+}
+
+export function recountDeadline({ running, requests, resumeMs }: Recounts): number {
+  if (running === undefined) return requests.length > 0 ? resumeMs : Number.POSITIVE_INFINITY
+  const { step, startedMs } = running
+  if (step.type === 'listing') return startedMs + RECOUNT_MS_MAX
+  return step.type === 'inquiring' ? step.untilMs : resumeMs
+}
+
+export function recountTick(state: Recounts, scene: RecountScene, nowMs: number): RecountAction[] {
+  if (state.running !== undefined && state.running.view !== scene.holders.version) {
+    state.requests = [...state.running.requests, ...state.requests] // the holders have changed
+    state.running = undefined
+  }
+  const { running } = state
+  if (running === undefined) {
+    return state.requests.length > 0 && nowMs >= state.resumeMs ? start(state, scene, nowMs) : []
+  }
+  const { step } = running
+  if (step.type === 'pausing') return nowMs < state.resumeMs ? [] : inquire(state, running, scene, nowMs)
+  if (step.type === 'inquiring') {
+    if (nowMs < step.untilMs && step.tokens.some((token) => running.inquiries.has(token))) return []
+    const suspects = new Set(lacking(running).map(({ suspect }) => suspect))
+    return suspects.size === 0 ? conclude(state, running, scene, nowMs) : list(state, running, [...suspects])
+  }
+  if (step.lists === undefined) {
+    return nowMs < running.startedMs + RECOUNT_MS_MAX ? [] : conclude(state, running, scene, nowMs)
+  }
+  const { lists } = step
+  const claimed = step.suspects.map((suspect, i) => {
+    return { suspect, listed: (lists[i] ?? []).filter(({ replicas }) => replicas === suspect.value.replicas) }
+  })
+  if (running.blocks === undefined) {
+    running.blocks = claimed.flatMap((one) => blocksOf(state, scene, one, nowMs))
+    return inquire(state, running, scene, nowMs)
+  }
+  const keys = new Set(claimed.flatMap(({ listed }) => listed.map(({ key }) => key)))
+  running.blocks = running.blocks.filter((block) => !isLacking(block) || keys.has(block.key))
+  if (isDecided(state, running)) return conclude(state, running, scene, nowMs)
+  running.step = { type: 'pausing' }
+  return recountTick(state, scene, nowMs)
+}
+
+function start(state: Recounts, scene: RecountScene, nowMs: number): RecountAction[] {
+  const selection = selectSuspects(scene, nowMs)
+  const recount: Recount = {
+    ...{ requests: state.requests, selection, view: scene.holders.version, startedMs: nowMs },
+    ...{ blocks: undefined, inquiries: new Map(), step: { type: 'pausing' }, inquiredMs: nowMs }
+  }
+  state.requests = []
+  state.running = recount
+  const { suspects } = selection
+  if (suspects.length > 0) return list(state, recount, suspects)
+  recount.blocks = []
+  return conclude(state, recount, scene, nowMs)
+}
+
+function list({ tokens }: Recounts, recount: Recount, suspects: readonly PlaceReport[]): RecountAction[] {
+  const token = tokens.next++
+  recount.step = { type: 'listing', token, suspects }
+  const slots = suspects.map(({ value: { slot } }) => ({ slot, after: undefined }))
+  return [{ type: 'list-slots', token, slots, limit: SAMPLE_BLOCKS_MAX }]
+}
+
+/** The blocks to look up, except those of a write through this node that is not yet acknowledged. */
+function blocksOf(
+  { short }: Recounts,
+  { reconciler: { self }, holders, writes }: RecountScene,
+  { suspect, listed }: { suspect: PlaceReport; listed: readonly Listed[] },
+  nowMs: number
+): Block[] {
+  const { value, acting } = suspect
+  const bytes = listed.reduce((sum, { size }) => sum + size, 0)
+  const changedMs = listed.length === value.blocks && bytes === value.bytes ? suspect.changedMs : nowMs
+  // A fallback's replica counts until there has been time to hand it off.
+  const fallbacks = changedMs === undefined ? [] : writeOrder(holders, value.slot, value.replicas)
+  const targets = [...new Set([...acting, ...fallbacks.slice(0, 2 * value.replicas)])].filter(
+    (id) => id !== self
+  )
+  const puts = [...writes.puts.values()].filter(({ settled }) => !settled)
+  return listed
+    .filter(({ key }) => !puts.some(({ blocks }) => blocks.get(key)?.bytes))
+    .map(({ key, size }) => {
+      const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
+      return {
+        key,
+        size,
+        suspect,
+        writtenMs,
+        targets,
+        unanswered: new Set(targets),
+        holders: new Set([self])
+      }
+    })
+}
+
+function isLacking({ holders, suspect: { acting, value } }: Block): boolean {
+  return holders.size < Math.min(acting.length, value.replicas)
+}
+
+function lacking({ blocks = [] }: Recount): Block[] {
+  return blocks.filter(isLacking)
+}
+
+function inquire(state: Recounts, recount: Recount, scene: RecountScene, nowMs: number): RecountAction[] {
+  const questions = lacking(recount).flatMap((block) => {
+    return block.targets.filter((to) => !block.holders.has(to)).map((to) => ({ to, block }))
+  })
+  if (questions.length === 0) return conclude(state, recount, scene, nowMs)
+  const byPeer = new Map<PeerId, Block[]>()
+  for (const { to, block } of questions)
+    if (byPeer.get(to)?.push(block) === undefined) byPeer.set(to, [block])
+  const actions: RecountAction[] = []
+  const tokens: number[] = []
+  for (const [to, all] of byPeer) {
+    for (let i = 0; i < all.length; i += LIMITS.inquiryKeys) {
+      const blocks = all.slice(i, i + LIMITS.inquiryKeys)
+      const token = state.tokens.next++
+      tokens.push(token)
+      recount.inquiries.set(token, { to, blocks })
+      actions.push({
+        type: 'send',
+        to,
+        message: { type: 'inquiry', token, keys: blocks.map(({ key }) => key) }
+      })
+      state.resumeMs = Math.max(state.resumeMs, nowMs + PAUSE_MS * (2 + i / LIMITS.inquiryKeys))
+    }
+  }
+  recount.inquiredMs = nowMs
+  recount.step = { type: 'inquiring', tokens, untilMs: nowMs + PASS_TIMEOUT_MS }
+  return actions
+}
+
+/** Whether no block that may still arrive has fewer replicas than one that is known to lack some. */
+function isDecided({ silent }: Recounts, recount: Recount): boolean {
+  const { inquiredMs, startedMs } = recount
+  const isConfirmed = ({ writtenMs, unanswered }: Block): boolean =>
+    inquiredMs >= writtenMs + DELIVERY_MS &&
+    (inquiredMs >= startedMs + DELIVERY_MS || [...unanswered].every((id) => silent.has(id)))
+  const blocks = lacking(recount)
+  return fewestCopies(blocks) >= fewestCopies(blocks.filter(isConfirmed))
+}
+
+function fewestCopies(blocks: readonly Block[]): number {
+  return blocks.reduce((least, { holders }) => Math.min(least, holders.size), Number.POSITIVE_INFINITY)
+}
+
+function conclude(state: Recounts, recount: Recount, scene: RecountScene, nowMs: number): RecountAction[] {
+  const short = lacking(recount)
+  state.running = undefined
+  state.resumeMs = Math.max(state.resumeMs, nowMs + PAUSE_MS)
+  state.short = new Map(short.map(({ key, writtenMs }) => [key, writtenMs]))
+  state.silent = new Set(short.flatMap(({ unanswered }) => [...unanswered]))
+  const sample = sampleOf(recount, scene.reconciler.self)
+  const tallies = new Map<string, Tally>()
+  return recount.requests.map(({ from, token, without }) => {
+    const own = tallies.get(without.join()) ?? tally(scene, { nowMs, without: new Set(without), sample })
+    tallies.set(without.join(), own)
+    return { type: 'recounted', to: from, token, tally: own }
+  })
+}
+
+function sampleOf({ selection, blocks }: Recount, self: PeerId): Sample | undefined {
+  if (blocks === undefined) return undefined
+  const places = new Map(selection.suspects.map(({ place }): [Place, Block[]] => [place, []]))
+  for (const block of blocks) places.get(block.suspect.place)?.push(block)
+  const shortages = [...places.values()].map((some) => fewestCopies(some.filter(isLacking)))
+  // An observer adds only the lacking blocks of which it is the first holder. The reporter may not have them.
+  const isFirst = ({ holders, suspect }: Block) => suspect.acting.find((id) => holders.has(id)) === self
+  for (const { place, role } of selection.suspects) {
+    if (role === 'observer') places.set(place, places.get(place)?.filter(isLacking).filter(isFirst) ?? [])
+  }
+  return { places, copiesMin: copiesAssumed(selection, shortages.filter(Number.isFinite)) }
+}

@@ -1,0 +1,50 @@
+/** Choice of the suspect places that a recount reads, and the conclusion for those that it does not read. */
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { type PlaceReport, reportedPlaces } from './place-reports.ts'
+import type { TallyScene } from './replica-count.ts'
+
+/** Blocks per recount: four inquiries to each holder. */
+export const SAMPLE_BLOCKS_MAX = 4 * LIMITS.inquiryKeys
+
+export interface Selection {
+  suspects: PlaceReport[]
+  /** More unread places differ than the recent writes can explain, as during a repair. */
+  isUnexplained: boolean
+}
+
+/**
+ * Half of the sample goes to the places that did not change recently, fewest replicas first. A real shortage
+ * is among them once its writes have aged, however many new writes there are. The other half is spread evenly.
+ */
+export function selectSuspects(scene: TallyScene, nowMs: number): Selection {
+  const scatter = ({ place }: PlaceReport): number => Math.imul(place ^ nowMs, 0x9e3779b1) >>> 0
+  const all = [...reportedPlaces(scene, new Set(), nowMs)].filter(({ isSuspect }) => isSuspect)
+  all.sort((a, b) => scatter(a) - scatter(b))
+  const old = all.filter(({ changedMs }) => changedMs === undefined).sort((a, b) => a.copies - b.copies)
+  const chosen = new Set<PlaceReport>()
+  let blocks = 0
+  const choose = (suspects: readonly PlaceReport[], blocksMax: number): void => {
+    for (const one of suspects) {
+      if (chosen.has(one) || blocks + one.value.blocks > blocksMax) continue
+      chosen.add(one)
+      blocks += one.value.blocks
+    }
+  }
+  choose(old, SAMPLE_BLOCKS_MAX / 2)
+  choose(all, SAMPLE_BLOCKS_MAX)
+  // A place also differs while a peer has summarised a change and this node has not.
+  const unread = old.filter((one) => !chosen.has(one)).length
+  return { suspects: [...chosen], isUnexplained: unread > scene.reconciler.recent.size }
+}
+
+/**
+ * The fewest replicas to assume for the suspects that were not read.
+ * @param shortages for each place of the sample that lacks replicas, the lowest count
+ */
+export function copiesAssumed({ suspects, isUnexplained }: Selection, shortages: readonly number[]): number {
+  if (2 * shortages.length > suspects.length) return Math.min(...shortages)
+  if (!isUnexplained) return Number.POSITIVE_INFINITY
+  return suspects.length === 0
+    ? 0
+    : Math.min(...suspects.map(({ value }) => value.replicas - 1), ...shortages)
+}
