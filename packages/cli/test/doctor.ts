@@ -1,7 +1,9 @@
 import type { DiskStatus, Outlook } from '@cairn/blocks'
+import type { PeerInfo } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { machineChecks } from '../src/commands/doctor-checks.ts'
+import { machineChecks, networkChecks } from '../src/commands/doctor-checks.ts'
+import { nodeToForget } from '../src/commands/forget.ts'
 
 const doctor = suite('doctor')
 
@@ -47,6 +49,31 @@ doctor('each disk is judged by its state and its usage', () => {
   assert.is(of({ state: 'drained', capacity: 0 }), 'ok disk /a is drained')
   assert.match(of({ state: 'read-only' }), /^fault disk \/a is read-only/)
   assert.is(of({ state: 'missing', problem: '/a is not mounted' }), 'fault /a is not mounted')
+})
+
+const peersOf = (...texts: string[]) =>
+  texts.map((text, i) => ({
+    id: `id${i}`,
+    name: text.split(' ')[0],
+    state: text.split(' ')[1]
+  })) as PeerInfo[]
+
+doctor('a dead node and missing copies are faults, and a node that left is not', () => {
+  const faults = (peers: PeerInfo[], verdict: 'healthy' | 'lost' = 'healthy') =>
+    networkChecks(peers, { verdict, reason: 'why' }).flatMap(({ ok, message }) => (ok ? [] : [message]))
+  assert.equal(faults(peersOf('attic alive', 'cellar left')), [])
+  assert.equal(faults(peersOf('attic alive'), 'lost'), ['status LOST: why'])
+  assert.match(
+    faults(peersOf('cellar alive', 'cellar dead')).join(),
+    /^node cellar is offline: .* forget cellar$/
+  )
+  assert.match(faults(peersOf('cellar dead', 'cellar dead')).join(), /forget id0,.*forget id1$/)
+})
+
+doctor('forget picks the dead one of the nodes with a name, and never guesses between two', () => {
+  assert.is(nodeToForget('cellar', peersOf('cellar alive', 'cellar left', 'cellar dead')).id, 'id2')
+  assert.throws(() => nodeToForget('cellar', peersOf('cellar dead', 'cellar dead')), /2 nodes are called/)
+  assert.throws(() => nodeToForget('attic', peersOf('cellar dead')), /no node is called/)
 })
 
 doctor.run()

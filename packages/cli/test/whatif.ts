@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drain, forcedText } from '../src/commands/leave.ts'
 import { belowText } from '../src/commands/status.ts'
-import { losses, singleLosses, whatIfText } from '../src/commands/whatif.ts'
+import { conclusions, losses, resultText, singleLosses, whatIfText } from '../src/commands/whatif.ts'
 
 const CID = 'bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtqtz5rsuppjorxsa'
 const SAFETY: Safety = {
@@ -70,6 +70,21 @@ whatif('by default each online node is tested alone, and each zone with several 
     ['fox', 'owl', 'elk', 'id5', 'zone:attic']
   )
   assert.is(alone[0]?.what, 'node:id1')
+})
+
+whatif('the outcome of each loss and the reason for the exit code are given in words', () => {
+  const short = { ...SAFETY, lose: 'fox', verdict: 'under-replicated', byCopies: [0, 0, 10, 0] } as const
+  assert.is(resultText(short), 'readable, with 2 of 3 copies')
+  assert.is(resultText(SAFETY), 'data is lost')
+  assert.is(resultText({ ...short, verdict: 'healthy', byCopies: [0, 0, 0, 10] }), 'all copies remain')
+  assert.equal(conclusions([short], PEERS.slice(0, 3)), [
+    'No data would be lost with any one of these.',
+    'Some copies would be missing (exit code 6) until a node joins or comes back, because 2 nodes cannot hold 3 copies.'
+  ])
+  assert.match(conclusions([short], PEERS).join(), 'until repair has replaced them')
+  assert.equal(conclusions([short, { ...SAFETY, lose: 'owl' }], PEERS), [
+    'Data would be lost without owl (exit code 7).'
+  ])
 })
 
 whatif('leave reports the effect of a forced departure, and its ETA', () => {

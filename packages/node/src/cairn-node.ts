@@ -29,12 +29,13 @@ import { createFiles, endUpload } from './files/files.ts'
 import { checkup } from './health/checkup.ts'
 import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
-import { forgetNode, listedNodes } from './health/forget.ts'
+import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { withLocalFaults } from './health/local-faults.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages } from './health/node-usage.ts'
 import { outlookOf } from './health/reachability.ts'
+import { lossCheckOf, withLossMarks } from './health/single-copies.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claim-signer.ts'
@@ -127,14 +128,12 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
     ...healthApi(shell, pins, disk),
     peers: () => peersOf(shell),
-    forget: (gone) => forgetNode(shell, gone),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()
       return { diskBytes, capacity, ...shell.lending.told(Date.now()) }
     },
-    disks: disk.disks,
     refused: home.refused,
     outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
     flow: () => flowOf(shell),
@@ -255,11 +254,14 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
   }
 }
 
-type Health = ApiPart<'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc'>
+type Health = ApiPart<
+  'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'disks' | 'forget'
+>
 
 function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
   const { core, store } = shell
-  const safety = createSafetyReporter(shell)
+  const losses = lossCheckOf(shell, pins)
+  const safety = createSafetyReporter(shell, losses)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {
     async status({ without, foretell } = {}) {
@@ -293,6 +295,7 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
       const wanted = await wantedOf(shell, pins, root)
       return await proofOf(shell, root, { ...options, wanted })
     },
+    ...withLossMarks(shell, disk.disks, losses),
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
     async gc(options) {

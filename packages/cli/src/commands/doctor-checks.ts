@@ -1,5 +1,6 @@
-/** The checks of `cairn doctor` on the node's machine. What an older node does not report is not judged. */
+/** The checks of `cairn doctor` on the machine and the network. What an older node omits is not judged. */
 import type { DiskStatus, Outlook } from '@cairn/blocks'
+import type { PeerInfo, Safety } from '@cairn/client'
 import { count, duration, plural, size } from '../output/format.ts'
 
 /** Clock offset that counts as a fault, ms: far above the error of NTP, so it shows that NTP is off. */
@@ -10,7 +11,7 @@ const OPEN_FILES_MIN = 4_096
 const NEARLY = 0.9
 
 export interface Check {
-  check: 'dns' | 'clock' | 'open-files' | 'disk'
+  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'data'
   ok: boolean
   /** The finding and, for a fault, its fix. */
   message: string
@@ -24,6 +25,31 @@ export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[] = [
     ...(openFiles === undefined ? [] : [openFilesCheck(openFiles)]),
     ...disks.map(diskCheck)
   ]
+}
+
+/** For a private network. In a public one, nodes come and go, and the operator cannot start them. */
+export function networkChecks(
+  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state'>[],
+  { verdict, reason }: Pick<Safety, 'verdict' | 'reason'>
+): Check[] {
+  const nodes = peers.filter(({ state }) => state !== 'left')
+  const offline = nodes.flatMap(({ id, name = id, state }): Check[] => {
+    if (state !== 'dead') return []
+    const target = nodes.some((one) => one.id !== id && one.name === name && one.state === 'dead') ? id : name
+    const message = `node ${name} is offline: start it, or if it is lost for good, run cairn forget ${target}`
+    return [{ check: 'nodes', ok: false, message }]
+  })
+  const online: Check = {
+    check: 'nodes',
+    ok: true,
+    message: `${nodes.length} of ${plural(nodes.length, 'node')} online`
+  }
+  const data: Check = {
+    check: 'data',
+    ok: verdict === 'healthy',
+    message: `status ${verdict.toUpperCase()}: ${reason}`
+  }
+  return [...(offline.length > 0 ? offline : [online]), data]
 }
 
 function dnsCheck(name: string): Check {

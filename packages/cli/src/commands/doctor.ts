@@ -1,20 +1,21 @@
-/** `cairn doctor`: checks this node's reachability and machine, and the quorums of names and buckets. */
+/** `cairn doctor`: checks this node's reachability and machine, and the network's nodes, copies and quorums. */
 import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
 import { isLoopbackOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { machineChecks } from './doctor-checks.ts'
+import { machineChecks, networkChecks } from './doctor-checks.ts'
 
 export function addDoctor(root: Command, program: Program): void {
   root
     .command('doctor')
-    .summary('check connectivity, clocks, disks and quorums')
+    .summary('check connectivity, clocks, disks, nodes and quorums')
     .description(
       'Asks up to five nodes to connect to this one. Checks that its advertised names resolve, that other ' +
         "nodes' clocks are within 30 s, that it may open 4,096 files (on Linux), and that its disks work " +
-        'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. ' +
+        'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. In a private ' +
+        'network, also reports offline nodes and missing copies. ' +
         'Suggests a fix for each fault, and exits with 1 if there is any.'
     )
     .action(act(program, doctor))
@@ -22,12 +23,14 @@ export function addDoctor(root: Command, program: Program): void {
 
 async function doctor({ out, signal, ...session }: Session): Promise<number> {
   const client = await session.firstClient()
-  const [outlook, { nameProblems = [], disks }] = await Promise.all([
+  const [outlook, status, peers] = await Promise.all([
     client.outlook({ signal }),
-    client.status()
+    client.status(),
+    client.peers()
   ])
+  const { nameProblems = [], disks } = status
   const { isReached, advice } = diagnose(outlook)
-  const checks = machineChecks(outlook, disks)
+  const checks = [...machineChecks(outlook, disks), ...(outlook.isPublic ? [] : networkChecks(peers, status))]
   out.result({ ...outlook, isReached, advice, checks, nameProblems }, () =>
     [
       ...outlook.seen.map(seenLine),

@@ -1,4 +1,5 @@
 /** `cairn forget`: removes a dead node from the node list. */
+import type { PeerInfo } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
@@ -19,14 +20,25 @@ export function addForget(root: Command, program: Program): void {
 
 async function forget(session: Session, text: string): Promise<void> {
   const client = await session.firstClient()
-  const meant = (await client.peers()).filter(({ id, name }) => id === text || name === text)
-  const [member] = meant
-  if (member === undefined || meant.length > 1) {
-    const what = meant.length > 1 ? `${meant.length} nodes are called` : 'no node is called'
-    throw new CairnError(meant.length > 1 ? 'BAD_REQUEST' : 'NOT_FOUND', `${what} ${text}`, {
-      hint: 'cairn peers lists the nodes and their ids'
-    })
-  }
+  const member = nodeToForget(text, await client.peers())
   await client.forget(member.id)
   session.out.result({ id: member.id, name: member.name, forgotten: true }, () => safe(member.name ?? text))
+}
+
+/** A replacement often has the name of the node that it replaces. Only the offline one can be meant. */
+export function nodeToForget<P extends Pick<PeerInfo, 'id' | 'name' | 'state'>>(
+  text: string,
+  peers: readonly P[]
+): P {
+  const named = peers.filter(({ id, name }) => id === text || name === text)
+  const inState = (state: P['state']) => named.filter((one) => one.state === state)
+  const matches = [inState('dead'), inState('left')].find((some) => some.length > 0) ?? named
+  const [match] = matches
+  if (match === undefined)
+    throw new CairnError('NOT_FOUND', `no node is called ${text}`, { hint: 'cairn peers lists the nodes' })
+  if (matches.length === 1) return match
+  const ids = matches.map(({ id, state }) => `${id} (${state})`).join(', ')
+  throw new CairnError('BAD_REQUEST', `${matches.length} nodes are called ${text}`, {
+    hint: `name one by its id: ${ids}`
+  })
 }

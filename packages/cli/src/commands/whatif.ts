@@ -89,7 +89,7 @@ async function checkSingleLosses(
     )
   }
   const client = await session.client()
-  const breakQuorum: string[] = []
+  const results: (Safety & { lose: string })[] = []
   let worst: number = EXIT.ok
   async function* supposed(): AsyncGenerator<Safety & { lose: string }, void> {
     for (const [done, { lose, what }] of alone.entries()) {
@@ -97,16 +97,15 @@ async function checkSingleLosses(
       const safety = await client.safetyWithout([what], { signal })
       const exit = exitOf({ network: safety, affected: [] })
       if (worst !== EXIT.integrity && exit !== EXIT.ok) worst = exit
-      if (safety.nameProblems?.some(({ problem }) => problem === 'no-quorum')) breakQuorum.push(lose)
+      results.push({ ...safety, lose })
       yield { ...safety, lose }
     }
   }
-  await out.list(supposed(), ['WITHOUT', '>NO COPY LEFT', '>ONE COPY LEFT'], ({ lose, ...safety }) => {
-    return [safe(lose), leftText(safety, 0), leftText(safety, 1)]
+  const columns = ['WITHOUT', '>NO COPY LEFT', '>ONE COPY LEFT', 'RESULT']
+  await out.list(supposed(), columns, ({ lose, ...safety }) => {
+    return [safe(lose), leftText(safety, 0), leftText(safety, 1), resultText(safety)]
   })
-  for (const lose of breakQuorum)
-    out.note(`Without ${safe(lose)}, some names or buckets would have no quorum.`)
-  if (worst === EXIT.underReplicated) out.note('At least one of these losses would leave too few copies.')
+  for (const line of conclusions(results, peers)) out.note(line)
   out.note('To test several losses and list the affected files: cairn whatif --lose NAME,NAME')
   return worst
 }
@@ -130,6 +129,44 @@ export function singleLosses(peers: readonly PeerInfo[]): SingleLoss[] {
 function leftText({ byCopies, bytesByCopies }: Safety, copies: number): string {
   const blocks = byCopies[copies] ?? 0
   return blocks === 0 ? '-' : `${plural(blocks, 'block')} (${size(bytesByCopies[copies] ?? 0)})`
+}
+
+const losesQuorum = ({ nameProblems = [] }: Safety) =>
+  nameProblems.some(({ problem }) => problem === 'no-quorum')
+
+/** The outcome of one loss: `readable, with 2 of 3 copies`. */
+export function resultText(safety: Safety): string {
+  const { verdict, byCopies, wanted, reason, nameProblems = [] } = safety
+  const least = byCopies.findIndex((blocks) => blocks > 0)
+  if (least === 0) return 'data is lost'
+  if (losesQuorum(safety)) return 'some names have no quorum'
+  if (least > 0 && least < wanted) return `readable, with ${least} of ${wanted} copies`
+  return verdict === 'healthy' || nameProblems.length > 0 ? 'all copies remain' : safe(reason)
+}
+
+/** What the losses mean together, and why the exit code is not 0. */
+export function conclusions(
+  results: readonly (Safety & { lose: string })[],
+  peers: readonly PeerInfo[]
+): string[] {
+  const labelsOf = (some: typeof results) => some.map(({ lose }) => safe(lose)).join(' or ')
+  const lost = results.filter(({ verdict }) => verdict === 'lost')
+  const blocked = results.filter(losesQuorum)
+  const lines = [
+    lost.length === 0
+      ? 'No data would be lost with any one of these.'
+      : `Data would be lost without ${labelsOf(lost)} (exit code ${EXIT.integrity}).`
+  ]
+  if (blocked.length > 0)
+    lines.push(`Some names or buckets would have no quorum without ${labelsOf(blocked)}.`)
+  const short = results.find(({ repairing }) => repairing.blocks > 0)
+  if (lost.length > 0 || short === undefined) return lines
+  const left = peers.filter(({ state }) => state === 'alive').length - 1
+  const until =
+    left < short.wanted
+      ? `until a node joins or comes back, because ${plural(left, 'node')} cannot hold ${short.wanted} copies`
+      : 'until repair has replaced them'
+  return [...lines, `Some copies would be missing (exit code ${EXIT.underReplicated}) ${until}.`]
 }
 
 function exitOf({ network, affected }: Pick<WhatIf, 'network' | 'affected'>): number {

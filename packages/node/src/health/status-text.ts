@@ -53,10 +53,11 @@ export function reasonOf(
   const blocks = counted(short, 'block')
   if (placed.length < wanted) {
     const newcomers = newcomersOf(shell)
+    const need = wanted === 1 ? '1 copy needs 1 node' : `${wanted} copies need ${wanted} nodes`
     const wait =
       newcomers.length === 0
-        ? `${placed.length} of ${wanted} nodes online: ${blocks} to copy once a node joins or comes back`
-        : `${placed.length} of ${wanted} nodes have a seat: ${blocks} to copy once a new node gets one ` +
+        ? `${need}, and ${placed.length} ${placed.length === 1 ? 'is' : 'are'} online: ${blocks} to copy once a node joins or comes back`
+        : `${need} with a seat, and ${placed.length} ${placed.length === 1 ? 'has' : 'have'} one: ${blocks} to copy once a new node gets one ` +
           `(${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell)}${quiet}`
   }

@@ -9,13 +9,16 @@ import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
+import { namesOf } from '../shell/peer-names.ts'
 import type { CoreAnswer, Shell } from '../shell/shell.ts'
+import { offlineNodes } from './forget.ts'
+import type { LossCheck } from './loss-check.ts'
 import { nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 
-type StatusDeps = Pick<
+export type StatusDeps = Pick<
   Shell,
   | 'id'
   | 'home'
@@ -46,7 +49,7 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(shell: StatusDeps): SafetyReporter {
+export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): SafetyReporter {
   const forecasts = createForecasts(shell, async () => {
     const { tally, silent } = await survey(shell)
     return tally.short.length === 0 && silent.length === 0
@@ -59,7 +62,9 @@ export function createSafetyReporter(shell: StatusDeps): SafetyReporter {
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
-      const told = withNames(safetyFromSurvey(shell, answer, without), names.problems)
+      const surveyed = safetyFromSurvey(shell, answer, without)
+      const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
+      const told = withNames(blocks, names.problems)
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return told
       if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
@@ -67,6 +72,16 @@ export function createSafetyReporter(shell: StatusDeps): SafetyReporter {
     },
     forecast: forecasts.last
   }
+}
+
+/** With one copy of each block, those of an offline node are in no tally. */
+function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
+  const offline = safety.wanted === 1 && !shell.network.open ? offlineNodes(shell) : []
+  if (offline.length === 0) return safety
+  const reason =
+    `offline: ${namesOf(shell, offline)}. The blocks stored there have no other copy: ` +
+    'start the node, or if it is lost for good, run cairn forget NAME'
+  return { ...safety, verdict: 'at-risk', reason }
 }
 
 /** Unavailable names count as `at-risk`, because programs that read the verdict know only its four values. */

@@ -114,7 +114,7 @@ uploads(
     await eventually(async () => (await net.at(0).status()).byCopies[2] === 10, 'both know of two copies')
     const before = await net.at(0).status()
     assert.is(before.verdict, 'under-replicated')
-    assert.match(before.reason, '2 of 3 nodes')
+    assert.match(before.reason, '3 copies need 3 nodes, and 2 are online')
     await net.add()
     await net.gathered()
     await eventually(async () => (await net.at(1).status()).byCopies[3] === 10, 'the third has all')

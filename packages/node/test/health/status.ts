@@ -1,5 +1,7 @@
-// limit: 180 s
+// limit: 300 s
 /** What is said of how safe the data is while a living member says nothing: never more than is known. */
+import { mkdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import type { Block } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -66,9 +68,13 @@ safety(
 safety(
   'under continuous writes and deletes, status is healthy until a node stops storing',
   scoped(async (use) => {
-    const net = use(await openNodes(2))
+    const config = { collectGraceMs: 500 }
+    const net = use(await openNodes(2, { config }))
     let isStoring = true
-    await net.addLiar(discards(() => !isStoring))
+    await net.addLiar(
+      discards(() => !isStoring),
+      { config }
+    )
     await net.gathered()
     await net.at(0).buckets.create('b')
     let isWriting = true
@@ -79,7 +85,6 @@ safety(
         const object = { cid, size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
         if (isStoring) await node.buckets.change('b', [{ key: `${writes % 10}`, object, bytes }])
         await uploadOn(node).put(blocksOf(1, writes++ % 20 === 0 ? 700_000 : 100))
-        await node.gc({ now: true })
       }
     }
     const writing = Promise.all([write(net.at(0)), write(net.at(1))])
@@ -88,14 +93,14 @@ safety(
       return all.map(({ verdict, reason }) => (verdict === 'healthy' ? verdict : `${verdict}: ${reason}`))
     }
     try {
-      for (let i = 0; i < 8; i++) {
+      for (let i = 0; i < 4; i++) {
         const before = writes
-        await until(() => writes > before + 2, 'the writes go on')
+        await until(() => writes > before + 5, 'the writes go on')
         assert.equal(await verdicts(), ['healthy', 'healthy', 'healthy'])
       }
       isStoring = false
       await eventually(async () => !(await verdicts()).includes('healthy'), 'the missing copies are reported')
-      for (const one of await verdicts()) assert.match(one, /^under-replicated: .* fewer than 3 copies/)
+      for (const one of await verdicts()) assert.match(one, /^under-replicated: .* fewer than 3 copies/, one)
     } finally {
       isWriting = false
       await writing
@@ -173,6 +178,49 @@ safety(
       const { wanted, verdict } = await node.statusOf(one.cid)
       assert.equal([wanted, verdict], [1, 'healthy'])
     }
+  })
+)
+
+safety(
+  'only copies are reported while their disk or node is offline, and after it is given up',
+  scoped(async (use) => {
+    const net = use(await openNodes(1, { create: { open: false, replicas: 1 } }))
+    let seen = ''
+    const verdictIs = (verdict: string, reason: RegExp) => {
+      const matches = async () => {
+        const status = await net.at(0).status()
+        seen = `${status.verdict}: ${status.reason}`
+        return status.verdict === verdict && reason.test(status.reason)
+      }
+      return eventually(matches, () => `${verdict}, but ${seen}`)
+    }
+    const path = join(net.home(0), '..', 'disk')
+    await mkdir(path)
+    await net.at(0).disks.add({ path, capacity: 512 * 1024 * 1024 })
+    await until(
+      () =>
+        net
+          .at(0)
+          .disks.list()
+          .every(({ moving }) => !moving),
+      'the disk has its share'
+    )
+    const files = blocksOf(24, 100)
+    await uploadOn(net.at(0)).put(files)
+    for (const [i, { cid }] of files.entries()) await net.at(0).refs.set(`file-${i}`, { root: cid })
+    await net.at(0).stop()
+    await rm(path, { recursive: true })
+    await (await net.restart(0)).disks.drain(path, { force: true })
+    await net.at(0).stop()
+    await net.restart(0)
+    await verdictIs('lost', /no node has some blocks of file-/)
+    await net.at(0).upload('03'.repeat(16)).put(files)
+    await verdictIs('healthy', /every block has 1 copy/)
+
+    const other = await net.add()
+    await net.gathered()
+    await other.stop()
+    await verdictIs('at-risk', /The blocks stored there have no other copy/)
   })
 )
 

@@ -1,0 +1,45 @@
+/** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
+import type { NodeDisks } from '../api/disks.ts'
+import type { CairnNode } from '../api/node.ts'
+import type { Pins } from '../names/pins.ts'
+import type { Shell } from '../shell/shell.ts'
+import { forgetNode, listedNodes } from './forget.ts'
+import { createLossCheck, type LossCheck } from './loss-check.ts'
+import { type StatusDeps, safetyOfDag } from './status.ts'
+
+export function lossCheckOf(shell: StatusDeps & Pick<Shell, 'refs'>, pins: Pins): LossCheck {
+  return createLossCheck({
+    home: shell.home.path,
+    async roots() {
+      const owner = shell.network.open ? shell.id : undefined // strangers' names are not this node's concern
+      const [refs, pinned] = await Promise.all([shell.refs.list(owner), pins.list()])
+      return [
+        ...refs.flatMap(({ name, root }) => (root === undefined ? [] : [{ title: name, root }])),
+        ...pinned.map(({ name, root }) => ({ title: name ?? `${root}`, root }))
+      ]
+    },
+    countLost: async (root) => (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
+  })
+}
+
+export function withLossMarks(
+  shell: Parameters<typeof forgetNode>[0] & Pick<Shell, 'network'>,
+  disks: NodeDisks,
+  { mark }: LossCheck
+): Pick<CairnNode, 'disks' | 'forget'> {
+  const markingIf = async <T>(givesUp: boolean, change: () => Promise<T>): Promise<T> => {
+    if (givesUp) await mark()
+    return await change()
+  }
+  const hasOfflineCopies = (): boolean =>
+    (shell.network.replicas === 1 || listedNodes(shell).length === 1) &&
+    disks.list().some(({ state }) => state === 'missing' || state === 'failed')
+  return {
+    disks: {
+      list: disks.list,
+      add: (disk) => markingIf(hasOfflineCopies(), () => disks.add(disk)),
+      drain: (path, options) => markingIf(hasOfflineCopies(), () => disks.drain(path, options))
+    },
+    forget: (id) => markingIf(shell.network.replicas === 1, () => forgetNode(shell, id))
+  }
+}
