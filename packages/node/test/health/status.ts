@@ -68,7 +68,7 @@ safety(
 safety(
   'under continuous writes and deletes, status is healthy until a node stops storing',
   scoped(async (use) => {
-    const config = { collectGraceMs: 500 }
+    const config = { collectGraceMs: 500, suspicionMinMs: 30_000 }
     const net = use(await openNodes(2, { config }))
     let isStoring = true
     await net.addLiar(

@@ -55,13 +55,15 @@ async function proveAnything(
   shell.dispatch({ type: 'proved', token: action.token, digests })
 }
 
-/** Acknowledges uploads and repairs without storing them, while `isDiscarding` holds. */
+/** Acknowledges blocks without storing them, while `isDiscarding` holds. It still stores tombstones. */
 export function discards(isDiscarding: () => boolean): FaultHooks {
-  let put: Shell['store']['put'] | undefined
+  let isPatched = false
   return {
     perform(shell, action) {
-      put ??= shell.store.put
-      shell.store.put = isDiscarding() ? async () => {} : put
+      const { put } = shell.store
+      const isStored = ({ bytes }: { bytes?: Uint8Array }) => bytes === undefined || !isDiscarding()
+      if (!isPatched) shell.store.put = (entries, absent) => put(entries.filter(isStored), absent)
+      isPatched = true
       perform(shell, action)
     }
   }
