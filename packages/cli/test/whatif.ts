@@ -73,7 +73,7 @@ whatif('by default each online node is tested alone, and each zone with several 
 })
 
 whatif('the outcome of each loss and the reason for the exit code are given in words', () => {
-  const short = { ...SAFETY, lose: 'fox', verdict: 'under-replicated', byCopies: [0, 0, 10, 0] } as const
+  const short = { ...SAFETY, lose: 'fox', verdict: 'under-replicated' as const, byCopies: [0, 0, 10, 0] }
   assert.is(resultText(short), 'readable, with 2 of 3 copies')
   assert.is(resultText(SAFETY), 'data is lost')
   assert.is(resultText({ ...short, verdict: 'healthy', byCopies: [0, 0, 0, 10] }), 'all copies remain')

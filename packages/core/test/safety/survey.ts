@@ -188,7 +188,11 @@ survey('fully replicated counts are sent only to nodes that request them', () =>
 /** A verified survey by a sound node. Peer 1 has a shortage and recounts; peer 2 runs an older release. */
 function recounting() {
   const surveys = createSurveys(peer(0))
-  const [sent] = startSurvey(surveys, sceneOf(1, [peer(1), peer(2)]), { ...askFor(7), verified: true })
+  const [sent] = startSurvey(surveys, sceneOf(1, [peer(1), peer(2)]), {
+    type: 'survey',
+    request: 7,
+    verified: true
+  })
   if (sent?.type !== 'send') throw new Error('no survey was sent')
   const short = [{ copies: 1, blocks: 5, bytes: 0 }]
   const doubtful = { ...sceneOf(0), tallyOf: () => ({ ...tallyOf(10), short }) }

@@ -82,9 +82,9 @@ function survey(cluster: Cluster, { node = 0, verified = true, without = [] as n
   const request = cluster.nextId++
   feed(cluster, node, { type: 'survey', request, verified, without: without.map(peerOf) })
   runUntil(cluster, 20_000, () => cluster.surveys.has(request), 50)
-  const { tally, silent } = cluster.surveys.get(request) ?? assert.unreachable('the survey ends')
-  assert.equal(silent, [])
-  return tally as Tally
+  const result = cluster.surveys.get(request)
+  assert.equal(result?.silent, [], 'the survey ends, and all nodes answer')
+  return result?.tally as Tally
 }
 
 /** The replica counts that each of several surveys reports as too low. */
