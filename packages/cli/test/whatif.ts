@@ -79,7 +79,8 @@ whatif('the outcome of each loss and the reason for the exit code are given in w
   assert.is(resultText({ ...short, verdict: 'healthy', byCopies: [0, 0, 0, 10] }), 'all copies remain')
   assert.equal(conclusions([short], PEERS.slice(0, 3)), [
     'No data would be lost with any one of these.',
-    'Some copies would be missing (exit code 6) until a node joins or comes back, because 2 nodes cannot hold 3 copies.'
+    'Some copies would be missing (exit code 6) until a node joins or comes back, ' +
+      'because 2 nodes cannot hold 3 copies.'
   ])
   assert.match(conclusions([short], PEERS).join(), 'until repair has replaced them')
   assert.equal(conclusions([short, { ...SAFETY, lose: 'owl' }], PEERS), [

@@ -1,4 +1,4 @@
-/** `cairn doctor`: checks this node's reachability and machine, and the network's nodes, copies and quorums. */
+/** `cairn doctor`: checks this node's reachability and machine, and the health of the network. */
 import type { Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -14,8 +14,8 @@ export function addDoctor(root: Command, program: Program): void {
     .description(
       'Asks up to five nodes to connect to this one. Checks that its advertised names resolve, that other ' +
         "nodes' clocks are within 30 s, that it may open 4,096 files (on Linux), and that its disks work " +
-        'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. In a private ' +
-        'network, also reports offline nodes and missing copies. ' +
+        'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. In a ' +
+        'private network, also reports offline nodes and missing copies. ' +
         'Suggests a fix for each fault, and exits with 1 if there is any.'
     )
     .action(act(program, doctor))

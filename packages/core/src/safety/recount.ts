@@ -16,7 +16,7 @@ import type { PlaceReport } from './place-reports.ts'
 import { type Sample, type SampledBlock, type Tally, type TallyScene, tally } from './replica-count.ts'
 import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, selectSuspects } from './sampling.ts'
 
-/** Time for a write to reach all its holders, ms. On a loaded machine 99 % took 0.2 s, and the slowest 3.6 s. */
+/** Time for a write to reach all its holders, ms. Under load 99 % took 0.2 s, and the slowest 3.6 s. */
 export const DELIVERY_MS = 5_000
 /** Wait for the answers of one pass, ms. Later ones count in the next. */
 const PASS_TIMEOUT_MS = 1_000

@@ -14,7 +14,7 @@ export interface Selection {
 
 /**
  * Half of the sample goes to the places that did not change recently, fewest replicas first. A real shortage
- * is among them once its writes have aged, however many new writes there are. The other half is spread evenly.
+ * is among them once its writes have aged, however many new writes there are. The rest is spread evenly.
  */
 export function selectSuspects(scene: TallyScene, nowMs: number): Selection {
   const scatter = ({ place }: PlaceReport): number => Math.imul(place ^ nowMs, 0x9e3779b1) >>> 0

@@ -1,13 +1,16 @@
 /** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
+import type { CID } from 'multiformats/cid'
 import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
-import type { Pins } from '../names/pins.ts'
 import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
 import { type StatusDeps, safetyOfDag } from './status.ts'
 
-export function lossCheckOf(shell: StatusDeps & Pick<Shell, 'refs'>, pins: Pins): LossCheck {
+export function lossCheckOf(
+  shell: StatusDeps & Pick<Shell, 'refs'>,
+  pins: { list(): Promise<{ name?: string | undefined; root: CID }[]> }
+): LossCheck {
   return createLossCheck({
     home: shell.home.path,
     async roots() {

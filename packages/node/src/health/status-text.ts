@@ -54,11 +54,12 @@ export function reasonOf(
   if (placed.length < wanted) {
     const newcomers = newcomersOf(shell)
     const need = wanted === 1 ? '1 copy needs 1 node' : `${wanted} copies need ${wanted} nodes`
+    const [is, has] = placed.length === 1 ? ['is', 'has'] : ['are', 'have']
     const wait =
       newcomers.length === 0
-        ? `${need}, and ${placed.length} ${placed.length === 1 ? 'is' : 'are'} online: ${blocks} to copy once a node joins or comes back`
-        : `${need} with a seat, and ${placed.length} ${placed.length === 1 ? 'has' : 'have'} one: ${blocks} to copy once a new node gets one ` +
-          `(${namesOf(shell, newcomers)})`
+        ? `${need}, and ${placed.length} ${is} online: ${blocks} to copy once a node joins or comes back`
+        : `${need} with a seat, and ${placed.length} ${has} one: ${blocks} to copy once a new node ` +
+          `gets one (${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell)}${quiet}`
   }
   if (verdict === 'healthy') {

@@ -37,7 +37,7 @@ export async function inquire(
   return answer
 }
 
-/** Aggregates all nodes' verified counts; with `without`, as if those nodes were lost. Retries silent nodes. */
+/** Sums the nodes' verified counts; with `without`, as if those nodes were lost. Retries silent nodes. */
 export async function survey(
   shell: CoreRequestsDeps,
   without?: readonly PeerId[]

@@ -299,7 +299,9 @@ strangers(
         short[0]?.reason ?? '',
         `replicas on nodes without a seat do not count yet: ${joiner.name}`
       )
-      const waits = `2 copies need 2 nodes with a seat, and 1 has one: 3 blocks to copy once a new node gets one (${joiner.name})`
+      const waits =
+        '2 copies need 2 nodes with a seat, and 1 has one: ' +
+        `3 blocks to copy once a new node gets one (${joiner.name})`
       assert.is((await founder.status()).reason, waits)
       // A twentieth of the founder's disk is for members without a seat.
       const refusal = await uploadOn(joiner)
