@@ -40,7 +40,11 @@ export async function schedule(session: Session, given: string, command: Command
   const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
   const settings = { ...remembered, ...settingsOf(flags) }
-  const hidden = await previewHidden(path, settings)
+  const hidden = await previewHidden(path, settings).catch((error: unknown) => {
+    if (!CairnError.is(error)) throw error
+    out.warn(`${safe(error.message)}; the node must be able to read it`) // it may run as another user
+    return []
+  })
   await writeRecord(home, 'schedule', { name, path, everyMs, args: argsOf(flags), createdMs: Date.now() })
   out.result(
     { name, path, everyMs, hidden },

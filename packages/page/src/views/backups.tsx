@@ -11,7 +11,7 @@ const unreadText = (unread: number): string => `${counted(unread, 'entry', 'entr
 export function IncompleteBackups() {
   const refs = (names.value ?? []).flatMap(({ name, ref }) => (ref === undefined ? [] : [{ ...ref, name }]))
   return incompleteBackups(refs).map(({ name, unread }) => (
-    <li key={name}>
+    <li key={name} class="warn">
       The backup {printable(name)} is incomplete: {unreadText(unread)}. For details, run{' '}
       <code>cairn backup ls</code>
     </li>
@@ -27,13 +27,15 @@ export function Backups() {
       <ul class="entries">
         {backups.map(({ name, states, bytes, successMs, unread, hidden }) => (
           <li key={name}>
-            <strong>{printable(name)}</strong>
-            <span class="soft">
-              {unread > 0 ? 'last run' : 'last success'} {ago(Date.now() - successMs)} ·{' '}
-              {counted(states, 'state')} · {sized(bytes)}
-              {hidden > 0 && ` · ${counted(hidden, 'hidden entry', 'hidden entries')} left out`}
-            </span>
-            {unread > 0 && <span class="warn">Incomplete: {unreadText(unread)}</span>}
+            <div>
+              <strong>{printable(name)}</strong>
+              <p class="soft">
+                {unread > 0 ? 'last run' : 'last success'} {ago(Date.now() - successMs)} ·{' '}
+                {counted(states, 'state')} · {sized(bytes)}
+                {hidden > 0 && ` · ${counted(hidden, 'hidden entry', 'hidden entries')} left out`}
+              </p>
+              {unread > 0 && <p class="warn">Incomplete: {unreadText(unread)}</p>}
+            </div>
           </li>
         ))}
       </ul>
