@@ -30,12 +30,25 @@ export interface BuffersOptions {
 
 interface FreeList {
   readonly free: Uint8Array[]
+  /**
+   * Dropped buffers, which are reused until they are collected. V8 does not count shared memory and collects
+   * it late, so allocating anew for each burst would pile it up. No longer than the peak of loans.
+   */
+  readonly dropped: WeakRef<ArrayBufferLike>[]
   /** Low-water mark of the free list since the last trim. */
   least: number
 }
 
+function uncollected({ dropped }: FreeList, size: number): Uint8Array | undefined {
+  while (dropped.length > 0) {
+    const buffer = dropped.pop()?.deref()
+    if (buffer !== undefined) return new Uint8Array(buffer, 0, size)
+  }
+  return undefined
+}
+
 export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOptions): Buffers {
-  const shelves = new Map<number, FreeList>(sizes.map((size) => [size, { free: [], least: 0 }]))
+  const shelves = new Map<number, FreeList>(sizes.map((size) => [size, { free: [], dropped: [], least: 0 }]))
   /** Reference counts. They keep a double release from lending one buffer to two blocks. */
   const lent = new WeakMap<ArrayBufferLike, number>()
   let kept = 0
@@ -44,7 +57,7 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
   const letGo = (): void => {
     watched = false
     for (const [size, shelf] of shelves) {
-      shelf.free.splice(0, shelf.least)
+      for (const { buffer } of shelf.free.splice(0, shelf.least)) shelf.dropped.push(new WeakRef(buffer))
       kept -= shelf.least * size
       shelf.least = shelf.free.length
     }
@@ -63,7 +76,7 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
       const known = shelf.free.pop()
       if (known !== undefined) kept -= size
       shelf.least = Math.min(shelf.least, shelf.free.length)
-      const whole = known ?? make(size)
+      const whole = known ?? uncollected(shelf, size) ?? make(size)
       lent.set(whole.buffer, 1)
       return whole.subarray(0, length)
     },
@@ -73,7 +86,7 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
       if (others !== 0) return
       lent.delete(buffer)
       const size = buffer.byteLength
-      if (kept + size > keptBytesMax) return
+      if (kept + size > keptBytesMax) return void shelves.get(size)?.dropped.push(new WeakRef(buffer))
       shelves.get(size)?.free.push(new Uint8Array(buffer, 0, size))
       kept += size
       watch()

@@ -1,3 +1,6 @@
+import { setImmediate } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Buffers, createBuffers } from '../../src/memory/buffer-pool.ts'
@@ -42,13 +45,22 @@ buffers('a shared buffer is reused after its last reference is released', () => 
   pool.share(new Uint8Array(MIB)) // not from here
 })
 
-buffers('idle pooled memory is bounded', () => {
-  const pool = newPool()
-  const all = Array.from({ length: 40 }, () => pool.take(MIB))
-  const known = new Set(all.map(({ buffer }) => buffer))
-  for (const one of all) pool.give(one)
-  const again = Array.from({ length: 40 }, () => pool.take(MIB))
-  assert.is(again.filter(({ buffer }) => known.has(buffer)).length, 32)
+buffers('idle pooled memory is bounded, and the excess is reused until it is collected', async () => {
+  let made = 0
+  const counted = (length: number) => {
+    made++
+    return make(length)
+  }
+  const pool = createBuffers({ sizes: [MIB], bytesMin: 1, keptBytesMax: 32 * MIB, make: counted })
+  const burst = (): number => {
+    for (const one of Array.from({ length: 40 }, () => pool.take(MIB))) pool.give(one)
+    return made
+  }
+  assert.equal([burst(), burst()], [40, 40])
+  await setImmediate() // a weak reference holds its target until the current job ends
+  setFlagsFromString('--expose-gc')
+  runInNewContext('gc')()
+  assert.is(burst(), 48)
 })
 
 buffers.run()
