@@ -3,10 +3,11 @@
  * ask for is conditional on the version that was judged.
  */
 import type { AgreedTime } from '@cairn/core'
+import type { ObjectChange } from './change.ts'
 import { HIDDEN } from './keys.ts'
 import type { StoredObject } from './object.ts'
-import type { LifecycleRule } from './settings.ts'
-import { fingerprintOf, type ObjectVersion } from './versions.ts'
+import { decodeSettings, type LifecycleRule, SETTINGS_KEY } from './settings.ts'
+import { type BucketView, fingerprintOf, type ObjectVersion } from './versions.ts'
 
 /** The entry of the last sweep. Its time is the bucket's own clock, which one wrong node cannot move. */
 export const LIFECYCLE_KEY = `${HIDDEN}lifecycle`
@@ -51,12 +52,16 @@ function selects(rule: LifecycleRule, object: Judged): boolean {
 /** As in S3, an age is rounded up to the next midnight, UTC. */
 const daysAfter = (timeMs: number, days: number): number => (Math.ceil(timeMs / DAY_MS) + days) * DAY_MS
 
-/** The earliest expiry of a current object. Undefined if no rule expires it. */
-export function expiryOf(rules: readonly LifecycleRule[], object: Judged): Expiry | undefined {
+/**
+ * The earliest expiry of a current object. Undefined if no rule expires it.
+ * @param sinceMs when the bucket got its first objects. Ages count from then at the earliest, because a file
+ * of a directory may have any older date.
+ */
+export function expiryOf(rules: readonly LifecycleRule[], object: Judged, sinceMs = 0): Expiry | undefined {
+  const storedMs = Math.max(object.modifiedMs, sinceMs)
   let first: Expiry | undefined
   for (const rule of rules) {
-    const atMs =
-      rule.expireDays === undefined ? rule.expireAtMs : daysAfter(object.modifiedMs, rule.expireDays)
+    const atMs = rule.expireDays === undefined ? rule.expireAtMs : daysAfter(storedMs, rule.expireDays)
     if (atMs === undefined || !selects(rule, object)) continue
     if (first === undefined || atMs < first.atMs) first = { atMs, ruleId: rule.id }
   }
@@ -78,13 +83,15 @@ export interface VersionPlace {
   /** Noncurrent versions that are newer. Delete markers do not count, so they never displace content. */
   readonly newer: number
   readonly hasOlder: boolean
+  /** As for `expiryOf`. */
+  readonly sinceMs: number
 }
 
 /** The delete that the rules ask for at this time, if any. */
 export function expiryChange(
   rules: readonly LifecycleRule[],
   version: ObjectVersion,
-  { replacedMs, newer, hasOlder }: VersionPlace,
+  { replacedMs, newer, hasOlder, sinceMs }: VersionPlace,
   nowMs: number
 ): ExpiryChange | undefined {
   const { key, versionId, modifiedMs } = version
@@ -94,10 +101,10 @@ export function expiryChange(
     const isDue = ({ noncurrentDays: days, noncurrentKept: kept }: LifecycleRule) =>
       (days ?? kept) !== undefined &&
       newer >= (kept ?? 0) &&
-      daysAfter(Math.max(replacedMs, modifiedMs), days ?? 0) <= nowMs
+      daysAfter(Math.max(replacedMs, modifiedMs, sinceMs), days ?? 0) <= nowMs
     return some(isDue) ? { key, versionId, ifUnchanged: fingerprintOf(version) } : undefined
   }
-  const hasExpired = (expiryOf(rules, version)?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs
+  const hasExpired = (expiryOf(rules, version, sinceMs)?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs
   if (!version.deleteMarker) return hasExpired ? { key, ifUnchanged: fingerprintOf(version) } : undefined
   if (hasOlder || !(hasExpired || some((rule) => rule.expireDeleteMarkers === true))) return undefined
   return { key, versionId, ifUnchanged: fingerprintOf(version), ifSole: true }
@@ -116,6 +123,23 @@ export function expiringPrefix(rules: readonly LifecycleRule[]): string | undefi
     common += char
   }
   return common
+}
+
+/**
+ * The earliest date of a new version, so that a slow clock cannot make it look old enough to expire: that of
+ * the last sweep, or before the first one that of the rules.
+ */
+export async function dateFloorOf(view: Pick<BucketView, 'get'>): Promise<number> {
+  const settings = await view.get(SETTINGS_KEY)
+  if (expiringPrefix(decodeSettings(settings).lifecycle ?? []) === undefined) return 0
+  return ((await view.get(LIFECYCLE_KEY)) ?? settings)?.modifiedMs ?? 0
+}
+
+/** The change, with its object dated no earlier than `floorMs`. */
+export function withDateFloor<T extends ObjectChange>(change: T, floorMs: number): T {
+  const { object } = change
+  if (object === undefined || object.modifiedMs >= floorMs) return change
+  return { ...change, object: { ...object, modifiedMs: floorMs } }
 }
 
 export interface SweepTimes {

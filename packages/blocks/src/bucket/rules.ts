@@ -4,7 +4,7 @@
  */
 import { CairnError } from '@cairn/core'
 import { HIDDEN } from './keys.ts'
-import { LIFECYCLE_KEY } from './lifecycle.ts'
+import { dateFloorOf, LIFECYCLE_KEY, withDateFloor } from './lifecycle.ts'
 import { EMPTY_FILE, encodeFacts, NULL_VERSION, type ObjectFacts, type Retention } from './object.ts'
 import { checkLockEnabled, checkNewRetention, defaultRetention } from './object-lock.ts'
 import { type Condition, failedCondition, type MadeChange } from './preconditions.ts'
@@ -183,13 +183,9 @@ function writeInternal({ entries, settings, counters }: Bucket, { key, object, b
 async function writeLatest(bucket: Bucket, change: RequestedChange, current: ObjectVersion | undefined) {
   const { entries, settings } = bucket
   const { key, bytes } = change
-  // A slow clock must not make a new version look old enough to expire.
-  const floorMs = (settings.lifecycle && (await entries.get(LIFECYCLE_KEY))?.modifiedMs) ?? 0
+  const floorMs = settings.lifecycle ? await dateFloorOf(entries) : 0
   const nowMs = Math.max(floorMs, bucket.nowMs)
-  const stamped = change.object && {
-    ...change.object,
-    modifiedMs: Math.max(floorMs, change.object.modifiedMs)
-  }
+  const stamped = withDateFloor(change, floorMs).object
   const object = stamped && newObject(settings, stamped, change)
   if (settings.versioning === undefined) {
     if (current !== undefined) checkDestroyable(current, change)

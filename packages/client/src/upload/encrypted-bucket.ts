@@ -7,12 +7,14 @@ import {
   type Block,
   CODECS,
   type Condition,
+  dateFloorOf,
   deletionRecords,
   emptySealedBucket,
   encryptedRoot,
   getObject,
   isStepChange,
   keptAs,
+  LIFECYCLE_MARK,
   linked,
   lostRangesOf,
   type ObjectChange,
@@ -25,7 +27,8 @@ import {
   sealRequest,
   settle,
   stepOf,
-  systemRuntime
+  systemRuntime,
+  withDateFloor
 } from '@cairn/blocks'
 import {
   CairnError,
@@ -144,7 +147,7 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
       read: () => promiseTask(means.latest()),
       *prepare({ root, metadata }, writes) {
         if (isMarked(metadata)) throw writtenByNodesOnly(name)
-        return yield* promiseTask(prepare(means, name, root as CID, writes))
+        return yield* promiseTask(prepare(means, name, { before: root as CID, metadata }, writes))
       },
       install: (from, tree) => promiseTask(install(means, name, from, tree))
     },
@@ -183,13 +186,16 @@ async function delegate({ nodes }: EncryptedBucketDeps, name: string, change: Ch
 async function prepare(
   means: EncryptedBucketDeps,
   name: string,
-  before: CID,
+  { before, metadata }: { before: CID; metadata: BucketVersion['metadata'] },
   writes: readonly Write[]
 ): Promise<PreparedCommit<Tree>> {
   const get = (cid: CID) => means.reading.fetchBlock(cid)
   const secret = await secretAt(means, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
-  const { changes, refused } = await settle(writes, (key) => getObject(before, key, get))
+  const view = { get: (key: string) => getObject(before, key, get) }
+  const floorMs = LIFECYCLE_MARK in metadata ? await dateFloorOf(view) : 0
+  const dated = writes.map((write) => write.map((change) => withDateFloor(change, floorMs)))
+  const { changes, refused } = await settle(dated, view.get)
   const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))
   const all = [...changes, ...deletionRecords(await lostRangesOf(before, get), deleted)]
   const { root, blocks } = await sealBucket(secret, await applyChanges(before, all.map(linked), get))

@@ -23,3 +23,19 @@ export function agreeOnTime(clocksMs: readonly number[], nodes: number): AgreedT
   if (earliestMs === undefined || latestMs === undefined || (sorted.length < 2 && nodes > 1)) return undefined
   return { earliestMs, latestMs }
 }
+
+/** A clock that is further behind the majority dates no objects, ms. S3 tolerates as much in signatures. */
+const SLOW_MS = 15 * 60_000
+
+/** The estimate after a reading. Two clocks that disagree prove nothing, so it moves only if it must. */
+export function nearestAgreedTime(
+  estimateMs: number | undefined,
+  { earliestMs, latestMs }: AgreedTime
+): number {
+  return Math.min(Math.max(estimateMs ?? earliestMs, earliestMs), latestMs)
+}
+
+/** The majority's time if a node's own clock is too far behind it to date objects. */
+export function timeIfSlow(ownMs: number, majorityMs: number): number | undefined {
+  return majorityMs - ownMs > SLOW_MS ? majorityMs : undefined
+}

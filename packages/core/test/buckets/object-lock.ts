@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CairnError } from '../../src/base/errors.ts'
-import { agreeOnTime } from '../../src/buckets/agreed-time.ts'
+import { agreeOnTime, nearestAgreedTime } from '../../src/buckets/agreed-time.ts'
 import { guardRefUpdate, RULES_MARK } from '../../src/refs/rules/bucket-guard.ts'
 
 const lock = suite('object lock in the core')
@@ -20,6 +20,12 @@ lock('one wrong clock neither ends a retention early nor starts one in the past'
 lock('a single clock counts only in a network of one node', () => {
   assert.equal(agreeOnTime([5], 1), { earliestMs: 5, latestMs: 5 })
   assert.is(agreeOnTime([5], 2), undefined)
+})
+
+lock('two clocks that disagree do not replace the time that three agreed on', () => {
+  assert.is(nearestAgreedTime(1_000, { earliestMs: 5, latestMs: 1_000 }), 1_000)
+  assert.is(nearestAgreedTime(1_000, { earliestMs: 1_000, latestMs: 9_000 }), 1_000)
+  assert.is(nearestAgreedTime(1_000, { earliestMs: 5, latestMs: 5 }), 5)
 })
 
 const bucket = (mark: string) => ({

@@ -64,6 +64,8 @@ export interface Bucket {
 export interface OpenBucket {
   /** The file API for an encrypted bucket. Undefined for a plain one. */
   readonly encrypted: Files | undefined
+  /** When the bucket got its first objects, ms since 1970. Lifecycle rules count no age before it. */
+  readonly sinceMs?: number | undefined
   settings(): Promise<BucketSettings>
   get(key: string): Promise<StoredObject | undefined>
   page(options: PageOptions): Promise<Page>

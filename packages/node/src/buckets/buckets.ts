@@ -31,14 +31,14 @@ import { createFlattener } from './flatten.ts'
 import { mayWriteDeltas, startFolds } from './folds.ts'
 import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
-import { withAgreedTime } from './locked-writes.ts'
+import { withAgreedTime, withCorrectedDates } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
 import { salvage } from './salvage.ts'
 import { updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
 import { createTrashRefs } from './trash-refs.ts'
 import { startTrashSweeps } from './trash-sweep.ts'
-import { type BucketRef, createBucketTrees, timesOf } from './trees.ts'
+import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
 type BucketsDeps = Pick<
@@ -71,11 +71,21 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const contents = createBucketTrees(shell, () => mayWriteDeltas(shell))
   const votes = createBucketRefs(shell)
   const folding = createFlattener(shell, contents, votes)
-  const committer = createCommitter(shell, { trees: contents, refs: votes, onOverlay: folding.due })
-  const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
   serveClaimedNodes(shell)
   const clocks = createPeerClocks(shell)
-  const write = withLargeChanges(shell, withAgreedTime(committer.change, clocks))
+  // Strangers are not trusted with the time.
+  const majorityMs = async () => (claimer.shared ? await clocks.timeIfSlow() : undefined)
+  const committer = createCommitter(shell, {
+    trees: contents,
+    refs: votes,
+    onOverlay: folding.due,
+    nowMs: async () => (await majorityMs()) ?? Date.now()
+  })
+  const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
+  const write = withLargeChanges(
+    shell,
+    withCorrectedDates(withAgreedTime(committer.change, clocks), majorityMs)
+  )
   // In a network without a shared key, no other node can write this node's buckets.
   const allObeyRules = () => !claimer.shared || allNodesSupport(shell.core, 'bucket-rules')
   const prepareRules = async (name: string): Promise<void> => {
@@ -151,6 +161,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       const tree = await contents.open(ref)
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
+        sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
         async settings() {
           const root = `${ref.root}`
           const settings = settingsByRoot.get(root) ?? decodeSettings(await tree.get(SETTINGS_KEY))

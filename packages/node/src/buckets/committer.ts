@@ -46,7 +46,7 @@ import { type BucketRefs, type BucketRefsDeps, blocksOf, type NewRoot } from './
 import { clientTree } from './client-commit.ts'
 import { checkChanges } from './codec.ts'
 import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
-import type { BucketRef, BucketTree, BucketTrees } from './trees.ts'
+import { type BucketRef, type BucketTree, type BucketTrees, sinceMarkOf } from './trees.ts'
 
 type CommitterDeps = BucketRefsDeps & ForwardingDeps & Pick<Shell, 'id' | 'core'>
 
@@ -66,6 +66,8 @@ export interface CommitterParts {
   readonly refs: BucketRefs
   /** Called for each commit to a bucket that overlays a directory. */
   onOverlay(name: string): void
+  /** The date of delete markers, ms since 1970. */
+  nowMs(): Promise<number>
 }
 
 interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
@@ -88,7 +90,7 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
     transport: createBatchTransport(shell, (message) => runTask(leader.serve(message))),
     committer: createBatchCommitter({
       ...ports,
-      prepare: (ref, requests: readonly Request[]) => io(prepare(shell, parts.trees, ref, requests))
+      prepare: (ref, requests: readonly Request[]) => io(prepare(shell, parts, ref, requests))
     }),
     // Without a shared key each node has its own buckets. The wire format has no place for a file's key.
     isLocal: (changes) =>
@@ -124,15 +126,17 @@ function io<T>(work: Promise<T>) {
 
 async function prepare(
   shell: CommitterDeps,
-  trees: BucketTrees,
+  parts: CommitterParts,
   ref: BucketRef,
   requests: readonly Request[]
 ): Promise<PreparedCommit<Update>> {
-  const tree = await trees.open(ref)
+  const { trees } = parts
+  const [tree, nowMs] = await Promise.all([trees.open(ref), parts.nowMs()])
   const mismatches = requests.map((changes) => encryptionMismatch(tree, changes))
   const admitted = requests.map((changes, i) => (mismatches[i] === undefined ? changes : []))
-  const transaction = await transact(tree, admitted, Date.now())
+  const transaction = await transact(tree, admitted, nowMs)
   const refused = transaction.outcomes.map((outcome, i) => mismatches[i] ?? outcome)
+  const since = tree.root.equals(ref.root) ? {} : sinceMarkOf(ref, nowMs)
   const { root, blocks: nodes } = await trees.change(tree, transaction.changes)
   if (root.equals(tree.root)) return { refused, update: undefined }
   const stored = transaction.added.flatMap(({ object, bytes }) =>
@@ -140,10 +144,8 @@ async function prepare(
   )
   const files = await blocksOf(shell, stored)
   const edit = editOf(transaction.changes, Date.now())
-  return {
-    refused,
-    update: { root, nodes, files, edit, isOverBase: tree.isOverBase, marks: transaction.marks }
-  }
+  const marks = { ...transaction.marks, ...since }
+  return { refused, update: { root, nodes, files, edit, isOverBase: tree.isOverBase, marks } }
 }
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */

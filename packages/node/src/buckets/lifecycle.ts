@@ -23,6 +23,8 @@ import { hasStopped } from './flatten.ts'
 const DELETES_MAX = 200
 /** Versions that are judged on one snapshot, and so by rules that may have changed since. */
 const VERSIONS_PER_SNAPSHOT = 1_000
+/** Keys that the report of a sweep lists. */
+const EXAMPLES_MAX = 20
 /** Time that one sweep spends on a bucket, ms. The next one continues where it stopped. */
 const BUCKET_MS_MAX = LIFECYCLE_SWEEP_MS / 6
 
@@ -60,28 +62,48 @@ export function startLifecycleSweeps(
 export async function sweepBuckets(deps: LifecycleDeps, bucketMsMax = BUCKET_MS_MAX): Promise<void> {
   for (const name of await deps.names()) {
     deps.usable()
+    const deleted: Deleted = { count: 0, examples: [] }
     try {
-      const deleted = await sweepBucket(deps, name, performance.now() + bucketMsMax)
-      if (deleted > 0) deps.log('info', `lifecycle rules expired ${deleted} objects or versions in ${name}`)
+      await sweepBucket(deps, name, { untilMs: performance.now() + bucketMsMax, deleted })
     } catch (error) {
       if (!CairnError.is(error)) throw error
       deps.usable()
       // The bucket is gone, is another node's to decrypt, or is being swept by another node.
       if (['NOT_FOUND', 'WRONG_SECRET', 'PRECONDITION_FAILED'].includes(error.code)) continue
       deps.log('warn', `cannot apply the lifecycle rules of ${name}: ${error.message}`)
+    } finally {
+      if (deleted.count > 0) deps.log('info', reportOf(name, deleted))
     }
   }
 }
 
-async function sweepBucket(deps: LifecycleDeps, name: string, untilMs: number): Promise<number> {
+/** What a sweep has deleted in one bucket so far. It is reported also if the sweep fails. */
+interface Deleted {
+  count: number
+  readonly examples: ExpiryChange[]
+}
+
+function reportOf(name: string, { count, examples }: Deleted): string {
+  const listed = examples.map(
+    ({ key, versionId }) => JSON.stringify(key) + (versionId ? ` (${versionId})` : '')
+  )
+  const rest = count > listed.length ? ` and ${count - listed.length} more` : ''
+  return `lifecycle rules expired ${count} objects or versions in ${name}: ${listed.join(', ')}${rest}`
+}
+
+async function sweepBucket(
+  deps: LifecycleDeps,
+  name: string,
+  { untilMs, deleted }: { untilMs: number; deleted: Deleted }
+): Promise<void> {
   const { buckets } = deps
   const snapshot = await buckets.snapshot(name)
   const [settings, last] = [await snapshot.get(SETTINGS_KEY), await snapshot.get(LIFECYCLE_KEY)]
   const { lifecycle = [] } = await snapshot.settings()
-  if (settings === undefined || expiringPrefix(lifecycle) === undefined) return 0
+  if (settings === undefined || expiringPrefix(lifecycle) === undefined) return
   const stored = { clockMs: last?.modifiedMs, settingsMs: settings.modifiedMs }
   const times = nextSweep(stored, await deps.agreedTime(), deps.hasTrustedPeers())
-  if (times === undefined) return 0
+  if (times === undefined) return
   const record = async (before: Pick<StoredObject, 'etag'> | undefined, after: string | undefined) => {
     const etag = times.clockMs.toString(16).padStart(32, '0')
     // The settings entry has the empty file, encrypted if the bucket is.
@@ -92,16 +114,15 @@ async function sweepBucket(deps: LifecycleDeps, name: string, untilMs: number): 
   }
   const start = last?.metadata?.after
   const claim = await record(last, start)
-  let [after, deleted] = [start, 0]
+  let after = start
   do {
     deps.usable()
     const step = expiredAfter(await buckets.snapshot(name), after, times.judgeMs)
     let next = await step.next()
-    for (; next.done !== true; next = await step.next()) deleted += await deleteAll(deps, name, next.value)
+    for (; next.done !== true; next = await step.next()) await deleteAll(deps, name, next.value, deleted)
     after = next.value
   } while (after !== undefined && performance.now() < untilMs)
   if (after !== start) await record(claim, after)
-  return deleted
 }
 
 /** Yields batches of deletes for some whole keys. Returns the last of them, or undefined at the end. */
@@ -123,7 +144,7 @@ async function* expiredAfter(
   for (let version = await read(), judged = 1; version !== undefined; judged++) {
     const next = await read()
     const hasOlder = next?.key === version.key
-    const change = expiryChange(rules, version, { ...place, hasOlder }, nowMs)
+    const change = expiryChange(rules, version, { ...place, hasOlder, sinceMs: snapshot.sinceMs ?? 0 }, nowMs)
     if (change !== undefined) batch.push(change)
     const isEnd = next === undefined || (!hasOlder && judged >= VERSIONS_PER_SNAPSHOT)
     if (isEnd || batch.length >= DELETES_MAX) yield batch.splice(0)
@@ -135,16 +156,20 @@ async function* expiredAfter(
   return undefined
 }
 
-/** Returns how many were applied. */
 async function deleteAll(
   deps: LifecycleDeps,
   name: string,
-  changes: readonly ExpiryChange[]
-): Promise<number> {
+  changes: readonly ExpiryChange[],
+  deleted: Deleted
+): Promise<void> {
   deps.usable()
-  const outcomes = await Promise.allSettled(changes.map((change) => deps.buckets.change(name, [change])))
-  const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []))
-  for (const error of errors)
+  const deleteOne = async (change: ExpiryChange): Promise<void> => {
+    await deps.buckets.change(name, [change])
+    if (++deleted.count <= EXAMPLES_MAX) deleted.examples.push(change)
+  }
+  for (const outcome of await Promise.allSettled(changes.map(deleteOne))) {
+    if (outcome.status === 'fulfilled') continue
+    const error: unknown = outcome.reason
     if (!CairnError.is(error, 'PRECONDITION_FAILED') && !CairnError.is(error, 'OBJECT_LOCKED')) throw error
-  return changes.length - errors.length
+  }
 }

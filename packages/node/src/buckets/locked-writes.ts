@@ -1,8 +1,5 @@
-/**
- * Writes to buckets with object lock. The rules refuse a request that needs the agreed time and has none, so
- * a bucket without locks costs no clock reading. A bucket that has asked once gets the time in advance.
- */
-import type { Applied, RequestedChange } from '@cairn/blocks'
+/** Bucket writes that depend on the time: object lock, and the dates from which lifecycle rules count. */
+import { type Applied, type RequestedChange, withDateFloor } from '@cairn/blocks'
 import { CairnError, createLru } from '@cairn/core'
 import type { PeerClocks } from './peer-clocks.ts'
 
@@ -11,6 +8,24 @@ const LOCKED_MAX = 1_000
 
 type Write = (name: string, changes: readonly RequestedChange[]) => Promise<Applied>
 
+/**
+ * Dates new objects by the other nodes' clocks while this node's is slow. This applies to every bucket,
+ * because lifecycle rules may be set later.
+ */
+export function withCorrectedDates(write: Write, timeIfSlow: PeerClocks['timeIfSlow']): Write {
+  return async (name, changes) => {
+    const floorMs = await timeIfSlow()
+    return await write(
+      name,
+      floorMs === undefined ? changes : changes.map((one) => withDateFloor(one, floorMs))
+    )
+  }
+}
+
+/**
+ * The rules refuse a request that needs the agreed time and has none, so a bucket without locks waits for no
+ * second clock. A bucket that has needed the time once gets it in advance.
+ */
 export function withAgreedTime(write: Write, clocks: Pick<PeerClocks, 'agreedTime'>): Write {
   const locked = createLru<string, true>({ max: LOCKED_MAX })
   const timedWrite: Write = async (name, changes) => {

@@ -1,4 +1,4 @@
-/** Reading of several nodes' wall clocks, for object lock. `agreeOnTime` decides what they prove. */
+/** Reading of several nodes' wall clocks, for locks and dates. `agreeOnTime` decides what they prove. */
 import {
   type AgreedTime,
   agreeOnTime,
@@ -7,7 +7,9 @@ import {
   encode,
   isLiving,
   members,
+  nearestAgreedTime,
   type PeerId,
+  timeIfSlow,
   varint
 } from '@cairn/core'
 import { within } from '../base/within.ts'
@@ -24,10 +26,14 @@ const ANSWER_MS = 5_000
 const GRACE_MS = 200
 /** How long a reading is advanced by the monotonic clock before the peers are asked again, ms. */
 const READING_MS = 10_000
+/** A write that is dated by the reading waits this long for it, and a missing one is retried as often, ms. */
+const DATING_MS = 1_000
 
 export interface PeerClocks {
   /** @throws CairnError CLOCK_UNCONFIRMED */
   agreedTime(): Promise<AgreedTime>
+  /** The time of the majority if this node's clock is far behind it. Otherwise, or if unknown, undefined. */
+  timeIfSlow(): Promise<number | undefined>
   /** If not, the agreed time is this node's own. */
   hasPeers(): boolean
 }
@@ -74,17 +80,44 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
       }
     )
   }
+  const readOffsets = (): Promise<AgreedTime> => {
+    if (reading === undefined || performance.now() >= reading.untilMs)
+      reading = { offsets: readClocks(), untilMs: performance.now() + READING_MS }
+    return reading.offsets.catch((error: unknown) => {
+      reading = undefined
+      throw error
+    })
+  }
+
+  /** The majority's time minus the monotonic clock, and its latest refresh. */
+  let majorityOffset: number | undefined
+  let refresh = { done: Promise.resolve(), atMs: Number.NEGATIVE_INFINITY }
+  const refreshMajority = async (): Promise<void> => {
+    const offsets = await readOffsets().catch((error: unknown) => {
+      if (!CairnError.is(error)) throw error // without a second clock the last offset stays
+    })
+    if (offsets !== undefined) majorityOffset = nearestAgreedTime(majorityOffset, offsets)
+  }
+  const majorityIfSlow = () =>
+    majorityOffset === undefined
+      ? undefined
+      : timeIfSlow(wallMs(), Math.floor(majorityOffset + performance.now()))
+
   return {
     hasPeers: () => peers().length > 0,
     async agreedTime() {
-      if (reading === undefined || performance.now() >= reading.untilMs)
-        reading = { offsets: readClocks(), untilMs: performance.now() + READING_MS }
-      const { earliestMs, latestMs } = await reading.offsets.catch((error: unknown) => {
-        reading = undefined
-        throw error
-      })
+      const { earliestMs, latestMs } = await readOffsets()
       const nowMs = performance.now()
       return { earliestMs: Math.floor(earliestMs + nowMs), latestMs: Math.ceil(latestMs + nowMs) }
+    },
+    async timeIfSlow() {
+      if (performance.now() - refresh.atMs >= (majorityOffset === undefined ? DATING_MS : READING_MS)) {
+        refresh = { done: within(DATING_MS, refreshMajority()), atMs: performance.now() }
+        refresh.done.catch(() => {}) // a write that waits for it gets the error
+      }
+      // A clock that was right at the last reading delays no write.
+      if (majorityOffset === undefined || majorityIfSlow() !== undefined) await refresh.done
+      return majorityIfSlow()
     }
   }
 }

@@ -46,6 +46,8 @@ const OVERS_MAX = 100
 
 /** Metadata key that a put writes: the root, its size and the time of the put. */
 const PUT = 'put'
+/** Metadata key with the time at which a directory without a put time became a bucket. */
+const SINCE = 'bucket.since'
 /** The latest valid date, ms. */
 const DATE_MS_MAX = 8.64e15
 
@@ -54,6 +56,17 @@ export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs
   const createdMs = dateMs(metadata[BUCKET_CREATED])
   const putMs = dateMs(metadata[PUT]?.split(' ')[2])
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
+}
+
+/** When the bucket got its first objects. Undefined if its ref does not record that. */
+export function sinceOf(metadata: Readonly<Record<string, string>>): number | undefined {
+  const { createdMs, putMs } = timesOf(metadata)
+  return Math.max(createdMs, putMs, dateMs(metadata[SINCE])) || undefined
+}
+
+/** Metadata for the first write to a directory. One that `ref set` brought has no put time of its own. */
+export function sinceMarkOf({ root, metadata }: BucketRef, nowMs: number): Record<string, string> {
+  return metadata[PUT]?.startsWith(`${root} `) ? {} : { [SINCE]: `${nowMs}` }
 }
 
 /** Parses a time. Returns 0 if it is invalid, because users can write metadata too. */

@@ -1,7 +1,8 @@
 // limit: 120 s
 /** The lifecycle sweep on a real node's buckets, with the time passed in. */
 import { randomBytes } from 'node:crypto'
-import { type BucketSettings, type LifecycleRule, listVersions } from '@cairn/blocks'
+import { type BucketSettings, type LifecycleRule, listVersions, type TreeEntry } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ObjectFacts } from '../../src/api/buckets.ts'
@@ -45,7 +46,7 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
       ...more
     }
     await sweepBuckets(deps, bucketMsMax)
-    assert.match(lines.join(), /^(lifecycle rules expired \d+ [\w ]+)?$/)
+    assert.match(lines.join(), /^(lifecycle rules expired \d+ [\w ]+: ".*)?$/)
     return Number(/\d+/.exec(lines.join()) ?? 0)
   }
   /** A sweep judges at the time of the one before. */
@@ -165,6 +166,69 @@ expiry(
     assert.equal(deleted, ['a'])
     await sweepOnePage(4 * DAY_MS + HOUR_MS)
     assert.equal(deleted, ['a', 'z'])
+  })
+)
+
+expiry(
+  'the files of a directory age from the time it was stored, whatever their mtime',
+  withNode(async (node) => {
+    const attributes = { mtime: { seconds: Date.parse('2020-01-01') / 1_000, nanoseconds: 0 } }
+    const files: TreeEntry[] = [
+      { type: 'directory', path: [] },
+      { type: 'file', path: ['old'], content: [Uint8Array.of(1)], attributes },
+      { type: 'file', path: ['undated'], content: [Uint8Array.of(2)] }
+    ]
+    const { cid } = await node.client.putDir(files, { ref: { name: 'b' } })
+    for (const source of ['put', 'ref set']) {
+      if (source === 'ref set')
+        await node.client.refs.set('b', cid, { metadata: { put: 'another-root 1 1' } })
+      const { judge, versions } = await bucketOn(node, rules({ expireDays: 3 }))
+      assert.is((await node.buckets.get('b', 'old'))?.modifiedMs, Date.parse('2020-01-01'))
+      await judge(2 * DAY_MS)
+      assert.is(await versions(), 'old:1 undated:1', source)
+      assert.is(await judge(4 * DAY_MS), 2, source)
+    }
+  })
+)
+
+expiry(
+  'before the first sweep, no writer dates an object before the rules',
+  withNode(async (node) => {
+    const beforeMs = Date.now()
+    const { put } = await bucketOn(node, rules({ expireDays: 3 }), true)
+    await put('through the node', -YEAR_MS)
+    const { now } = Date
+    Date.now = () => now() - YEAR_MS
+    await node.client
+      .bucket('b')
+      .put('built by the client', 'x')
+      .finally(() => {
+        Date.now = now
+      })
+    for (const key of ['through the node', 'built by the client'])
+      assert.ok(((await node.buckets.get('b', key))?.modifiedMs ?? 0) >= beforeMs, key)
+  })
+)
+
+expiry(
+  'a sweep reports the keys that it deleted, also if it fails afterwards',
+  withNode(async (node) => {
+    const { put, sweep } = await bucketOn(node, rules({ expireDays: 1 }))
+    for (const key of ['a', 'b']) await put(key, 0)
+    await sweep([3 * DAY_MS])
+    const lines: string[] = []
+    const change: LifecycleDeps['buckets']['change'] = async (name, changes) => {
+      if (changes[0]?.key === 'b') throw new CairnError('TOO_FEW_REPLICAS', 'no quorum')
+      return await node.buckets.change(name, changes)
+    }
+    await sweep([4 * DAY_MS], {
+      buckets: { ...node.buckets, change },
+      log: (_, text) => void lines.push(text)
+    })
+    assert.equal(lines, [
+      'cannot apply the lifecycle rules of b: no quorum',
+      'lifecycle rules expired 1 objects or versions in b: "a"'
+    ])
   })
 )
 

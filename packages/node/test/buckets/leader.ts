@@ -76,6 +76,7 @@ function cluster() {
     return createCommitter(shell, {
       trees: createBucketTrees(shell),
       refs: createBucketRefs(shell),
+      nowMs: async () => Date.now(),
       onOverlay() {}
     })
   })

@@ -1,8 +1,10 @@
 /** The agreed time, with peers that are wrong, silent or older. */
+import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
 import { CairnError, encode, varint } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { within } from '../../src/base/within.ts'
+import { withCorrectedDates } from '../../src/buckets/locked-writes.ts'
 import { createPeerClocks, type PeerClocksDeps } from '../../src/buckets/peer-clocks.ts'
 import { codeOf } from '../support/peers.ts'
 
@@ -12,7 +14,7 @@ const HOUR_MS = 3_600_000
 /** A peer is its clock in hours, or how it fails. */
 type Peer = number | 'older' | 'unreachable' | Promise<undefined>
 
-function agreedHours(own: number, peers: readonly Peer[], forgotten: string[] = []): Promise<number[]> {
+function clocksOf(own: number, peers: readonly Peer[], forgotten: string[] = []) {
   const stateOf = (i: number) => (forgotten.includes(`${i}`) ? 'dead' : 'alive')
   const known = new Map(peers.map((_, i) => [`${i}`, { member: { id: `${i}`, state: stateOf(i) } }]))
   const ask = async (id: string) => {
@@ -27,6 +29,10 @@ function agreedHours(own: number, peers: readonly Peer[], forgotten: string[] = 
     rpcHandlers: new Map()
   }
   return createPeerClocks(shell as unknown as PeerClocksDeps, () => own * HOUR_MS)
+}
+
+function agreedHours(own: number, peers: readonly Peer[], forgotten: string[] = []): Promise<number[]> {
+  return clocksOf(own, peers, forgotten)
     .agreedTime()
     .then(({ earliestMs, latestMs }) => [earliestMs, latestMs].map((ms) => Math.round(ms / HOUR_MS)))
 }
@@ -48,5 +54,25 @@ clocks('a peer that never answers is not waited for once another has', async () 
     silent.resolve(undefined)
   }
 })
+
+clocks(
+  'a node that a majority shows to be slow dates its objects by their time, and no other does',
+  async () => {
+    const dateOf = async (own: number, peers: readonly Peer[]): Promise<number> => {
+      let dateMs = Number.NaN
+      const write = withCorrectedDates(async (_, [change]) => {
+        dateMs = change?.object?.modifiedMs ?? dateMs
+        return {}
+      }, clocksOf(own, peers).timeIfSlow)
+      await write('b', [
+        { key: 'a', object: { cid: EMPTY_FILE, size: 0, etag: NO_ETAG, modifiedMs: own * HOUR_MS } }
+      ])
+      return Math.round(dateMs / HOUR_MS)
+    }
+    assert.is(await dateOf(5, [99, 99]), 99)
+    for (const peers of [[5, 99], [99], ['unreachable', 'older'], []] satisfies Peer[][])
+      assert.is(await dateOf(5, peers), 5, `${peers}`)
+  }
+)
 
 clocks.run()
