@@ -49,8 +49,9 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'page/views/backups.tsx',
     'page/views/names.tsx'
   ],
-  'expiry dates of tokens, links and certificates': [
+  'expiry dates of tokens, links, locks and certificates': [
     'blocks/encryption/decrypt-tree.ts',
+    'node/names/bucket-guard.ts',
     'node/names/invites.ts',
     'node/net/private-handshake.ts',
     'cli/local/certificate.ts',

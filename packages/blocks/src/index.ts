@@ -31,9 +31,10 @@ export {
   type Retention,
   type StoredObject
 } from './bucket/object.ts'
+export { checkDeletable } from './bucket/object-lock.ts'
 export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
 export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
-export { rulesMarkOf, withMarks } from './bucket/protection.ts'
+export { refMarksOf, rulesMarkOf, withMarks } from './bucket/protection.ts'
 export { describeKeys, type KeyRange, type UnreadablePart } from './bucket/range.ts'
 export {
   findObject,

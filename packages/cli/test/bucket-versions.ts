@@ -3,7 +3,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { createClient } from '@cairn/client'
+import { createClient, type RefState } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretsOf } from '../src/session/secret.ts'
@@ -115,6 +115,74 @@ versions('cairn rm needs confirmation for a versioned bucket, and for no other',
     assert.match(stderr, /must be confirmed: versioned is a versioned bucket[^$]*--yes/)
     assert.is((await cairn('rm', 'versioned', '--yes')).exit, 0, 'it was still there')
     assert.is((await cairn('rm', 'plain')).exit, 0)
+  })
+)
+
+versions(
+  'a bucket is guarded again after ref set, a rollback, and a promotion to either kind of network',
+  () =>
+    inScope(async ({ cairn, node, url, folder }) => {
+      await cairn('key', 'phrase')
+      const secrets = await secretsOf(join(folder, 'home'))()
+      const client = createClient({ urls: [{ url, token: node.token }], secrets })
+      const must = async (...args: string[]) => {
+        const ended = await cairn(...args)
+        assert.is(ended.exit, 0, `${args}: ${ended.stderr}`)
+        return ended.stdout
+      }
+      const refuses = async (reason: string, ...args: string[]) => {
+        const { exit, stderr } = await cairn(...args)
+        assert.equal([exit, stderr.includes(reason)], [8, true], `${args}: ${stderr}`)
+      }
+      const file = join(folder, 'tree', 'a.txt')
+      for (const encrypt of [false, true]) {
+        const [name, copy] = [`vault-${encrypt}`, `copy-${encrypt}`]
+        await node.buckets.create(name, { encrypt })
+        await node.buckets.updateSettings(name, () => ({ versioning: 'enabled' }))
+        await client.bucket(name).put('a', 'locked')
+        await must('rm', name, '--yes')
+        await must('ref', 'rollback', name)
+        await refuses('a bucket with versioning', 'put', file, '--name', name, '--no-encrypt')
+
+        await node.buckets.updateSettings(name, (current) => ({ ...current, objectLock: {} }))
+        await node.buckets.change(name, [{ key: 'a', amend: { legalHold: true } }])
+        await refuses('cannot have a lifetime', 'ref', 'set', copy, name, '--lifetime', '1d')
+        await must('ref', 'set', copy, name)
+        await refuses('a bucket with object lock', 'rm', copy, '--yes')
+
+        await must('mirror', 'add', name, '--wait')
+        const apart = ['--network', 'new', '--to', join(folder, name), '--json']
+        const [split] = jsonLines(await must('mirror', 'promote', name, ...apart))
+        assert.is((split?.ref as RefState | undefined)?.metadata['bucket.rules'], 'lock')
+        await must('mirror', 'promote', name, '--name', `promoted-${encrypt}`)
+        await refuses('under a legal hold', 'rm', `promoted-${encrypt}`, '--yes')
+      }
+      await node.buckets.change('copy-false', [{ key: 'a', amend: { legalHold: false } }])
+      await must('mirror', 'add', 'copy-false', '--wait')
+      await must('mirror', 'promote', 'copy-false', '--name', 'released')
+      await must('rm', 'released', '--yes')
+    })
+)
+
+versions('a restricted token neither lowers the replicas of a locked bucket nor recovers it', () =>
+  inScope(async ({ cairn, node, url }) => {
+    await node.buckets.create('vault')
+    await node.buckets.updateSettings('vault', () => ({ versioning: 'enabled', objectLock: {} }))
+    const token = (await cairn('token', 'add', '--may', 'name:vault')).stdout.trim()
+    const statusOf = async (bearer: string, update: object) => {
+      const headers = { authorization: `Bearer ${bearer}`, 'content-type': 'application/json' }
+      const body = JSON.stringify({ root: 'same', ...update })
+      const response = await fetch(`${url}/v1/refs/${node.network.owner}/vault`, {
+        method: 'POST',
+        headers,
+        body
+      })
+      await response.arrayBuffer()
+      return response.status
+    }
+    assert.is(await statusOf(token, { replicas: 3 }), 200)
+    for (const update of [{ replicas: 2 }, { recover: true }])
+      assert.equal([await statusOf(token, update), await statusOf(node.token, update)], [403, 200])
   })
 )
 

@@ -53,7 +53,7 @@ export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
 export { type Runtime, type Suspension, sleep, startTask, suspend, type Task } from './base/task.ts'
 export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
-export { type AgreedTime, agreeOnTime } from './buckets/agreed-time.ts'
+export { type AgreedTime, agreeOnTime, nearestAgreedTime, timeIfSlow } from './buckets/agreed-time.ts'
 export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.ts'
 export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
 export { type CommitPorts, createBatchCommitter } from './buckets/commit.ts'
@@ -148,10 +148,12 @@ export {
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
   COUNTED_MARK,
+  checkRestrictedUpdate,
   guardRefUpdate,
   isMarked,
   RULES_MARK,
   type RulesMark,
+  withBucketMarks,
   writtenByNodesOnly
 } from './refs/rules/bucket-guard.ts'
 export {

@@ -237,12 +237,15 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
   const { refs } = shell
   return {
     get: (ref, options) => readConfirmingAbsence(shell, ref, options),
-    async set(name, asked, owner = shell.id, { onProgress, brought } = {}) {
+    async set(name, asked, owner = shell.id, { onProgress, brought, restricted } = {}) {
       refuseCid(name, asked)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
       if (brought !== undefined) return await nameBrought(shell, name, { asked, by, brought })
       // Any node may update the network's names, so a split vote is resolved automatically.
-      return await ownNames.set(name, by === shell ? asked : { settle: true, ...asked }, by, { onProgress })
+      return await ownNames.set(name, by === shell ? asked : { settle: true, ...asked }, by, {
+        onProgress,
+        restricted
+      })
     },
     async draft({ owner, name, ...asked }) {
       refuseCid(name, asked)

@@ -2,9 +2,9 @@
 import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
 import { isInlined } from '../dag/cid.ts'
 import { LIFECYCLE_MARK } from './lifecycle.ts'
-import type { MadeChange } from './preconditions.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
 import { type Counters, USAGE_KEY } from './usage.ts'
+import type { BucketView } from './versions.ts'
 import { Refusal } from './write-set.ts'
 
 /** The strictest feature in use that writers of 0.1.0 would break. */
@@ -32,19 +32,18 @@ export function checkSettingsChange(
   if (rulesMarkOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
 }
 
-/** The keys of the ref's metadata that change with these entries. An undefined value removes its key. */
-export function refMarksOf(changes: readonly MadeChange[]): Record<string, string | undefined> {
-  const marks: Record<string, string | undefined> = {}
-  for (const { key, object } of changes) {
-    if (key === SETTINGS_KEY) {
-      const settings = decodeSettings(object)
-      marks[RULES_MARK] = rulesMarkOf(settings)
-      marks[LIFECYCLE_MARK] = settings.lifecycle && '1'
-    }
+/**
+ * The keys of the ref's metadata that follow from the bucket. An undefined value removes its key. A missing
+ * entry removes none, so a bucket that has lost its settings stays guarded.
+ */
+export async function refMarksOf(view: Pick<BucketView, 'get'>): Promise<Record<string, string | undefined>> {
+  const [entry, usage] = [await view.get(SETTINGS_KEY), await view.get(USAGE_KEY)]
+  const settings = decodeSettings(entry)
+  return {
+    ...(entry && { [RULES_MARK]: rulesMarkOf(settings), [LIFECYCLE_MARK]: settings.lifecycle && '1' }),
     // Only in an encrypted bucket do the counters link to a stored file.
-    if (key === USAGE_KEY && object !== undefined && !isInlined(object.cid)) marks[COUNTED_MARK] = '1'
+    ...(usage && !isInlined(usage.cid) && { [COUNTED_MARK]: '1' })
   }
-  return marks
 }
 
 /** The ref's metadata after a commit with these marks. */

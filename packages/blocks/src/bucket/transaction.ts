@@ -65,7 +65,7 @@ export async function transact(
     callers.flatMap((requested) => requested.flatMap(({ object }) => object?.cid ?? []))
   )
   const added = changes.filter(({ object }) => object !== undefined && brought.has(object.cid))
-  return { changes, added, outcomes, marks: refMarksOf(changes) }
+  return { changes, added, outcomes, marks: await refMarksOf(view) }
 }
 
 /** The refusal of a request with a condition on a key whose state is lost. */

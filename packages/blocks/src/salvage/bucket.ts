@@ -145,10 +145,9 @@ async function resetSettings(state: Salvage): Promise<Salvaged['marks']> {
     ...(mark === 'lock' && { objectLock: rest.objectLock ?? {} })
   }
   const object = { ...encodeSettings(settings, state.nowMs), cid: state.emptyFile, size: 0 }
-  const changes = [{ key: SETTINGS_KEY, object }]
-  await write(state, changes)
+  await write(state, [{ key: SETTINGS_KEY, object }])
   state.losses.settings = true
-  return refMarksOf(changes)
+  return await refMarksOf({ get: (key) => find(state, key) })
 }
 
 /** The range without the internal keys that no reader would miss. */

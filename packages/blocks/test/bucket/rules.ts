@@ -354,6 +354,7 @@ rules('a quota admits exactly what fits, within one commit too, and never refuse
     'bucket.rules': 'quota',
     'bucket.lifecycle': undefined
   })
+  assert.is((await commit([])).marks['bucket.rules'], 'quota', 'any commit restores a missing mark')
   assert.equal((await commit([put('a', 5), put('a', 6), [{ key: 'b' }]])).kinds, [yes, no, yes])
   assert.is(await one(configure({})), yes)
 })

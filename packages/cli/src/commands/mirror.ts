@@ -1,7 +1,7 @@
 /** `cairn mirror`: read replicas of names on one node. */
 import { resolve } from 'node:path'
 import type { Mirror, Promoted } from '@cairn/client'
-import { CairnError, given } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, given } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/mirror-split.ts'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
@@ -78,6 +78,10 @@ async function promote(whole: Session, ref: string, command: Command): Promise<v
   out.note(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
   for (const line of lagText(behind)) out.note(line)
   out.note(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
+  if (BUCKET_CREATED in made.ref.metadata) {
+    out.note("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
+    out.note(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${made.ref.root}`)
+  }
 }
 
 async function promoteToNewNetwork(

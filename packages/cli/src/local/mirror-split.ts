@@ -80,7 +80,14 @@ async function copy(
       if (!CairnError.is(error, 'NO_PROVIDER')) throw error // digests of an earlier root may be gone
     }
   }
-  const metadata = { ...lineage(mirror, whole), ...(digests.length > 0 && { digests: digests.join(' ') }) }
+  // The new node lacks the key of an encrypted bucket, and so cannot derive these from its settings.
+  const { metadata: original } = await from.refs.get(mirror.name, { owner: mirror.owner, signal })
+  const marks = Object.fromEntries(Object.entries(original).filter(([key]) => key.startsWith('bucket.')))
+  const metadata = {
+    ...marks,
+    ...lineage(mirror, whole),
+    ...(digests.length > 0 && { digests: digests.join(' ') })
+  }
   const ref = { name, ifSequence: 0, metadata }
   const put = to.car.import(await from.car.export(whole.root, { signal }), { ack: 'one', ref, signal })
   for await (const { bytes } of put.progress()) onProgress(bytes)

@@ -202,7 +202,8 @@ function nameRoutes(node: CairnNode) {
     'set-ref': async (asked) => {
       const { owner, name } = nameIn(asked, node)
       const { asked: update, brought } = await parseSetRef(await asked.json(SET_BODY_BYTES_MAX))
-      return node.refs.set(name, update, owner, { ...workOptions(asked), brought })
+      const restricted = asked.holder?.may.includes('all') !== true
+      return node.refs.set(name, update, owner, { ...workOptions(asked), brought, restricted })
     },
     'draft-ref': async (asked) =>
       node.refs.draft({ ...parseRefUpdate(await asked.json()), ...nameIn(asked, node) }),

@@ -226,7 +226,11 @@ export interface CairnNode {
       name: string,
       asked: RefAsked,
       owner?: PeerId,
-      options?: Pick<WorkOptions, 'onProgress'> & { brought?: BroughtBlocks | undefined }
+      options?: Pick<WorkOptions, 'onProgress'> & {
+        brought?: BroughtBlocks | undefined
+        /** The update comes from a restricted token, which may not endanger a bucket with object lock. */
+        restricted?: boolean
+      }
     ): Promise<RefUpdate & { stored?: Outcome }>
     /** Returns the next record unsigned, for a caller that holds the owner's key elsewhere. */
     draft(want: RefAsked & { owner: PeerId; name: string }): Promise<RefDraft>

@@ -33,6 +33,8 @@ type MirrorsDeps = Pick<
   | 'id'
   | 'network'
   | 'crypto'
+  | 'claimer'
+  | 'secrets'
   | 'core'
   | 'store'
   | 'reads'

@@ -16,10 +16,11 @@ const PIN_KEYS: readonly string[] = [
   ...[MARK, MORE, 'upload', 'blocks', 'bytes', 'created', 'title']
 ]
 
+export const isPinMetadata = (metadata: RefMetadata): boolean => metadata.some(({ key }) => key === MARK)
+
 /** A pin's metadata without the pin keys, for when its content gets a name with claims of its own. */
 export function withoutPin(metadata: RefMetadata): RefMetadata {
-  const isPin = metadata.some(({ key }) => key === MARK)
-  return isPin ? metadata.filter(({ key }) => !PIN_KEYS.includes(key)) : metadata
+  return isPinMetadata(metadata) ? metadata.filter(({ key }) => !PIN_KEYS.includes(key)) : metadata
 }
 
 /** Decodes a ref as a pin. Undefined for other refs, and for a removed pin. */

@@ -22,9 +22,10 @@ import type { PromoteAsked, Promotion } from '../api/mirrors.ts'
 import type { RefView } from '../api/refs.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
+import { type BucketGuardDeps, withDerivedMarks } from './bucket-guard.ts'
 import { withoutPin } from './pin-record.ts'
 
-type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'>
+type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const STEADY_MS = 60_000
@@ -59,7 +60,10 @@ export async function promote(
     const lineage = written(from)
     const { record: old } = whole
     const named = { ...old, metadata: withoutPin(old.metadata) }
-    const body = promotedBody({ ...next, self: shell.id, from: named, lineage })
+    const body = await withDerivedMarks(
+      shell,
+      promotedBody({ ...next, self: shell.id, from: named, lineage })
+    )
     if (owner !== shell.id) return { type: 'draft', body: encodeRefBody(body), from }
     const record = signRef(body, shell.crypto)
     const outcome = await shell.refs.propose(record.bytes)

@@ -13,6 +13,7 @@ export type RefsDeps = Pick<
   | 'network'
   | 'crypto'
   | 'claimer'
+  | 'secrets'
   | 'core'
   | 'store'
   | 'transport'

@@ -7,7 +7,6 @@ import {
   DIRECTORY_NAME,
   equalBytes,
   fromRefName,
-  guardRefUpdate,
   type InlineBlock,
   isInline,
   newRefWriter,
@@ -27,6 +26,7 @@ import type { RefAsked, RefOutcome, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
+import { guardDraft } from './bucket-guard.ts'
 import { canInline, claimInline } from './inline-commit.ts'
 import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
@@ -84,15 +84,7 @@ async function update(
   while (next.type !== 'end') {
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
-      let draft = await draftOf(state, next.want)
-      const { claimer } = state.shell()
-      // Without a shared key, the buckets are this node's and its siblings'.
-      if (draft.type === 'draft' && (want.owner === claimer.id || !claimer.shared))
-        draft = {
-          ...draft,
-          body: guardRefUpdate(draft.chain.at(-1)?.record, draft.body, means.bucket === true)
-        }
-      next = onRefWriter(writer, { type: 'drafted', draft })
+      next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, means) })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
       next = onRefWriter(writer, { type: 'signed', record })
@@ -103,8 +95,15 @@ async function update(
   return next.result
 }
 
-export async function draftOf(state: State, want: RefWant): Promise<ActionOf<'ref-drafted'>['draft']> {
-  return (await ask<'ref-drafted'>(state, { type: 'ref-draft', want })).draft
+export async function draftOf(
+  state: State,
+  want: RefWant,
+  means: RefUpdateOptions = {}
+): Promise<ActionOf<'ref-drafted'>['draft']> {
+  const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
+  if (draft.type !== 'draft') return draft
+  const update = { before: draft.chain.at(-1)?.record, next: draft.body, want }
+  return { ...draft, body: await guardDraft(state.shell(), update, means) }
 }
 
 /** Claims what a record retains, proposes it, and releases what it no longer retains. */

@@ -110,6 +110,8 @@ export interface RefUpdateOptions {
   added?: Added | undefined
   /** The update obeys the bucket's own rules, so it may move or remove a bucket with versions or locks. */
   bucket?: boolean
+  /** The update comes from a restricted token. */
+  restricted?: boolean | undefined
   /** Reports the progress of removing a name. */
   onProgress?: OnWork | undefined
 }

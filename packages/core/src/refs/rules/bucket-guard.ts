@@ -21,6 +21,8 @@ const FEATURES: Readonly<Record<string, string>> = { quota: 'a quota', versionin
 
 type Terms = Pick<RefBody, 'name' | 'epoch' | 'sequence' | 'root' | 'lifetimeMs' | 'metadata'>
 
+type Replicated = Terms & Pick<RefBody, 'replicas'>
+
 const markOf = ({ metadata }: Terms, mark: string) => metadata.find(({ key }) => key === mark)?.value
 
 const MARKS: readonly string[] = [RULES_MARK, COUNTED_MARK]
@@ -53,6 +55,41 @@ export function guardRefUpdate<T extends Terms>(before: Terms | undefined, next:
   return { ...next, metadata: metadata.slice(0, METADATA_MAX) }
 }
 
+/**
+ * The record that points a ref at an existing bucket, with that bucket's marks. A lifetime would end its
+ * versions and locks, so an inherited one is removed.
+ * @param marks an undefined value removes its key
+ * @throws CairnError OBJECT_LOCKED if a lifetime was requested
+ */
+export function withBucketMarks<T extends Terms>(
+  next: T,
+  marks: Readonly<Record<string, string | undefined>>,
+  requestedLifetimeMs = 0
+): T {
+  const mark = marks[RULES_MARK]
+  if (mark !== undefined && requestedLifetimeMs > 0)
+    throw refusal(next, mark, 'such a bucket cannot have a lifetime; omit it')
+  const set = Object.entries(marks).flatMap(([key, value]) => (value === undefined ? [] : { key, value }))
+  const metadata = [...set, ...next.metadata.filter(({ key }) => !Object.hasOwn(marks, key))]
+  return { ...next, lifetimeMs: mark ? 0 : next.lifetimeMs, metadata: metadata.slice(0, METADATA_MAX) }
+}
+
+/**
+ * Fewer replicas and a recovery can both lose locked versions, so a restricted token may ask for neither.
+ * @throws CairnError FORBIDDEN
+ */
+export function checkRestrictedUpdate(before: Replicated | undefined, next: Replicated): void {
+  const mark = rulesOf(before)
+  if (before === undefined || mark === undefined || Object.hasOwn(FEATURES, mark)) return
+  if (next.replicas >= before.replicas && next.epoch === before.epoch) return
+  throw new CairnError(
+    'FORBIDDEN',
+    `${fromRefName(next.name)} was not changed: a restricted token cannot recover a bucket with object ` +
+      'lock, or lower its replicas',
+    { hint: 'use the full-access token, in the file `token` of the data directory' }
+  )
+}
+
 /** True if a node that does not know the guard has signed a record that the guard would refuse. */
 export function skipsGuard(before: Terms | undefined, next: Terms): boolean {
   return markOf(next, CHECKED_MARK) !== rankOf(next) && !isHarmless(before, next)
@@ -70,13 +107,14 @@ function isHarmless(before: Terms | undefined, next: Terms): boolean {
   return hasMarks && next.lifetimeMs === 0 && equalBytes(next.root, before.root)
 }
 
-function refusal({ name, root }: Terms, mark = ''): CairnError {
+function refusal({ name, root }: Terms, mark = '', hint?: string): CairnError {
   const feature = FEATURES[mark] ?? 'object lock'
   const message = `${fromRefName(name)} was not changed: it is a bucket with ${feature}`
   return new CairnError('OBJECT_LOCKED', message, {
     hint:
-      root === undefined
+      hint ??
+      (root === undefined
         ? 'delete its versions when their locks have ended, and then the bucket, with an S3 client'
-        : 'write and delete its objects by key, or use another name'
+        : 'write and delete its objects by key, or use another name')
   })
 }

@@ -1,0 +1,101 @@
+/**
+ * The core's bucket guard, applied to a drafted record. The guard relies on marks in the ref's metadata, so a
+ * record that points a ref at an existing bucket gets them from that bucket's settings.
+ */
+import {
+  type BucketSnapshot,
+  bytesAt,
+  CODECS,
+  checkDeletable,
+  type GetBlock,
+  getObject,
+  listVersions,
+  openPart,
+  pageOf,
+  readNode,
+  refMarksOf,
+  sealedIn
+} from '@cairn/blocks'
+import {
+  CairnError,
+  checkRestrictedUpdate,
+  guardRefUpdate,
+  type RefBody,
+  type RefWant,
+  RULES_MARK,
+  withBucketMarks
+} from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import type { Shell } from '../shell/shell.ts'
+import type { RefUpdateOptions } from '../shell/subsystems.ts'
+import { isPinMetadata } from './pin-record.ts'
+
+export type BucketGuardDeps = Pick<Shell, 'claimer' | 'reads' | 'secrets'>
+
+interface DraftedUpdate {
+  readonly before: RefBody | undefined
+  readonly next: RefBody
+  readonly want: Pick<RefWant, 'root' | 'lifetimeMs'>
+}
+
+/** Returns the record to sign. @throws CairnError OBJECT_LOCKED, FORBIDDEN, NO_PROVIDER */
+export async function guardDraft(
+  shell: BucketGuardDeps,
+  { before, next, want }: DraftedUpdate,
+  { bucket: isCommit = false, restricted, added }: RefUpdateOptions
+): Promise<RefBody> {
+  if (isCommit) return guardRefUpdate(before, next, true)
+  if (restricted) checkRestrictedUpdate(before, next)
+  // Without a shared key, the buckets are this node's and its siblings'.
+  const isServed = next.owner === shell.claimer.id || !shell.claimer.shared
+  const isReleased = !isServed && next.root === undefined && (await hasNoLockedVersion(shell, before))
+  const body = guardRefUpdate(before, next, isReleased)
+  if (!isServed || want.root === 'same' || want.root === undefined || isPinMetadata(body.metadata))
+    return body
+  return await withDerivedMarks(shell, body, { added, lifetimeMs: want.lifetimeMs })
+}
+
+/** The record with the marks of its root, if that is a bucket that this node can decrypt. */
+export async function withDerivedMarks(
+  shell: BucketGuardDeps,
+  body: RefBody,
+  { added, lifetimeMs }: Pick<RefUpdateOptions, 'added'> & Pick<RefWant, 'lifetimeMs'> = {}
+): Promise<RefBody> {
+  const bucket = await openBucket(shell, body, added)
+  return bucket === undefined ? body : withBucketMarks(body, await refMarksOf(bucket), lifetimeMs)
+}
+
+/**
+ * S3 cannot empty a locked bucket that was promoted under another key, so it may be removed as a whole once
+ * all its locks have ended. @throws CairnError OBJECT_LOCKED for the first version that is still locked
+ */
+async function hasNoLockedVersion(shell: BucketGuardDeps, record: RefBody | undefined): Promise<boolean> {
+  const isLocked = record?.metadata.some(({ key, value }) => key === RULES_MARK && value === 'lock')
+  const bucket = record && isLocked ? await openBucket(shell, record) : undefined
+  if (bucket === undefined) return false
+  const time = { earliestMs: Date.now(), latestMs: Date.now() }
+  for await (const version of listVersions(bucket)) checkDeletable(version, { time })
+  return true
+}
+
+/** Undefined if the root is no bucket, or is encrypted with a key that this node lacks. */
+async function openBucket(
+  { reads, secrets }: BucketGuardDeps,
+  record: Pick<RefBody, 'root'>,
+  added?: RefUpdateOptions['added']
+): Promise<BucketSnapshot | undefined> {
+  const root = record.root && CID.decode(record.root)
+  if (root?.code !== CODECS['dag-pb']) return undefined
+  const getBlock: GetBlock = async (cid) => {
+    const pending = added?.blocks.find((block) => block.cid.equals(cid))?.bytes
+    const bytes = pending ?? (await bytesAt(cid, (stored) => reads.get(stored)))
+    return (sealedIn(cid, bytes) && (await openPart(await secrets(), cid, bytes)))?.bytes ?? bytes
+  }
+  try {
+    if (readNode(root, await getBlock(root)).type !== 'bucket') return undefined
+  } catch (error) {
+    if (CairnError.is(error, 'BAD_DAG') || CairnError.is(error, 'WRONG_SECRET')) return undefined
+    throw error
+  }
+  return { get: (key) => getObject(root, key, getBlock), page: (options) => pageOf(root, getBlock, options) }
+}
