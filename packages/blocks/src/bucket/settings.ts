@@ -23,6 +23,8 @@ export interface BucketSettings {
   readonly publicAccessBlock?: PublicAccessBlock
   readonly tags?: Readonly<Record<string, string>>
   readonly lifecycle?: readonly LifecycleRule[]
+  /** Only returned to S3 clients, because there are no transitions. */
+  readonly transitionMinimumSize?: 'varies_by_storage_class'
 }
 
 export interface ObjectLockSetting {

@@ -43,6 +43,7 @@ const FIELDS = {
     restrictPublicBuckets: z.boolean()
   }),
   tags,
+  transitionMinimumSize: z.literal('varies_by_storage_class').describe('only returned to S3 clients'),
   lifecycle: z.array(
     z.strictObject({
       id: z.string(),

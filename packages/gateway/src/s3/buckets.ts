@@ -1,4 +1,6 @@
 /** Bucket operations: list, create, head, location and delete. */
+import { isDeepStrictEqual } from 'node:util'
+import type { BucketSettings } from '@cairn/blocks'
 import { CairnError, given } from '@cairn/core'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { opens } from './actions.ts'
@@ -10,6 +12,7 @@ import { owner } from './listing.ts'
 import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
 import { isHidden } from './shared-snapshot.ts'
+import { BUCKET_TAGS_MAX, readTagList, type Tags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 
 export async function listBuckets(asked: S3Request): Promise<void> {
@@ -54,18 +57,30 @@ export async function createBucket(asked: S3Request): Promise<void> {
       { BucketName: bucket }
     )
   const body = await readWhole(openBody(req, res, signed, { optional: true }))
-  if (body.length > 0) checkConfiguration(readXml(body))
-  const isPublic = req.headers[ACL_HEADER] === PUBLIC_READ
-  if (isPublic) await authorize(asked, 'write-settings')
+  const settings: InitialSettings = given({
+    tags: body.length > 0 ? readConfiguration(readXml(body)) : undefined,
+    acl: req.headers[ACL_HEADER] === PUBLIC_READ ? ('public-read' as const) : undefined
+  })
+  if (settings.acl !== undefined) await authorize(asked, 'write-settings')
   const isLocked = isLockRequested(asked)
   const isNew = await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
   if (isLocked) await lockNewBucket(asked, isNew)
-  if (isPublic && isNew) await changeSettings(s3.buckets, bucket, { acl: PUBLIC_READ })
-  // Creating an existing bucket succeeds, as in AWS's us-east-1, but it never changes that bucket.
-  else if (isPublic && (await (await s3.buckets.snapshot(bucket)).settings()).acl !== PUBLIC_READ)
-    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists and is private. Use PutBucketAcl.')
+  if (Object.keys(settings).length > 0) {
+    if (isNew) await changeSettings(s3.buckets, bucket, settings)
+    else checkExisting(await (await s3.buckets.snapshot(bucket)).settings(), settings)
+  }
   res.setHeader('location', `/${bucket}`)
   sendEmpty(asked, 200)
+}
+
+type InitialSettings = Pick<BucketSettings, 'acl' | 'tags'>
+
+/** Creating an existing bucket succeeds, as in AWS's us-east-1, but it never changes that bucket. */
+function checkExisting(current: BucketSettings, { acl, tags }: InitialSettings): void {
+  if (acl !== undefined && current.acl !== acl)
+    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists and is private. Use PutBucketAcl.')
+  if (tags !== undefined && !isDeepStrictEqual(current.tags, tags))
+    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists with other tags. Use PutBucketTagging.')
 }
 
 function isLockRequested(asked: S3Request): boolean {
@@ -91,13 +106,18 @@ async function lockNewBucket({ s3: { buckets }, bucket }: S3Request, isNew: bool
   }
 }
 
-/** Any region is accepted, because every node serves every bucket. */
-function checkConfiguration({ name, children }: XmlElement): void {
+/** Returns the bucket's tags. Any region is accepted, because every node serves every bucket. */
+function readConfiguration({ name, children }: XmlElement): Tags | undefined {
   if (name !== 'CreateBucketConfiguration')
     throw new S3Error('MalformedXML', 'The body is not a CreateBucketConfiguration.')
-  const other = children.find((child) => child.name !== 'LocationConstraint' && child.children.length > 0)
-  if (other !== undefined)
-    throw new S3Error('NotImplemented', `Cairn does not support ${other.name} in CreateBucket.`)
+  let tags: Tags | undefined
+  for (const child of children) {
+    if (child.name === 'LocationConstraint' || child.children.length === 0) continue
+    if (child.name !== 'Tags')
+      throw new S3Error('NotImplemented', `Cairn does not support ${child.name} in CreateBucket.`)
+    tags = readTagList(child, BUCKET_TAGS_MAX)
+  }
+  return tags
 }
 
 export async function headBucket(asked: S3Request): Promise<void> {

@@ -30,7 +30,7 @@ interface Target {
 
 export async function deleteObject(request: S3Request): Promise<void> {
   const etag = headerOf(request, 'if-match')
-  const versionId = checkVersionId(queryOf(request, 'versionId'))
+  const versionId = queryOf(request, 'versionId')
   const markerId = await remove(request, await bypassOf(request), {
     key: request.key,
     versionId,
@@ -48,14 +48,15 @@ function addedMarker({ newVersionId }: Change, { versioning }: Applied): string 
   return versioning === 'suspended' ? NULL_VERSION : versioning && newVersionId
 }
 
-/** Returns the id of the delete marker that was added or removed. @throws S3Error PreconditionFailed */
+/** Returns the id of the delete marker that was added or removed. @throws S3Error */
 async function remove(
   request: S3Request,
   bypass: Pick<Change, 'bypassGovernance'>,
   target: Target
 ): Promise<string | undefined> {
   const { s3, bucket } = request
-  const { key, versionId, etag } = target
+  const { key, etag } = target
+  const versionId = checkVersionId(target.versionId)
   const change: Change =
     versionId === undefined ? { key, newVersionId: newVersionId(request) } : { key, versionId, ...bypass }
   if (isPlain(target)) return addedMarker(change, await s3.buckets.change(bucket, [change]))
@@ -92,7 +93,7 @@ function isMeant(object: StoredObject, { etag, size, modified }: Target): boolea
   )
 }
 
-/** Plain deletes form one change. A failed condition or a lock is reported for its own key only. */
+/** Plain deletes form one change. A failed condition, a lock or a foreign version id fails only its entry. */
 export async function deleteObjects(request: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = request
   const { targets, quiet } = readTargets(readXml(await readWhole(openBody(req, res, signed))))
@@ -122,7 +123,7 @@ export async function deleteObjects(request: S3Request): Promise<void> {
   sendXml(request, 'DeleteResult', await Promise.all(results))
 }
 
-/** @throws S3Error MalformedXML, NoSuchVersion */
+/** @throws S3Error MalformedXML */
 function readTargets(root: XmlElement): { targets: Target[]; quiet: boolean } {
   const objects = root.children.filter(({ name }) => name === 'Object')
   if (root.name !== 'Delete' || objects.length === 0 || objects.length > DELETED_MAX)
@@ -131,7 +132,7 @@ function readTargets(root: XmlElement): { targets: Target[]; quiet: boolean } {
     const key = childText(object, 'Key') ?? ''
     if (key === '' || key.includes('\0') || Buffer.byteLength(key) > KEY_BYTES_MAX)
       throw new S3Error('MalformedXML', `A key must have 1 to ${KEY_BYTES_MAX} bytes.`)
-    const versionId = checkVersionId(childText(object, 'VersionId')?.trim() || undefined)
+    const versionId = childText(object, 'VersionId')?.trim() || undefined
     const etag = childText(object, 'ETag')
     const [size, modified] = [childText(object, 'Size'), childText(object, 'LastModifiedTime')]
     return { key, versionId, etag: etag && plainEtag(etag), size, modified }

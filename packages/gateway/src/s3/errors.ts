@@ -129,13 +129,16 @@ export function toS3Error(error: unknown, onBug: (error: unknown) => void): S3Er
   if (code !== undefined) {
     const { message, shellHint: hint } = error as CairnError
     const text = hint === undefined ? message : `${message}: ${hint}`
-    return new S3Error(code, code === 'TooFewReplicas' ? inS3Terms(text) : text)
+    return new S3Error(code, inS3Terms(text))
   }
   onBug(error)
   return new S3Error('InternalError', "Internal error. The node's log has the details.")
 }
 
 /** S3 users know neither refs nor the hidden bucket of the keys, and one command recovers all buckets. */
-function inS3Terms(noQuorum: string): string {
-  return noQuorum.replace(/cairn ref recover .*$/, 'cairn recover').replaceAll(KEYS_BUCKET, 'the S3 keys')
+function inS3Terms(text: string): string {
+  return text
+    .replace(/list the names: cairn ref ls$/, 'check the name, or create the bucket first')
+    .replace(/cairn ref recover .*$/, 'cairn recover')
+    .replaceAll(KEYS_BUCKET, 'the S3 keys')
 }

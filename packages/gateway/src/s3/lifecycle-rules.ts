@@ -1,11 +1,10 @@
 /** Lifecycle rules of a bucket: validation, XML, and the header that announces an object's expiry. */
-import { expiryOf, type LifecycleRule } from '@cairn/blocks'
+import { type BucketSettings, expiryOf, type LifecycleRule } from '@cairn/blocks'
 import { given } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { encode } from './address.ts'
 import { S3Error } from './errors.ts'
-import type { S3Request } from './request.ts'
-import { settingsOf } from './shared-snapshot.ts'
+import { headerOf, type S3Request } from './request.ts'
 import { checkTags, readTag, tagElements } from './tags.ts'
 import { element, maybe, type Xml, type XmlElement } from './xml.ts'
 import { type Fields, fieldsOf, malformed, rootFields } from './xml-fields.ts'
@@ -18,6 +17,8 @@ const KEPT_MAX = 100
 const DAYS_MAX = 365_000
 /** The age of an upload is a count of hours with five digits. */
 const ABORT_DAYS_MAX = 3_650
+const MINIMUM_SIZE_HEADER = 'x-amz-transition-default-minimum-object-size'
+const MINIMUM_SIZE_DEFAULT = 'all_storage_classes_128K'
 const DAY_MS = 86_400_000
 const YEAR_10000_MS = Date.UTC(10_000, 0)
 
@@ -94,6 +95,8 @@ function readRule(rule: XmlElement): LifecycleRule {
   const [prefix, filter] = [fields.text('Prefix'), fields.one('Filter')]
   if (prefix !== undefined && filter !== undefined)
     malformed('A rule has a Prefix or a Filter, but not both.')
+  if (prefix === undefined && filter === undefined)
+    malformed('A rule needs a Filter. To select the whole bucket, give an empty one.')
   return {
     id: fields.text('ID') ?? '',
     enabled: status === 'Enabled',
@@ -118,6 +121,7 @@ function readFilter(filter: XmlElement): Partial<LifecycleRule> {
   const outer = fieldsOf(filter, [...FILTERS, 'And'])
   if (filter.children.length > 1) malformed('A Filter with several conditions needs an And around them.')
   const and = outer.one('And')
+  if (and?.children.length === 0) malformed('An And needs conditions. To select the whole bucket, omit it.')
   const fields: Fields<(typeof FILTERS)[number]> = and === undefined ? outer : fieldsOf(and, FILTERS)
   const tags = fields.all('Tag').map(readTag)
   return given({
@@ -132,6 +136,21 @@ function dateOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined
   const ms = /^\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-]\d\d:\d\d))?$/.test(text) ? Date.parse(text) : Number.NaN
   return Number.isNaN(ms) ? malformed('A Date must have the form 2030-01-01T00:00:00Z.') : ms
+}
+
+/** The value has no effect without transitions, but Terraform's AWS provider polls until GET returns it. */
+export function readMinimumSize(request: S3Request): 'varies_by_storage_class' | null {
+  const value = headerOf(request, MINIMUM_SIZE_HEADER) ?? MINIMUM_SIZE_DEFAULT
+  if (value === MINIMUM_SIZE_DEFAULT) return null
+  if (value === 'varies_by_storage_class') return value
+  throw new S3Error(
+    'InvalidArgument',
+    `${MINIMUM_SIZE_HEADER} must be ${MINIMUM_SIZE_DEFAULT} or varies_by_storage_class.`
+  )
+}
+
+export function minimumSizeHeaders({ transitionMinimumSize }: BucketSettings): Record<string, string> {
+  return { [MINIMUM_SIZE_HEADER]: transitionMinimumSize ?? MINIMUM_SIZE_DEFAULT }
 }
 
 /** The contents of a LifecycleConfiguration document. */
@@ -179,9 +198,10 @@ export async function expirationReporter(
   request: S3Request
 ): Promise<(object: Omit<StoredObject, 'key'>) => void> {
   const { key, res } = request
-  const { lifecycle } = await settingsOf(request)
+  const snapshot = await request.snapshot()
+  const { lifecycle } = await snapshot.settings()
   return (object) => {
-    const expiry = lifecycle && expiryOf(lifecycle, { ...object, key })
+    const expiry = lifecycle && expiryOf(lifecycle, { ...object, key }, snapshot.sinceMs)
     if (expiry === undefined || res.headersSent) return
     const date = new Date(expiry.atMs).toUTCString()
     res.setHeader('x-amz-expiration', `expiry-date="${date}", rule-id="${encode(expiry.ruleId)}"`)

@@ -22,6 +22,10 @@ const PARTS = PARTS_PREFIX
 const ID = /^[0-9a-f]{32}$/
 /** Entries per read or delete batch. */
 const PAGE = 1_000
+/** Stored header with the upload's id, which the completed object retains. */
+export const UPLOAD_ID_HEADER = 'x-cairn-upload-id'
+/** Stored header with the access key that began the upload. Absent if 0.2.0 began it. */
+export const INITIATOR_HEADER = 'x-cairn-initiator'
 
 export interface Upload {
   key: string
@@ -47,6 +51,12 @@ function begunMs(id: string): number {
   return Number.parseInt(id.slice(0, 12), 16)
 }
 
+/** Whether this upload created the object. Objects of uploads that 0.2.0 began record no id. */
+export function isResultOf(object: StoredObject, id: string): boolean {
+  const recorded = object.headers?.[UPLOAD_ID_HEADER]
+  return recorded === undefined ? object.modifiedMs >= begunMs(id) : recorded === id
+}
+
 export function uploadKey(key: string, id: string): string {
   return `${UPLOADS}${key}\0${id}`
 }
@@ -62,8 +72,12 @@ export async function findUpload(
   { key, id }: Pick<Upload, 'key' | 'id'>
 ): Promise<StoredObject> {
   const upload = ID.test(id) ? await buckets.get(bucket, uploadKey(key, id)) : undefined
-  if (upload !== undefined) return upload
-  throw new S3Error('NoSuchUpload', 'The upload does not exist. It may have been completed or aborted.', {
+  if (upload === undefined) throw noSuchUpload(id)
+  return upload
+}
+
+export function noSuchUpload(id: string): S3Error {
+  return new S3Error('NoSuchUpload', 'The upload does not exist. It may have been completed or aborted.', {
     UploadId: id
   })
 }
@@ -110,27 +124,36 @@ async function* below(
   }
 }
 
-/** Deletes the upload, then its parts. The next sweep removes any part that arrives in between. */
-export async function endUpload(buckets: Buckets, bucket: string, { key, id }: Pick<Upload, 'key' | 'id'>) {
-  await buckets.change(bucket, [{ key: uploadKey(key, id) }])
+/**
+ * Deletes the upload, then its parts. The next sweep removes any part that arrives in between. Returns false
+ * if the upload was completed or aborted first: both require its entry, so only one of them commits.
+ */
+export async function abortUpload(
+  buckets: Buckets,
+  bucket: string,
+  { key, id }: Pick<Upload, 'key' | 'id'>
+): Promise<boolean> {
+  if (!(await note(buckets, bucket, { key: uploadKey(key, id), ifMatch: '*' }))) return false
   await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
+  return true
 }
+
+type Report = (text: string) => void
 
 /**
  * Returns the sweep, which any node runs every SWEEP_MS. It aborts abandoned uploads in all buckets and
- * returns their number. Age is counted in sweeps, because a wrong clock would abort active uploads: a sweep
+ * reports each one. Age is counted in sweeps, because a wrong clock would abort active uploads: a sweep
  * that finds an upload unchanged since its last run increments a counter in the ETag's suffix. The counter is
  * thus shared by all nodes and survives restarts.
  */
-export function createUploadSweep(buckets: Buckets): () => Promise<number> {
+export function createUploadSweep(buckets: Buckets, report: Report): () => Promise<void> {
   let before: ReadonlyMap<string, string> = new Map()
   return async () => {
     const seen = new Map<string, string>()
     const bugs: unknown[] = []
-    let ended = 0
     for (const { name } of await buckets.list()) {
       try {
-        ended += await lookAt(buckets, name, { before, seen })
+        await lookAt(buckets, name, { before, seen, report })
       } catch (error) {
         // Another node may be able to read this bucket, and offline voters may be back at the next sweep.
         if (!CairnError.is(error)) bugs.push(error)
@@ -139,17 +162,15 @@ export function createUploadSweep(buckets: Buckets): () => Promise<number> {
     before = seen
     if (bugs.length > 0)
       throw new AggregateError(bugs, 'could not remove abandoned uploads from some buckets')
-    return ended
   }
 }
 
 async function lookAt(
   buckets: Buckets,
   bucket: string,
-  { before, seen }: { before: ReadonlyMap<string, string>; seen: Map<string, string> }
-): Promise<number> {
+  { before, seen, report }: { before: ReadonlyMap<string, string>; seen: Map<string, string>; report: Report }
+): Promise<void> {
   const left = await idsOfParts(buckets, bucket) // first, because a part is created after its upload
-  let ended = 0
   let settings: BucketSettings | undefined
   for await (const { key, id, entry } of uploadsOf(buckets, bucket)) {
     settings ??= await (await buckets.snapshot(bucket)).settings()
@@ -158,8 +179,8 @@ async function lookAt(
     const [md5 = '', looks = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
     if (isSame && Number(looks) + 1 >= sweepsMaxOf(settings, key)) {
-      await endUpload(buckets, bucket, { key, id })
-      ended++
+      if (await abortUpload(buckets, bucket, { key, id }))
+        report(`aborted the abandoned upload ${id} of ${JSON.stringify(key)} in ${bucket}`)
       continue
     }
     const etag = isSame ? `${md5}-${Number(looks) + 1}` : object.etag
@@ -167,15 +188,16 @@ async function lookAt(
     if (isSame) await note(buckets, bucket, { key: at, object: { ...object, etag }, ifMatch: object.etag })
   }
   for (const id of left) await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
-  return ended
 }
 
-/** Applies the change, unless the upload has finished or another node changed it first. */
-async function note(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+/** Returns false if the upload has finished, or another node changed it first. */
+async function note(buckets: Buckets, bucket: string, change: Change): Promise<boolean> {
   try {
     await buckets.change(bucket, [change])
+    return true
   } catch (error) {
     if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
+    return false
   }
 }
 

@@ -26,17 +26,30 @@ import { S3Error } from './errors.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders } from './metadata.ts'
 import {
+  abortUpload,
   createUploadId,
-  endUpload,
   findUpload,
+  INITIATOR_HEADER,
+  isResultOf,
+  noSuchUpload,
   partKey,
   partsOf,
   SWEEP_MS,
   sweepsMaxOf,
+  UPLOAD_ID_HEADER,
   type UploadedPart,
   uploadKey
 } from './multipart-state.ts'
-import { attributesOf, bodyChecksumHeaders, copySource, objectOf, partNumber, storeBody } from './objects.ts'
+import { checkCopyTarget, checkInitiator } from './no-delete-keys.ts'
+import {
+  attributesOf,
+  bodyChecksumHeaders,
+  COPY_READ,
+  copySource,
+  objectOf,
+  partNumber,
+  storeBody
+} from './objects.ts'
 import { writePartChecksums } from './part-checksums.ts'
 import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
 import {
@@ -69,8 +82,9 @@ export async function createMultipartUpload(asked: S3Request): Promise<void> {
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
   const sweepsMax = sweepsMaxOf(await settingsOf(asked), key)
+  const origin = { [UPLOAD_ID_HEADER]: id, ...given({ [INITIATOR_HEADER]: asked.signed.accessKeyId }) }
   await withStoredFile(s3, s3.files.put(nothing(), { signal }), async (file) => {
-    const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sums } }, nowMs)
+    const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sums, ...origin } }, nowMs)
     await s3.buckets.change(bucket, [{ key: uploadKey(key, id), object }])
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
@@ -98,11 +112,18 @@ function uploadOf(asked: S3Request): { key: string; id: string } {
   return { key: asked.key, id: queryOf(asked, 'uploadId') ?? '' }
 }
 
+/** The upload that the request changes. @throws S3Error NoSuchUpload, AccessDenied */
+async function requestedUpload(request: S3Request): Promise<StoredObject> {
+  const upload = await findUpload(request.s3.buckets, request.bucket, uploadOf(request))
+  checkInitiator(request.signed, upload.headers?.[INITIATOR_HEADER])
+  return upload
+}
+
 export async function uploadPart(asked: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = asked
   const number = partNumber(queryOf(asked, 'partNumber'))
   const { id } = uploadOf(asked)
-  const upload = await findUpload(s3.buckets, bucket, uploadOf(asked))
+  const upload = await requestedUpload(asked)
   const body = openBody(req, res, signed, { algorithm: algorithmOf(upload)?.algorithm })
   await withStoredFile(s3, storeBody(asked, body), async (file) => {
     const object = objectOf(file, { headers: bodyChecksumHeaders(body) }, s3.now())
@@ -117,12 +138,14 @@ export async function uploadPartCopy(asked: S3Request): Promise<void> {
   const { s3, bucket, signal } = asked
   const number = partNumber(queryOf(asked, 'partNumber'))
   const { id } = uploadOf(asked)
-  const algorithm = algorithmOf(await findUpload(s3.buckets, bucket, uploadOf(asked)))?.algorithm
+  const upload = await requestedUpload(asked)
+  checkCopyTarget(asked.signed, upload)
+  const algorithm = algorithmOf(upload)?.algorithm
   const { object: source } = await copySource(asked)
   const range = copyRange(headerOf(asked, 'x-amz-copy-source-range'), source.size)
   // The source must be read, because a part's ETag is the MD5 of its bytes.
   const bytes =
-    source.size === 0 ? nothing() : s3.files.get(source.cid, range ? { range, signal } : { signal })
+    source.size === 0 ? nothing() : s3.files.get(source.cid, { ...COPY_READ, ...given({ range }), signal })
   const sums = openChecksums([algorithm])
   const storing = s3.files.put(bytes, { signal, beside: sums.add })
   storing.catch(sums.giveUp)
@@ -158,8 +181,8 @@ function copyRange(text: string | undefined, size: number): ReturnType<typeof pa
 
 export async function abortMultipartUpload(asked: S3Request): Promise<void> {
   const { s3, bucket } = asked
-  await findUpload(s3.buckets, bucket, uploadOf(asked))
-  await endUpload(s3.buckets, bucket, uploadOf(asked))
+  await requestedUpload(asked)
+  if (!(await abortUpload(s3.buckets, bucket, uploadOf(asked)))) throw noSuchUpload(uploadOf(asked).id)
   sendEmpty(asked, 204)
 }
 
@@ -170,11 +193,11 @@ interface NamedPart {
 }
 
 export async function completeMultipartUpload(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, req, res, signed } = asked
+  const { bucket, key, req, res, signed } = asked
   const reportExpiration = await expirationReporter(asked)
   const named = readParts(readXml(await readWhole(openBody(req, res, signed, { ofParts: true }))))
   const etag = etagOf(named)
-  const done = await findUpload(s3.buckets, bucket, uploadOf(asked))
+  const done = await requestedUpload(asked)
     .then((upload) => complete(asked, { upload, named, etag }))
     .catch(async (error: unknown) => {
       // A retry, or an overlapping request, finds the upload or its parts gone and the object in place.
@@ -198,13 +221,13 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
   ])
 }
 
-/** The object, if it was made of these parts. */
+/** The object, if this upload created it from these parts. */
 async function completed(asked: S3Request, etag: string): Promise<StoredObject | undefined> {
   const { s3, bucket, key } = asked
-  if ((await s3.buckets.get(bucket, uploadKey(key, uploadOf(asked).id.slice(0, 32)))) !== undefined)
-    return undefined
+  const { id } = uploadOf(asked)
+  if ((await s3.buckets.get(bucket, uploadKey(key, id.slice(0, 32)))) !== undefined) return undefined
   const object = await s3.buckets.get(bucket, key)
-  return object?.etag === etag ? object : undefined
+  return object?.etag === etag && isResultOf(object, id) ? object : undefined
 }
 
 interface Completing {
@@ -225,7 +248,7 @@ async function complete(asked: S3Request, { upload, named, etag }: Completing): 
   )
   const sums = wholeSum(asked, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
-  const { [ALGORITHM]: _, [TYPE]: __, ...headers } = upload.headers ?? {}
+  const { [ALGORITHM]: _, [TYPE]: __, [INITIATOR_HEADER]: ___, ...headers } = upload.headers ?? {}
   return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
     const object = {
       ...upload,

@@ -3,6 +3,7 @@ import type { Retention } from '@cairn/blocks'
 import type { ObjectFacts } from '@cairn/node'
 import { authorize } from './authorization.ts'
 import { S3Error } from './errors.ts'
+import { checkRetentionLimit } from './no-delete-keys.ts'
 import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { readSettingBody } from './setting-operations.ts'
 import { settingsOf } from './shared-snapshot.ts'
@@ -28,14 +29,22 @@ export function readMode(text: string | undefined, refuse: Refuse = malformed): 
   return text === 'COMPLIANCE' ? 'compliance' : refuse('The retention mode must be GOVERNANCE or COMPLIANCE.')
 }
 
-function readRetention({ s3 }: S3Request, mode: string | undefined, until = '', refuse: Refuse): Retention {
+async function readRetention(
+  request: S3Request,
+  mode: string | undefined,
+  until = '',
+  refuse: Refuse
+): Promise<Retention> {
   const day = TIME.exec(until)?.[1]
   const untilMs = Date.parse(until)
   // Date.parse takes February 30 for a day in March.
   if (day === undefined || Number.isNaN(untilMs) || !new Date(day).toISOString().startsWith(day))
     refuse('The retain-until date must be a time in ISO 8601, such as 2030-01-31T12:00:00Z.')
   const retention = { mode: readMode(mode, refuse), untilMs }
-  return untilMs > s3.now() ? retention : invalid('The retain-until date must be in the future.')
+  const nowMs = request.s3.now()
+  if (untilMs <= nowMs) invalid('The retain-until date must be in the future.')
+  checkRetentionLimit(request.signed, retention, { settings: await settingsOf(request), nowMs })
+  return retention
 }
 
 function readHold(text: string | undefined, refuse: Refuse): boolean {
@@ -52,9 +61,11 @@ async function checkLockEnabled(request: S3Request): Promise<void> {
 export async function lockOf(request: S3Request): Promise<Lock> {
   const [mode, until, hold] = [MODE_HEADER, UNTIL_HEADER, HOLD_HEADER].map((name) => headerOf(request, name))
   const lock: Lock = {}
-  if (mode || until) lock.retention = readRetention(request, mode, until, invalid)
+  if (mode || until) lock.retention = await readRetention(request, mode, until, invalid)
   if (hold && readHold(hold, invalid)) lock.legalHold = true
   if (Object.keys(lock).length > 0) await checkLockEnabled(request)
+  // Some clients send OFF with every put, also to a bucket without object lock.
+  if (hold === 'OFF' && (await settingsOf(request)).objectLock !== undefined) lock.legalHold = false
   return lock
 }
 
@@ -97,7 +108,7 @@ export async function putObjectRetention(request: S3Request): Promise<void> {
   const fields = rootFields(readXml(await readSettingBody(request)), 'Retention', ['Mode', 'RetainUntilDate'])
   await checkLockEnabled(request)
   const [mode, until] = [fields.text('Mode')?.trim(), fields.text('RetainUntilDate')?.trim()]
-  const retention = mode || until ? readRetention(request, mode, until, malformed) : 'none'
+  const retention = mode || until ? await readRetention(request, mode, until, malformed) : 'none'
   await amendObject(request, { retention }, await bypassOf(request))
   sendEmpty(request, 200)
 }

@@ -15,6 +15,7 @@ import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
+import { checkCopyTarget } from './no-delete-keys.ts'
 import { lockHeaders, lockOf } from './object-lock.ts'
 import { isReplaced, taggingOf } from './object-tags.ts'
 import { partChecksumHeaders } from './part-checksums.ts'
@@ -190,8 +191,15 @@ export function partNumber(text: string | undefined): number {
   })
 }
 
+/**
+ * How a copy reads its source. Block buffers must return to their pool: V8 does not count their memory, and
+ * would leave them uncollected. Several copies run at once, so each reads only a little ahead.
+ */
+export const COPY_READ = { reuse: true, readAhead: 2 } as const
+
 export async function copyObject(asked: S3Request): Promise<void> {
   const { s3, bucket, key, req, signal } = asked
+  checkCopyTarget(asked.signed, { headers: aclHeaders(req.headers) })
   const source = await copySource(asked)
   const [replace, replaceTags] = [isReplaced(asked, 'metadata'), isReplaced(asked, 'tagging')]
   const lock = await lockOf(asked)
@@ -244,7 +252,7 @@ async function checksumOfCopy(
   if (name in stored && stored['x-amz-checksum-type'] === 'FULL_OBJECT') return stored
   const sums = openChecksums([algorithm])
   try {
-    for await (const bytes of s3.files.get(source.cid, { signal, readAhead: 1 })) await sums.add(bytes)
+    for await (const bytes of s3.files.get(source.cid, { ...COPY_READ, signal })) await sums.add(bytes)
   } catch (error) {
     sums.giveUp()
     throw error

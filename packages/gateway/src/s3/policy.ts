@@ -3,6 +3,7 @@
  * so a policy is never stored with a part that would be ignored.
  */
 import { S3Error } from './errors.ts'
+import { parseJson } from './json.ts'
 import { matchesWildcard } from './wildcard.ts'
 
 /** Size limit of a policy, characters. The settings of a bucket share 16,000 bytes. */
@@ -53,7 +54,9 @@ export function policyAllows(statements: readonly Statement[], request: PolicyRe
 /** @throws S3Error MalformedPolicy */
 export function parsePolicy(text: string): Statement[] {
   if (text.length > POLICY_LENGTH_MAX) refuse(`It has more than ${POLICY_LENGTH_MAX} characters.`)
-  const { Version, Statement } = objectOf(parseJson(text), 'The policy', ['Version', 'Id', 'Statement'])
+  const json = parseJson(text, (position) => refuse(`It is not valid JSON at ${position}.`))
+  // MinIO exports the Id as ID.
+  const { Version, Statement } = objectOf(json, 'The policy', ['Version', 'Id', 'ID', 'Statement'])
   if (Version !== undefined && Version !== '2012-10-17' && Version !== '2008-10-17')
     refuse('Its Version must be 2012-10-17.')
   if (Statement === undefined) refuse('It has no Statement.')
@@ -101,14 +104,6 @@ function parseAction(text: string): PolicyAction {
         'With mc, use `mc anonymous set download`. For uploads, use presigned URLs or forms.'
     )
   )
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return refuse('It is not JSON.')
-  }
 }
 
 function objectOf(json: unknown, what: string, names: readonly string[]): Record<string, unknown> {

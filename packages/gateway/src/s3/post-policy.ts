@@ -1,5 +1,6 @@
 /** The signed policy of a POST form. Every condition must hold, and every field must have a condition. */
 import { S3Error } from './errors.ts'
+import { parseJson } from './json.ts'
 
 export interface PostPolicy {
   expiresMs: number
@@ -15,7 +16,11 @@ const TIME = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{1,9})?(Z|[+-]\d\d:\d\d)$/
 
 /** @param base64 limited in size with the form's fields @throws S3Error InvalidPolicyDocument */
 export function parsePostPolicy(base64: string): PostPolicy {
-  const { expiration, conditions: list } = Object(parseJson(Buffer.from(base64, 'base64').toString()))
+  const text = Buffer.from(base64, 'base64').toString()
+  const json = parseJson(text, (position) =>
+    invalid(`Decoded from base64, it is not valid JSON at ${position}.`)
+  )
+  const { expiration, conditions: list } = Object(json)
   const expiresMs =
     typeof expiration === 'string' && TIME.test(expiration) ? Date.parse(expiration) : Number.NaN
   if (Number.isNaN(expiresMs)) invalid('It needs an "expiration" like 2030-01-01T12:00:00Z.')
@@ -60,8 +65,7 @@ export function checkPostPolicy(
   if (nowMs > policy.expiresMs) deny('It has expired.')
   for (const { field, operator, value } of policy.conditions) {
     const given = fields.get(field) ?? ''
-    // Browsers obey the last type of a list, so each one must match.
-    const all = field === 'content-type' ? given.split(',').map((type) => type.trim()) : [given]
+    const all = field === 'content-type' ? [given, ...laterTypes(given)] : [given]
     const holds = operator === 'eq' ? given === value : all.every((each) => each.startsWith(value))
     if (!holds) deny(`This condition does not hold: ${JSON.stringify([operator, `$${field}`, value])}.`)
   }
@@ -70,12 +74,13 @@ export function checkPostPolicy(
   if (extra.length > 0) deny(`It has no condition for these fields: ${extra.join(', ')}.`)
 }
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return invalid('It is not JSON in base64.')
-  }
+/**
+ * Browsers obey the last type of a list, so each one must match. They skip a piece without a slash, such as
+ * the end of `video/webm;codecs=vp8,opus`.
+ */
+function laterTypes(contentType: string): string[] {
+  const [, ...pieces] = contentType.split(',')
+  return pieces.filter((piece) => piece.includes('/')).map((type) => type.trim())
 }
 
 function invalid(why: string): never {

@@ -53,6 +53,19 @@ export function operationOf(request: Signable): S3Operation {
   return row
 }
 
+/**
+ * Refuses MinIO's event stream before authentication. Its clients sign the repeated `events` parameter
+ * unsorted, so the error would otherwise blame their secret. @throws S3Error NotImplemented
+ */
+export function refuseWatch(request: Signable): void {
+  if (request.method !== 'GET' || request.key !== '' || queryValue(request, 'events') === undefined) return
+  throw new S3Error(
+    'NotImplemented',
+    'Cairn does not support bucket notifications, which mc watch and mc mirror --watch need. ' +
+      'Run mc mirror at intervals instead.'
+  )
+}
+
 /** The name of the operation that a request means, even if it will be refused. */
 export function operationNameOf(request: Signable): string {
   return rowOf(request, routeOf(request))?.name ?? (request.method === 'OPTIONS' ? 'Preflight' : 'Unknown')

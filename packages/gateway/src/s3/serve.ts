@@ -19,7 +19,7 @@ import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { sandboxResponse } from './public-access.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { noteRequest, type RecordSink, recordRequest } from './request-records.ts'
-import { isWrite, operationNameOf, operationOf } from './routing.ts'
+import { isWrite, operationNameOf, operationOf, refuseWatch } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
@@ -29,7 +29,7 @@ import { refuseSts } from './sts.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { element, errorDocument } from './xml.ts'
 
-/** Part copies that run at once, each with up to 16 blocks in memory, and those that wait. */
+/** Part copies that run at once, each with its share of upload memory, and those that wait. */
 const COPIES_MAX = 8
 const WAITING_MAX = 1_024
 /** Keep-alive timeout, ms. Clients reuse connections for a minute, and fail on one that just closed. */
@@ -70,6 +70,8 @@ export interface ServeS3Options extends ListenOptions {
   encrypt?: boolean
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
   staleReads?: boolean
+  /** Receives a line for each abandoned upload that was aborted. Standard error by default. */
+  onSweep?: (text: string) => void
   /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
 }
@@ -124,7 +126,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     flag: '--s3-port',
     ...given({ tls: options.tls })
   })
-  const look = createUploadSweep(buckets)
+  const look = createUploadSweep(buckets, options.onSweep ?? console.error)
   const looking = setInterval(() => void look().catch(onBug), SWEEP_MS)
   looking.unref()
   return {
@@ -164,6 +166,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const unsigned = { ...address, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   if (method === 'POST' && address.bucket === '') return refuseSts(res)
+  refuseWatch(request)
   await setCorsHeaders(unsigned)
   const signed = await authenticate(request, s3.keys, s3.now())
   noteRequest(res, { accessKeyId: signed.accessKeyId })

@@ -3,10 +3,10 @@ import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
 import { openBody, readWhole } from './body.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
-import { readLifecycle, writeLifecycle } from './lifecycle-rules.ts'
+import { minimumSizeHeaders, readLifecycle, readMinimumSize, writeLifecycle } from './lifecycle-rules.ts'
 import { isPublicBucket } from './public-access.ts'
 import { type S3Request, sendEmpty, sendXml } from './request.ts'
-import { changeSettings } from './settings-change.ts'
+import { changeSettings, type SettingsChange } from './settings-change.ts'
 import { settingsOf } from './shared-snapshot.ts'
 import { BUCKET_TAGS_MAX, readTags, writeTags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
@@ -26,6 +26,11 @@ interface Setting<Name extends keyof BucketSettings> {
   putStatus: 200 | 204
   parse(body: Uint8Array): NonNullable<BucketSettings[Name]>
   send(request: S3Request, value: NonNullable<BucketSettings[Name]>): void
+  /** Further settings, which travel in the headers of Put and Get. */
+  headers?: {
+    read(request: S3Request): SettingsChange
+    write(settings: BucketSettings): Record<string, string>
+  }
 }
 
 /** @throws S3Error EntityTooLarge, BadDigest */
@@ -34,16 +39,22 @@ export function readSettingBody({ req, res, signed }: S3Request): Promise<Uint8A
 }
 
 function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): Row[] {
-  const { field, subresource, names } = setting
+  const { field, subresource, names, headers } = setting
+  const setHeaders = ({ res }: S3Request, settings: BucketSettings): void => {
+    for (const [name, value] of Object.entries(headers?.write(settings) ?? {})) res.setHeader(name, value)
+  }
   const get = async (request: S3Request): Promise<void> => {
-    const value = (await settingsOf(request))[field]
+    const settings = await settingsOf(request)
+    const value = settings[field]
     if (value === undefined)
       throw new S3Error(setting.absent, `The bucket has no ${subresource}.`, { BucketName: request.bucket })
+    setHeaders(request, settings)
     setting.send(request, value)
   }
   const put = async (request: S3Request): Promise<void> => {
     const value = setting.parse(await readSettingBody(request))
-    await changeSettings(request.s3.buckets, request.bucket, { [field]: value })
+    const change = { [field]: value, ...headers?.read(request) }
+    setHeaders(request, await changeSettings(request.s3.buckets, request.bucket, change))
     sendEmpty(request, setting.putStatus)
   }
   const remove = async (request: S3Request): Promise<void> => {
@@ -124,7 +135,11 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     absent: 'NoSuchLifecycleConfiguration',
     putStatus: 200,
     parse: (body) => readLifecycle(readXml(body)),
-    send: (request, rules) => sendXml(request, 'LifecycleConfiguration', writeLifecycle(rules))
+    send: (request, rules) => sendXml(request, 'LifecycleConfiguration', writeLifecycle(rules)),
+    headers: {
+      read: (request) => ({ transitionMinimumSize: readMinimumSize(request) }),
+      write: minimumSizeHeaders
+    }
   }),
   ...operationsOf({
     field: 'tags',

@@ -34,7 +34,12 @@ export function readTag(tag: XmlElement): [key: string, value: string] {
 /** Reads a Tagging document. @throws S3Error MalformedXML, InvalidTag */
 export function readTags(root: XmlElement, max: number): Tags {
   const set = rootFields(root, 'Tagging', ['TagSet']).one('TagSet') ?? malformed('Tagging has no TagSet.')
-  return checkTags(fieldsOf(set, ['Tag']).all('Tag').map(readTag), max)
+  return readTagList(set, max)
+}
+
+/** Reads an element whose children are Tags. @throws S3Error MalformedXML, InvalidTag */
+export function readTagList(list: XmlElement, max: number): Tags {
+  return checkTags(fieldsOf(list, ['Tag']).all('Tag').map(readTag), max)
 }
 
 export function tagElements(tags: Tags): Xml[] {

@@ -143,8 +143,8 @@ test('a key that cannot delete overwrites in no way, also when writers race', ()
     const codes = await Promise.all(bodies.map((Body) => codeOf(adder.putObject({ ...object, Body }))))
     assert.equal(codes.toSorted(), ['AccessDenied', 'AccessDenied', 'AccessDenied', 'none'])
     const Body = bodies[codes.indexOf('none')] as string
-    const stored = await buckets.get('bucket', 'a')
     const { ETag: IfMatch } = await adder.putObject({ ...object, Body }) // a retry succeeds
+    const stored = await buckets.get('bucket', 'a')
     await adder.putObject({ ...object, Key: 'b', Body: 'other' })
     const upload = { ...object, UploadId: (await adder.createMultipartUpload(object)).UploadId }
     const { ETag } = await adder.uploadPart({ ...upload, PartNumber: 1, Body: 'part' })

@@ -83,8 +83,8 @@ test('an encrypted bucket works normally with its key, and not at all without', 
     }
     // The sweep for abandoned uploads also runs on nodes that cannot read the bucket.
     for (const { buckets } of [one.node, two.node]) {
-      const look = createUploadSweep(buckets)
-      for (let looks = 0; looks < 3; looks++) assert.is(await look(), 0)
+      const look = createUploadSweep(buckets, (text) => assert.unreachable(text))
+      for (let looks = 0; looks < 3; looks++) await look()
     }
     const [begun] = (await one.node.buckets.page(Bucket, { prefix: '\0upload', limit: 1 })).entries
     assert.match((begun as StoredObject).etag, /-2$/, 'two looks found it as the one before left it')

@@ -55,10 +55,12 @@ test(
       ['InvalidArgument', { Expiration: { Date: new Date('2030-01-01T12:00Z') } }],
       ['InvalidArgument', { Filter: { Tag }, AbortIncompleteMultipartUpload: { DaysAfterInitiation: 1 } }],
       ['MalformedXML', { Filter: { Prefix: 'a', Tag } }],
-      ['MalformedXML', { Filter: {}, Prefix: 'a' }]
+      ['MalformedXML', { Prefix: 'a' }],
+      ['MalformedXML', { Filter: undefined }],
+      ['MalformedXML', { Filter: { And: {} } }]
     ]
     for (const [code, rule] of cases)
-      assert.is(await codeOf(setRules(s3, { Status, Expiration: { Days: 1 }, ...rule })), code)
+      assert.is(await codeOf(setRules(s3, { Status, Filter: {}, Expiration: { Days: 1 }, ...rule })), code)
     // If a misspelled filter were ignored, the rule would empty the bucket.
     for (const filter of ['<Filter><prefix>a</prefix></Filter>', '<Filter>a</Filter>', '<Filters/>']) {
       const rule = `<Rule>${filter}<Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule>`
@@ -79,9 +81,10 @@ test(
     }
     await setRules(s3, abort('short', 1), abort('long', 8))
     for (const Key of ['short', 'long', 'other']) await s3.owner.createMultipartUpload({ Bucket, Key })
-    const sweep = createUploadSweep(s3.buckets)
     const abortedAt: number[] = []
-    for (let hours = 0; hours < 200; hours++) if ((await sweep()) > 0) abortedAt.push(hours)
+    let hours = 0
+    const sweep = createUploadSweep(s3.buckets, () => abortedAt.push(hours))
+    for (; hours < 200; hours++) await sweep()
     assert.equal(abortedAt, [24, SWEEPS_MAX, 8 * 24])
   })
 )
@@ -124,5 +127,23 @@ test('any rules survive XML, and a damaged document is read or refused, never a 
   )
   fc.assert(property, SEEDED)
 })
+
+test(
+  "the minimum size for transitions is returned as it was put, which Terraform's provider waits for",
+  withOwner(async ({ owner }) => {
+    const LifecycleConfiguration: { Rules: SdkRule[] } = {
+      Rules: [{ Status, Filter: {}, Expiration: { Days: 1 } }]
+    }
+    for (const size of ['varies_by_storage_class', undefined, 'all_storage_classes_128K'] as const) {
+      const request = { Bucket, LifecycleConfiguration, TransitionDefaultMinimumObjectSize: size }
+      const responses = [
+        await owner.putBucketLifecycleConfiguration(request),
+        await owner.getBucketLifecycleConfiguration({ Bucket })
+      ]
+      for (const response of responses)
+        assert.is(response.TransitionDefaultMinimumObjectSize, size ?? 'all_storage_classes_128K')
+    }
+  })
+)
 
 test.run()

@@ -205,14 +205,17 @@ multipart(
     await s3.client.send(new UploadPartCommand({ ...upload, PartNumber: 1, Body: 'part' }))
     const [part] = (await left()) as StoredObject[]
     await s3.buckets.change(Bucket, [{ key: partKey(createUploadId(0), 1), object: part as StoredObject }])
-    let one = createUploadSweep(s3.buckets)
-    const other = createUploadSweep(s3.buckets)
+    const reports: string[] = []
+    const newSweep = () => createUploadSweep(s3.buckets, (text) => reports.push(text))
+    let one = newSweep()
+    const other = newSweep()
     for (let looks = 0; looks < SWEEPS_MAX; looks++) {
-      if (looks === 100) one = createUploadSweep(s3.buckets) // its node restarts
-      assert.is((await one()) + (await other()), 0)
+      if (looks === 100) one = newSweep() // its node restarts
+      for (const sweep of [one, other]) await sweep()
       assert.is((await left()).length, 2) // a part of no upload went at once
     }
-    assert.is((await one()) + (await other()), 1)
+    for (const sweep of [one, other]) await sweep()
+    assert.equal(reports, [`aborted the abandoned upload ${upload.UploadId} of "${Key}" in ${Bucket}`])
     assert.equal(await left(), [])
     assert.is(await codeOf(s3.client.send(new ListPartsCommand(upload))), 'NoSuchUpload')
   })
@@ -223,6 +226,32 @@ multipart(
   withBucket(async ({ client }) => {
     const { AbortDate } = await client.send(new CreateMultipartUploadCommand({ Bucket, Key }))
     assert.is(Math.round((Number(AbortDate) - Date.now()) / 3_600_000), 7 * 24)
+  })
+)
+
+multipart(
+  'of Complete and Abort through two nodes, the one that commits second fails',
+  withBucket(async (s3) => {
+    const other = s3.clientOf(KEY, (await s3.another()).url)
+    const { change } = s3.buckets
+    // The second round finds an identical object from the first, which is not the result of its upload.
+    for (const winner of ['complete', 'abort'] as const) {
+      const upload = await begin(s3)
+      const { ETag } = await s3.client.send(new UploadPartCommand({ ...upload, PartNumber: 1, Body: 'part' }))
+      const MultipartUpload = { Parts: [{ PartNumber: 1, ETag }] }
+      const complete = () =>
+        codeOf(s3.client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload })))
+      const abort = () => codeOf(other.send(new AbortMultipartUploadCommand(upload)))
+      const [first, second] = winner === 'complete' ? [complete, abort] : [abort, complete]
+      const codes: string[] = []
+      s3.buckets.change = async (name, changes) => {
+        s3.buckets.change = change
+        codes.push(await first())
+        return await change(name, changes)
+      }
+      codes.push(await second())
+      assert.equal(codes, ['none', 'NoSuchUpload'], winner)
+    }
   })
 )
 

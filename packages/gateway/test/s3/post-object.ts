@@ -68,6 +68,7 @@ test(
       ['AccessDenied', { ...signed([anyKey]), acl: 'public-read' }],
       ['AccessDenied', images],
       ['AccessDenied', { ...images, 'Content-Type': 'image/png,text/html' }],
+      ['AccessDenied', { ...images, 'Content-Type': 'image/png;a=b,c, text/html' }],
       ['AccessDenied', signed([anyKey], { expiration: '2020-01-01T00:00:00Z' })],
       ['AccessDenied', signed([anyKey], { id: 'READER' })],
       ['AccessDenied', signed([anyKey], { id: 'LOGS' })],
@@ -90,6 +91,9 @@ test(
       assert.is(codeIn(await anonymous('', formOf({ key: 'a', ...fields }))), code, `case ${i}`)
     assert.equal((await buckets.page(Bucket, { limit: 1 })).entries, [])
     assert.is(files.held(), 0)
+    const video = { key: 'v', ...signed([anyKey, ['starts-with', '$Content-Type', 'video/']]) }
+    const recording = formOf({ ...video, 'Content-Type': 'video/webm;codecs=vp8,opus' })
+    assert.is(codeIn(await anonymous('', recording)), 'none')
     const once = { key: 'a', ...signed([anyKey], { id: 'ADDER' }) }
     assert.is(codeIn(await anonymous('', formOf(once, ''))), 'none')
     assert.is(codeIn(await anonymous('', formOf(once, 'other'))), 'AccessDenied')

@@ -203,4 +203,25 @@ test('any other value in any place of a policy is refused, unless it grants noth
   fc.assert(property, SEEDED)
 })
 
+test(
+  'a policy that MinIO exported is accepted, and invalid JSON is refused with its position',
+  withOwner(async ({ owner }) => {
+    await owner.putBucketPolicy({
+      Bucket,
+      Policy: JSON.stringify({ ID: 'site', ...JSON.parse(policyOf(READ_ALL)) })
+    })
+    for (const [Policy, position] of [
+      ['{\n  "Statement": [{}, [], -1.5e3, "\\"",],\n}', 'line 2, column 38'],
+      ['{"a": {"b": null} "c": 1}', 'line 1, column 19'],
+      ["{'a': 1}", 'line 1, column 2'],
+      ['{"a": [1}', 'line 1, column 9'],
+      ['{} {}', 'line 1, column 4'],
+      ['{"a":\n', 'line 2, column 1']
+    ]) {
+      const message = await owner.putBucketPolicy({ Bucket, Policy }).then(String, (error) => error.message)
+      assert.match(message, `It is not valid JSON at ${position}.`)
+    }
+  })
+)
+
 test.run()

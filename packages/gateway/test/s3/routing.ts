@@ -70,16 +70,26 @@ test(
   })
 )
 
-test('CreateBucket with tags or another ownership is refused and creates nothing', () =>
+test('CreateBucket stores tags, changes no existing bucket, and creates nothing if it is refused', () =>
   withS3(async ({ serving, buckets }) => {
     const client = clientAt('127.0.0.1', serving.url)
-    for (const more of [
-      { CreateBucketConfiguration: { Tags: [{ Key: 'team', Value: 'a' }] } },
-      { ObjectOwnership: 'ObjectWriter' as const }
-    ])
-      assert.is(await codeOf(client.createBucket({ Bucket: 'photos', ...more })), 'NotImplemented')
+    const create = (more: object) => codeOf(client.createBucket({ Bucket: 'photos', ...more }))
+    const tagged = (Key: string) => ({ CreateBucketConfiguration: { Tags: [{ Key, Value: 'a' }] } })
+    assert.is(await create({ ObjectOwnership: 'ObjectWriter' }), 'NotImplemented')
+    assert.is(await create(tagged('')), 'InvalidTag')
     assert.equal(await buckets.list(), [])
+    assert.equal([await create(tagged('team')), await create(tagged('team'))], ['none', 'none'])
+    assert.is(await create(tagged('other')), 'BucketAlreadyOwnedByYou')
+    assert.equal((await client.getBucketTagging({ Bucket: 'photos' })).TagSet, [{ Key: 'team', Value: 'a' }])
   }))
+
+test(
+  "MinIO's event stream is refused as unsupported, whatever its signature",
+  withBucket(async ({ serving }) => {
+    const response = await fetch(`${serving.url}/photos/?events=s3:ObjectRemoved:*&events=s3:ObjectCreated:*`)
+    assert.match(await response.text(), /<Code>NotImplemented<.*mc watch/)
+  })
+)
 
 test(
   'the refusals of STS, encryption headers and grants name an alternative',

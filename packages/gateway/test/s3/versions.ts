@@ -251,4 +251,24 @@ test(
   })
 )
 
+test(
+  "a version id in another server's format fails only its own entry of DeleteObjects",
+  scenario(async ({ s3 }) => {
+    const foreign = { Key: 'b', VersionId: '11111111-2222-4333-8444-555555555555' }
+    const own = { Key: 'a', VersionId: await put(s3, 'one') }
+    const { Deleted, Errors = [] } = await s3.deleteObjects({ Bucket, Delete: { Objects: [foreign, own] } })
+    assert.equal([Deleted, Errors.map(({ Key, Code }) => [Key, Code])], [[own], [['b', 'NoSuchVersion']]])
+  }, true)
+)
+
+test(
+  'a legal hold that was put as OFF reads as OFF, and is accepted without object lock too',
+  scenario(async ({ s3 }) => {
+    await s3.createBucket({ Bucket: 'plain' })
+    for (const each of [Bucket, 'plain'])
+      await s3.putObject({ ...a, Bucket: each, Body: '', ObjectLockLegalHoldStatus: 'OFF' })
+    assert.equal((await s3.getObjectLegalHold(a)).LegalHold, { Status: 'OFF' })
+  }, true)
+)
+
 test.run()

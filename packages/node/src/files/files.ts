@@ -123,7 +123,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
 
   /** Streams the parts, for a join that must encrypt or decrypt them. */
   async function* inOrder(parts: readonly { cid: CID }[], { signal }: FileOptions) {
-    for (const { cid } of parts) yield* files.get(cid, signal === undefined ? {} : { signal })
+    for (const { cid } of parts) yield* files.get(cid, { reuse: true, ...(signal && { signal }) })
   }
   /** Reads and decrypts a block. A caller with an encrypted file's CID already had access to its bucket. */
   const plainBlock = async (cid: CID, signal: AbortSignal | undefined): Promise<Uint8Array> => {
