@@ -163,6 +163,7 @@ siblings('after key recover, names, pins and buckets are read, updated, removed 
     assert.is(published.stdout, 'news', 'its address stays')
     await heir.cairn('rm', 'album/a.txt')
     assert.is((await heir.attempt('cat', 'album/a.txt')).exit, 4)
+    await heir.cairn('trash', 'purge', 'album')
     assert.is((await heir.cairn('cat', 'album/b.txt')).stdout, 'b')
     const headers = { authorization: `Bearer ${heir.node.token}`, 'content-type': 'text/plain' }
     const added = await fetch(`${heir.url}/name/album/c.txt`, { method: 'PUT', headers, body: 'c' })

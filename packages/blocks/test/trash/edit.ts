@@ -4,19 +4,17 @@ import * as assert from 'uvu/assert'
 import {
   applyChanges,
   cidOf,
-  type EditedBucket,
   EMPTY_FILE,
-  editPaths,
   emptyBucket,
   type GetBlock,
   getObject,
   type PathEdit,
-  restoreEntry,
   settle,
   type TrashEntry,
   type TrashUpdate,
   walkObjects
 } from '../../src/index.ts'
+import { type EditedBucket, editPaths, restoreEntry } from '../../src/trash.ts'
 
 const edits = suite('undoable edits')
 const objectOf = (size: number) => ({ cid: EMPTY_FILE, size, etag: `${size}`.repeat(32), modifiedMs: 0 })

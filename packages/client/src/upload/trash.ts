@@ -2,21 +2,19 @@
  * Deletions and moves that can be undone. A node runs them for a plain bucket. For an encrypted one the
  * client does, so that no node sees a path.
  */
+
 import {
   type Edited,
-  type EditedBucket,
-  editPaths,
-  isFullyRestored,
   newStep,
   openLabel,
   type PathEdit,
   parseCid,
   type Restored,
-  restoreEntry,
   sealLabel,
   type TrashEntry,
   type TrashUpdate
 } from '@cairn/blocks'
+import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, given, isMarked, noSuchBucket, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'

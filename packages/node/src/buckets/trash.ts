@@ -1,14 +1,7 @@
 /** Trash API of a node: runs the edits and restores of `blocks/src/trash` on this node's buckets. */
-import {
-  type EditedBucket,
-  editPaths,
-  isFullyRestored,
-  openLabel,
-  restoreEntry,
-  sealedIn,
-  type TrashEntry,
-  type TrashUpdate
-} from '@cairn/blocks'
+
+import { openLabel, sealedIn, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
+import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, fromRefName, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Trash, TrashStep, TrashWork } from '../api/trash.ts'
