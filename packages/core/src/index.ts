@@ -15,6 +15,7 @@ export {
 } from './admission/ledger.ts'
 export {
   credibleRefusal,
+  EXCLUDED_MARK,
   type Exclusion,
   isLockedOut,
   mergeRosters,

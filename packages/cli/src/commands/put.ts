@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import type { Client, Put, PutResult, Ref, RefUpdate, RefWithReceipts } from '@cairn/client'
-import { given } from '@cairn/core'
+import { EXCLUDED_MARK, given } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
@@ -324,6 +324,10 @@ function resultLine(out: Output, result: PutResult, name: string | undefined): s
 }
 
 function shortText({ replicas, wanted, short }: PutResult, ack: string): string {
+  const excluded = short
+    .find(({ reason }) => reason.startsWith(EXCLUDED_MARK))
+    ?.reason.slice(EXCLUDED_MARK.length)
+  if (excluded !== undefined) return `stored with only ${replicas} of ${wanted} copies: ${safe(excluded)}`
   if (ack !== 'all')
     return `${replicas} of ${wanted} copies confirmed (--ack ${ack}); the rest follow in the background`
   const reasons = [...new Set(short.map(({ reason }) => reason))]

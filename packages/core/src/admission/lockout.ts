@@ -42,6 +42,9 @@ export function isLockedOut(admission: Admission, id: PeerId): boolean {
 /** A peer's statement that this node is no longer a member. */
 export type Exclusion = 'expelled' | 'revoked'
 
+/** Starts the reason for a missing copy if this node is excluded, so that no waiting will bring the copy. */
+export const EXCLUDED_MARK = 'excluded: '
+
 /**
  * The refusal that explains this node's state, if any. A refusal is unproven, so none counts from a stranger
  * or a node that this one has excluded. The remedy for an expulsion discards the node's data, so a reported

@@ -1,9 +1,16 @@
 /** Result of a put for its caller: receipt counts, or an error that explains why there are too few. */
 import { cidOfKey } from '@cairn/blocks'
-import { type BlockKey, CairnError, FULL_MARK, type PeerId, type SettledBlock } from '@cairn/core'
+import {
+  type BlockKey,
+  CairnError,
+  EXCLUDED_MARK,
+  FULL_MARK,
+  type PeerId,
+  type SettledBlock
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
-import { withExclusion } from '../shell/exclusion.ts'
+import { ownExclusion, withExclusion } from '../shell/exclusion.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -29,6 +36,8 @@ export function outcomeOf(
   const failed = rest.filter(({ receipts, needed }) => receipts.length < needed)
   if (failed.length > 0) throw withExclusion(shell, tooFewReplicas(shell, failed, cidOf))
   const short = rest.filter(({ receipts, wanted }) => receipts.length < wanted)
+  const exclusion = short.length === 0 ? undefined : ownExclusion(shell)
+  const excluded = exclusion && `${EXCLUDED_MARK}${exclusion.message}; ${exclusion.shellHint}`
   return {
     blocks: settled.length,
     bytes: put.bytes,
@@ -37,7 +46,7 @@ export function outcomeOf(
     needed: Math.max(1, ...rest.map(({ needed }) => needed)),
     holders: [...byHolder].map(([peer, blocks]) => ({ peer, name: shell.nameOf(peer), blocks })),
     short: short.slice(0, SHORT_NAMED_MAX).map(({ key, receipts, reason }) => {
-      return { cid: cidOf(key), replicas: receipts.length, reason: withNodeNames(shell, reason) }
+      return { cid: cidOf(key), replicas: receipts.length, reason: excluded ?? withNodeNames(shell, reason) }
     }),
     absent: absent.map(({ key }) => cidOf(key))
   }

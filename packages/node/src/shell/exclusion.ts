@@ -5,7 +5,7 @@
 import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
 import { exclusionError } from '../net/private-hello.ts'
 import type { Shell } from './shell.ts'
-import type { NodeRefs } from './subsystems.ts'
+import type { NodeRefs, RefName } from './subsystems.ts'
 
 export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
 
@@ -29,16 +29,29 @@ export function withExclusion<T>(shell: ExclusionDeps, error: T): T | CairnError
   return new CairnError('TOO_FEW_REPLICAS', `no quorum: ${exclusion.message}`, { hint, cause: error })
 }
 
-/** The same refs, with `withExclusion` applied to their errors. */
-export function explainingExclusion(refs: NodeRefs, shell: () => ExclusionDeps): NodeRefs {
-  const explain = (error: unknown): never => {
-    throw withExclusion(shell(), error)
+/** The same refs, whose errors name an exclusion of this node, or a lockout of the ref's voters. */
+export function explainingExclusion(
+  refs: NodeRefs,
+  shell: () => ExclusionDeps & Pick<Shell, 'id' | 'home'>
+): NodeRefs {
+  const explain = (error: unknown, ref?: RefName): never => {
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+    const voters = (ref && refs.local(ref))?.electorate.map(({ peer }) => peer)
+    const lockout = lockoutText(shell(), voters)
+    const hint = `some nodes are ${lockout}`
+    throw withExclusion(
+      shell(),
+      lockout === undefined ? error : new CairnError(error.code, error.message, { hint })
+    )
   }
   return {
     ...refs,
-    get: (...args) => refs.get(...args).catch(explain),
-    set: (...args) => refs.set(...args).catch(explain),
-    list: (...args) => refs.list(...args).catch(explain)
+    get: (ref, options) => refs.get(ref, options).catch((error) => explain(error, ref)),
+    set: (name, update, by, options) =>
+      refs
+        .set(name, update, by, options)
+        .catch((error) => explain(error, { owner: (by ?? shell()).id, name })),
+    list: (owner, options) => refs.list(owner, options).catch(explain)
   }
 }
 
@@ -58,7 +71,7 @@ export function lockoutText(
     .map((id) => formerNames.get(id) ?? id)
   if (names.length === 0) return undefined
   return (
-    `locked out, because the network secret was replaced on a node that did not know them: ` +
+    'locked out, because the network secret was replaced on a node that did not know them: ' +
     `${names.sort().join(', ')}. Restart each with cairn join INVITE, using a new invite`
   )
 }

@@ -3,7 +3,7 @@
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, DIRECTORY_NAME, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
@@ -130,6 +130,8 @@ expel(
       assert.match(await failure(rootOf(copy, 'photos')), /TOO_FEW_REPLICAS: .*it was expelled/)
       assert.match(await failure(publish(copy, 'other')), /TOO_FEW_REPLICAS: .*it was expelled/)
       assert.match(await failure(copy.buckets.list({ latest: true })), /TOO_FEW_REPLICAS: .*it was expelled/)
+      const { short } = await uploadOn(copy).put(blocksOf(1))
+      assert.match(short[0]?.reason ?? '', /^excluded: .*it was expelled/)
       assert.equal(await copy.sizes([block.cid]), [undefined])
       await copy.stop()
 
@@ -231,6 +233,13 @@ expel('without a majority a revocation needs force, and both sides then report t
       }
       await eventually(advises, () => status)
     }
+    const owner = first.network.owner as PeerId
+    const registrars = async () => (await first.refs.get({ owner, name: DIRECTORY_NAME }))?.electorate ?? []
+    await eventually(async () => (await registrars()).length > 1, 'a second registrar')
+    await nodes.at(1).stop()
+    const read = first.refs.get({ owner, name: 'unknown' }, { latest: true })
+    assert.match(await read.then(String, (error: CairnError) => `${error.hint}`), /locked out.*: late/)
+    await nodes.restart(1)
     await late.stop()
     const back = await nodes.restart(2, { join: first.invite() })
     await only(first, nodes.at(1), back)
