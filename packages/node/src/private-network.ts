@@ -5,6 +5,7 @@ import { openGatekeeper } from './home/gatekeeper.ts'
 import { redeemInvite } from './names/invites.ts'
 import type { Credentials } from './net/admission.ts'
 import type { PrivateAdmission } from './net/private-handshake.ts'
+import { type ExclusionDeps, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
 
 /** The wait for an answer from the nodes that a restarted node was told to join, ms. */
@@ -51,8 +52,9 @@ export function followLedger(
  */
 export async function refusalAt(
   addresses: readonly string[],
-  { transport, privateNetwork }: Pick<Shell, 'transport' | 'privateNetwork'>
+  shell: ExclusionDeps & Pick<Shell, 'transport'>
 ): Promise<string | undefined> {
+  const { transport, privateNetwork } = shell
   if (privateNetwork === undefined || addresses.length === 0) return undefined
   let refusal: CairnError | undefined
   const dial = transport.dial(addresses).catch((error: unknown) => {
@@ -60,5 +62,6 @@ export async function refusalAt(
     if (CairnError.is(error, 'WRONG_SECRET')) refusal = error
   })
   await withinLimit(dial, ANSWER_MS)
+  refusal ??= ownExclusion(shell) // the nodes of an invite are dialled one by one
   return refusal && `NOT joined: ${refusal.message}; ${refusal.shellHint}`
 }
