@@ -1,10 +1,12 @@
 /** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
+import { isTrashName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
+import { titleOf } from './name-status.ts'
 import { type StatusDeps, safetyOfDag } from './status.ts'
 
 export function lossCheckOf(
@@ -17,7 +19,9 @@ export function lossCheckOf(
       const owner = shell.network.open ? shell.id : undefined // strangers' names are not this node's concern
       const [refs, pinned] = await Promise.all([shell.refs.list(owner), pins.list()])
       return [
-        ...refs.flatMap(({ name, root }) => (root === undefined ? [] : [{ title: name, root }])),
+        ...refs.flatMap(({ name, root }) =>
+          root === undefined || isTrashName(name) ? [] : [{ title: titleOf(name), root }]
+        ),
         ...pinned.map(({ name, root }) => ({ title: name ?? `${root}`, root }))
       ]
     },

@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
-import { members, type PeerId, safeInMs, type Tally } from '@cairn/core'
+import { catchingUp, members, type PeerId, safeInMs, type Tally } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
@@ -64,7 +64,7 @@ export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): Safe
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
       const surveyed = safetyFromSurvey(shell, answer, without)
       const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
-      const told = withNames(blocks, names.problems)
+      const told = withNames(withCatchUp(shell, blocks), names.problems)
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return told
       if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
@@ -82,6 +82,16 @@ function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
     `offline: ${namesOf(shell, offline)}. The blocks stored there have no other copy: ` +
     'start the node, or if it is lost for good, run cairn forget NAME'
   return { ...safety, verdict: 'at-risk', reason }
+}
+
+/** A voter that is catching up counts in no quorum, so one more loss may block names. */
+function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
+  const { refs, holders } = shell.core
+  const behind = catchingUp(refs).filter((id) => holders.standing.get(id)?.living)
+  if (behind.length === 0) return safety
+  const verdict = safety.verdict === 'healthy' ? 'under-replicated' : safety.verdict
+  const text = `catching up on names after a restore or damage, and not yet voting: ${namesOf(shell, behind)}`
+  return { ...safety, verdict, reason: `${safety.reason}; ${text}` }
 }
 
 /** Unavailable names count as `at-risk`, because programs that read the verdict know only its four values. */

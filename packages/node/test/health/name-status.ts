@@ -45,9 +45,12 @@ names(
       (await net.at(i).status({ without })).nameProblems?.find(({ name }) => name === 'photos')?.message ?? ''
     const isReported = async (i: number) => /1 of 3 voters can vote.* catch up/.test(await problemAt(i))
     for (const i of [0, 1]) await eventually(() => isReported(i), 'two nodes are online, but one can vote')
+    assert.match((await net.at(1).status()).reason, `not yet voting: ${net.at(1).name}`)
     await net.restart(2, { config: FAST })
     await net.gathered()
     await eventually(async () => (await problemAt(0, [`node:${net.at(2).id}`])) === '', 'it has caught up')
+    for (const node of net.nodes)
+      await eventually(async () => (await node.status()).verdict === 'healthy', 'it votes again')
   })
 )
 
