@@ -17,6 +17,7 @@ import {
   fromRefName,
   isConfirmedProblem,
   isStoredBy,
+  isTrashName,
   KEYS_BUCKET,
   list,
   members,
@@ -152,6 +153,7 @@ function missingVotes(
 export function titleOf(name: string): string {
   if (name === KEYS_BUCKET) return 'the S3 keys'
   if (name === DIRECTORY_NAME) return 'the directory of names'
+  if (isTrashName(name)) return 'a trash entry'
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 
