@@ -236,3 +236,16 @@ export function outdatedCache(seed: number): Promise<string | undefined> {
     return results.every((result) => result === 'ok') ? '' : `the operations give ${results}`
   })
 }
+
+/**
+ * The leader is cut off and misses a write. It must not refuse a conditional put by the version that it has.
+ */
+export function isolatedLeader(seed: number): Promise<string | undefined> {
+  return play({ seed, nodes: 3 }, function* ({ world, nodes: [leader = 0, other = 0], write }) {
+    yield* write(leader, { key: 'a', value: '1' })
+    partition(world.cluster.network, [[leader]])
+    const result = yield* write(other, { key: 'a', value: '2' })
+    yield* write(leader, { key: 'a', value: '3', ifMatch: '2' })
+    return result === 'ok' ? '' : `a write of the majority gives ${result}`
+  })
+}

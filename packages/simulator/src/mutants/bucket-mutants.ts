@@ -3,6 +3,7 @@ import { playBuckets } from '../buckets/chaos.ts'
 import {
   delayedBatch,
   fullCluster,
+  isolatedLeader,
   leaderWithoutQuorum,
   lostQuorum,
   minorityBucket,
@@ -16,6 +17,7 @@ export const BUCKET_EXPERIMENTS = {
   buckets: async (seed: number) => (await playBuckets(seed)).broken,
   delayedBatch,
   fullCluster,
+  isolatedLeader,
   leaderWithoutQuorum,
   lostQuorum,
   minorityBucket,
@@ -57,7 +59,7 @@ export const BUCKET_MUTANTS = [
   },
   {
     name: 'a refusal is decided on a cached version',
-    experiment: 'buckets',
+    experiment: 'isolatedLeader',
     file: 'core/src/buckets/commit.ts',
     find: 'isCached ? undefined : repliesAt(ref)',
     put: 'repliesAt(ref)'

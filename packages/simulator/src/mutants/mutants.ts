@@ -11,6 +11,7 @@ import { leases } from '../experiments/leases.ts'
 import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
 import { BUCKET_EXPERIMENTS, BUCKET_MUTANTS } from './bucket-mutants.ts'
+import { RECOVERY_EXPERIMENTS, RECOVERY_MUTANTS } from './recovery-mutants.ts'
 
 export interface Mutant {
   name: string
@@ -30,6 +31,7 @@ export interface Mutant {
 /** Each runs one seed and returns the violation, if any. */
 export const EXPERIMENTS = {
   ...BUCKET_EXPERIMENTS,
+  ...RECOVERY_EXPERIMENTS,
   slander: byzantineGossip,
   leases,
   swarm: surviveSwarm,
@@ -46,6 +48,7 @@ const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
+  ...RECOVERY_MUTANTS,
   {
     name: 'an expelled node stays on the roster',
     experiment: 'expulsion',

@@ -16,11 +16,12 @@ const SCENARIOS = {
   'one cut link delays no write by more than five seconds': played.oneCutLink,
   'without a quorum, queued writes fail within seconds and are not proposed': played.lostQuorum,
   'two of three voters leave at the same moment': played.votersLeave,
+  'an isolated leader refuses nothing by its cache': played.isolatedLeader,
   'an outdated cache fails no write': played.outdatedCache,
   'a leader without a quorum is overruled': played.leaderWithoutQuorum
 }
 
-/** Their seeds select among four kinds of loss. */
+/** Their seeds select among four kinds of loss, and the version. */
 const RECOVERY_SCENARIOS = {
   'a voter that has lost state serves nothing stale': recovery.restoredVoter,
   'a voter catches up on idle names, so that another can be lost': recovery.lossAfterRestore,
@@ -31,7 +32,7 @@ const RECOVERY_SCENARIOS = {
 
 for (const [name, scenario] of Object.entries({ ...SCENARIOS, ...RECOVERY_SCENARIOS })) {
   scenarios(name, async () => {
-    const [first, last] = seedsOr(name in RECOVERY_SCENARIOS ? 4 : 2)
+    const [first, last] = seedsOr(name in RECOVERY_SCENARIOS ? 5 : 2)
     for (let seed = first; seed <= last; seed++) assert.is(await scenario(seed), undefined, `seed ${seed}`)
   })
 }
