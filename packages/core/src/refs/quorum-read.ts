@@ -317,16 +317,16 @@ function provesAbsence(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   return hasMajorities([...voters, ...first], (peer) => isSelf(peer) || heard.has(peer))
 }
 
-const mayCount = ({ voter }: Refs, { own }: QuorumRead) => own === 'checking' || voter.isBehind
-
 function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, asked, heard } = open
   if (mayWait && scene.young && open.want === undefined && isAbsent(refs, open)) return []
   if (mayWait && isDirectoryUnknown(refs) && isAbsent(refs, open)) return []
   const quorum = isQuorum(refs, scene, open)
-  // An abstention may be over in a moment, so a quorum read waits for it like for a missing answer.
-  const isDone = (peer: PeerId) => (latest && !quorum ? heard.has(peer) : hasAnswered(open, peer))
-  const all = [...asked.keys()].every(isDone) && (quorum || !latest || !mayCount(refs, open))
+  // An abstention may be over in a moment, so a read that needs the vote waits as for a missing answer.
+  const needsMore = latest && !quorum && open.want?.recover !== true
+  const isDone = (peer: PeerId) => (needsMore ? heard.has(peer) : hasAnswered(open, peer))
+  const isOwnPending = needsMore && (open.own === 'checking' || refs.voter.isBehind)
+  const all = [...asked.keys()].every(isDone) && !isOwnPending
   const held = knownRef(refs.table, id)
   const found = held?.entry.best !== undefined && [...asked.keys()].some((peer) => hasAnswered(open, peer))
   // Version 0.1.0 gave names fewer voters, so a bare majority does not cut short the wait for online nodes.

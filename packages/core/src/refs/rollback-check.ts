@@ -123,7 +123,9 @@ function save(refs: Refs, { nowMs }: RefScene): RefAction[] {
   const { history, isBehind } = voter
   const token = refs.nextToken++
   refs.kept.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
-  return [{ type: 'keep-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter) }]
+  return [
+    { type: 'keep-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter), isBehind }
+  ]
 }
 
 /** A witness that cannot write answers too: it cannot vote either, but its peers need it for reads. */

@@ -77,7 +77,7 @@ export type RefAction =
    * Store the boot counter and the voter state once all earlier ref writes are durable, and answer
    * `ref-kept`. The next start increments the counter.
    */
-  | { type: 'keep-boot'; token: number; boot: number; bytes: Uint8Array }
+  | { type: 'keep-boot'; token: number; boot: number; bytes: Uint8Array; isBehind: boolean }
   /**
    * `begun`: rivals that silent voters may have committed. Before answering, a `latest` reader proposes a
    * single one again, or has several settled.

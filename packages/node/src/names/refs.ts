@@ -25,6 +25,10 @@ import { nameClaimer } from './trees.ts'
  */
 const LOOK_MS = 20_000
 
+const BEHIND_TEXT =
+  'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
+  'them from a majority of the other nodes'
+
 export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
   const ending = createTombstoneWriter(shell, home)
   const claims = createRefClaims(shell, home, ending.end)
@@ -44,6 +48,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
   )
   /** Every small write looks at its bucket's record. */
   const views = new WeakMap<RefRecord, RefRecordView>()
+  let isBehind = false
   let timer: NodeJS.Timeout | undefined
   return {
     get: (ref, { latest = false } = {}) => getRef(state, ref, latest),
@@ -70,6 +75,11 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     },
     reconfigure: (ref) => renewRef(state, ref),
     perform(action) {
+      if (action.type === 'keep-boot' && action.isBehind !== isBehind) {
+        isBehind = action.isBehind
+        if (isBehind) shell().log('warn', BEHIND_TEXT)
+        else shell().log('info', 'this node has caught up on the names, and votes again')
+      }
       if (action.type === 'renew-ref') background(state, renew(action))
       else perform(state, action)
     },
