@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { GetObjectCommand } from '@aws-sdk/client-s3'
+import { GetObjectCommand, HeadBucketCommand } from '@aws-sdk/client-s3'
 import type { Damage } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -120,7 +120,9 @@ recovery(
     assert.is(await bucket.get(first).catch(({ code }) => code), 'DATA_LOST')
     assert.match((await run('cat', `photos/${first}`)).stderr, 'DATA_LOST')
     await bucket.put(first, 'again')
-    await bucket.rm(second)
+    const removed = await run('rm', `photos/${second}`)
+    assert.is(removed.exit, 0, removed.stderr)
+    await s3.send(new HeadBucketCommand({ Bucket: 'photos' }))
     assert.equal([await read(first), await read(second)], ['again', 'NoSuchKey'])
 
     for (const name of ['plain', 'secret']) {

@@ -34,18 +34,22 @@ export interface VersionListOptions {
 }
 
 export function viewOfSnapshot(snapshot: BucketSnapshot): BucketView {
-  const view: BucketView = {
+  return {
     get: (key) => snapshot.get(key),
-    async range(options) {
-      const page = await snapshot.page(options)
-      const objects = page.entries.filter((entry) => 'key' in entry)
-      const after = objects.at(-1)?.key
-      if (!page.more || after === undefined || objects.length >= options.limit) return objects
-      // The page ended before a lost range. Callers would take a short result for the last one.
-      return [...objects, ...(await view.range({ ...options, after, limit: options.limit - objects.length }))]
-    }
+    range: (options) => fullPage((one) => snapshot.page(one), options)
   }
-  return view
+}
+
+/** A page that is short only if it is the last. @throws CairnError DATA_LOST if it ends at a lost range */
+export async function fullPage(
+  read: BucketSnapshot['page'],
+  options: Omit<PageOptions, 'delimiter'>
+): Promise<StoredObject[]> {
+  const { entries, more } = await read(options)
+  const objects = entries.filter((entry) => 'key' in entry)
+  const [after, limit] = [objects.at(-1)?.key, options.limit - objects.length]
+  if (!more || after === undefined || limit <= 0) return objects
+  return [...objects, ...(await fullPage(read, { ...options, after, limit }))]
 }
 
 /** Keys in order, and the versions of each key from the newest to the oldest. */

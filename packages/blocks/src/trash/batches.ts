@@ -9,6 +9,7 @@ import { encodeFacts, type StoredObject } from '../bucket/object.ts'
 import type { Condition } from '../bucket/preconditions.ts'
 import { pageOf } from '../bucket/read.ts'
 import { stepChange } from '../bucket/step.ts'
+import { fullPage } from '../bucket/version-listing.ts'
 import type { GetBlock } from '../dag/cid.ts'
 
 /** Objects per commit. One S3 request deletes as many. */
@@ -77,7 +78,7 @@ export async function objectsAfter(
   after: string | undefined
 ): Promise<StoredObject[]> {
   const range = { prefix, limit: BATCH_OBJECTS, ...(after === undefined ? {} : { after }) }
-  return (await pageOf(root, getBlock, range)).entries as StoredObject[] // no delimiter, so no prefixes
+  return await fullPage((options) => pageOf(root, getBlock, options), range)
 }
 
 /** A put that overwrites nothing. As with an S3 copy, a lock stays with the old version. */

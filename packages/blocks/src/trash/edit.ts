@@ -6,7 +6,7 @@ import { CairnError, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { applyChanges, emptyBucket } from '../bucket/change.ts'
 import { checkKey, HIDDEN } from '../bucket/keys.ts'
-import { EMPTY_FILE, type StoredObject } from '../bucket/object.ts'
+import { checkNotLost, EMPTY_FILE, type StoredObject } from '../bucket/object.ts'
 import { getObject } from '../bucket/read.ts'
 import type { Block, GetBlock } from '../dag/cid.ts'
 import { sealBucket } from '../encryption/bucket.ts'
@@ -79,12 +79,14 @@ export async function editPaths(
     const batch = await commitBatch(bucket, step, async (tree, isRetry) => {
       const { selected, next } = await select(tree, edits, cursor)
       await checkTargets(tree, selected)
-      if (retain !== undefined && selected.length > 0) {
+      // A lost object has nothing to restore.
+      const retained = selected.filter(({ object }) => !object.lost)
+      if (retain !== undefined && retained.length > 0) {
         const mayRepeat = isRetry || objects === 0
-        entry = await retain(await updateOf(tree, { edits, selected, entry, mayRepeat }))
+        entry = await retain(await updateOf(tree, { edits, selected: retained, entry, mayRepeat }))
       }
       const changes = selected.flatMap(({ object, to }) =>
-        to === undefined ? deleteOf(object) : [putAt(to, object), deleteOf(object)]
+        to === undefined ? deleteOf(object) : [putAt(to, checkNotLost(object)), deleteOf(object)]
       )
       return { changes, next, objects: selected.length }
     })

@@ -49,6 +49,7 @@ import {
   writeBucket
 } from '../../src/index.ts'
 import type { SalvageOptions } from '../../src/salvage/bucket.ts'
+import { objectsAfter } from '../../src/trash/batches.ts'
 import { Blocks, bytesOf, collect, listed, rejects } from '../support/dag.ts'
 
 const salvage = suite('salvage of a bucket')
@@ -300,6 +301,10 @@ salvage('a listing never passes a lost range in silence', async () => {
   await rejects(() => listed(listVersions(bucket.snapshot())), 'DATA_LOST')
   await rejects(
     async () => listed(readDirectory(await resolvePath(bucket.root, 'd1', bucket.get), bucket.get)),
+    'DATA_LOST'
+  )
+  await rejects(
+    () => objectsAfter({ root: bucket.root, getBlock: bucket.get }, 'd1/', undefined),
     'DATA_LOST'
   )
   for (const options of [{ after: range.to }, { prefix: 'd2/' }, { delimiter: '/' }])

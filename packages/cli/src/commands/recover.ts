@@ -3,7 +3,7 @@
  * good, and the search for the data that was lost with it. A name that fails does not stop the others.
  */
 import type { Client, Damage, Ref } from '@cairn/client'
-import { CairnError, DIRECTORY_NAME, fromRefName, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, DIRECTORY_NAME, fromRefName, isTrashName, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
 import { damageText, dataLost, hasLosses } from '../output/damage.ts'
 import { plural, quoted, safe } from '../output/format.ts'
@@ -97,7 +97,8 @@ const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: Readonly
   electorate.filter(({ peer }) => !online.has(peer))
 
 const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
-const labelOf = ({ name }: Row): string => LABELS.get(name) ?? safe(name)
+const titleOf = ({ name }: Row): string => LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
+const labelOf = (row: Row): string => safe(titleOf(row))
 
 function rowOf({ rows, online }: Recovery, ref: Ref): Row {
   const { name, owner, sequence } = ref
@@ -182,8 +183,7 @@ async function printRows({ out }: Recovery, rows: readonly Row[]): Promise<void>
   ])
   for (const row of rows) {
     const { damage, error } = row
-    if (damage !== undefined && !out.json)
-      out.result({}, () => damageText(LABELS.get(row.name) ?? row.name, damage))
+    if (damage !== undefined && !out.json) out.result({}, () => damageText(titleOf(row), damage))
     if (error !== undefined) out.warn(`${labelOf(row)}: ${safe(error.message)}`)
   }
 }

@@ -11,6 +11,8 @@ export interface ExistingPath {
   ref: MeantByName['ref']
   /** An object's key, or a folder's prefix. */
   path: string
+  /** The key is in a lost range, so there is nothing to put in the trash. */
+  isLost?: boolean
 }
 
 export interface TrashFlags {
@@ -41,13 +43,21 @@ export async function existingPath(
   const bucket = client.bucket(ref.hiddenAs ?? ref.name)
   for (const key of new Set([typed ?? path.join('/'), path.join('/')])) {
     // Some S3 clients store an empty folder marker. It is removed with the folder's contents.
-    if (!key.endsWith('/') && (await bucket.info(key, { signal })) !== undefined) return { ref, path: key }
+    const found = key.endsWith('/') ? undefined : await bucket.info(key, { signal }).catch(orLost)
+    if (found !== undefined && found !== 'lost') return { ref, path: key }
     const folder = key.endsWith('/') ? key : `${key}/`
-    if (await hasObjects(bucket, folder, signal)) return { ref, path: folder }
+    const hasFolder = await hasObjects(bucket, folder, signal).catch(orLost)
+    if (found === 'lost' && hasFolder !== true) return { ref, path: key, isLost: true }
+    if (hasFolder !== false) return { ref, path: folder }
   }
   throw new CairnError('NOT_FOUND', `${safe(ref.name)} does not contain ${safe(path.join('/'))}`, {
     hint: `list its contents: cairn ls ${operand(ref.name)}`
   })
+}
+
+function orLost(error: unknown): 'lost' {
+  if (CairnError.is(error, 'DATA_LOST')) return 'lost'
+  throw error
 }
 
 async function hasObjects(bucket: Bucket, prefix: string, signal: AbortSignal): Promise<boolean> {
@@ -64,6 +74,7 @@ export async function removeObjects(
 ): Promise<void> {
   const { name, hiddenAs = name } = (all[0] as ExistingPath).ref
   const paths = all.map(({ path }) => path)
+  for (const { path, isLost } of all) if (isLost) await client.bucket(hiddenAs).rm(path, { signal })
   const onProgress = (files: number) => out.live.show(() => `removing: ${plural(files, 'file')}`)
   const options = { permanent, onProgress, signal, ...(lifetime && { lifetimeMs: lifetime }) }
   const { objects, entry } = await client.trash.delete(hiddenAs, paths, options).catch((cause) => {

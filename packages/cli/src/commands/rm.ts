@@ -92,6 +92,7 @@ async function isPinned(
 ): Promise<boolean> {
   const cid = await client.locate([root, ...path].join('/'), { signal }).catch((error) => {
     if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is not a path, such as a//b
+    if (CairnError.is(error, 'DATA_LOST')) return undefined
     throw error
   })
   return pins.some((pin) => pin.name === undefined && cid?.equals(pin.root))

@@ -159,7 +159,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
         throw new CairnError('BAD_REQUEST', `the limit of ${KEYS_MAX} S3 keys is reached`, {
           hint: 'remove an unused key'
         })
-      for (const name of key.buckets ?? []) await buckets.page(name, { limit: 1 })
+      for (const name of key.buckets ?? []) await buckets.page(name, { limit: 1, ignoreLost: true })
       if (request.private ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, key.buckets))))
         key.private = true
       await keep(key, entryNamesOf(key.id)).catch((cause: unknown) => {

@@ -128,7 +128,7 @@ export async function headBucket(asked: S3Request): Promise<void> {
 
 /** @throws CairnError NOT_FOUND */
 export async function bucketExists({ s3, bucket, signal }: S3Request): Promise<void> {
-  await s3.buckets.page(bucket, { limit: 1, signal })
+  await s3.buckets.page(bucket, { limit: 1, ignoreLost: true, signal })
 }
 
 export async function deleteBucket(asked: S3Request): Promise<void> {
