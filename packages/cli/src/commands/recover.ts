@@ -228,12 +228,20 @@ export async function recoverRef(
   }
   const client = await session.client()
   const before = await client.refs.get(name, { signal })
-  const gone = offlineVoters(before, await onlineNodes(client)).map(({ peer }) => peer)
   const found = await client.refs.set(name, 'same', { recover: true, signal })
-  out.note(acknowledgedBy(found.receipts))
-  out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
-  const damage = await client.salvage(found, { gone, discardRanges, signal })
-  if (!hasLosses(damage)) return out.result(found, () => refLine(found))
-  out.result({ ...found, damage }, () => `${refLine(found)}\n${damageText(name, damage)}`)
-  if (damage.isNew) throw dataLost([safe(name)], [damage])
+  let damage: Damage | undefined
+  try {
+    const gone = offlineVoters(before, await onlineNodes(client)).map(({ peer }) => peer)
+    const checked = await client.salvage(found, { gone, discardRanges, signal })
+    if (hasLosses(checked)) damage = checked
+  } catch (error) {
+    // A restricted token may recover its name, and a node of version 0.2.0 lacks the route.
+    if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
+    out.warn(`not checked for lost blocks: ${safe(error.message)}`)
+  } finally {
+    out.result({ ...found, damage }, () => refLine(found) + (damage ? `\n${damageText(name, damage)}` : ''))
+    out.note(acknowledgedBy(found.receipts))
+    out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
+  }
+  if (damage?.isNew) throw dataLost([safe(name)], [damage])
 }
