@@ -197,7 +197,8 @@ async function prepare(
   const dated = writes.map((write) => write.map((change) => withDateFloor(change, floorMs)))
   const { changes, refused } = await settle(dated, view.get)
   const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))
-  const all = [...changes, ...deletionRecords(await lostRangesOf(before, get), deleted)]
+  const ranges = deleted.length === 0 ? [] : await lostRangesOf(before, get)
+  const all = [...changes, ...deletionRecords(ranges, deleted)]
   const { root, blocks } = await sealBucket(secret, await applyChanges(before, all.map(linked), get))
   const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
   return { refused, update: root.equals(before) ? undefined : { root, blocks, files, step: stepOf(changes) } }

@@ -122,7 +122,8 @@ export function toHold(
 function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | undefined): Uint8Array[] {
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
-  return last !== undefined && [last, record].some(isDamaged) ? keptTrees(last, by) : []
+  const before = last ?? record // a renewal of leases has no predecessor
+  return [before, record].some(isDamaged) ? keptTrees(before, by) : []
 }
 
 /**
