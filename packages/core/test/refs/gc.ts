@@ -1,4 +1,12 @@
-import { type PeerId, type RefRecord, refSlot } from '@cairn/core'
+import {
+  type Holding,
+  outranks,
+  type PeerId,
+  type RefRecord,
+  refSlot,
+  toGiveUp,
+  toHoldForks
+} from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { actingHolders } from '../../src/placement/holders.ts'
@@ -107,6 +115,21 @@ suiteOfUpkeep('a fork is claimed at once, and again after a later record or an i
   assert.equal(told(tick(world, holder, 3 * HOUR)), [])
   tell(record([recovered]))
   assert.equal(told(tick(world, holder, 4 * HOUR)), ['claim-forks'])
+})
+
+suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it is resolved", () => {
+  const first = record([])
+  const best = record([first], { epoch: 1, since: 2 })
+  const fork = record([first], { root: Uint8Array.of(9) })
+  const by = { self: OWNER, id: OWNER, shared: true, parseCid: () => undefined }
+  const holding = toHoldForks(by, { best, forks: [fork] }, []) as Holding
+  const later = record([best])
+  const endsAt = (one: RefRecord, forks: RefRecord[]) =>
+    toGiveUp(by, { best: one, forks }, holding.noted).ends
+  assert.ok(outranks(holding, endsAt(best, [])))
+  assert.equal(endsAt(later, [fork]).roots, [])
+  assert.equal(endsAt(later, []).roots, [fork.root])
+  assert.ok(outranks(endsAt(later, []), holding))
 })
 
 /** All carriers know the record, and the first has collected its earlier roots. */

@@ -3,7 +3,7 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, fileBlocks } from '@cairn/blocks'
-import { type PeerId, resolvingForks } from '@cairn/core'
+import type { PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -207,7 +207,7 @@ keeps(
 )
 
 keeps(
-  'a fork keeps the blocks that were released before it was known, until it is resolved',
+  'a fork keeps the blocks that were released before it was known',
   scoped(async (use) => {
     const net = use(await openNodes(3, { config: release }))
     const ref = { owner: net.at(0).network.owner as PeerId, name: 'photos' }
@@ -251,8 +251,6 @@ keeps(
     }
     await eventually(() => collect(18), 'the fork and the current block remain')
     for (const { cid, bytes } of forked) assert.ok(sameBytes(await net.at(0).get(cid), bytes))
-    await set(0, { root: 'same', metadata: resolvingForks({}, await forksAt(net.at(0))) })
-    await eventually(() => collect(3), 'the resolved fork is collected')
   })
 )
 
