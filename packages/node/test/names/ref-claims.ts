@@ -32,7 +32,8 @@ const nextUpload = (): string => (++uploads).toString(16).padStart(32, '0')
 async function putFile(
   net: Nodes,
   i: number,
-  mark: number
+  mark: number,
+  skipped = 0
 ): Promise<{ root: CID; blocks: Block[]; id: string }> {
   const pieces = async function* () {
     for (const byte of [1, 2, 3, mark]) yield new Uint8Array(CHUNK_BYTES).fill(byte)
@@ -42,7 +43,7 @@ async function putFile(
   let next = await writing.next()
   for (; next.done !== true; next = await writing.next()) blocks.push(next.value)
   const id = nextUpload()
-  await net.at(i).upload(id).put(blocks)
+  await net.at(i).upload(id).put(blocks.slice(skipped))
   return { root: next.value.cid, blocks, id }
 }
 
@@ -212,8 +213,8 @@ keeps(
     const net = use(await openNodes(3, { config: release }))
     const ref = { owner: net.at(0).network.owner as PeerId, name: 'photos' }
     const set = (i: number, asked: RefAsked) => net.at(i).refs.set('photos', asked, ref.owner)
-    const move = async (i: number, mark: number) => {
-      const { root, blocks, id } = await putFile(net, i, mark)
+    const move = async (i: number, mark: number, skipped = 0) => {
+      const { root, blocks, id } = await putFile(net, i, mark, skipped)
       await set(i, { root, keep: 0 })
       await net.at(i).upload(id).end()
       return blocks
@@ -231,7 +232,7 @@ keeps(
     await eventually(async () => (await copiesIn(net)) === 15, 'five blocks on each node')
     await net.at(0).stop()
     await dead(1, 1)
-    const forked = await move(1, 11)
+    const forked = await move(1, 11, 3) // no upload protects the shared blocks
     await net.stopAll()
     await net.restart(0, { config: release })
     await dead(0, 2)
@@ -245,11 +246,11 @@ keeps(
     await net.gathered()
     const forksAt = async (node: CairnNode) => (await node.refs.get(ref))?.forks ?? []
     for (const node of net.nodes) await eventually(async () => (await forksAt(node)).length === 1, 'a fork')
-    const collect = async (copies: number) => {
+    const isCollected = async () => {
       for (const node of net.nodes) await node.gc({ now: true })
-      return (await copiesIn(net)) === copies
+      return net.nodes.every((node) => node.stored().blocks === 6)
     }
-    await eventually(() => collect(18), 'the fork and the current block remain')
+    await eventually(isCollected, 'the fork and the current block remain')
     for (const { cid, bytes } of forked) assert.ok(sameBytes(await net.at(0).get(cid), bytes))
   })
 )
