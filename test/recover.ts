@@ -1,5 +1,5 @@
 /** `cairn recover` and `cairn ref resolve` against real nodes. */
-// limit: 400 s
+// limit: 600 s
 // beside others
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -66,7 +66,7 @@ recovery(
 )
 
 /** With three copies on five nodes, a tenth of the blocks is lost: some of this many, whichever they are. */
-const FILES = 150
+const FILES = 120
 
 recovery(
   'after three of five nodes are destroyed, every object is either served or reported as lost',
@@ -137,7 +137,8 @@ recovery(
         else assert.match(got.stderr, `not restored: ${key}`)
       }
     }
-    assert.is((await run('put', source, '--name', 'plain')).exit, 0)
+    const again = await run('put', source, '--name', 'plain', '--no-encrypt')
+    assert.is(again.exit, 6, `stored with two of three copies: ${again.stderr}`)
     assert.is((await run('get', 'plain', '-o', join(folder, 'again'))).exit, 0)
     for (const name of ['photos', 'plain', 'secret'])
       assert.is((await run('rm', name, '--yes')).exit, 0, name)

@@ -80,8 +80,9 @@ export async function salvage(
     const message = `the losses of ${fromRefName(name)} were not recorded: other updates kept intervening`
     throw new CairnError('BUSY', message, { hint: 'pause its writers, and repeat the command', cause })
   })
-  const blocks = Math.max(0, job.scan.count() - job.rebuilt)
-  return { ...losses, blocks, isNew: job.isNew && blocks + losses.objectCount > 0 }
+  // The scan does not count the files below a node that was lost and has been rebuilt.
+  const blocks = Math.max(0, job.scan.count() - job.rebuilt) || losses.objectCount
+  return { ...losses, blocks, isNew: job.isNew && blocks > 0 }
 }
 
 async function salvageRef(job: Job, found: BucketRef): Promise<Losses> {
