@@ -218,7 +218,7 @@ function outcomeMessage(outcome: BatchOutcome[number]) {
     : { refused: undefined, versioning: VERSIONING.indexOf(outcome) }
 }
 
-function errorMessage({ code, message, hint }: CairnError) {
+function errorMessage({ code, message, shellHint: hint }: CairnError) {
   return {
     code,
     message: message.slice(0, MESSAGE_BYTES_MAX / 4),

@@ -41,7 +41,7 @@ const plain = (value: unknown): unknown =>
   JSON.parse(
     JSON.stringify(value, function (this: Record<string, unknown>, key, json) {
       const part = this[key]
-      if (part instanceof CairnError) return [part.code, part.message, part.hint]
+      if (part instanceof CairnError) return [part.code, part.message, part.shellHint]
       return part instanceof Uint8Array ? [...part] : json
     })
   )
@@ -63,7 +63,7 @@ codec('a truncated batch, and inlined bytes of another file, are refused', () =>
 })
 
 codec('every kind of reply survives the round trip', () => {
-  const error = new CairnError('PRECONDITION_FAILED', 'the precondition failed', { hint: 'retry' })
+  const error = new CairnError('PRECONDITION_FAILED', 'the precondition failed', { hint: 'cairn status' })
   const replies: Reply[] = [
     { type: 'committed', version: batch.base, outcome: [undefined, 'suspended', error] },
     { type: 'failed', error },
