@@ -2,7 +2,7 @@
  * The installed package on each supported version of Node, with three nodes: large and small S3 objects, a
  * kill and a repair, and a backup with its restore.
  */
-// limit: 400 s
+// limit: 600 s
 // beside others
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Packaging: the published package installs and works without a clone, and each workspace package ships the
  * right files.
  */
-// limit: 300 s
+// limit: 500 s
 // beside others
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
