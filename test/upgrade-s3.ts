@@ -36,16 +36,14 @@ const FLAGS = [...WITH_S3, '--repair-delay', '1s']
 const WAIT_MS = 90_000
 /** Acknowledged writes through each running node before the next step of the upgrade. */
 const WRITES_PER_STEP = 10
-/** S3 writes for each update of a name. */
-const WRITES_PER_NAME = 5
 
 /** Writes through each of the nodes until `step` is done and each has acknowledged more writes. */
 async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step: () => Promise<void>) {
   let done = false
   const write = async (node: Node): Promise<void> => {
-    const [s3, client] = [await s3ClientOf(node, key), clientOf([node])]
+    const s3 = await s3ClientOf(node, key)
     try {
-      for (let count = 0, after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
+      for (let after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
         // A write may fail while the leader changes. It then counts as not acknowledged.
         const written = await eventually(`${node.name} accepts a write`, WAIT_MS, (report) => {
           const Key = crypto.randomUUID()
@@ -55,12 +53,6 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
           )
         })
         acknowledged.push(written)
-        if (++count % WRITES_PER_NAME !== 0) continue
-        const name = `load-${node.name}`
-        const { cid } = await eventually(`${node.name} updates a name`, WAIT_MS, (report) => {
-          return client.put(written, { ref: { name } }).catch((error: Error) => void report(error.message))
-        })
-        assert.is(`${(await client.refs.get(name, { latest: true })).root}`, `${cid}`)
       }
     } finally {
       s3.destroy()
@@ -70,6 +62,22 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
     done = true
   })
   await Promise.all([stepped, ...nodes.map(write)])
+}
+
+/** Updates a name through the node and reads it back, until `step` has settled. */
+async function updateNameDuring(node: Node, step: Promise<void>): Promise<void> {
+  const [client, name] = [clientOf([node]), `load-${node.name}`]
+  let done = false
+  void Promise.allSettled([step]).then(() => {
+    done = true
+  })
+  while (!done) {
+    const { cid } = await eventually(`${node.name} updates a name`, WAIT_MS, (report) => {
+      const put = client.put(crypto.randomUUID(), { ref: { name } })
+      return put.catch((error: Error) => void report(error.message))
+    })
+    assert.is(`${(await client.refs.get(name, { latest: true })).root}`, `${cid}`)
+  }
 }
 
 /** Runs in the old checkout. It reads and changes the busy bucket, and creates a bucket and a name. */
@@ -140,11 +148,12 @@ upgrade(
     const acknowledged: string[] = []
     for (const [i, node] of [...nodes].entries()) {
       const others = nodes.filter((other) => other !== node)
-      await underLoad(others, key, acknowledged, async () => {
+      const step = underLoad(others, key, acknowledged, async () => {
         await (i === 1 ? kill : stop)([node])
         nodes[i] = await world.restart(node, { flags: FLAGS })
         await met(nodes)
       })
+      await Promise.all([step, updateNameDuring(others[0] as Node, step)])
       await changeThroughEach(nodes, key, i)
     }
 
