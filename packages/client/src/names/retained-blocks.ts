@@ -3,7 +3,7 @@
  * symlinks and file roots, not leaves: a file whose root is retained is retained whole.
  */
 import { recordCids } from '@cairn/blocks'
-import { CairnError, keptRoots } from '@cairn/core'
+import { CairnError, DAMAGED_MARK, keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { walkFrom } from '../download/get.ts'
@@ -35,7 +35,7 @@ export function recordsKept({ root, keep, metadata }: Pick<Ref, 'root' | 'keep' 
   return recordCids(metadata.digests).slice(0, keep + 1)
 }
 
-/** Undefined if the ref does not exist, or if its content may expire before the update. */
+/** Undefined if the ref does not exist or has lost blocks, or if its content may expire before the update. */
 export async function keptBelow(
   refs: Pick<Refs, 'get' | 'owners'>,
   fetchBlock: FetchBlock,
@@ -44,7 +44,7 @@ export async function keptBelow(
 ): Promise<Kept | undefined> {
   try {
     const now = await currentRef(refs, name, signal)
-    if (now?.root === undefined || now.lifetimeMs > 0) return undefined
+    if (now?.root === undefined || now.lifetimeMs > 0 || DAMAGED_MARK in now.metadata) return undefined
     const { root, sequence } = now
     const kept = new Set<string>()
     for await (const { cid } of walkFrom(fetchBlock, root, signal)) {
