@@ -15,15 +15,15 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const given = process.argv.slice(2)
-const overall = given[0] === undefined || (given[0].startsWith('-') && given[0] !== '--help')
-const [name = '', ...args] = overall ? ['compare', ...given] : given
+const input = process.argv.slice(2)
+const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')
+const [name = '', ...args] = overall ? ['compare', ...input] : input
 if (Object.hasOwn(BENCHMARKS, name)) {
   const script = fileURLToPath(new URL(`bench/${name}.ts`, import.meta.url))
   const child = spawn(process.execPath, [...process.execArgv, script, ...args], { stdio: 'inherit' })
   const [code] = await once(child, 'exit')
   process.exitCode = code ?? 1
 } else {
-  for (const [known, words] of Object.entries(BENCHMARKS)) console.error(`${known.padEnd(12)} ${words}`)
+  for (const [known, tokens] of Object.entries(BENCHMARKS)) console.error(`${known.padEnd(12)} ${tokens}`)
   process.exitCode = 2
 }

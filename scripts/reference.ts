@@ -12,11 +12,11 @@ const LIBRARIES = ['client', 'node']
 const root = fileURLToPath(new URL('..', import.meta.url))
 const out = join(root, 'dist', 'reference')
 const entries = LIBRARIES.flatMap((name) => ['--entryPoints', join(root, 'packages', name, 'src/index.ts')])
-const asked = ['--tsconfig', join(root, 'scripts/reference/tsconfig.json'), '--out', out, '--name', 'Cairn']
+const request = ['--tsconfig', join(root, 'scripts/reference/tsconfig.json'), '--out', out, '--name', 'Cairn']
 const quiet = ['--readme', 'none', '--skipErrorChecking', '--logLevel', 'Error']
 execFileSync(
   'npx',
-  ['--yes', ...TOOLS.map((tool) => `--package=${tool}`), 'typedoc', ...entries, ...asked, ...quiet],
+  ['--yes', ...TOOLS.map((tool) => `--package=${tool}`), 'typedoc', ...entries, ...request, ...quiet],
   { cwd: root, stdio: ['ignore', 'inherit', 'inherit'] }
 )
 process.stdout.write(`${join(out, 'index.html')}\n`)

@@ -61,14 +61,14 @@ const chosen =
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
   makeCommand(process.execPath, process.execArgv)
 
-const asked = filters.length > 0 ? [] : checks
-await runAll(asked.filter(({ isLong }) => !isLong))
+const request = filters.length > 0 ? [] : checks
+await runAll(request.filter(({ isLong }) => !isLong))
 // Longest first, so that no slow file runs alone at the end.
 const together = (filters.length > 0 ? chosen : batched(chosen, AT_ONCE))
   .filter(({ exclusive }) => !exclusive)
   .sort((a, b) => b.limitMs - a.limitMs)
   .values()
-const long = runAll(asked.filter(({ isLong }) => isLong)).then(() => runEach(together))
+const long = runAll(request.filter(({ isLong }) => isLong)).then(() => runEach(together))
 await Promise.all([long, ...Array.from({ length: AT_ONCE - 1 }, () => runEach(together))])
 await runEach(chosen.filter(({ exclusive }) => exclusive).values())
 finish()

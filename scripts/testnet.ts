@@ -29,8 +29,19 @@ import type { PutResult, Usage } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { compareTrees } from './testnet/compare.ts'
 import { ownSample, pnpmSample, type Sample, treeOf } from './testnet/sample.ts'
-import { clear, expect, fact, failed, heading, held, line, live, StepFailed, step } from './testnet/say.ts'
-import { aliveAt, LOOK_EVERY_MS, settledUsage, shortAt, usageOf } from './testnet/watch.ts'
+import {
+  clear,
+  description,
+  expect,
+  failed,
+  heading,
+  held,
+  line,
+  live,
+  StepFailed,
+  step
+} from './testnet/say.ts'
+import { aliveAt, POLL_EVERY_MS, settledUsage, shortAt, usageOf } from './testnet/watch.ts'
 
 const NODES = 5
 const REPLICAS = 3
@@ -45,7 +56,7 @@ const JOIN_LIMIT_MS = 90_000
  */
 const SHARE_LEAST = 0.5
 /** Interval between repair progress lines. */
-const TELL_EVERY_MS = 1_000
+const REPORT_EVERY_MS = 1_000
 const STEPS = 6
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -64,7 +75,7 @@ async function startNodes({ options }: Run): Promise<ClusterNode[]> {
   step(1, STEPS, `Start ${NODES} nodes on this machine, each with its own process and data directory`)
   const startedMs = performance.now()
   const nodes = await startCluster(NODES, options)
-  for (const { k, name, url, pid } of nodes) fact(`n${k}  ${name.padEnd(16)} ${url}  process ${pid}`)
+  for (const { k, name, url, pid } of nodes) description(`n${k}  ${name.padEnd(16)} ${url}  process ${pid}`)
   held(
     `ready in ${seconds(performance.now() - startedMs)}; replication factor ${REPLICAS}, ` +
       `repair starts ${seconds(REPAIR_DELAY_MS)} after a node fails (15 s by default)`
@@ -80,7 +91,7 @@ async function putSample({ sample, signal }: Run, nodes: ClusterNode[]): Promise
   for await (const { phase, bytes } of upload.progress()) live(`${phase} ${size(bytes)}`)
   const result = await upload
   const tookMs = performance.now() - startedMs
-  fact(result.cid.toString())
+  description(result.cid.toString())
   expect(
     result.replicas === REPLICAS,
     `receipts from ${REPLICAS} nodes for every block`,
@@ -102,7 +113,7 @@ async function fullest(nodes: ClusterNode[]): Promise<{ victim: ClusterNode; had
 async function killOne({ home, signal }: Run, nodes: ClusterNode[]): Promise<ClusterNode[]> {
   const { victim, had } = await fullest(nodes.slice(1))
   step(3, STEPS, `Kill n${victim.k} (${victim.name}) with SIGKILL to simulate a crash`)
-  fact(`it held ${plural(had.blocks, 'block')}, ${size(had.bytes)}; recovery is automatic`)
+  description(`it held ${plural(had.blocks, 'block')}, ${size(had.bytes)}; recovery is automatic`)
   await killNode(home, victim.k)
   const killedMs = performance.now()
   const survivors = nodes.filter(({ k }) => k !== victim.k)
@@ -113,7 +124,7 @@ async function killOne({ home, signal }: Run, nodes: ClusterNode[]): Promise<Clu
       live(`${seconds(performance.now() - killedMs)}: nodes online, as seen by each: ${alive.join(', ')}`)
       return alive.every((members) => members === NODES - 1) ? true : undefined
     },
-    { limitMs: DETECT_LIMIT_MS, everyMs: LOOK_EVERY_MS, signal }
+    { limitMs: DETECT_LIMIT_MS, everyMs: POLL_EVERY_MS, signal }
   )
   expect(
     agreed === true,
@@ -134,29 +145,31 @@ async function watchHeal(survivors: ClusterNode[], { killedMs, signal }: Loss): 
   step(4, STEPS, `Watch the other nodes restore the lost copies`)
   let worst = 0
   let worstBytes = 0
-  let lastTold = -1
-  let toldMs = 0
+  let lastReported = -1
+  let sentMs = 0
   const healed = await until(
     async () => {
       const { blocks: below, bytes } = await shortAt(survivors)
       worst = Math.max(worst, below)
       worstBytes = Math.max(worstBytes, bytes)
       const nowMs = performance.now()
-      if (below !== lastTold && (below === 0 || nowMs - toldMs >= TELL_EVERY_MS)) {
-        fact(`${seconds(nowMs - killedMs).padStart(7)}  ${plural(below, 'block')} below ${REPLICAS} copies`)
-        lastTold = below
-        toldMs = nowMs
+      if (below !== lastReported && (below === 0 || nowMs - sentMs >= REPORT_EVERY_MS)) {
+        description(
+          `${seconds(nowMs - killedMs).padStart(7)}  ${plural(below, 'block')} below ${REPLICAS} copies`
+        )
+        lastReported = below
+        sentMs = nowMs
       }
       return worst > 0 && below === 0 ? true : undefined
     },
-    { limitMs: REPAIR_LIMIT_MS, everyMs: LOOK_EVERY_MS, signal }
+    { limitMs: REPAIR_LIMIT_MS, everyMs: POLL_EVERY_MS, signal }
   )
   expect(
     healed === true,
     `no block below ${REPLICAS} copies within ${seconds(REPAIR_LIMIT_MS)}`,
     worst === 0
       ? 'no block was ever reported as under-replicated'
-      : `${count(lastTold)} blocks still under-replicated`
+      : `${count(lastReported)} blocks still under-replicated`
   )
   const tookMs = performance.now() - killedMs
   held(
@@ -170,7 +183,7 @@ async function joinSixth({ options, signal }: Run, survivors: ClusterNode[]): Pr
   step(5, STEPS, 'Add a sixth node with an invite and wait for rebalancing')
   const startedMs = performance.now()
   const sixth = await addNode(options)
-  fact(`n${sixth.k}  ${sixth.name.padEnd(16)} ${sixth.url}  process ${sixth.pid}`)
+  description(`n${sixth.k}  ${sixth.name.padEnd(16)} ${sixth.url}  process ${sixth.pid}`)
   const nodes = [...survivors, sixth]
   // The total includes the blocks of the digest record as well as those of the files.
   const kept = await (await clientOf(targetsOf(survivors))).status()
@@ -187,7 +200,7 @@ async function joinSixth({ options, signal }: Run, survivors: ClusterNode[]): Pr
       seen += `; ${plural(short.blocks, 'block')} below ${REPLICAS} copies`
       return short.blocks === 0 ? true : undefined
     },
-    { limitMs: JOIN_LIMIT_MS, everyMs: LOOK_EVERY_MS, signal }
+    { limitMs: JOIN_LIMIT_MS, everyMs: POLL_EVERY_MS, signal }
   )
   expect(
     settled === true,
@@ -218,7 +231,9 @@ async function getBack({ home, sample, signal }: Run, nodes: ClusterNode[], put:
       }
     })
     const tookMs = performance.now() - startedMs
-    fact(`downloaded in ${seconds(tookMs)}, ${rate((1_000 * sample.bytes) / tookMs)}, every block verified`)
+    description(
+      `downloaded in ${seconds(tookMs)}, ${rate((1_000 * sample.bytes) / tookMs)}, every block verified`
+    )
     const same = await compareTrees(sample.folder, target, sample.names).catch((error: Error) => {
       throw new StepFailed('identical directories', error.message)
     })
@@ -259,7 +274,7 @@ async function allSteps(run: Run): Promise<void> {
   )
 }
 
-function sayHowToGoOn(home: string): void {
+function printNextSteps(home: string): void {
   const shown = relative(process.cwd(), home) || '.'
   line()
   line(`The network runs until you press Ctrl-C. Try these in another terminal, in ${process.cwd()}:`)
@@ -328,7 +343,7 @@ async function untilStopped({ home, signal }: Run): Promise<void> {
   }
 }
 
-function tellFailure(error: unknown): void {
+function reportFailure(error: unknown): void {
   clear()
   if (error instanceof StepFailed) failed(error)
   else if (CairnError.is(error)) {
@@ -352,12 +367,12 @@ async function main(args: readonly string[]): Promise<number> {
     run = await prepare(parsed, stop.signal)
     await allSteps(run)
     if (!once) {
-      sayHowToGoOn(run.home)
+      printNextSteps(run.home)
       await untilStopped(run)
     }
   } catch (error) {
     exit = stop.signal.aborted ? 130 : 1
-    if (!stop.signal.aborted) tellFailure(error)
+    if (!stop.signal.aborted) reportFailure(error)
   }
   if (run !== undefined) {
     if (!once) line('stopping the nodes')

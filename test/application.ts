@@ -146,7 +146,7 @@ async function bundles(folder: string): Promise<[string, Uint8Array][]> {
   ]
 }
 
-async function said(page: Page, pattern: RegExp): Promise<string> {
+async function reported(page: Page, pattern: RegExp): Promise<string> {
   const output = () => page.evaluate(() => document.querySelector('output')?.value ?? '')
   return await eventually(`the page says ${pattern}`, 120_000, async () => {
     const text = await output()
@@ -184,7 +184,7 @@ application(
         const before = node.blocks.size
         node.calls.length = 0
         await page.setInputFiles('input', path)
-        const cid = await said(page, /^baf/)
+        const cid = await reported(page, /^baf/)
         const sent = node.calls.filter((call) => call.startsWith('put')).map((call) => Number(call.slice(4)))
         const blocks = sent.reduce((sum, count) => sum + count, 0)
         assert.ok(blocks <= size + 1 - before + 1, `${blocks} of ${size} were sent, and ${before} were there`)

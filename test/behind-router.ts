@@ -39,18 +39,18 @@ async function peersOf(node: Node): Promise<PeerInfo[]> {
 
 /** Waits until a node reports exactly these nodes as behind NAT. */
 async function hidden(by: Node, wanted: readonly Node[]): Promise<void> {
-  await eventually(`${by.name} knows who is behind a router`, NOTICE_MS, async (tell) => {
+  await eventually(`${by.name} knows who is behind a router`, NOTICE_MS, async (report) => {
     const peers = await peersOf(by)
     const seen = new Set<string>(peers.filter(({ zone }) => zone === BEHIND_ROUTER).map(({ id }) => id))
-    tell([...seen].join())
+    report([...seen].join())
     return seen.size === wanted.length && wanted.every(({ id }) => seen.has(id)) ? true : undefined
   })
 }
 
 async function healthy(node: Node): Promise<void> {
-  await eventually('all blocks have their copies', REPAIR_MS, async (tell) => {
+  await eventually('all blocks have their copies', REPAIR_MS, async (report) => {
     const { exit, stdout } = await ask(node, 'status', '--json')
-    tell(stdout)
+    report(stdout)
     return exit === 0 ? true : undefined
   })
 }

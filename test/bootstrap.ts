@@ -9,11 +9,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { madeCommand } from '../scripts/made.mjs'
 import { ROOT } from './structure/tree.ts'
-import { ended } from './support/installed.ts'
+import { finished } from './support/installed.ts'
 
 const COMMAND = join(ROOT, 'packages', 'cli', 'bin', 'cairn.mjs')
 
-interface Ended {
+interface Exit {
   code: number | null
   stdout: string
   stderr: string
@@ -24,19 +24,19 @@ async function bootstrap(
   root: string,
   args: string[],
   options: { path?: string; onOutput?: (kill: (signal: NodeJS.Signals) => void) => void } = {}
-): Promise<Ended> {
+): Promise<Exit> {
   const env = { ...process.env, PATH: options.path ?? process.env.PATH }
   const child = spawn(process.execPath, [join(root, 'scripts', 'bootstrap.mjs'), ...args], { env })
-  const ended: Ended = { code: null, stdout: '', stderr: '' }
+  const finished: Exit = { code: null, stdout: '', stderr: '' }
   child.stdout.once('data', () => options.onOutput?.((signal) => child.kill(signal)))
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    ended.stdout += text
+    finished.stdout += text
   })
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    ended.stderr += text
+    finished.stderr += text
   })
   const [code] = (await once(child, 'close')) as [number | null]
-  return { ...ended, code }
+  return { ...finished, code }
 }
 
 /** A temporary clone with a lockfile, an entry script and, optionally, a shell script that fakes `npx`. */
@@ -92,8 +92,8 @@ starts('missing dependencies are installed without writing to stdout', () =>
   inClone(`echo "$*" >asked; echo "warning"; echo "Progress: ${COUNTS}"; ${INSTALL}`, async (root, bin) => {
     const path = [bin, process.env.PATH].join(delimiter)
     const first = await bootstrap(root, ['scripts/entry.ts'], { path })
-    const asked = readFileSync(join(root, 'asked'), 'utf8')
-    assert.match(asked, /^--yes pnpm@\d+\.\d+\.\d+ install --frozen-lockfile/)
+    const requested = readFileSync(join(root, 'asked'), 'utf8')
+    assert.match(requested, /^--yes pnpm@\d+\.\d+\.\d+ install --frozen-lockfile/)
     assert.match(first.stderr, new RegExp(`^installing .*\n  packages: ${COUNTS}\n$`), 'its progress alone')
     assert.equal(JSON.parse(first.stdout).args, [])
     assert.is(first.code, 3)
@@ -139,7 +139,7 @@ starts('the CLI also installs dependencies in a fresh clone', () =>
     copyFileSync(COMMAND, join(cli, 'bin', 'cairn.mjs'))
     copyFileSync(join(root, 'scripts', 'entry.ts'), join(cli, 'src', 'main.ts'))
     const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) }
-    const { code, stdout, stderr } = await ended(
+    const { code, stdout, stderr } = await finished(
       process.execPath,
       [join(cli, 'bin', 'cairn.mjs'), 'status'],
       {
@@ -155,7 +155,7 @@ starts('the CLI also installs dependencies in a fresh clone', () =>
 
 starts('`npx cairn` in the clone runs its own CLI without scanning the packages', async () => {
   const options = { cwd: ROOT, env: { ...process.env, npm_config_update_notifier: 'false' } }
-  const { stdout, stderr } = await ended('npm', ['query', '*'], options)
+  const { stdout, stderr } = await finished('npm', ['query', '*'], options)
   const found = JSON.parse(stdout) as { name: string; bin?: Record<string, string> }[]
   assert.equal(
     found.map(({ name, bin }) => [name, Object.keys(bin ?? {})]),

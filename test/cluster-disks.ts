@@ -112,8 +112,8 @@ disks(
       'every byte, through the damaged node alone'
     )
     const lost = await eventually('the damage is told', REPAIR_MS, () => {
-      const told = again.said.filter(({ event }) => event === 'block-lost').length
-      return told > 0 ? told : undefined
+      const reported = again.events.filter(({ event }) => event === 'block-lost').length
+      return reported > 0 ? reported : undefined
     })
     await hasBlocks(again, share.length, REPAIR_MS)
     await healed(all, REPAIR_MS)
@@ -163,8 +163,10 @@ disks(
 )
 
 /** Whether a node reported that another process uses its identity. */
-const toldOfTwin = ({ said }: Node): boolean =>
-  said.some((one) => /copy of this (home|data directory)|uses this node's identity/.test(JSON.stringify(one)))
+const reportedOfTwin = ({ events }: Node): boolean =>
+  events.some((one) =>
+    /copy of this (home|data directory)|uses this node's identity/.test(JSON.stringify(one))
+  )
 
 disks(
   'when a cloned data directory is started, one twin is fenced with a reason, and nothing is lost',
@@ -181,13 +183,13 @@ disks(
     const copy = await world.start('copy', { flags: ['--listen', '127.0.0.1:0'] })
     assert.is(copy.id, original.id)
     const twins = [original, copy]
-    const outside = await eventually('one of the two is told', FENCE_MS, () => twins.find(toldOfTwin))
+    const outside = await eventually('one of the two is told', FENCE_MS, () => twins.find(reportedOfTwin))
     const inside = twins.find((node) => node !== outside) as Node
-    await eventually('it has ended, or is let in by nobody', FENCE_MS, async (tell) => {
+    await eventually('it has ended, or is let in by nobody', FENCE_MS, async (report) => {
       const seen = await clientOf([outside])
         .status()
         .then(({ alive }) => `${alive} alive`, String)
-      tell(seen)
+      report(seen)
       return !outside.alive() || seen === '1 alive' || undefined
     })
     const all = [...nodes.slice(0, 3), inside]

@@ -32,7 +32,7 @@ async function fails(args: readonly string[], env: Record<string, string> = {}):
 }
 
 /** Asserts that the command fails in the same way with human-readable output. */
-async function tellsPerson(args: readonly string[], { code, exit, hint = '' }: Failure): Promise<void> {
+async function assertMessage(args: readonly string[], { code, exit, hint = '' }: Failure): Promise<void> {
   const person = await cairn(args)
   assert.is(person.exit, exit)
   assert.is(person.stdout, '', 'nothing on stdout but results')
@@ -81,7 +81,7 @@ errors(
       const http = await fails(args)
       assert.is(http.code, 'PORT_IN_USE')
       assert.match(http.message, String(port))
-      await tellsPerson(args, http)
+      await assertMessage(args, http)
       const members = await fails(['start', ...fresh(world, 'b'), '--listen', `127.0.0.1:${port}`])
       assert.is(members.code, 'PORT_IN_USE')
       assert.match(members.message, String(port))
@@ -105,14 +105,14 @@ errors(
     const typo = await fails(['join', ...fresh(world, 'b'), 'not an address'])
     assert.is(typo.code, 'BAD_INVITE')
     assert.is(typo.exit, 2)
-    await tellsPerson(['join', ...fresh(world, 'b'), 'not an address'], typo)
+    await assertMessage(['join', ...fresh(world, 'b'), 'not an address'], typo)
     const web = new URL(node.url).port
     const other = await fails(['join', ...fresh(world, 'c'), `/ip4/127.0.0.1/tcp/${web}/p2p/${id}`])
     assert.is(other.code, 'UNREACHABLE')
     const command = await fails(['status', '--node', `http://127.0.0.1:${free}`])
     assert.is(command.code, 'UNREACHABLE')
     assert.is(command.exit, 3)
-    await tellsPerson(['status', '--node', `http://127.0.0.1:${free}`], command)
+    await assertMessage(['status', '--node', `http://127.0.0.1:${free}`], command)
   })
 )
 

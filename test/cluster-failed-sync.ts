@@ -26,13 +26,13 @@ function refusing(home: string): string[] {
 
 async function refuseAndGoOn(world: World): Promise<void> {
   const nodes = await world.network(5, { flags: FLAGS })
-  const [whole, more] = await Promise.all(
+  const [full, more] = await Promise.all(
     [1, 2].map(async (seed) =>
       treeOf(await makeTree(`${world.folder}/tree-${seed}`, { mebibytes: 6, small: 40, seed }))
     )
   )
-  if (whole === undefined || more === undefined) throw new TypeError('two trees')
-  const before = await putTree(clientOf(nodes), whole.path)
+  if (full === undefined || more === undefined) throw new TypeError('two trees')
+  const before = await putTree(clientOf(nodes), full.path)
   const last = nodes.at(-1) as (typeof nodes)[number]
   await stop([last])
   const failed = await world.restart(last, { flags: FLAGS, before: refusing(last.home) })
@@ -49,8 +49,8 @@ async function refuseAndGoOn(world: World): Promise<void> {
   await eventually('it says that it takes nothing more', REPAIR_MS, async () => {
     return (await own.status()).usage.readOnly || undefined
   })
-  assert.ok((await keysToHold(await own.peers(), failed.id, { keys: whole.keys, n: 3 })).length > 0)
-  assert.is(await readAll(own, whole.root), before.size, 'reads go on')
+  assert.ok((await keysToHold(await own.peers(), failed.id, { keys: full.keys, n: 3 })).length > 0)
+  assert.is(await readAll(own, full.root), before.size, 'reads go on')
   await healed(others, REPAIR_MS)
   await stop([failed])
   assert.is(await readAll(clientOf(others), more.root), put.size)

@@ -67,14 +67,14 @@ async function mirrored(folder: string, nodes: readonly Node[], mirror: Node): P
 function supposed(nodes: readonly Node[], victims: readonly Node[]): Promise<Set<string>> {
   const lose = victims.map(({ id }) => `node:${id}`).join()
   const urls = nodes.flatMap(({ url }) => ['--node', url])
-  return eventually('as much would be lost in all as by root', REPAIR_MS, async (tell) => {
+  return eventually('as much would be lost in all as by root', REPAIR_MS, async (report) => {
     const { stdout, exit } = await cairn(['whatif', '--lose', lose, '--json', ...urls])
     const { network, affected } = lastJson(stdout) as unknown as {
       network: { byCopies: number[] }
       affected: { root: string; verdict: string; lost: string[]; blocks: number; byCopies: number[] }[]
     }
     const lost = affected.filter(({ verdict }) => verdict === 'lost')
-    tell(`${network.byCopies[0]} in all, and ${lost.length} by root`)
+    report(`${network.byCopies[0]} in all, and ${lost.length} by root`)
     if (network.byCopies[0] !== lost.length) return undefined
     assert.is(exit, lost.length > 0 ? 7 : 6, 'the tree would have fewer copies in any case')
     for (const { root, lost: none, byCopies } of lost) assert.equal([none, byCopies[0]], [[root], 1])
@@ -105,7 +105,7 @@ async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: st
   const victims = pair.map((k) => nodes[k] as Node)
   const frail = await putFrail(nodes, victims[0] as Node)
   await met(nodes)
-  const spare = await mirrored(dirname(path), nodes, nodes.find((node) => !victims.includes(node)) as Node)
+  const extra = await mirrored(dirname(path), nodes, nodes.find((node) => !victims.includes(node)) as Node)
   await healed(nodes, REPAIR_MS) // wait until every summary includes the recent puts
   const toBeLost = await supposed(nodes, victims)
   const survivors = nodes.filter((node) => !victims.includes(node))
@@ -123,7 +123,7 @@ async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: st
   const { done, errors } = await reading.end()
   assert.equal(errors, [], 'reads through the others while two are gone')
   assert.ok(done > 0, 'it was read at least once')
-  assert.ok((await readAll(clientOf(survivors), spare)) > 0, 'what a mirror has is there')
+  assert.ok((await readAll(clientOf(survivors), extra)) > 0, 'what a mirror has is there')
   console.log(
     `n${pair.map((k) => k + 1).join(' and n')} killed: known to all others after ` +
       `${detectedS.toFixed(1)} s, healed after ${healedS.toFixed(1)} s; read ${done} times meanwhile; ` +

@@ -16,8 +16,8 @@ const REPAIR_MS = 60_000
 const missing = suite('files that vanish under a node')
 
 /** Whether the node has logged a matching line. */
-const toldOf = ({ said }: Node, what: RegExp): true | undefined =>
-  said.some(({ event, level, text }) => event === 'log' && level === 'error' && what.test(`${text}`)) ||
+const reportedOf = ({ events }: Node, what: RegExp): true | undefined =>
+  events.some(({ event, level, text }) => event === 'log' && level === 'error' && what.test(`${text}`)) ||
   undefined
 
 missing(
@@ -33,7 +33,7 @@ missing(
     for (const name of await readdir(store)) if (name.endsWith('.car')) await rm(join(store, name))
     await rename(join(unmounted.home, 'store'), join(folder, 'elsewhere'))
     await eventually('both nodes notice', NOTICE_MS, () => {
-      return toldOf(careless, /the disk lost data/) && toldOf(unmounted, /the disk is gone/)
+      return reportedOf(careless, /the disk lost data/) && reportedOf(unmounted, /the disk is gone/)
     })
     const { damage } = await clientOf([careless]).status()
     assert.ok(damage.found > 0, 'the damage is counted')

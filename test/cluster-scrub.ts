@@ -12,7 +12,7 @@ import { eventually } from './support/eventually.ts'
 import {
   cairn,
   clientOf,
-  type Ended,
+  type Exit,
   healed,
   lastJson,
   met,
@@ -47,7 +47,7 @@ async function hurt({ home }: Node, key: BlockKey): Promise<void> {
   throw new Error(`${key} is in no segment of ${home}`)
 }
 
-const errorOf = ({ stdout }: Ended): { code: string; hint: string } =>
+const errorOf = ({ stdout }: Exit): { code: string; hint: string } =>
   lastJson(stdout).error as { code: string; hint: string }
 
 scrub(
@@ -97,14 +97,14 @@ scrub(
       refetched: back
     } = lastJson(everywhere.stdout) as Record<string, unknown>
     assert.equal([everywhere.exit, found, back], [0, more.length, more.length], everywhere.stdout)
-    const said = (members as { peer: string; state: string; damaged: number }[]).map((member) => {
+    const output = (members as { peer: string; state: string; damaged: number }[]).map((member) => {
       return [member.peer, member.state, member.damaged]
     })
     const expected = nodes.map(({ id }) => [id, 'done', id === other.id ? more.length : 0])
-    assert.equal(said.sort(), expected.sort())
-    const history = await eventually('both are noted', REPAIR_MS, async (tell) => {
+    assert.equal(output.sort(), expected.sort())
+    const history = await eventually('both are noted', REPAIR_MS, async (report) => {
       const { stdout } = await cairn(['scrub', '--home', other.home])
-      tell(stdout)
+      report(stdout)
       return /2 damaged copies found in total, 2 repaired/.test(stdout) ? stdout : undefined
     })
     assert.is(history.match(/damaged, found .* ago, replaced after/g)?.length, 2)

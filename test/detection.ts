@@ -23,7 +23,7 @@ async function deadAfter(observers: readonly Node[], peer: Node, sinceMs: number
   return Promise.all(
     observers.map(async (observer) => {
       await eventually(`${observer.name} holds ${peer.name} for dead`, GIVE_UP_MS, () =>
-        observer.said.some((one) => one.event === 'member' && one.peer === peer.id && one.state === 'dead')
+        observer.events.some((one) => one.event === 'member' && one.peer === peer.id && one.state === 'dead')
           ? true
           : undefined
       )

@@ -5,11 +5,12 @@ import { suite } from 'uvu'
 import { allPages, runPage } from './support/docs.ts'
 
 const docs = suite('docs')
-const [, , ...asked] = process.argv
+const [, , ...requested] = process.argv
 
 for (const page of await allPages()) {
-  const isAsked = asked.length === 0 ? page === 'README.md' : asked.some((part) => page.includes(part))
-  if (isAsked) docs(`${page} runs as shown`, () => runPage(page))
+  const isRequested =
+    requested.length === 0 ? page === 'README.md' : requested.some((part) => page.includes(part))
+  if (isRequested) docs(`${page} runs as shown`, () => runPage(page))
 }
 
 docs.run()

@@ -10,7 +10,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { layRoot } from '../scripts/pack/empty-system.ts'
 import { ROOT } from './structure/tree.ts'
-import { ended, whileNodeRuns } from './support/installed.ts'
+import { finished, whileNodeRuns } from './support/installed.ts'
 
 const run = promisify(execFile)
 const executable = suite('executable')
@@ -22,23 +22,23 @@ executable('the executable works as node and CLI without Node installed', async 
     const { stdout } = await run(process.execPath, build)
     const command = join(folder, 'box') // users may rename it
     copyFileSync(stdout.trim(), command)
-    const place = { cwd: folder, env: { HOME: folder, PATH: join(folder, 'nothing') } }
+    const position = { cwd: folder, env: { HOME: folder, PATH: join(folder, 'nothing') } }
     writeFileSync(join(folder, 'hello.txt'), 'hello\n')
 
-    await whileNodeRuns(command, place, async () => {
+    await whileNodeRuns(command, position, async () => {
       for (const [args, shown] of [
         [['put', 'hello.txt', '--name', 'greeting'], /^bafk/],
         [['sums', 'greeting'], /^5891b5b522d5df086d0ff0b110fbd9d21bb4fc7163af34d08286a2e846f6be03/],
         [['status'], /^HEALTHY/]
       ] as const) {
-        const { code, stdout, stderr } = await ended(command, args, place)
+        const { code, stdout, stderr } = await finished(command, args, position)
         assert.is(code, 0, `${args.join(' ')}: ${stderr}`)
         assert.match(stdout, shown)
       }
     })
     const [unpacked = ''] = readdirSync(join(folder, '.cache', 'cairn')).filter((name) => name !== 'compiled')
     rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cache cleaners do
-    assert.match((await ended(command, ['version'], place)).stdout, /^cairn \d/)
+    assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d/)
     await inEmptySystem(folder, command)
   } finally {
     rmSync(folder, { recursive: true, force: true })
@@ -55,7 +55,7 @@ async function inEmptySystem(folder: string, command: string): Promise<void> {
   layRoot(command, root)
   assert.not.ok(existsSync(join(root, 'bin')))
   const inside = (user: string, env: Record<string, string>) =>
-    ended('chroot', [`--userspec=${user}`, root, '/cairn', 'version'], {
+    finished('chroot', [`--userspec=${user}`, root, '/cairn', 'version'], {
       cwd: folder,
       env: { ...env, PATH: '/usr/sbin:/sbin:/usr/bin' }
     })

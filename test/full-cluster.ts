@@ -32,7 +32,7 @@ full(
     await net.gathered()
     const node = net.at(0)
     const keyRing = keyRingOf(node)
-    const [{ id, secret }, spare] = [await keyRing.add(), await keyRing.add()]
+    const [{ id, secret }, extra] = [await keyRing.add(), await keyRing.add()]
     const s3 = await serveS3OfNode(net.at(1), { port: 0 })
     use({ [Symbol.asyncDispose]: () => s3.close() })
     const api = await serveNode(node, { onStop: () => {} })
@@ -71,7 +71,7 @@ full(
 
     await fill(MIB)
     await refill()
-    assert.is(await keyRing.remove(spare.id), true)
+    assert.is(await keyRing.remove(extra.id), true)
     assert.equal(
       (await keyRing.list()).map((key) => key.id),
       [id]

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
-import { ended, envOf, installWithNpm, whileNodeRuns } from './support/installed.ts'
+import { envOf, finished, installWithNpm, whileNodeRuns } from './support/installed.ts'
 
 const AUTHOR = ['-c', 'user.name=a', '-c', 'user.email=a@example.org']
 const HELLO = `import { readFileSync } from 'node:fs'
@@ -40,19 +40,19 @@ test('a plain git URL installs the CLI and the library', async () => {
     mkdirSync(repository)
     layRepository(repository)
     const command = await installWithNpm(folder, `git+file://${repository}`)
-    const place = { cwd: folder, env: envOf(folder) }
+    const position = { cwd: folder, env: envOf(folder) }
     const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }
-    const said = await ended(command, ['version'], place)
-    assert.ok(said.stdout.startsWith(`cairn ${version} `), said.stdout + said.stderr)
-    await whileNodeRuns(command, place, async (url) => {
+    const output = await finished(command, ['version'], position)
+    assert.ok(output.stdout.startsWith(`cairn ${version} `), output.stdout + output.stderr)
+    await whileNodeRuns(command, position, async (url) => {
       const run = ['--input-type=module', '-e', HELLO, url, join(folder, 'home')]
-      const hello = await ended(process.execPath, run, place)
+      const hello = await finished(process.execPath, run, position)
       assert.is(hello.stdout, 'hello\n', hello.stderr)
     })
     const everywhere = ['install', '--global', '--prefix', join(folder, 'all'), `git+file://${repository}`]
     // A separate cache, or npm would reuse the package that it has already built.
     const own = ['--cache', join(folder, 'npm-2'), '--loglevel', 'error'] // even under `npm --silent`
-    const refused = await ended('npm', [...everywhere, ...own], place)
+    const refused = await finished('npm', [...everywhere, ...own], position)
     assert.match(refused.stderr, 'hint: git clone URL cairn && npm install --global ./cairn')
   } finally {
     rmSync(folder, { recursive: true, force: true })

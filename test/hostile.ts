@@ -61,7 +61,7 @@ async function costOf(
 
 const phantoms = (from: number, count: number): Rumour[] =>
   Array.from({ length: count }, (_, i) => ({
-    type: 'facts',
+    type: 'metadata',
     member: {
       ...{
         id: `invented-${from + i}` as PeerId,
@@ -82,9 +82,9 @@ const GROWN_MIB_MAX = 150
 const INVENTED_GROWN_MIB_MAX = 450
 
 function expectCheap(what: string, { cpu, grownMib }: Cost, mostMib = GROWN_MIB_MAX): void {
-  const told = `${what}: ${Math.round(100 * cpu)} % of a core, ${Math.round(grownMib)} MiB more`
-  console.log(told)
-  assert.ok(grownMib < mostMib, told)
+  const reported = `${what}: ${Math.round(100 * cpu)} % of a core, ${Math.round(grownMib)} MiB more`
+  console.log(reported)
+  assert.ok(grownMib < mostMib, reported)
 }
 
 hostile(
@@ -98,7 +98,7 @@ hostile(
     const ping = encodeMessage({ type: 'ping', seq: 1, digest: { a: 1, b: 1 }, rumours: [] })
     const floods: [string, Uint8Array[], number?][] = [
       ['nonsense', [new Uint8Array(60_000).fill(255)]],
-      ['small messages', [encodeMessage({ type: 'probed', seq: 1, heard: true })]],
+      ['small messages', [encodeMessage({ type: 'probed', seq: 1, reached: true })]],
       ['the same news', [news(0)]],
       ['questions whose answers are not read', [ping]],
       ['invented members', Array.from({ length: 210 }, (_, i) => news(i * 100)), INVENTED_GROWN_MIB_MAX]

@@ -93,14 +93,14 @@ async function on(node: Node, ...args: string[]): Promise<string> {
 }
 
 /** Returns a command's output whatever its exit code, since two nodes are always one replica short. */
-async function told({ home, options: { netns = '' } }: Node, ...args: string[]): Promise<string> {
+async function reported({ home, options: { netns = '' } }: Node, ...args: string[]): Promise<string> {
   return (await cairn([...args, '--home', home], { netns })).stdout
 }
 
 async function aliveAt(netns: string, home: string, count: number, limitMs = MEET_MS): Promise<void> {
-  await eventually(`the node of ${home} sees ${count} alive`, limitMs, async (tell) => {
+  await eventually(`the node of ${home} sees ${count} alive`, limitMs, async (report) => {
     const { exit, stdout, stderr } = await cairn(['status', '--json', '--home', home], { netns })
-    tell(stdout + stderr)
+    report(stdout + stderr)
     return exit === 0 && lastJson(stdout).alive === count ? true : undefined
   })
 }
@@ -169,14 +169,14 @@ machines(
     await stop([first, second])
     address({ a, b }, '10.88.0')
     const again = [await world.restart(first), await world.restart(second)]
-    await eventually(`${second.name} is missed`, MEET_MS, async (tell) => {
-      const status = await told(first, 'status')
-      tell(status)
+    await eventually(`${second.name} is missed`, MEET_MS, async (report) => {
+      const status = await reported(first, 'status')
+      report(status)
       return status.includes(`offline: ${second.name}`) ? true : undefined
     })
     for (const { options, home } of again) await aliveAt(options.netns as string, home, 2, FOUND_MS)
-    for (const { said } of again) {
-      const alone = said.filter(
+    for (const { events } of again) {
+      const alone = events.filter(
         ({ event, text }) => event === 'log' && String(text).includes('no answer from')
       )
       assert.is(alone.length, 1)

@@ -39,9 +39,9 @@ leases(
     const invite = (await ask(first, 'invite')).stdout.trim()
     const joined = (name: string) => world.start(name, { join: invite, flags: ['--local'] })
     const [second, third] = await Promise.all([joined('second'), joined('third')])
-    await eventually('all have a seat', SEATS_MS, async (tell) => {
+    await eventually('all have a seat', SEATS_MS, async (report) => {
       const lines = (await ask(first, 'peers', '--json')).stdout.trim().split('\n')
-      tell(lines.join())
+      report(lines.join())
       const peers = lines.map((line) => JSON.parse(line) as PeerInfo)
       return peers.length === 3 && peers.every(({ seat }) => seat !== undefined) ? true : undefined
     })
@@ -56,9 +56,9 @@ leases(
     const [stays, goes] = [await put(first, 1), await put(third, 2)]
     await stop([third])
     const own = new Set(stays.keys)
-    await eventually('what the third put is let go of', GONE_MS, async (tell) => {
+    await eventually('what the third put is let go of', GONE_MS, async (report) => {
       const now = await Promise.all([first, second].map(blocksOn))
-      tell(`${now} blocks, of which ${own.size} stay`)
+      report(`${now} blocks, of which ${own.size} stay`)
       return now.every((blocks) => blocks <= own.size + RECORDS_MAX) ? true : undefined
     })
     await stop([first, second])

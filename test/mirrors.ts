@@ -23,7 +23,7 @@ import {
 } from './support/nodes.ts'
 
 const mirrors = suite('mirrors and promotion')
-const WHOLE_MS = 60_000
+const COMPLETE_MS = 60_000
 
 interface Promotion {
   ref: { owner: string; sequence: number; electorate: object[]; metadata: Record<string, string> }
@@ -103,7 +103,7 @@ mirrors(
     await met(back, 90_000)
     for (const node of [back[1] as Node, mirror]) {
       const [old, own] = [join(folder, `old-${node.name}`), join(folder, `own-${node.name}`)]
-      await eventually(`${node.name} reads both names`, WHOLE_MS, async () => {
+      await eventually(`${node.name} reads both names`, COMPLETE_MS, async () => {
         for (const out of [old, own]) await rm(out, { recursive: true, force: true })
         const first = await cairn([...at(node), 'get', `${one.id}/photos`, '-o', old])
         const other = await cairn([...at(node), 'get', `${mirror.id}/photos`, '-o', own])
@@ -154,7 +154,7 @@ mirrors(
     const invited = await cairn(['--home', home, '--json', 'invite'])
     const second = await start('joined', { join: String(lastJson(invited.stdout).invite) })
     await met([first, second])
-    const ready = second.said.find(({ event }) => event === 'ready')
+    const ready = second.events.find(({ event }) => event === 'ready')
     assert.is((ready?.network as { id: string } | undefined)?.id, id)
     const out = join(folder, 'out')
     const got = await cairn(['--home', second.home, 'get', `${first.id}/photos`, '-o', out])

@@ -25,9 +25,9 @@ function across(name: string, body: (world: World, space: Space) => Promise<void
 
 /** Waits until the node sees members in exactly these states. */
 async function sees(node: Node, states: readonly string[]): Promise<void> {
-  await eventually(`${node.name} sees ${states.join(', ')}`, MEET_MS, async (tell) => {
+  await eventually(`${node.name} sees ${states.join(', ')}`, MEET_MS, async (report) => {
     const seen = (await clientOf([node]).peers()).map(({ state }) => state).sort()
-    tell(seen.join(', '))
+    report(seen.join(', '))
     return seen.join() === [...states].sort().join() ? true : undefined
   })
 }
@@ -47,7 +47,7 @@ across('a node joins by invite, transfers a file, and leaves gracefully', async 
   assert.is(refused.exit, 6, `one copy of two would be left: ${refused.stdout}${refused.stderr}`)
   const left = await cairn(['leave', '--force', '--json'], there)
   assert.is(left.exit, 6, `it left, and says what is short now: ${left.stdout}${left.stderr}`)
-  assert.is(await far.ended, 0)
+  assert.is(await far.exited, 0)
   await sees(near, ['alive', 'left'])
 })
 

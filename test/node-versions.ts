@@ -15,7 +15,7 @@ import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
 import { makeTree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
-import { ended, installWithNpm } from './support/installed.ts'
+import { finished, installWithNpm } from './support/installed.ts'
 import {
   cairn,
   clientOf,
@@ -96,7 +96,7 @@ versions('the installed package serves S3, repairs and restores on Node 22, 24 a
   const folder = await mkdtemp(join(tmpdir(), 'installed-'))
   try {
     const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
-    const packed = await ended(process.execPath, pack, { cwd: ROOT })
+    const packed = await finished(process.execPath, pack, { cwd: ROOT })
     assert.is(packed.code, 0, packed.stderr)
     const command = await installWithNpm(folder, packed.stdout.trim())
     for (const [major, where] of Object.entries(PINNED)) {

@@ -29,12 +29,12 @@ old('without SHA instructions, then AVX2, AVX and SSE4.1, the digests are the sa
   const features = ['avx2', 'avx', 'sse4-2', 'sse4-1', 'ssse3']
   for (const lacking of [0, 1, 2, 5]) {
     const flags = features.slice(0, lacking).map((feature) => `--no-enable-${feature}`)
-    const said = execFileSync(process.execPath, [...flags, '--input-type=module'], {
+    const output = execFileSync(process.execPath, [...flags, '--input-type=module'], {
       input: outputFiles[0]?.text ?? '',
       env: { ...process.env, OPENSSL_ia32cap: ':~0x20000000' },
       encoding: 'utf8'
     })
-    assert.is(said.trim(), `${expected}`, flags.join(' '))
+    assert.is(output.trim(), `${expected}`, flags.join(' '))
   }
 })
 

@@ -8,17 +8,17 @@ import { startLoop, type Timing } from '@cairn/node'
 import {
   type Cluster,
   createRefWorld,
-  factsOf,
   feed,
   freshKeys,
   hash256,
   kill,
-  lifeOf,
+  metadataOf,
   peerOf,
   put,
   read,
   refsOf,
   restart,
+  runIdOf,
   runTo,
   seals,
   simulateCluster
@@ -36,14 +36,14 @@ const LINK = { delayMsMin: 1, delayMsMax: 1, loss: 0.05, duplication: 0.02 }
 const VERSION = '0.3.0+v'
 const CONFIG = { repairDelayMs: 3_000 }
 
-interface Told<T> {
+interface Reported<T> {
   atMs: number
   what: T
 }
 
 interface Lived {
-  events: Told<CoreEvent>[]
-  actions: Told<string>[]
+  events: Reported<CoreEvent>[]
+  actions: Reported<string>[]
 }
 
 const text = (action: CoreAction): string =>
@@ -92,7 +92,7 @@ function live(seed: number): Lived {
 }
 
 /** Replays the events through the shell's loop. Each tick must come from the loop's own timer. */
-function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<string>[] {
+function liveAgain(seed: number, events: readonly Reported<CoreEvent>[]): Reported<string>[] {
   const clock = { nowMs: 0 }
   let timer: { atMs: number; run: () => void } | undefined
   const timing: Timing = {
@@ -108,13 +108,22 @@ function liveAgain(seed: number, events: readonly Told<CoreEvent>[]): Told<strin
     }
   }
   const id = peerOf(WATCHED)
-  const facts = { ...factsOf(WATCHED), capacity: 2 ** 40, zone: undefined, version: VERSION }
+  const attributes = { ...metadataOf(WATCHED), capacity: 2 ** 40, zone: undefined, version: VERSION }
   const crypto = { sha256: hash256, ...seals(id) }
   const random = seeded((seed * 1_000_003 + WATCHED * 8_191) | 0)
   const refs = refsOf(createRefWorld(NODES), WATCHED)
-  const about = { id, facts, incarnation: 0, life: lifeOf(0), config: CONFIG, random, crypto, refs }
-  const core = createCore(about, 0)
-  const actions: Told<string>[] = []
+  const options = {
+    id,
+    facts: attributes,
+    incarnation: 0,
+    life: runIdOf(0),
+    config: CONFIG,
+    random,
+    crypto,
+    refs
+  }
+  const core = createCore(options, 0)
+  const actions: Reported<string>[] = []
   const loop = startLoop(core, {
     timing,
     perform: (action) => void actions.push({ atMs: clock.nowMs, what: text(action) }),

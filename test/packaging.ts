@@ -14,7 +14,7 @@ import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { manifestOf, none, PACKAGES, ROOT } from './structure/tree.ts'
-import { ended, envOf, installWithNpm, whileNodeRuns } from './support/installed.ts'
+import { envOf, finished, installWithNpm, whileNodeRuns } from './support/installed.ts'
 
 const run = promisify(execFile)
 /** Buffer size for a package's file list, with headroom. */
@@ -122,41 +122,41 @@ packaging('the published package installs outside the clone, and works as CLI an
     const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts')]
     const { stdout } = await run(process.execPath, [...pack, '--out', folder, '--repository', REPOSITORY])
     const command = await installWithNpm(folder, stdout.trim())
-    const place = { cwd: folder, env: envOf(folder) }
+    const position = { cwd: folder, env: envOf(folder) }
 
-    const about = JSON.parse(readFileSync(join(folder, 'package', 'package.json'), 'utf8'))
-    assert.is(about.repository.url, `git+${REPOSITORY}`)
-    assert.is(about.homepage, 'https://example.org/us/cairn#readme')
-    assert.not.match(JSON.stringify(about), /workspace:|@cairn/)
+    const options = JSON.parse(readFileSync(join(folder, 'package', 'package.json'), 'utf8'))
+    assert.is(options.repository.url, `git+${REPOSITORY}`)
+    assert.is(options.homepage, 'https://example.org/us/cairn#readme')
+    assert.not.match(JSON.stringify(options), /workspace:|@cairn/)
 
-    const old = await ended(process.execPath, ['--import', AS_NODE_18, command, 'version'], place)
+    const old = await finished(process.execPath, ['--import', AS_NODE_18, command, 'version'], position)
     assert.is(old.code, 1)
     assert.match(old.stderr, /^error: cairn needs Node [\d.]+ or newer, and this is 18\.19\.0$/m)
 
     if (process.platform === 'linux') {
       await Promise.all((['refusing', 'silent'] as const).map((kind) => mustGiveUp(command, folder, kind)))
-      const helped = await ended(process.execPath, ['--import', AS_NODE_20, command, 'version'], place)
+      const helped = await finished(process.execPath, ['--import', AS_NODE_20, command, 'version'], position)
       assert.match(helped.stdout, /^cairn .*node 22\./, helped.stderr)
       assert.match(helped.stderr, /^fetching Node 22\S+ for cairn, since this is 20\.19\.0/)
     }
 
-    await whileNodeRuns(command, place, async (url) => {
-      const seen = await ended(command, ['status'], place)
+    await whileNodeRuns(command, position, async (url) => {
+      const seen = await finished(command, ['status'], position)
       assert.is(seen.code, 0, seen.stderr)
       assert.match(seen.stdout, /^HEALTHY/)
       const page = await fetch(url, { headers: { accept: 'text/html' } })
       assert.match(await page.text(), /<script[^>]+main\.js/)
       writeFileSync(join(folder, 'hello.ts'), HELLO)
       await mustCompile(folder)
-      const hello = await ended(process.execPath, ['hello.js', url, join(folder, 'home')], place)
+      const hello = await finished(process.execPath, ['hello.js', url, join(folder, 'home')], position)
       assert.is(hello.stdout, 'hello 1\n', hello.stderr)
     })
 
     rmSync(join(folder, 'node_modules', '@napi-rs'), { recursive: true })
-    await whileNodeRuns(command, place, async () => {}) // BLAKE3 has a fallback
+    await whileNodeRuns(command, position, async () => {}) // BLAKE3 has a fallback
 
     rmSync(join(folder, 'node_modules', 'classic-level', 'prebuilds'), { recursive: true })
-    const bare = await ended(command, ['start'], place)
+    const bare = await finished(command, ['start'], position)
     assert.is(bare.code, 1)
     assert.match(bare.stderr, /^error: this installation has no LevelDB for \w+-\w+/)
   } finally {
@@ -181,7 +181,7 @@ async function mustGiveUp(command: string, folder: string, kind: 'refusing' | 's
       npm_config_noproxy: '127.0.0.1'
     }
     const args = ['--import', AS_NODE_20, command, 'version']
-    const { code, stderr } = await ended(process.execPath, args, { cwd: folder, env })
+    const { code, stderr } = await finished(process.execPath, args, { cwd: folder, env })
     assert.is(code, 1)
     assert.match(stderr, /registry does not answer\nerror: cairn needs Node .*\nhint: upgrade Node/)
     assert.ok(connections <= 1, `${connections} attempts`)
@@ -203,7 +203,9 @@ async function mustCompile(folder: string): Promise<void> {
     '--lib',
     'es2024,dom,dom.asynciterable'
   ]
-  const { code, stdout } = await ended(tsc, ['hello.ts', '--ignoreConfig', ...how, ...types], { cwd: folder })
+  const { code, stdout } = await finished(tsc, ['hello.ts', '--ignoreConfig', ...how, ...types], {
+    cwd: folder
+  })
   assert.is(code, 0, stdout)
 }
 

@@ -30,7 +30,7 @@ import * as assert from 'uvu/assert'
 import { listening } from './client/support/listening.ts'
 import { ROOT } from './structure/tree.ts'
 import { browserHere } from './support/browser.ts'
-import { ended, envOf, installWithNpm } from './support/installed.ts'
+import { envOf, finished, installWithNpm } from './support/installed.ts'
 
 const test = suite('packed client')
 const INSTALLED_BYTES_MAX = 5_000_000
@@ -50,9 +50,9 @@ async function install(): Promise<void> {
     .toString()
     .trim()
   const client = store.replace('cairn-store-', 'cairn-client-')
-  for (const place of [alone, both]) mkdirSync(place)
+  for (const position of [alone, both]) mkdirSync(position)
   await Promise.all([installWithNpm(alone, client), installWithNpm(both, client, store)])
-  for (const place of [alone, both]) cpSync(join(ROOT, 'examples'), place, { recursive: true })
+  for (const position of [alone, both]) cpSync(join(ROOT, 'examples'), position, { recursive: true })
   const entryPoints = [join(ROOT, 'test/support/api-tour.ts')]
   await build({ entryPoints, outdir: alone, format: 'esm' })
 }
@@ -128,7 +128,7 @@ for (const { name, node, flags } of RUNS) {
     await withNode([], async (api) => {
       const program = `import * as cairn from 'cairn-client'; import { tour } from './api-tour.js'
         console.log(await tour(cairn, ${JSON.stringify(api)}))`
-      const { stdout, stderr } = await ended(node, [...flags, '--input-type=module', '-e', program], {
+      const { stdout, stderr } = await finished(node, [...flags, '--input-type=module', '-e', program], {
         cwd: alone
       })
       assert.is(stdout, `${COMPLETE}\n`, stderr)
@@ -187,7 +187,9 @@ test('the examples type-check without skipLibCheck, for browsers and for Node', 
     { cwd: both, args: ['backend/server.js', 'test-suite/counter.test.js', ...forNode] }
   ]
   for (const { cwd, args } of checks) {
-    const { code, stdout } = await ended(join(ROOT, 'node_modules/.bin/tsc'), [...strict, ...args], { cwd })
+    const { code, stdout } = await finished(join(ROOT, 'node_modules/.bin/tsc'), [...strict, ...args], {
+      cwd
+    })
     assert.is(code, 0, stdout)
   }
 })
@@ -239,8 +241,8 @@ test("example: a backend stores, lists, serves and deletes its users' files", ()
   }))
 
 test('example: a test suite runs against an in-memory node', async () => {
-  const place = { cwd: join(both, 'test-suite'), env: envOf(both) }
-  const { code, stdout } = await ended(process.execPath, ['--test', '--test-reporter=tap'], place)
+  const position = { cwd: join(both, 'test-suite'), env: envOf(both) }
+  const { code, stdout } = await finished(process.execPath, ['--test', '--test-reporter=tap'], position)
   assert.is(code, 0, stdout)
   assert.match(stdout, /^# pass 2$/m)
 })

@@ -207,9 +207,9 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
       await page.reload()
       await page.getByRole('link', { name: 'album' }).click()
       page.removeAllListeners('dialog')
-      const questions: string[] = []
+      const rpc: string[] = []
       page.on('dialog', (dialog) => {
-        questions.push(dialog.message())
+        rpc.push(dialog.message())
         const answer = dialog.message().startsWith('Replace') ? dialog.dismiss() : dialog.accept('trips')
         answer.catch((error: Error) => errors.push(error.message))
       })
@@ -232,7 +232,7 @@ page('a folder is edited from a phone over plain HTTP, and replacing it asks fir
       const keys: string[] = []
       for await (const { key } of client.bucket('album').list()) keys.push(key)
       assert.equal(keys, ['1.png', '2.png', 'notes.txt', 'trips/'])
-      assert.match(questions[0] ?? '', 'Replace everything in "album" with the single file "notes.txt"?')
+      assert.match(rpc[0] ?? '', 'Replace everything in "album" with the single file "notes.txt"?')
       await page.getByLabel('Filter by name').fill('1.')
       await page.getByRole('link', { name: 'notes.txt' }).waitFor({ state: 'detached' })
       await page.getByRole('link', { name: '1.png' }).click()

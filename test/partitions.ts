@@ -41,7 +41,7 @@ const ALL: readonly Fault[] = ['halves', 'one-way', 'bridge', 'flapping', 'slow'
 /** The faults of a short run: one leaves two working sides, and one makes a node silent. */
 const SHORT: readonly Fault[] = ['halves', 'flapping']
 
-interface Scene {
+interface Context {
   hub: Hub
   nodes: readonly Node[]
   random: Random
@@ -54,7 +54,7 @@ interface Acked {
 }
 
 /** Starts a fault and returns a function that ends it. */
-function begin(fault: Fault, { hub: net, nodes, random }: Scene): () => Promise<void> {
+function begin(fault: Fault, { hub: net, nodes, random }: Context): () => Promise<void> {
   const order = [...nodes.keys()].sort(() => random() - 0.5)
   const [a = 0] = order
   switch (fault) {
@@ -69,32 +69,32 @@ function begin(fault: Fault, { hub: net, nodes, random }: Scene): () => Promise<
   }
 }
 
-const inHome = (scene: Scene, by: number) => {
-  const { home } = scene.nodes[by] as Node
-  return { netns: scene.hub.machines[by]?.name as string, env: { CAIRN_HOME: home } }
+const inHome = (context: Context, by: number) => {
+  const { home } = context.nodes[by] as Node
+  return { netns: context.hub.machines[by]?.name as string, env: { CAIRN_HOME: home } }
 }
 
 /** Puts a file through one node. Returns undefined if it was not acknowledged. */
-async function put(scene: Scene, by: number): Promise<Acked | undefined> {
+async function put(context: Context, by: number): Promise<Acked | undefined> {
   const text = randomBytes(FILE_BYTES / 2).toString('hex')
   const args = ['put', '-', '--json', '--timeout', PUT_TIMEOUT]
-  const done = await cairn(args, { ...inHome(scene, by), stdin: text })
+  const done = await cairn(args, { ...inHome(context, by), stdin: text })
   if (done.exit !== 0 && done.exit !== 6) return undefined
   const { cid, replicas } = lastJson(done.stdout) as { cid: string; replicas: number }
   assert.ok(replicas >= 1)
   return { cid, text, by }
 }
 
-async function statusOf(scene: Scene, by: number) {
-  const { stdout } = await cairn(['status', '--json'], inHome(scene, by))
+async function statusOf(context: Context, by: number) {
+  const { stdout } = await cairn(['status', '--json'], inHome(context, by))
   return lastJson(stdout) as { verdict: string; alive: number; byCopies: number[]; reason: string }
 }
 
-async function converged(scene: Scene, limitMs: number): Promise<void> {
-  await eventually('all five know each other, and all is on three', limitMs, async (tell) => {
-    for (const by of scene.nodes.keys()) {
-      const { alive, verdict, reason } = await statusOf(scene, by)
-      tell(`${by} sees ${alive} alive, ${verdict}: ${reason}`)
+async function converged(context: Context, limitMs: number): Promise<void> {
+  await eventually('all five know each other, and all is on three', limitMs, async (report) => {
+    for (const by of context.nodes.keys()) {
+      const { alive, verdict, reason } = await statusOf(context, by)
+      report(`${by} sees ${alive} alive, ${verdict}: ${reason}`)
       if (alive !== NODES || verdict !== 'healthy') return undefined
     }
     return true
@@ -112,25 +112,25 @@ async function meet(world: World, net: Hub): Promise<Node[]> {
   return [first, ...(await Promise.all(others))]
 }
 
-async function rounds(scene: Scene, faults: readonly Fault[]): Promise<void> {
+async function rounds(context: Context, faults: readonly Fault[]): Promise<void> {
   const acked: Acked[] = []
   let healedMs = 0
   for (const fault of faults) {
-    const end = begin(fault, scene)
+    const end = begin(fault, context)
     const until = wait(FAULT_MS)
-    const by = [pick(scene.random, NODES), pick(scene.random, NODES)]
-    const puts = Promise.all(by.map((node) => put(scene, node)))
+    const by = [pick(context.random, NODES), pick(context.random, NODES)]
+    const puts = Promise.all(by.map((node) => put(context, node)))
     await until
     await end()
     healedMs = performance.now() // puts may continue for another half minute
     acked.push(...(await puts).filter((one) => one !== undefined))
   }
   assert.ok(acked.length > 0, `${faults.join(', ')}: nothing was acknowledged`)
-  await converged(scene, healedMs + HEAL_MS - performance.now())
+  await converged(context, healedMs + HEAL_MS - performance.now())
   const tookS = ((performance.now() - healedMs) / 1_000).toFixed(1)
   await Promise.all(
     acked.map(async ({ cid, text, by }) => {
-      const { stdout, exit } = await cairn(['cat', cid, '--json'], inHome(scene, (by + 1) % NODES))
+      const { stdout, exit } = await cairn(['cat', cid, '--json'], inHome(context, (by + 1) % NODES))
       assert.is(exit, 0, `${cid} was acknowledged`)
       assert.ok(stdout === text, `${cid} is what was put`)
     })
@@ -141,14 +141,14 @@ async function rounds(scene: Scene, faults: readonly Fault[]): Promise<void> {
 }
 
 /** Lists which node declares which dead while every link loses packets. */
-async function buriedByLoss({ hub: net, nodes }: Scene): Promise<string[]> {
-  const toldBefore = nodes.map(({ said }) => said.length)
+async function buriedByLoss({ hub: net, nodes }: Context): Promise<string[]> {
+  const reportedBefore = nodes.map(({ events }) => events.length)
   const each = [...nodes.keys()]
   const rules = each.flatMap((from) => between([from], each.slice(0, from).concat(each.slice(from + 1))))
   net.drop(rules.map((rule) => ({ ...rule, percent: LOSS_PERCENT })))
   await wait(LOSS_MS) // the duration of the fault
   net.drop([])
-  return buried(nodes, toldBefore)
+  return buried(nodes, reportedBefore)
 }
 
 const partitions = suite('partitions')
@@ -160,13 +160,16 @@ partitions(
     await hub(NODES, async (net) => {
       const nodes = await meet(world, net)
       const random = seeded(Number(process.env.CAIRN_SEED ?? 1))
-      const scene: Scene = { hub: net, nodes, random }
-      await converged(scene, MEET_MS)
-      assert.equal(await buriedByLoss(scene), [], `nobody is dead for ${LOSS_PERCENT}% of packets lost`)
+      const context: Context = { hub: net, nodes, random }
+      await converged(context, MEET_MS)
+      assert.equal(await buriedByLoss(context), [], `nobody is dead for ${LOSS_PERCENT}% of packets lost`)
       const count = Number(process.env.CAIRN_ROUNDS ?? 0)
-      if (count === 0) return rounds(scene, SHORT)
+      if (count === 0) return rounds(context, SHORT)
       for (let i = 0; i < count; i++) {
-        await rounds(scene, [ALL[pick(random, ALL.length)] as Fault, ALL[pick(random, ALL.length)] as Fault])
+        await rounds(context, [
+          ALL[pick(random, ALL.length)] as Fault,
+          ALL[pick(random, ALL.length)] as Fault
+        ])
       }
     })
   })

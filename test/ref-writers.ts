@@ -63,12 +63,12 @@ const AGAIN_MS = 60_000
 /** The time between two faults. */
 const REST_MS = IS_LONG ? 4_000 : 0
 
-interface Told {
+interface Reported {
   name: string
   device: number
   kind: 'set' | 'read'
   startedMs: number
-  endedMs: number
+  endMs: number
   /** 0 if the name does not exist. */
   sequence: number
   hash: string
@@ -82,7 +82,7 @@ const READ = { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer'), v
 /** The history of all responses, and counts of undecided operations by cause. */
 interface Account {
   network: string
-  told: Told[]
+  reported: Reported[]
   undecided: Map<string, number>
   /** Minimum number of remaining updates. */
   left: number
@@ -92,19 +92,19 @@ interface Account {
 
 async function attempt(
   account: Account,
-  asked: Pick<Told, 'name' | 'device' | 'kind'>,
+  requested: Pick<Reported, 'name' | 'device' | 'kind'>,
   work: () => Promise<Ref>
 ): Promise<void> {
-  const { kind } = asked
+  const { kind } = requested
   const startedMs = performance.now()
-  const tell = (said: Pick<Told, 'sequence' | 'hash' | 'after'>) =>
-    account.told.push({ ...asked, startedMs, endedMs: performance.now(), ...said })
+  const report = (output: Pick<Reported, 'sequence' | 'hash' | 'after'>) =>
+    account.reported.push({ ...requested, startedMs, endMs: performance.now(), ...output })
   try {
     const { sequence, hash, record } = await work()
-    tell({ sequence, hash, after: readRef(record, account.network, READ).predecessors })
+    report({ sequence, hash, after: readRef(record, account.network, READ).predecessors })
   } catch (error) {
     if (kind === 'read' && CairnError.is(error, 'NOT_FOUND')) {
-      tell({ sequence: 0, hash: '', after: [] })
+      report({ sequence: 0, hash: '', after: [] })
       return
     }
     if (!CairnError.is(error) || !UNDECIDED.includes(error.code)) throw error
@@ -131,25 +131,25 @@ async function write({ client, name, device, cid }: Writing, account: Account): 
 }
 
 /** The consistency violations in a history; empty if there are none. */
-function wrongs(told: readonly Told[]): string[] {
+function wrongs(reported: readonly Reported[]): string[] {
   const found: string[] = []
   const hashes = new Map<number, string>()
-  for (const { sequence, hash } of told) {
+  for (const { sequence, hash } of reported) {
     const known = hashes.get(sequence)
     if (known !== undefined && known !== hash) found.push(`two records are ${sequence}`)
     hashes.set(sequence, hash)
   }
-  for (const { sequence, hash, after } of told) {
+  for (const { sequence, hash, after } of reported) {
     const before = sequence > 1 ? hashes.get(sequence - 1) : undefined
     if (before !== undefined && !after.includes(before)) found.push(`${sequence} (${hash}) forks`)
   }
-  for (const later of told) {
-    for (const earlier of told) {
-      if (earlier.endedMs >= later.startedMs || earlier.sequence <= later.sequence) continue
+  for (const later of reported) {
+    for (const earlier of reported) {
+      if (earlier.endMs >= later.startedMs || earlier.sequence <= later.sequence) continue
       found.push(`a ${later.kind} of ${later.sequence} after a ${earlier.kind} of ${earlier.sequence}`)
     }
   }
-  const sets = told.filter(({ kind }) => kind === 'set').map(({ sequence }) => sequence)
+  const sets = reported.filter(({ kind }) => kind === 'set').map(({ sequence }) => sequence)
   if (new Set(sets).size !== sets.length) found.push('a sequence was acknowledged twice')
   return found
 }
@@ -191,18 +191,18 @@ const cutBy: (net: Hub, kind: Cut) => Fault =
 
 /** Leaves after handing over all data. Retries while other nodes are down and replicas would be lost. */
 async function leave(node: Node): Promise<void> {
-  await eventually(`${node.name} may leave`, LEAVE_MS, (tell) =>
+  await eventually(`${node.name} may leave`, LEAVE_MS, (report) =>
     clientOf([node])
       .leave()
       .then(
         () => true,
         (error: unknown) => {
           if (!CairnError.is(error, 'TOO_FEW_REPLICAS') && !CairnError.is(error, 'LAST_COPY')) throw error
-          tell(error.message)
+          report(error.message)
         }
       )
   )
-  assert.is(await node.ended, 0)
+  assert.is(await node.exited, 0)
 }
 
 const FAULTS: Record<string, Fault> = {
@@ -239,7 +239,7 @@ const FAULTS: Record<string, Fault> = {
   },
   async 'one more for a while'(site, n) {
     const invite = await clientOf(site.nodes).invite()
-    const more = await site.world.start(`more${n}`, { ...(await placed(site, NODES)), join: invite })
+    const more = await site.world.start(`more${n}`, { ...(await member(site, NODES)), join: invite })
     await met([...site.nodes, more])
     await wait(REST_MS)
     await leave(more)
@@ -258,7 +258,7 @@ function faultsOf({ net }: Site): [string, Fault][] {
 }
 
 /** Start options for a node: its namespace, if any, and in a long run its own clock. */
-async function placed({ world, net, clocks }: Site, i: number): Promise<StartOptions> {
+async function member({ world, net, clocks }: Site, i: number): Promise<StartOptions> {
   const machine = net?.machines[i]
   const clock = IS_LONG ? await fakeClock(world.folder, `clock${i}`, 0) : undefined
   if (clock !== undefined) clocks[i] = clock
@@ -278,10 +278,10 @@ async function startAll(world: World, net: Hub | undefined): Promise<Site> {
     clocks: [],
     random: seeded(Number(process.env.CAIRN_SEED ?? 1))
   }
-  const first = await world.start('n0', await placed(site, 0))
+  const first = await world.start('n0', await member(site, 0))
   const join = await clientOf([first]).invite()
   const others = Array.from({ length: NODES - 1 }, async (_, i) =>
-    world.start(`n${i + 1}`, { ...(await placed(site, i + 1)), join })
+    world.start(`n${i + 1}`, { ...(await member(site, i + 1)), join })
   )
   site.nodes.push(first, ...(await Promise.all(others)))
   await met(site.nodes)
@@ -294,16 +294,18 @@ const sum = (counts: ReadonlyMap<string, number>) => [...counts.values()].reduce
 async function harass(site: Site, account: Account): Promise<Map<string, number>> {
   const counts = new Map<string, number>()
   const all = faultsOf(site)
-  const { told, undecided } = account
+  const { reported, undecided } = account
   for (let n = 0; n === 0 || (IS_LONG && account.left > 0); n++) {
-    const turn = IS_LONG ? shuffle(site.random, [...all]).map((one) => [one]) : [all.slice(0, FAULTS_IN_CI)]
-    for (const faults of turn) {
+    const round = IS_LONG ? shuffle(site.random, [...all]).map((one) => [one]) : [all.slice(0, FAULTS_IN_CI)]
+    for (const faults of round) {
       const names = faults.map(([name]) => name)
-      console.error(`${told.length + sum(undecided)} operations, ${told.length} decided; now: ${names}`)
+      console.error(
+        `${reported.length + sum(undecided)} operations, ${reported.length} decided; now: ${names}`
+      )
       await Promise.all(faults.map(([, fault], i) => fault(site, n + i)))
       for (const name of names) counts.set(name, (counts.get(name) ?? 0) + 1)
       await met(site.nodes)
-      await allUpdate(told, `${names}`)
+      await allUpdate(reported, `${names}`)
       await wait(REST_MS)
     }
   }
@@ -311,19 +313,23 @@ async function harass(site: Site, account: Account): Promise<Map<string, number>
 }
 
 /** Waits until each device has an acknowledged update that started after this call. */
-async function allUpdate(told: readonly Told[], fault: string): Promise<void> {
+async function allUpdate(reported: readonly Reported[], fault: string): Promise<void> {
   const sinceMs = performance.now()
-  await eventually(`every device updates again after: ${fault}`, AGAIN_MS, (tell) => {
-    const sets = told.filter(({ kind, startedMs }) => kind === 'set' && startedMs > sinceMs)
+  await eventually(`every device updates again after: ${fault}`, AGAIN_MS, (report) => {
+    const sets = reported.filter(({ kind, startedMs }) => kind === 'set' && startedMs > sinceMs)
     const devices = new Set(sets.map(({ device }) => device))
-    tell(`so far: ${[...devices].join()}`)
+    report(`so far: ${[...devices].join()}`)
     return devices.size === DEVICES ? true : undefined
   })
 }
 
 /** Asserts that a name's history is a single chain that can still be extended. */
-async function isOneLine(client: Client, name: string, { told, cid }: { told: Told[]; cid: string }) {
-  const own = told.filter((one) => one.name === name)
+async function isOneLine(
+  client: Client,
+  name: string,
+  { reported, cid }: { reported: Reported[]; cid: string }
+) {
+  const own = reported.filter((one) => one.name === name)
   assert.equal(wrongs(own), [], name)
   const most = Math.max(0, ...own.map(({ sequence }) => sequence))
   const last = await client.refs.set(name, cid, { settle: true })
@@ -331,7 +337,7 @@ async function isOneLine(client: Client, name: string, { told, cid }: { told: To
   assert.equal((await client.refs.get(name, { latest: true })).forks, [])
 }
 
-const say = (counts: ReadonlyMap<string, number>): string =>
+const report = (counts: ReadonlyMap<string, number>): string =>
   [...counts].map(([what, n]) => `${n} ${what}`).join(', ')
 
 const writers = suite('writers of one name')
@@ -342,20 +348,20 @@ writers('the checker finds violations', () => {
     device: 0,
     kind: 'set' as const,
     startedMs: 0,
-    endedMs: 1,
+    endMs: 1,
     sequence: 2,
     hash: 'a',
     after: ['z']
   }
-  assert.equal(wrongs([one, { ...one, kind: 'read', startedMs: 2, endedMs: 3 }]), [])
+  assert.equal(wrongs([one, { ...one, kind: 'read', startedMs: 2, endMs: 3 }]), [])
   assert.is(wrongs([one, { ...one, hash: 'b' }]).length, 2)
   const old = { ...one, kind: 'read' as const, sequence: 1, hash: 'z' }
-  assert.is(wrongs([one, { ...old, startedMs: 2, endedMs: 3 }]).length, 1)
+  assert.is(wrongs([one, { ...old, startedMs: 2, endMs: 3 }]).length, 1)
   assert.equal(wrongs([one, old]), [])
   const none = { ...old, sequence: 0, hash: '', after: [] }
-  assert.equal(wrongs([none, { ...one, startedMs: 2, endedMs: 3 }]), [], 'not there yet')
-  assert.is(wrongs([one, { ...none, startedMs: 2, endedMs: 3 }]).length, 1, 'gone')
-  const next = { ...one, startedMs: 2, endedMs: 3, sequence: 3, hash: 'c' }
+  assert.equal(wrongs([none, { ...one, startedMs: 2, endMs: 3 }]), [], 'not there yet')
+  assert.is(wrongs([one, { ...none, startedMs: 2, endMs: 3 }]).length, 1, 'gone')
+  const next = { ...one, startedMs: 2, endMs: 3, sequence: 3, hash: 'c' }
   assert.equal(wrongs([one, { ...next, after: ['a'] }]), [])
   assert.is(wrongs([one, { ...next, after: ['b'] }]).length, 1)
 })
@@ -368,7 +374,7 @@ async function race(world: World, net: Hub | undefined): Promise<void> {
   const cid = `${(await clientOf([a]).put('what the name points to')).cid}`
   const { network } = await clientOf([a]).node()
   const left = clients.length * NAMES.length * UPDATES
-  const account: Account = { network: network.id, told: [], undecided: new Map(), left, calm: false }
+  const account: Account = { network: network.id, reported: [], undecided: new Map(), left, calm: false }
   const racing = NAMES.flatMap((name) =>
     clients.map((client, device) => write({ client, name, device, cid }, account))
   )
@@ -376,12 +382,12 @@ async function race(world: World, net: Hub | undefined): Promise<void> {
     account.calm = true
   })
   const [counts] = await Promise.all([faults, ...racing])
-  console.log(`faults: ${say(counts)}`)
-  const { told, undecided } = account
-  const sets = told.filter(({ kind }) => kind === 'set').length
-  const decided = `${sets} updates acknowledged, ${told.length - sets} reads answered`
-  console.log(`${told.length + sum(undecided)} operations: ${decided}; undecided: ${say(undecided)}`)
-  for (const name of NAMES) await isOneLine(clientOf([a], { key }), name, { told, cid })
+  console.log(`faults: ${report(counts)}`)
+  const { reported, undecided } = account
+  const sets = reported.filter(({ kind }) => kind === 'set').length
+  const decided = `${sets} updates acknowledged, ${reported.length - sets} reads answered`
+  console.log(`${reported.length + sum(undecided)} operations: ${decided}; undecided: ${report(undecided)}`)
+  for (const name of NAMES) await isOneLine(clientOf([a], { key }), name, { reported, cid })
 }
 
 writers(

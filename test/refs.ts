@@ -40,9 +40,9 @@ refs(
     assert.match(again.stderr, /photos {2}2 {2}bafy\w+\nacknowledged by \S+ \d\d:\d\d/)
     assert.is((await cairn([...at(one), 'cat', 'photos/a.txt'])).stdout, 'second')
     assert.is((await cairn([...at(one), 'cat', 'photos@1/a.txt'])).stdout, 'first')
-    await eventually('the other hears of the second', 60_000, async (tell) => {
+    await eventually('the other hears of the second', 60_000, async (report) => {
       const elsewhere = await cairn([...at(two), 'cat', `${one.id}/photos/a.txt`])
-      tell(elsewhere.stdout + elsewhere.stderr)
+      report(elsewhere.stdout + elsewhere.stderr)
       return elsewhere.stdout === 'second' ? true : undefined
     })
     assert.is((await cairn([...at(one), 'ref', 'diff', 'photos'])).stdout, 'changed  a.txt\n')
@@ -68,8 +68,8 @@ refs(
     const terms = ['--replicas', '2', '--lifetime', '30d', '--keep', '3']
     const changed = await cairn([...at(one), '--json', 'ref', 'set', 'photos', 'photos', ...terms])
     assert.is(changed.exit, 0, changed.stderr)
-    const { root, replicas, lifetimeMs, keep } = lastJson(changed.stdout)
-    assert.equal([root, replicas, lifetimeMs, keep], [first.cid, 2, 30 * 86_400_000, 3])
+    const { root, replicas, lifetimeMs, keep: retain } = lastJson(changed.stdout)
+    assert.equal([root, replicas, lifetimeMs, retain], [first.cid, 2, 30 * 86_400_000, 3])
     assert.is((await cairn([...at(one), 'ref', 'diff', 'photos'])).stdout, 'changed  a.txt\n')
     assert.is((await cairn([...at(one), 'ref', 'rollback', 'photos'])).exit, 0)
     assert.is((await cairn([...at(one), 'cat', 'photos/a.txt'])).stdout, 'second', 'not the same once more')

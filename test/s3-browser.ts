@@ -19,7 +19,7 @@ import { browserHere } from './support/browser.ts'
 const MIB = 1024 * 1024
 const IMAGE = '<svg xmlns="http://www.w3.org/2000/svg" width="7" height="5"/>'
 
-interface Scene {
+interface Context {
   /** A page of the application. */
   page: Page
   s3: S3
@@ -29,7 +29,7 @@ interface Scene {
   key: { id: string; secret: string }
 }
 
-async function withScene(executablePath: string, work: (scene: Scene) => Promise<void>): Promise<void> {
+async function withContext(executablePath: string, work: (context: Context) => Promise<void>): Promise<void> {
   const closers: (() => unknown)[] = []
   const closed = <T>(resource: T, close: (resource: T) => unknown): T => {
     closers.unshift(() => close(resource))
@@ -55,7 +55,7 @@ async function withScene(executablePath: string, work: (scene: Scene) => Promise
 }
 
 /** Presigns with Version 4, as the application's server would. */
-async function presign({ s3, endpoint }: Scene, method: string, path: string, query = {}): Promise<string> {
+async function presign({ s3, endpoint }: Context, method: string, path: string, query = {}): Promise<string> {
   const { protocol, host, hostname } = new URL(endpoint)
   const headers = { host, 'X-Amz-Content-Sha256': 'UNSIGNED-PAYLOAD' }
   const signer = (await s3.config.signer()) as unknown as {
@@ -77,17 +77,17 @@ function put(page: Page, url: string, bytes: number): Promise<string | null> {
   )
 }
 
-async function uploadsByPut(scene: Scene): Promise<void> {
-  const { page, s3 } = scene
-  assert.is(await put(page, await presign(scene, 'PUT', '/closed/put'), 3), 'blocked')
+async function uploadsByPut(context: Context): Promise<void> {
+  const { page, s3 } = context
+  assert.is(await put(page, await presign(context, 'PUT', '/closed/put'), 3), 'blocked')
   assert.is((await s3.listObjectsV2({ Bucket: 'closed', Prefix: 'put' })).KeyCount, 0)
-  const etag = await put(page, await presign(scene, 'PUT', '/site/put'), 3)
+  const etag = await put(page, await presign(context, 'PUT', '/site/put'), 3)
   const head = await s3.headObject({ Bucket: 'site', Key: 'put' })
   assert.equal([head.ETag, head.ContentType], [etag, 'image/png'])
   const object = { Bucket: 'site', Key: 'parts' }
   const { UploadId } = await s3.createMultipartUpload(object)
   const parts = [5 * MIB, 9].map(async (bytes, i) => {
-    const url = await presign(scene, 'PUT', '/site/parts', { uploadId: UploadId, partNumber: `${i + 1}` })
+    const url = await presign(context, 'PUT', '/site/parts', { uploadId: UploadId, partNumber: `${i + 1}` })
     return { PartNumber: i + 1, ETag: `${await put(page, url, bytes)}` }
   })
   const MultipartUpload = { Parts: await Promise.all(parts) }
@@ -95,7 +95,7 @@ async function uploadsByPut(scene: Scene): Promise<void> {
   assert.is((await s3.headObject(object)).ContentLength, 5 * MIB + 9)
 }
 
-async function uploadsByForm({ page, s3, endpoint, key }: Scene): Promise<void> {
+async function uploadsByForm({ page, s3, endpoint, key }: Context): Promise<void> {
   const conditions = [{ bucket: 'site' }, ['starts-with', '$key', 'in/'], ['content-length-range', 1, MIB]]
   const policy = btoa(JSON.stringify({ expiration: '2999-01-01T00:00:00Z', conditions }))
   const signature = createHmac('sha1', key.secret).update(policy).digest('base64')
@@ -125,7 +125,7 @@ async function uploadsByForm({ page, s3, endpoint, key }: Scene): Promise<void> 
   assert.match(refusal, 'EntityTooLarge')
 }
 
-async function readsPublicObjects({ page, s3, endpoint, api }: Scene): Promise<void> {
+async function readsPublicObjects({ page, s3, endpoint, api }: Context): Promise<void> {
   const widthOf = (bucket: string) =>
     page.evaluate(async (src) => {
       const image = Object.assign(document.body.appendChild(new Image()), { src })
@@ -145,7 +145,7 @@ async function readsPublicObjects({ page, s3, endpoint, api }: Scene): Promise<v
 }
 
 /** Opens the bucket `site` through the HTTP API, as the web UI does. */
-async function openSite({ page, api }: Scene): Promise<void> {
+async function openSite({ page, api }: Context): Promise<void> {
   const change = async (settings: object, token = api.token): Promise<number> => {
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
     const request = { method: 'POST', headers, body: JSON.stringify(settings) }
@@ -168,12 +168,12 @@ async function openSite({ page, api }: Scene): Promise<void> {
 test('a page uploads by PUT, in parts and by form, and shows only what is public', async () => {
   const path = browserHere()
   if (path === undefined) return console.log('SKIPPED: there is no chromium')
-  await withScene(path, async (scene) => {
-    for (const Bucket of ['site', 'closed']) await scene.s3.createBucket({ Bucket })
-    await openSite(scene)
-    await uploadsByPut(scene)
-    await uploadsByForm(scene)
-    await readsPublicObjects(scene)
+  await withContext(path, async (context) => {
+    for (const Bucket of ['site', 'closed']) await context.s3.createBucket({ Bucket })
+    await openSite(context)
+    await uploadsByPut(context)
+    await uploadsByForm(context)
+    await readsPublicObjects(context)
   })
 })
 

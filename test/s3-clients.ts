@@ -60,20 +60,20 @@ clients(
     try {
       const object = { Bucket: 'photos', Key: '2026/été 1.txt' }
       await all[0]?.send(new CreateBucketCommand({ Bucket: object.Bucket }))
-      const facts = { ContentType: 'text/x-summer', Metadata: { of: 'summer' } }
-      await all[0]?.send(new PutObjectCommand({ ...object, ...facts, Body: 'hello' }))
+      const attributes = { ContentType: 'text/x-summer', Metadata: { of: 'summer' } }
+      await all[0]?.send(new PutObjectCommand({ ...object, ...attributes, Body: 'hello' }))
       for (const client of all) {
         const { Body, ContentType, Metadata } = await client.send(new GetObjectCommand(object))
         assert.is(await Body?.transformToString(), 'hello')
-        assert.equal({ ContentType, Metadata }, facts)
+        assert.equal({ ContentType, Metadata }, attributes)
       }
       const shown = await cairn(['--home', nodes[1].home, 'cat', 'photos/2026/été 1.txt'])
       assert.is(shown.stdout, 'hello', shown.stderr)
       const folder = await cairn(['--home', nodes[1].home, 'status', 'photos/2026'])
       assert.is(folder.exit, 0, folder.stdout)
       assert.match((await cairn(['--home', nodes[1].home, 'cat', 'photos/2026'])).stderr, /is a directory/)
-      const notes = await makeTree(join(world.folder, 'notes'), { mebibytes: 1, small: 3 })
-      const put = await cairn(['--home', nodes[2].home, 'put', notes, '--name', 'Mes notes/été'])
+      const notices = await makeTree(join(world.folder, 'notes'), { mebibytes: 1, small: 3 })
+      const put = await cairn(['--home', nodes[2].home, 'put', notices, '--name', 'Mes notes/été'])
       assert.is(put.exit, 0, put.stderr)
       const listed = await all[0]?.send(new ListObjectsV2Command({ Bucket: 'Mes notes%2Fété' }))
       assert.equal(

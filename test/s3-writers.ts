@@ -48,7 +48,7 @@ interface Site {
   nodes: Node[]
   /** One client per node, replaced when the node restarts. */
   clients: S3Client[]
-  told: Map<string, Operation[]>
+  reported: Map<string, Operation[]>
   /** Unknown outcomes since the last fault, counted by cause. */
   open: Map<string, number>
   /** True once there will be no more faults. */
@@ -56,7 +56,7 @@ interface Site {
 }
 
 const etagOf = (body: string) => `"${hash('md5', body)}"`
-const all = ({ told }: Site) => [...told.values()].flat()
+const all = ({ reported }: Site) => [...reported.values()].flat()
 const acknowledged = (site: Site) =>
   all(site).filter(({ kind, outcome }) => kind !== 'read' && outcome === 'done').length
 
@@ -95,11 +95,11 @@ async function read(site: Site, client: S3Client, Key: string): Promise<string |
   const operation = {
     kind: 'read',
     startedMs,
-    endedMs: performance.now(),
+    endMs: performance.now(),
     left: '',
     outcome: 'done'
   } as const
-  site.told.get(Key)?.push({ ...operation, expected: etag })
+  site.reported.get(Key)?.push({ ...operation, expected: etag })
   return etag
 }
 
@@ -119,10 +119,10 @@ async function change(
       ? client.send(new DeleteObjectCommand({ ...object, IfMatch: expected }), limited())
       : client.send(new PutObjectCommand({ ...object, ...condition, Body: body }), limited())
   const outcome = await outcomeOf(site, work)
-  site.told.get(Key)?.push({
+  site.reported.get(Key)?.push({
     kind: body === undefined ? 'delete' : 'put',
     startedMs,
-    endedMs: performance.now(),
+    endMs: performance.now(),
     expected,
     left: body === undefined ? '' : etagOf(body),
     outcome
@@ -145,9 +145,9 @@ async function write(site: Site, writer: number, random: Random): Promise<void> 
 async function untilWritten(site: Site, when: string): Promise<void> {
   const wanted = acknowledged(site) + WRITES_BETWEEN
   site.open.clear()
-  await eventually(`${WRITES_BETWEEN} more writes are acknowledged ${when}`, WRITES_MS, (tell) => {
+  await eventually(`${WRITES_BETWEEN} more writes are acknowledged ${when}`, WRITES_MS, (report) => {
     const open = [...site.open].map(([why, times]) => `${times} times ${why}`)
-    tell([`${wanted - acknowledged(site)} are missing`, ...open].join('; '))
+    report([`${wanted - acknowledged(site)} are missing`, ...open].join('; '))
     return acknowledged(site) >= wanted ? true : undefined
   })
 }
@@ -176,13 +176,13 @@ async function harass(site: Site): Promise<void> {
 const writers = suite('writers of S3 objects')
 
 writers('the checker finds a lost write, two winners and a stale read', () => {
-  const base = { kind: 'put', startedMs: 0, endedMs: 1, outcome: 'done' } as const
+  const base = { kind: 'put', startedMs: 0, endMs: 1, outcome: 'done' } as const
   const [a, b] = [
     { ...base, expected: '', left: 'a' },
-    { ...base, startedMs: 2, endedMs: 3, expected: 'a', left: 'b' }
+    { ...base, startedMs: 2, endMs: 3, expected: 'a', left: 'b' }
   ]
   const found = (expected: string, startedMs = 4): Operation => {
-    return { ...base, kind: 'read', startedMs, endedMs: startedMs + 1, expected, left: '' }
+    return { ...base, kind: 'read', startedMs, endMs: startedMs + 1, expected, left: '' }
   }
   assert.is(unexplained([a, b, found('b')]), undefined)
   assert.equal(unexplained([a, b, found('a')]), found('a'), 'lost')
@@ -203,8 +203,8 @@ writers(
     const nodes = await world.network(NODES, { flags: [...WITH_S3, '--repair-delay', '1s'] })
     const key = await clientOf(nodes).s3Keys.add()
     const clients = await Promise.all(nodes.map((node) => s3ClientOf(node, key)))
-    const told = new Map(KEYS.map((name): [string, Operation[]] => [name, []]))
-    const site: Site = { world, key, nodes, clients, told, open: new Map(), calm: false }
+    const reported = new Map(KEYS.map((name): [string, Operation[]] => [name, []]))
+    const site: Site = { world, key, nodes, clients, reported, open: new Map(), calm: false }
     try {
       await clients[0]?.send(new CreateBucketCommand({ Bucket: BUCKET }))
       const faults = harass(site).finally(() => {
@@ -214,7 +214,7 @@ writers(
       await Promise.all([faults, ...writing])
       for (const name of KEYS) {
         for (const client of site.clients) assert.ok((await read(site, client, name)) !== undefined, name)
-        assert.is(unexplained(told.get(name) ?? []), undefined, name)
+        assert.is(unexplained(reported.get(name) ?? []), undefined, name)
       }
     } finally {
       site.calm = true

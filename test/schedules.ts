@@ -41,7 +41,7 @@ const LANES = 4
 /** Interval between puts. The test is about faults, not load. */
 const PUT_GAP_MS = 250
 /** Polling interval while a network heals. */
-const LOOK_MS = 500
+const POLL_MS = 500
 const FILE_BYTES = 20_000
 /** Timeout of one put, whose coordinator may be paused. */
 const PUT_MS = 30_000
@@ -137,14 +137,14 @@ schedules('a schedule is deterministic, hits each node at most once and wipes at
 
 /** Waits for full membership and three replicas. Polls slowly, because each node surveys all others. */
 async function over(nodes: readonly Node[]): Promise<void> {
-  await eventually('all see each other, and all is on three', HEAL_MS, async (tell) => {
-    await wait(LOOK_MS)
+  await eventually('all see each other, and all is on three', HEAL_MS, async (report) => {
+    await wait(POLL_MS)
     try {
       await met(nodes, 0)
       await healed(nodes, 0)
       return true
     } catch (error) {
-      tell((error as Error).message)
+      report((error as Error).message)
       return undefined
     }
   })

@@ -23,9 +23,9 @@ const several = suite('several disks')
 
 /** Waits until the disks are in these states, are at rest, and hold this many blocks. */
 function settled(client: Client, states: string, blocks: number): Promise<true> {
-  return eventually(`the disks are ${states}, with ${blocks} blocks`, SETTLE_MS, async (tell) => {
+  return eventually(`the disks are ${states}, with ${blocks} blocks`, SETTLE_MS, async (report) => {
     const disks = await client.disks.list()
-    tell(JSON.stringify(disks))
+    report(JSON.stringify(disks))
     const held = disks.reduce((sum, disk) => sum + disk.blocks, 0)
     const isAtRest = disks.map(({ state, moving }) => (moving ? 'moving' : state)).join(' ') === states
     return isAtRest && held === blocks ? true : undefined

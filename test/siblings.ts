@@ -14,7 +14,7 @@ import { openStore } from '@cairn/store'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Ended, jsonLines } from '../packages/cli/test/support/run.ts'
+import { type Exit, jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
 
 const CAPACITY = 512 * 1024 * 1024
@@ -33,9 +33,9 @@ function secretsOf(home: string): () => Promise<Uint8Array[]> {
 interface Machine {
   node: CairnNode
   url: string
-  attempt(...args: string[]): Promise<Ended>
+  attempt(...args: string[]): Promise<Exit>
   /** Runs a command that must succeed. */
-  cairn(...args: string[]): Promise<Ended>
+  cairn(...args: string[]): Promise<Exit>
   stop(): Promise<void>
 }
 
@@ -62,9 +62,9 @@ async function inWorld(use: (world: World) => Promise<void>): Promise<void> {
       url: server.url,
       attempt: (...args) => inProcess([...args, '--home', home(name), '--node', server.url], node.token),
       async cairn(...args) {
-        const ended = await machine.attempt(...args)
-        assert.is(ended.exit, 0, `${args.join(' ')}: ${ended.stderr}`)
-        return ended
+        const finished = await machine.attempt(...args)
+        assert.is(finished.exit, 0, `${args.join(' ')}: ${finished.stderr}`)
+        return finished
       },
       async stop() {
         if (running.delete(machine)) await server.close().finally(node.stop)
@@ -104,7 +104,7 @@ async function namesOn({ cairn }: Machine): Promise<string[]> {
     .sort()
 }
 
-async function blocksOf({ node }: Machine, put: Ended): Promise<CID[]> {
+async function blocksOf({ node }: Machine, put: Exit): Promise<CID[]> {
   const cids: CID[] = []
   for await (const { cid } of dagBlocks(CID.parse(put.stdout.trim()), (one) => node.get(one))) cids.push(cid)
   return cids

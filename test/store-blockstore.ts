@@ -31,9 +31,9 @@ function install(): boolean {
 blockstore('passes on disk and in memory', () => {
   if (!install()) return
   const args = ['--conditions=cairn-src', MOCHA, '--reporter', 'dot', 'run.mjs']
-  const said = execFileSync(process.execPath, args, { cwd: WORKSPACE, encoding: 'utf8' })
-  assert.match(said, /36 passing/)
-  assert.not.match(said, /failing/)
+  const output = execFileSync(process.execPath, args, { cwd: WORKSPACE, encoding: 'utf8' })
+  assert.match(output, /36 passing/)
+  assert.not.match(output, /failing/)
 })
 
 blockstore.run()

@@ -16,7 +16,7 @@ const CAPACITY_BYTES = 32 * 1024 * 1024
 const RESUME_ATTEMPTS = 500
 
 /** Writes synchronously, so that the line survives a crash. */
-function say(line: string): void {
+function report(line: string): void {
   for (let rest = Buffer.from(`${line}\n`); rest.length > 0; ) {
     try {
       rest = rest.subarray(fs.writeSync(1, rest))
@@ -53,20 +53,20 @@ class Use {
 
   /** After a rejection, checks that the store still serves reads and keeps rejecting writes. */
   async afterRefusal(cause: unknown): Promise<void> {
-    say(`refused ${CairnError.is(cause) ? cause.code : cause}`)
+    report(`refused ${CairnError.is(cause) ? cause.code : cause}`)
     for (const block of this.#held.slice(0, 3)) {
       const bytes = await this.#store.get(this.#block(block).key)
-      say(bytes === undefined ? 'unread' : 'read')
+      report(bytes === undefined ? 'unread' : 'read')
     }
-    await this.#put().catch((again) => say(`refused ${CairnError.is(again) ? again.code : again}`))
+    await this.#put().catch((again) => report(`refused ${CairnError.is(again) ? again.code : again}`))
     if (process.env.CAIRN_TEST_RESUME === undefined) return
-    if (this.#store.usage().readOnly) say('read-only')
+    if (this.#store.usage().readOnly) report('read-only')
     for (let attempt = 1; attempt <= RESUME_ATTEMPTS; attempt++) {
       const taken = await this.#put().then(
         () => true,
         () => false
       )
-      if (taken) return say(this.#store.usage().readOnly ? 'still read-only' : 'resumed')
+      if (taken) return report(this.#store.usage().readOnly ? 'still read-only' : 'resumed')
       await new Promise((resolve) => setTimeout(resolve, 20))
     }
   }
@@ -76,21 +76,21 @@ class Use {
     const size = 8 * (1 + pick(this.#random, this.#random() < 0.2 ? 100_000 : 1000))
     this.#sizes.set(block, size)
     const claims = [sampleClaim('01', { sequence: 1 })]
-    say(`put? ${block} ${size}`)
+    report(`put? ${block} ${size}`)
     await this.#store.put([{ ...this.#block(block), claims }])
-    say(`put ${block} ${size}`)
+    report(`put ${block} ${size}`)
     this.#held.push(block)
   }
 
   async #claim(block: number, sequence: number): Promise<void> {
     await this.#store.put([{ key: this.#block(block).key, claims: [sampleClaim('01', { sequence })] }])
-    say(`claim ${block} ${sequence}`)
+    report(`claim ${block} ${sequence}`)
   }
 
   async #remove(block: number): Promise<void> {
-    say(`delete? ${block}`)
+    report(`delete? ${block}`)
     await this.#store.delete([this.#block(block).key])
-    say(`delete ${block}`)
+    report(`delete ${block}`)
   }
 
   #block(block: number): ReturnType<typeof sampleBlock> {
@@ -106,14 +106,14 @@ async function use(seed: number, direct: boolean): Promise<void> {
   } finally {
     await store.close()
   }
-  say('closed')
+  report('closed')
 }
 
 if (seed === '-') {
   for await (const line of createInterface({ input: process.stdin })) {
     const [one, how] = line.split(' ')
-    await use(Number(one), how !== 'plain').catch((cause) => say(`failed ${cause}`))
-    say('over')
+    await use(Number(one), how !== 'plain').catch((cause) => report(`failed ${cause}`))
+    report('over')
   }
 } else {
   // Large writes bypass the page cache if the file system supports it.

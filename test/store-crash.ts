@@ -52,7 +52,7 @@ interface Work {
 }
 
 interface Run {
-  said: string
+  output: string
   killed: boolean
 }
 
@@ -69,30 +69,30 @@ function traced({ directory, seed, plain }: Work, trace: readonly string[], stdi
 function run(work: Work, inject: string): Promise<Run> {
   const trace = ['-o', '/dev/null', '-e', `trace=${inject.split(':')[0]}`, '-e', `inject=${inject}`]
   const child = traced(work, trace, ['pipe'])
-  let said = ''
+  let output = ''
   child.stdout?.setEncoding('utf8').on('data', (text) => {
-    said += text
+    output += text
   })
   return new Promise((resolve, reject) => {
     child.once('error', reject)
-    child.once('close', (code) => resolve({ said, killed: code !== 0 }))
+    child.once('close', (code) => resolve({ output, killed: code !== 0 }))
   })
 }
 
 /**
- * Pauses the workload at each of `calls`. While all its threads are stopped, `look` receives its output so
+ * Pauses the workload at each of `calls`. While all its threads are stopped, `check` receives its output so
  * far and decides whether it continues.
  */
 async function stopping(
   work: Work,
   calls: readonly string[],
-  look: (reached: readonly string[], said: string) => Promise<boolean>
+  check: (reached: readonly string[], output: string) => Promise<boolean>
 ): Promise<void> {
   const lines = join(work.directory, '..', 'said') // a file, because output waiting in a pipe would be missed
-  const said = await open(lines, 'w')
+  const reported = await open(lines, 'w')
   const trace = ['-o', '|cat >&3', '-y', '-s', '0', '-e', `trace=${calls}`, '-e', 'signal=SIGSTOP']
-  const child = traced(work, [...trace, '-e', `inject=${calls}:signal=STOP:when=1+`], [said.fd, 'pipe'])
-  const ended = new Promise((resolve) => child.once('close', resolve))
+  const child = traced(work, [...trace, '-e', `inject=${calls}:signal=STOP:when=1+`], [reported.fd, 'pipe'])
+  const finished = new Promise((resolve) => child.once('close', resolve))
   const output = child.stdio[3] as Readable
   const last = new Map<string, string>()
   const stopped = new Set<string>()
@@ -112,7 +112,7 @@ async function stopping(
       pid ??= await processOf(thread)
       const threads = await readdir(`/proc/${pid}/task`)
       if (!threads.every((one) => stopped.has(one))) continue
-      over = !(await look(reached, await readFile(lines, 'utf8')))
+      over = !(await check(reached, await readFile(lines, 'utf8')))
       stopped.clear()
       reached = []
       process.kill(pid, over ? 'SIGKILL' : 'SIGCONT')
@@ -122,8 +122,8 @@ async function stopping(
     output.resume()
     throw cause
   } finally {
-    await ended
-    await said.close()
+    await finished
+    await reported.close()
   }
 }
 
@@ -132,8 +132,8 @@ async function processOf(thread: string): Promise<number> {
 }
 
 /** Checks the store both as it is and after a rebuild from its segments. */
-async function recovered(directory: string, said: string): Promise<void> {
-  const blocks = expectations(said)
+async function recovered(directory: string, output: string): Promise<void> {
+  const blocks = expectations(output)
   for (const rebuild of [false, true]) {
     const store = await openStore({ directory, capacity: CAPACITY_BYTES, rebuild })
     try {
@@ -173,21 +173,21 @@ async function within(body: (path: string) => Promise<void>): Promise<void> {
 async function atCalls(work: Work, calls: readonly string[]): Promise<Record<string, number>> {
   const counts: Record<string, number> = {}
   const random = seeded(SEED)
-  await stopping(work, calls, async (reached, said) => {
+  await stopping(work, calls, async (reached, output) => {
     const calls = reached.filter((call) => call !== ELSEWHERE)
     for (const call of calls) counts[call] = (counts[call] ?? 0) + 1
     if (calls.length === 0 || random() >= 1 / ONE_IN) return true
-    await copyRecovers(work, said, `CAIRN_SEED=${SEED}: stopped at ${calls} of ${JSON.stringify(counts)}`)
+    await copyRecovers(work, output, `CAIRN_SEED=${SEED}: stopped at ${calls} of ${JSON.stringify(counts)}`)
     return true
   })
   return counts
 }
 
-async function copyRecovers({ directory }: Work, said: string, where: string): Promise<void> {
+async function copyRecovers({ directory }: Work, output: string, where: string): Promise<void> {
   await within(async (path) => {
     const copy = join(path, 'store')
     await cp(directory, copy, { recursive: true })
-    await recovered(copy, said)
+    await recovered(copy, output)
   }).catch((cause) => {
     throw new Error(`${where}: ${cause}`, { cause })
   })
@@ -196,11 +196,11 @@ async function copyRecovers({ directory }: Work, said: string, where: string): P
 /** Kills the workload at the Nth `call`, then recovers copies taken while the store reopens. */
 async function killedTwice(path: string, call: string, nth: number): Promise<void> {
   const first: Work = { directory: join(path, 'store'), seed: 3, plain: call === 'pwritev' }
-  const { said, killed } = await run(first, `${call}:signal=KILL:when=${nth}`)
+  const { output, killed } = await run(first, `${call}:signal=KILL:when=${nth}`)
   assert.ok(killed)
   let left = AGAIN_CALLS
   await stopping({ ...first, seed: 4 }, AGAIN, async (reached, more) => {
-    await copyRecovers(first, said + more, `killed at ${call} ${nth}, stopped at ${reached}`)
+    await copyRecovers(first, output + more, `killed at ${call} ${nth}, stopped at ${reached}`)
     return --left > 0
   })
   assert.is(left, 0)
@@ -224,9 +224,9 @@ if (hasStrace()) {
       within(async (path) => {
         const [call = '', nth] = kill.split(':')
         const work = { directory: join(path, 'store'), seed: 1, plain: call === 'pwritev' }
-        const { said, killed } = await run(work, `${call}:signal=KILL:when=${nth}`)
+        const { output, killed } = await run(work, `${call}:signal=KILL:when=${nth}`)
         assert.ok(killed)
-        await recovered(work.directory, said)
+        await recovered(work.directory, output)
       })
     )
   }
@@ -243,8 +243,8 @@ if (hasStrace()) {
   crash('acknowledges nothing after a failed sync, and keeps serving reads', () =>
     within(async (path) => {
       const directory = join(path, 'store')
-      const { said } = await run({ directory, seed: 1 }, 'fdatasync:error=EIO:when=20+')
-      const lines = said.trim().split('\n')
+      const { output } = await run({ directory, seed: 1 }, 'fdatasync:error=EIO:when=20+')
+      const lines = output.trim().split('\n')
       const refused = lines.findIndex((line) => line.startsWith('refused'))
       assert.ok(refused > 0, 'something was refused')
       assert.not(
@@ -254,7 +254,7 @@ if (hasStrace()) {
       assert.is(lines.filter((line) => line === 'read').length, 3)
       assert.is(lines.at(-2), 'refused READ_ONLY')
       assert.is(lines.at(-1), 'closed')
-      await recovered(directory, said)
+      await recovered(directory, output)
     })
   )
 } else {

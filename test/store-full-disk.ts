@@ -25,7 +25,7 @@ const BLOCK_BYTES = 200_000
 const OTHERS_MAX = 200
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 
-const room = suite('a disk that rejects writes')
+const capacity = suite('a disk that rejects writes')
 
 function run(command: string, ...args: string[]): void {
   execFileSync(command, args, { stdio: ['ignore', 'ignore', 'pipe'] })
@@ -81,8 +81,8 @@ async function resumes(store: DiskStore, seed: number): Promise<void> {
 
 /** Waits for the store to notice free space without a put. It checks every 10 s and after a deletion. */
 async function noticed(store: DiskStore, gone: readonly number[]): Promise<void> {
-  for (let look = 1; store.usage().full; look++) {
-    if (look > 1_200) throw new Error('still full')
+  for (let check = 1; store.usage().full; check++) {
+    if (check > 1_200) throw new Error('still full')
     await store.delete(gone.map((seed) => sampleBlock(seed, BLOCK_BYTES).key))
     await new Promise((resolve) => setTimeout(resolve, 50))
   }
@@ -130,7 +130,7 @@ function mayMount(): boolean {
 }
 
 if (mayMount()) {
-  room('is FULL when out of space, and recovers when space is freed', () =>
+  capacity('is FULL when out of space, and recovers when space is freed', () =>
     onTmpfs('size=24m', async (mount) => {
       const other = join(mount, 'other')
       writeFileSync(other, Buffer.alloc(6 * 1024 * 1024))
@@ -138,7 +138,7 @@ if (mayMount()) {
     })
   )
 
-  room('is FULL when out of inodes, and recovers when inodes are freed', () =>
+  capacity('is FULL when out of inodes, and recovers when inodes are freed', () =>
     onTmpfs('size=200m,nr_inodes=40', async (mount) => {
       const others = Array.from({ length: 22 }, (_, i) => join(mount, `other${i}`))
       for (const other of others) writeFileSync(other, '')
@@ -148,7 +148,7 @@ if (mayMount()) {
     })
   )
 
-  room('is READ_ONLY when mounted read-only, and recovers when remounted', () =>
+  capacity('is READ_ONLY when mounted read-only, and recovers when remounted', () =>
     onTmpfs('size=100m', async (mount) => {
       const directory = join(mount, 'store')
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })
@@ -201,7 +201,7 @@ async function inTemporary(work: (directory: string) => Promise<void>): Promise<
 }
 
 if (spawnSync('prlimit', ['--version']).status === 0) {
-  room('is FULL at the file size limit, and recovers when the limit is raised', () =>
+  capacity('is FULL at the file size limit, and recovers when the limit is raised', () =>
     inTemporary(async (directory) => {
       const was = limit('fsize', '2000000')
       try {
@@ -212,7 +212,7 @@ if (spawnSync('prlimit', ['--version']).status === 0) {
     })
   )
 
-  room('is TOO_MANY_FILES when out of descriptors, and recovers when some are closed', () =>
+  capacity('is TOO_MANY_FILES when out of descriptors, and recovers when some are closed', () =>
     inTemporary(async (directory) => {
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })
       const open = readdirSync('/proc/self/fd').length
@@ -257,16 +257,16 @@ function refusedFor(directory: string, errno: string): Promise<string[]> {
 }
 
 if (spawnSync('strace', ['-qq', '-o', '/dev/null', 'true']).status === 0) {
-  room('temporarily gives the matching error code, and recovers afterwards', async () => {
+  capacity('temporarily gives the matching error code, and recovers afterwards', async () => {
     const means = { EDQUOT: 'FULL', ENOSPC: 'FULL', EROFS: 'READ_ONLY' }
     const tries = Object.entries(means).map(([errno, code]) =>
       inTemporary(async (directory) => {
         const lines = await refusedFor(directory, errno)
-        const said = `${errno}: ${lines.slice(-8).join('; ')}`
-        assert.ok(lines.includes(`refused ${code}`), said)
-        assert.is(lines.filter((line) => line === 'read').length, 3, said)
-        assert.is(lines.includes('read-only'), code === 'READ_ONLY', said)
-        assert.equal(lines.slice(-2), ['resumed', 'closed'], said)
+        const output = `${errno}: ${lines.slice(-8).join('; ')}`
+        assert.ok(lines.includes(`refused ${code}`), output)
+        assert.is(lines.filter((line) => line === 'read').length, 3, output)
+        assert.is(lines.includes('read-only'), code === 'READ_ONLY', output)
+        assert.equal(lines.slice(-2), ['resumed', 'closed'], output)
         const store = await openStore({ directory, capacity: CHILD_CAPACITY_BYTES })
         try {
           await check(store, expectations(`${lines.join('\n')}\n`))
@@ -281,4 +281,4 @@ if (spawnSync('strace', ['-qq', '-o', '/dev/null', 'true']).status === 0) {
   console.log('SKIPPED: refusals for a while need strace')
 }
 
-room.run()
+capacity.run()

@@ -16,9 +16,9 @@ interface Expected {
 }
 
 /** Parses the output of `store-child.ts`, ignoring a truncated last line. */
-export function expectations(said: string): Map<number, Expected> {
+export function expectations(output: string): Map<number, Expected> {
   const blocks = new Map<number, Expected>()
-  const lines = said.split('\n').slice(0, -1)
+  const lines = output.split('\n').slice(0, -1)
   for (const line of lines) {
     const [what, block, value] = line.split(' ')
     const fresh = { size: Number(value), put: false, sequence: 1, deleting: false, deleted: false }

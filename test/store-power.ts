@@ -79,22 +79,22 @@ class User {
 }
 
 /** Opening after a cut usually takes fewer event loop turns than this. */
-const OPENING_TURNS = 20_000
+const OPENING_TICKS = 20_000
 
 /** Cuts the power again while the store is opening. */
-async function cutAgain(disk: Disk, directory: string, turns: number): Promise<void> {
+async function cutAgain(disk: Disk, directory: string, rounds: number): Promise<void> {
   const opening = openStore({ directory, capacity: CAPACITY_BYTES }).catch(() => undefined)
-  for (let i = 0; i < turns; i++) await new Promise((resolve) => setImmediate(resolve))
+  for (let i = 0; i < rounds; i++) await new Promise((resolve) => setImmediate(resolve))
   disk.cut()
   await (await opening)?.close().catch(() => undefined)
   disk.unmount()
   disk.mount()
 }
 
-async function verify(directory: string, said: string, rebuild: boolean): Promise<void> {
+async function verify(directory: string, output: string, rebuild: boolean): Promise<void> {
   const store = await openStore({ directory, capacity: CAPACITY_BYTES, rebuild })
   try {
-    const present = await check(store, expectations(said))
+    const present = await check(store, expectations(output))
     assert.is(store.usage().blocks, present.length)
     await store.delete(present) // the next round starts with a small store
     await store.compactNow()
@@ -118,7 +118,7 @@ if (canMount()) {
         await user.over()
         disk.unmount()
         disk.mount()
-        if (cut % 2 === 0) await cutAgain(disk, directory, pick(random, OPENING_TURNS))
+        if (cut % 2 === 0) await cutAgain(disk, directory, pick(random, OPENING_TICKS))
         acknowledged += user.lines.filter((line) => /^(put|claim|delete) /.test(line)).length
         try {
           await verify(directory, `${user.lines.join('\n')}\n`, cut % 5 === 0)

@@ -55,26 +55,26 @@ stripped('the CLI runs from its bundle until a source changes', () =>
       '--import',
       join(folder, 'scripts', 'stripped.mjs')
     ]
-    const said = execFileSync(process.execPath, [...flags, join(folder, COMMAND)], { encoding: 'utf8' })
-    assert.is(said.trim(), `piece ${pathToFileURL(join(folder, COMMAND))}`, 'what it starts is the source')
+    const output = execFileSync(process.execPath, [...flags, join(folder, COMMAND)], { encoding: 'utf8' })
+    assert.is(output.trim(), `piece ${pathToFileURL(join(folder, COMMAND))}`, 'what it starts is the source')
     assert.is(await run(`${own}// changed\n`), 'source')
   }, COMMAND)
 )
 
 stripped('a stripped source is reused until it changes, with one cache entry per source', () =>
   withClone(async (folder, run) => {
-    const says = (what: string) => run(`const what: string = '${what}'\nconsole.log(what)\n`)
+    const output = (what: string) => run(`const what: string = '${what}'\nconsole.log(what)\n`)
     const kept = async () => {
       const at = join(folder, 'node_modules', '.cache', 'cairn')
       const made = (await readdir(at)).filter((name) => name.endsWith('.js'))
       return Promise.all(made.map(async (name) => (await stat(join(at, name))).ino))
     }
-    assert.is(await says('one'), 'one')
+    assert.is(await output('one'), 'one')
     const first = await kept()
     assert.is(first.length, 1)
-    assert.is(await says('one'), 'one')
+    assert.is(await output('one'), 'one')
     assert.equal(await kept(), first, 'it was not made again')
-    assert.is(await says('another'), 'another')
+    assert.is(await output('another'), 'another')
     assert.is((await kept()).length, 1)
   })
 )
@@ -86,17 +86,17 @@ stripped('package resolutions are cached until the next install', () =>
     await mkdir(join(modules, '.pnpm'))
     const install = async (what: string, lock?: string) => {
       await writeFile(join(modules, 'thing', `${what}.js`), `export default '${what}'\n`)
-      const about = { name: 'thing', type: 'module', exports: `./${what}.js` }
-      await writeFile(join(modules, 'thing', 'package.json'), JSON.stringify(about))
+      const options = { name: 'thing', type: 'module', exports: `./${what}.js` }
+      await writeFile(join(modules, 'thing', 'package.json'), JSON.stringify(options))
       if (lock !== undefined) await writeFile(join(modules, '.pnpm', 'lock.yaml'), lock)
     }
-    const says = () => run("import thing from 'thing'\nconsole.log(thing)\n")
+    const output = () => run("import thing from 'thing'\nconsole.log(thing)\n")
     await install('one', 'thing: 1')
-    assert.is(await says(), 'one')
+    assert.is(await output(), 'one')
     await install('another')
-    assert.is(await says(), 'one', 'it is not looked up again')
+    assert.is(await output(), 'one', 'it is not looked up again')
     await install('another', 'thing: 1.1')
-    assert.is(await says(), 'another')
+    assert.is(await output(), 'another')
   })
 )
 

@@ -45,8 +45,8 @@ async function aliveAt(node: Node, alive: number): Promise<void> {
   )
 }
 
-function blocksFetched({ said }: Node): number {
-  return said.reduce((sum, { event, blocks }) => (event === 'repair' ? sum + Number(blocks) : sum), 0)
+function blocksFetched({ events }: Node): number {
+  return events.reduce((sum, { event, blocks }) => (event === 'repair' ? sum + Number(blocks) : sum), 0)
 }
 
 /** The number of live claims on this block on the disk of a stopped node. */

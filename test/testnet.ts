@@ -14,12 +14,12 @@ const LIMIT_MS = 460_000
 
 const testnet = suite('npm start')
 
-interface Ended {
+interface Exit {
   code: number
   output: string
 }
 
-function start(args: readonly string[], folder: string): Promise<Ended> {
+function start(args: readonly string[], folder: string): Promise<Exit> {
   const script = join(ROOT, 'scripts', 'bootstrap.mjs')
   const all = [script, 'scripts/testnet.ts', ...args]
   const options = { cwd: ROOT, timeout: LIMIT_MS, env: { ...process.env, TMPDIR: folder } }

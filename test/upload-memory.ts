@@ -28,7 +28,7 @@ const FILE_BYTES = 384 * MIB
 /** Measured: up to 180 MiB between garbage collections, including 50 MiB for an empty page. */
 const MEMORY_BYTES_MAX = 320 * MIB
 /** Memory sampling interval in ms. */
-const LOOK_MS = 200
+const POLL_MS = 200
 
 /** Downloads a file, which the browser keeps on disk, and uploads it. */
 const PROGRAM = `
@@ -86,41 +86,41 @@ upload('from a browser uses far less memory than the size of the file', async ()
   if (browserPath === undefined) return console.log('SKIPPED: there is no chromium')
   if (process.platform !== 'linux') return console.log('SKIPPED: only Linux tells the memory of others')
   const program = await programOf()
-  let said = ''
-  let told = ''
+  let output = ''
+  let reported = ''
   const answer = async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
-    if (req.url === '/said') said = (await req.setEncoding('utf8').toArray()).join('')
+    if (req.url === '/said') output = (await req.setEncoding('utf8').toArray()).join('')
     if (req.url === '/file') return void Readable.from(fileBytes()).pipe(res)
     const isProgram = req.url === '/program.js'
     res.setHeader('content-type', isProgram ? 'text/javascript' : 'text/html')
     if (req.url === '/') res.end('<!doctype html><script type="module" src="/program.js"></script>')
-    else res.end(isProgram ? program : told)
+    else res.end(isProgram ? program : reported)
   }
   const site = await listening(createServer((req, res) => void answer(req, res)))
   const node = loneNode()
   const nothing = new Uint8Array(0)
   const { blocks } = node
-  const keep = blocks.set.bind(blocks)
-  blocks.set = (key) => keep(key, nothing) // the node verified the bytes and need not keep them
+  const retain = blocks.set.bind(blocks)
+  blocks.set = (key) => retain(key, nothing) // the node verified the bytes and need not keep them
   const serving = await serveNode(node, { onStop: () => {}, origins: [site.url] })
-  told = JSON.stringify({ url: serving.url, token: node.token })
+  reported = JSON.stringify({ url: serving.url, token: node.token })
   const folder = await mkdtemp(join(tmpdir(), 'cairn-upload-'))
   const flags = ['--headless', '--no-sandbox', '--disable-gpu', '--no-first-run', `--user-data-dir=${folder}`]
   // The browser leaves temporary files behind when it is killed.
   const env = { ...process.env, TMPDIR: folder }
   const browser = spawn(browserPath, [...flags, site.url], { stdio: 'ignore', env })
-  const ended = once(browser, 'exit')
+  const finished = once(browser, 'exit')
   let most = 0
   try {
-    while (said === '' && browser.exitCode === null) {
+    while (output === '' && browser.exitCode === null) {
       most = Math.max(most, pageBytes(browser))
-      await wait(LOOK_MS)
+      await wait(POLL_MS)
     }
-    assert.match(said, new RegExp(`^baf\\w+ ${FILE_BYTES}$`))
+    assert.match(output, new RegExp(`^baf\\w+ ${FILE_BYTES}$`))
     assert.ok(most > 0 && most < MEMORY_BYTES_MAX, `${Math.round(most / MIB)} MiB`)
   } finally {
     browser.kill()
-    await ended
+    await finished
     await serving.close()
     await site.close()
     await rm(folder, { recursive: true, force: true, maxRetries: 10 })

@@ -51,10 +51,10 @@ async function serveUpnp(router: string, folder: string): Promise<() => Promise<
   run('ip', 'netns', 'exec', router, 'nft', RULES)
   const args = ['netns', 'exec', router, ROUTER, '-d', '-f', settings, '-P', join(folder, 'router.pid')]
   const service = spawn('ip', args, { stdio: 'ignore' })
-  const ended = new Promise((resolve) => service.once('exit', resolve))
+  const finished = new Promise((resolve) => service.once('exit', resolve))
   return async () => {
     service.kill()
-    await ended
+    await finished
   }
 }
 
@@ -75,9 +75,9 @@ upnp('a node behind NAT maps its port, and removes the mapping when it stops', a
         const flags = ['--listen', `0.0.0.0:${PORT}`]
         const inner = await world.start('inner', { netns: home, join: invite, flags })
         const address = `/ip4/${NET}.2/tcp/${PORT}`
-        await eventually('others know where to reach it', OPEN_MS, async (tell) => {
+        await eventually('others know where to reach it', OPEN_MS, async (report) => {
           const { stdout } = await ask(first, 'peers', '--json')
-          tell(stdout)
+          report(stdout)
           return stdout.includes(address) ? true : undefined
         })
         const seen = await ask(inner, 'doctor', '--json')

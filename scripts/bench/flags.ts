@@ -17,8 +17,8 @@ export function flagsOf<const T extends Readonly<Record<string, Value>>>(default
   for (const [name, value] of all) options[name] = { type: typeof value === 'boolean' ? 'boolean' : 'string' }
   const { values } = parseArgs({ options })
   const entries = all.map(([name, value]) => {
-    const given = values[name] ?? value
-    return [name, typeof value === 'number' ? Number(given) : given]
+    const input = values[name] ?? value
+    return [name, typeof value === 'number' ? Number(input) : input]
   })
   return Object.fromEntries(entries)
 }

@@ -43,7 +43,7 @@ const QUIET_TIMEOUT_MS = 3_600_000
 const directory = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
 const daemons = createDaemons(directory)
 const { cpuSeconds } = daemons
-const tell = (what: string, value: number, digits: number, aim = '') =>
+const report = (what: string, value: number, digits: number, aim = '') =>
   console.log(`${what.padEnd(52)}${value.toFixed(digits).padStart(10)}${aim && `   aim: ${aim}`}`)
 
 /** The fullest home, bytes. A file that vanishes makes `du` fail, but it still prints the sums. */
@@ -183,28 +183,33 @@ try {
   if (bulk) await load(endpoint, objects - 4 * phase)
   const middle = await write(endpoint, bulk ? phase : objects - 3 * phase)
   const late = await write(endpoint, phase)
-  tell('PUT/s, early', early.rate, 0)
-  tell('PUT/s, at the end', late.rate, 0)
-  tell('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 1,000,000')
-  tell('the same by CPU per PUT', early.seconds / late.seconds, 2)
-  tell('peak memory while writing, MiB', peakMemory(), 0)
+  report('PUT/s, early', early.rate, 0)
+  report('PUT/s, at the end', late.rate, 0)
+  report('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 1,000,000')
+  report('the same by CPU per PUT', early.seconds / late.seconds, 2)
+  report('peak memory while writing, MiB', peakMemory(), 0)
   if (!bulk) {
     const writeSeconds = warm.seconds + early.seconds + middle.seconds + late.seconds
-    tell('CPU of the writes, s', writeSeconds, 1)
+    report('CPU of the writes, s', writeSeconds, 1)
     const cleanup = await cleanUp(idleCores)
     peakDisk = Math.max(peakDisk, await diskBytes())
-    tell('cleanup CPU, of that of the writes', cleanup / writeSeconds, 3, '0.1')
-    tell('disk of an empty node, MiB', emptyDisk / MIB, 1)
-    tell('peak disk beyond that, of the payload', (peakDisk - emptyDisk) / (objects * OBJECT_BYTES), 2, '1.6')
+    report('cleanup CPU, of that of the writes', cleanup / writeSeconds, 3, '0.1')
+    report('disk of an empty node, MiB', emptyDisk / MIB, 1)
+    report(
+      'peak disk beyond that, of the payload',
+      (peakDisk - emptyDisk) / (objects * OBJECT_BYTES),
+      2,
+      '1.6'
+    )
   }
   if (!keep) {
     peakMemory()
     const startedMs = performance.now()
     await deleteAll(endpoint)
-    tell('deletes/s', (1_000 * objects) / (performance.now() - startedMs), 0)
-    tell('peak memory while deleting and listing, MiB', peakMemory(), 0, '400 at 1,000,000')
+    report('deletes/s', (1_000 * objects) / (performance.now() - startedMs), 0)
+    report('peak memory while deleting and listing, MiB', peakMemory(), 0, '400 at 1,000,000')
     await cleanUp(idleCores)
-    tell('peak memory while collecting, MiB', peakMemory(), 0, '400 at 1,000,000')
+    report('peak memory while collecting, MiB', peakMemory(), 0, '400 at 1,000,000')
   }
 } finally {
   clearInterval(sampling)

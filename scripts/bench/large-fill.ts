@@ -90,8 +90,8 @@ function randomBlocks(count: number): Map<BlockKey, Uint8Array> {
 export async function copyStore(fromHome: string, toHome: string): Promise<void> {
   const [from, to] = [join(fromHome, 'store'), join(toHome, 'store')]
   const segments = (await readdir(from)).filter((name) => name.endsWith('.car')).sort()
-  const sealed = new Set(segments.slice(0, -1))
+  const ciphertext = new Set(segments.slice(0, -1))
   await rm(to, { recursive: true })
-  await cp(from, to, { recursive: true, filter: (path) => !sealed.has(basename(path)) })
-  for (const name of sealed) await link(join(from, name), join(to, name))
+  await cp(from, to, { recursive: true, filter: (path) => !ciphertext.has(basename(path)) })
+  for (const name of ciphertext) await link(join(from, name), join(to, name))
 }

@@ -56,11 +56,11 @@ async function readLatency(
   period: Promise<unknown>
 ): Promise<string> {
   const latencies: number[] = []
-  const ended = period.then(() => true)
+  const isDone = period.then(() => true)
   do {
     const startedMs = performance.now()
     await client.getBlock(cids[Math.floor(Math.random() * cids.length)] as string)
     latencies.push(performance.now() - startedMs)
-  } while (!(await Promise.race([ended, wait(READ_PAUSE_MS, false)])))
+  } while (!(await Promise.race([isDone, wait(READ_PAUSE_MS, false)])))
   return `p50 ${quantile(latencies, 0.5).toFixed(0)} ms, p99 ${quantile(latencies, 0.99).toFixed(0)} ms`
 }

@@ -23,7 +23,7 @@ const flags = flagsOf({ nodes: '10,100,1000', deaths: 4, acquainted: false })
 const SIZES = flags.nodes.split(',').map(Number)
 const SEED = 1
 /** Polling interval and timeout for convergence, in virtual time. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 const GATHER_MS = 600_000
 /** Time for the gossip about joins to die down, and the window in which traffic is counted. */
 const SETTLE_MS = flags.acquainted ? 20_000 : 40_000
@@ -82,7 +82,7 @@ function measure(nodes: number): Row {
     let seen = sim.verdicts.length // skip the million verdicts that a thousand joins produce
     const others = nodes - gone.length
     while (knowing.size < others && sim.nowMs < startMs + DETECT_MS) {
-      runTo(sim, sim.nowMs + LOOK_MS)
+      runTo(sim, sim.nowMs + POLL_MS)
       for (; seen < sim.verdicts.length; seen++) {
         const { by, of, state, atMs } = sim.verdicts[seen] as Members['verdicts'][0]
         if (of === victim && state === 'dead' && atMs >= startMs && !gone.includes(by)) knowing.set(by, atMs)
@@ -110,11 +110,11 @@ function gathered(sim: Members): number {
   for (let node = 1; node < nodes; node++) feed(sim, node, { type: 'join', addresses: [peerOf(0)] })
   while (!knowAll(sim)) {
     if (sim.nowMs > GATHER_MS) throw new Error(`${nodes} nodes did not converge in ${GATHER_MS / 1000} s`)
-    runTo(sim, sim.nowMs + LOOK_MS)
+    runTo(sim, sim.nowMs + POLL_MS)
   }
   return sim.nowMs / 1000
 }
 
 function knowAll({ states, nodes }: Members): boolean {
-  return states.length === nodes.length && states.every(({ table }) => table.living.length === nodes.length)
+  return states.length === nodes.length && states.every(({ table }) => table.online.length === nodes.length)
 }

@@ -183,9 +183,9 @@ function licencesOf(root: string, metafiles: readonly Metafile[]): string {
 }
 
 function licenceOf(folder: string): string {
-  const about = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, string>
+  const options = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, string>
   const texts = readdirSync(folder)
     .filter((name) => LICENCE.test(name))
     .map((name) => readFileSync(join(folder, name), 'utf8').trim())
-  return [`${about.name} ${about.version} (${about.license})`, ...texts].join('\n\n')
+  return [`${options.name} ${options.version} (${options.license})`, ...texts].join('\n\n')
 }

@@ -15,7 +15,7 @@ const KEPT_BYTES = 300_000_000
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const code = join(folder, 'dist', 'code')
 /** Build inputs other than the bundled sources. */
-const ABOUT = [
+const CONTEXT = [
   'package.json',
   'node_modules/.pnpm/lock.yaml',
   ...INDEXES.flatMap((name) => [`packages/${name}/package.json`, `packages/${name}/src/index.ts`]),
@@ -79,7 +79,7 @@ const nameOf = (entry: string): string => {
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
 write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version }))
 const inside = Object.keys(metafile.inputs).filter((path) => path.startsWith('packages/'))
-const sources = [...new Set([...ABOUT, ...inside])].filter((path) => !path.includes(':'))
+const sources = [...new Set([...CONTEXT, ...inside])].filter((path) => !path.includes(':'))
 const stamps = Object.fromEntries(sources.map((path) => [path, stampOf(path)]))
 const isOld = sources.some((path) => statOf(join(root, path)).mtimeMs > startedMs)
 if (!isOld) write(join(folder, 'made.json'), JSON.stringify({ start: nameOf('main'), sources: stamps }))

@@ -99,7 +99,8 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
       onLoad({ filter: /packages\/[a-z]+\/src\/.*\.ts$/ }, ({ path }) => {
         const text = readFileSync(path, 'utf8').replace(
           OF_INDEX,
-          (whole, verb: string, list: string, of: string) => (indexes.has(of) ? from(verb, list, of) : whole)
+          (complete, verb: string, list: string, of: string) =>
+            indexes.has(of) ? from(verb, list, of) : complete
         )
         // Bundle LevelDB's JavaScript, which saves loading thirty files at each start.
         const level = text.replace("load('classic-level')", "require('classic-level')")

@@ -8,8 +8,8 @@ const SHARED = 0o1777
 
 export function layRoot(program: string, root: string): void {
   rmSync(root, { recursive: true, force: true })
-  const asked = execFileSync('ldd', [program]).toString()
-  for (const path of [program, ...(asked.match(/\/\S+/g) ?? [])]) {
+  const request = execFileSync('ldd', [program]).toString()
+  for (const path of [program, ...(request.match(/\/\S+/g) ?? [])]) {
     const to = join(root, path === program ? 'cairn' : path)
     mkdirSync(dirname(to), { recursive: true })
     copyFileSync(path, to)

@@ -24,8 +24,8 @@ export async function layFolder({ root, folder, withTypes, repository }: Laid): 
 }
 
 /** Writes the manifest, the licences and the README of a workspace package. */
-export function layTexts(root: string, folder: string, readmeOf: string, about: object): void {
-  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(about, undefined, 2)}\n`)
+export function layTexts(root: string, folder: string, readmeOf: string, options: object): void {
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(options, undefined, 2)}\n`)
   for (const name of LICENCES) copyFileSync(join(root, name), join(folder, name))
   copyFileSync(join(root, 'packages', readmeOf, 'README.md'), join(folder, 'README.md'))
 }

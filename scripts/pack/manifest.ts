@@ -9,16 +9,16 @@ type Manifest = Record<string, unknown>
 
 /** @param repository URL of the sources; omitted from the manifest if unknown */
 export function manifest(root: string, repository: string | undefined): Manifest {
-  const about = (...path: string[]): Manifest =>
+  const options = (...path: string[]): Manifest =>
     JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8')) as Manifest
-  const { private: _, scripts, files, ...published } = about()
+  const { private: _, scripts, files, ...published } = options()
   return {
     ...published,
     ...(repository && {
       repository: { type: 'git', url: repository },
       homepage: `${homeOf(repository)}#readme`
     }),
-    engines: about('packages', 'cli').engines,
+    engines: options('packages', 'cli').engines,
     bin: { cairn: 'dist/code/cairn.js' }
   }
 }

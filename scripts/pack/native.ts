@@ -8,7 +8,7 @@ export function layLevel(root: string, folder: string, system: string): void {
   const require = createRequire(join(root, 'packages', 'store', 'package.json'))
   const from = dirname(require.resolve('classic-level/package.json'))
   const [platform = '', arch = ''] = system.split('-')
-  const place = readdirSync(join(from, 'prebuilds')).find((name) => {
+  const position = readdirSync(join(from, 'prebuilds')).find((name) => {
     return (
       name.startsWith(`${platform}-`) &&
       name
@@ -18,13 +18,13 @@ export function layLevel(root: string, folder: string, system: string): void {
     )
   })
   // Choose the glibc build, because the Node binary needs glibc.
-  const binary = readdirSync(join(from, 'prebuilds', place ?? '')).find((name) => !name.includes('musl'))
-  if (place === undefined || binary === undefined)
+  const binary = readdirSync(join(from, 'prebuilds', position ?? '')).find((name) => !name.includes('musl'))
+  if (position === undefined || binary === undefined)
     throw new Error(`classic-level has no binary for ${system}`)
   const to = join(folder, 'node_modules', 'classic-level')
   mkdirSync(to, { recursive: true })
   writeFileSync(join(to, 'binding.js'), "module.exports = require('./level.node')\n")
-  copyFileSync(join(from, 'prebuilds', place, binary), join(to, 'level.node'))
+  copyFileSync(join(from, 'prebuilds', position, binary), join(to, 'level.node'))
   writeFileSync(join(to, 'package.json'), '{ "main": "binding.js" }\n')
 }
 

@@ -15,7 +15,7 @@ const NEEDED_LIB = '/// <reference lib="es2024.promise" />\n'
 /** Copies the declarations of an entry point below `packages` and of the adapters, with their imports. */
 export function copyTypes(root: string, folder: string, entry: string): void {
   const packages = join(root, 'packages')
-  const placeOf = (path: string): string => relative(packages, path).replace('/dist/', '/')
+  const partitionOf = (path: string): string => relative(packages, path).replace('/dist/', '/')
   const seen = new Set<string>()
   const copy = (path: string): void => {
     if (seen.has(path)) return
@@ -24,10 +24,10 @@ export function copyTypes(root: string, folder: string, entry: string): void {
       const target = targetOf(packages, path, name)
       if (target === undefined) return all
       copy(target)
-      const way = relative(dirname(placeOf(path)), placeOf(target)).replace(/\.d\.ts$/, '.js')
+      const way = relative(dirname(partitionOf(path)), partitionOf(target)).replace(/\.d\.ts$/, '.js')
       return `${before}${quote}${way.startsWith('.') ? way : `./${way}`}${quote}`
     })
-    const to = join(folder, 'dist', 'types', placeOf(path))
+    const to = join(folder, 'dist', 'types', partitionOf(path))
     mkdirSync(dirname(to), { recursive: true })
     const lib = text.includes('PromiseWithResolvers') ? NEEDED_LIB : ''
     writeFileSync(to, lib + text.replace(/^\/\/# sourceMappingURL=.*$/m, ''))

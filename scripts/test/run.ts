@@ -206,7 +206,11 @@ function judge(file: TestFile, end: End, traces: Traces, output: string, seconds
   const all = summaries(output)
   const { total, passed } = all.at(-1) ?? { total: 0, passed: 0 }
   const skipped = [...output.matchAll(/SKIPPED: (.+)/g)].map(([, why]) => why as string)
-  const problems = [...howItEnded(file, end, all.length > 0), ...whatItSaid(all), ...whatItLeft(end, traces)]
+  const problems = [
+    ...exitProblems(file, end, all.length > 0),
+    ...whatItReported(all),
+    ...whatItLeft(end, traces)
+  ]
   if (file.problem !== undefined) problems.push(file.problem)
   const failed = problems.length === 0 ? 0 : Math.max(1, total - passed)
   return {
@@ -220,7 +224,7 @@ function judge(file: TestFile, end: End, traces: Traces, output: string, seconds
   }
 }
 
-function howItEnded(file: TestFile, end: End, summed: boolean): string[] {
+function exitProblems(file: TestFile, end: End, summed: boolean): string[] {
   const open = end.ports.length === 0 ? '' : `; it listens on ${end.ports.join(', ')}`
   if (end.stopped === 'linger' || (end.stopped === 'limit' && summed)) {
     return [`did not end after its last test: something is left open (a server, a timer, a child)${open}`]
@@ -233,7 +237,7 @@ function howItEnded(file: TestFile, end: End, summed: boolean): string[] {
   return end.code === 0 ? [] : [`exited with ${end.code ?? 'nothing: it could not be started'}`]
 }
 
-function whatItSaid(all: { total: number; passed: number; skipped: number }[]): string[] {
+function whatItReported(all: { total: number; passed: number; skipped: number }[]): string[] {
   if (all.length === 0)
     return ['printed no summary: no suite called `.run()`, or it ended before its last test']
   if (all.length > 1) return ['printed two summaries: call every `.run()` before the first `await`']

@@ -36,7 +36,7 @@ export function step(n: number, of: number, text: string): void {
 }
 
 /** Prints a detail of the current step. */
-export function fact(text: string): void {
+export function description(text: string): void {
   line(`     ${text}`)
 }
 
@@ -46,8 +46,8 @@ export function held(text: string): void {
 
 export function failed({ expected, seen }: StepFailed): void {
   line(`   ${paint('red', '✗')} ${paint('red', 'this step failed')}`)
-  fact(`expected: ${expected}`)
-  fact(`seen:     ${seen}`)
+  description(`expected: ${expected}`)
+  description(`seen:     ${seen}`)
 }
 
 let isDrawn = false

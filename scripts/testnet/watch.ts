@@ -6,7 +6,7 @@ import { type ClusterNode, clientOf, targetsOf, until } from '@cairn/cli'
 import type { NodeInfo, NodeStatus } from '@cairn/client'
 
 /** Polling interval in ms, and so the resolution of the reported durations. */
-export const LOOK_EVERY_MS = 250
+export const POLL_EVERY_MS = 250
 /** A node's block count is considered stable once it has not changed for this many ms. */
 const STILL_MS = 1_500
 
@@ -61,7 +61,7 @@ export async function settledUsage(
       last = usage
       return performance.now() - sinceMs >= STILL_MS ? true : undefined
     },
-    { ...limits, everyMs: LOOK_EVERY_MS }
+    { ...limits, everyMs: POLL_EVERY_MS }
   )
   return last
 }

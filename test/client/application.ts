@@ -165,18 +165,18 @@ application(
 )
 
 application('a put with no node listening fails at once, with a hint for programmers', async () => {
-  const asked: string[] = []
+  const requested: string[] = []
   const cairn = createClient({
     urls: ['http://127.0.0.1:9', 'http://127.0.0.1:11'],
     fetch(url) {
-      asked.push(url)
+      requested.push(url)
       return Promise.reject(new TypeError('fetch failed'))
     }
   })
   const error = await failureOf(cairn.put('x'))
   assert.ok(CairnError.is(error, 'UNREACHABLE'))
   assert.match(error.hint ?? '', 'createNode({ home })')
-  assert.is(asked.length, 2, 'each node is asked once')
+  assert.is(requested.length, 2, 'each node is asked once')
 })
 
 application.run()

@@ -73,16 +73,16 @@ client(
     const cairn = clientOf([[url, node]])
     const bytes = randomBytes(9 * MIB + 7)
     const { cid } = await cairn.put(bytes)
-    const asked: string[] = []
+    const requested: string[] = []
     const get = node.get
     node.get = (cid, options) => {
-      asked.push(cid.toString())
+      requested.push(cid.toString())
       return get(cid, options)
     }
     const range = { start: 3 * MIB + 5, end: 4 * MIB + 4 }
     const got = await cairn.get(cid, { range })
     assert.ok(Buffer.from(await got.bytes()).equals(bytes.subarray(range.start, range.end + 1)))
-    assert.is(new Set(asked).size, 3)
+    assert.is(new Set(requested).size, 3)
     const tail = await cairn.get(cid, { range: { start: bytes.length - 3 } })
     assert.equal(await tail.bytes(), bytes.subarray(-3))
     assert.is((await (await cairn.get(cid, { range: { start: 10 ** 9 } })).bytes()).length, 0)
@@ -283,9 +283,9 @@ client(
     assert.is((await failureOf(cairn.pins.rm(cid, { name: 'y & z' }))).code, 'NOT_FOUND')
     await cairn.pins.rm(cid, { name: 'x.txt' })
     assert.is((await failureOf(cairn.pins.rm(cid))).code, 'NOT_FOUND')
-    const told: unknown[] = []
-    await cairn.leave({ onProgress: (left) => told.push(left) })
-    assert.equal(told, [{ blocks: 1, bytes: 1 }])
+    const reported: unknown[] = []
+    await cairn.leave({ onProgress: (left) => reported.push(left) })
+    assert.equal(reported, [{ blocks: 1, bytes: 1 }])
     assert.ok(node.stopped)
     await cairn.stop()
   })
@@ -305,10 +305,10 @@ client(
         if (seen.length === 2) stop.abort(new Error('seen'))
       }
     })()
-    const telling = setInterval(() => {
-      node.tell({ type: 'log', level: 'info', text: 'no', atMs: 1 })
-      node.tell({ type: 'pin', root: cid, removed: false, atMs: 2 })
-      node.tell({ type: 'ref', owner: node.id, name: 'photos', sequence: 1, root: cid, forks: 0, atMs: 3 })
+    const broadcast = setInterval(() => {
+      node.emit({ type: 'log', level: 'info', text: 'no', atMs: 1 })
+      node.emit({ type: 'pin', root: cid, removed: false, atMs: 2 })
+      node.emit({ type: 'ref', owner: node.id, name: 'photos', sequence: 1, root: cid, forks: 0, atMs: 3 })
     }, 20)
     try {
       await reading
@@ -316,7 +316,7 @@ client(
     } catch (error) {
       assert.is((error as Error).message, 'seen')
     } finally {
-      clearInterval(telling)
+      clearInterval(broadcast)
     }
     const roots = seen.map((event) => 'root' in event && `${event.root}`)
     assert.equal([roots, new Set(seen.map(({ type }) => type)).size], [[`${cid}`, `${cid}`], 2])

@@ -34,8 +34,8 @@ copies(
           assert.ok(seen, `${await copiesOf(cid)}, not ${what}`)
         }
         const wanted = Number(what.slice(-1))
-        const told = () => (nodes.every(({ network }) => network.replicas === wanted) ? true : undefined)
-        assert.ok(await until(told, LIMIT), 'a member has not heard of it')
+        const reported = () => (nodes.every(({ network }) => network.replicas === wanted) ? true : undefined)
+        assert.ok(await until(reported, LIMIT), 'a member has not heard of it')
       }
       assert.is(await copiesOf(named.cid), '1 of 1')
 

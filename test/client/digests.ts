@@ -153,15 +153,15 @@ digests(
     const dir = await cairn.putDir(FILES, { name: 'dir/' })
     await cairn.put(FILES[1]?.content as Uint8Array, { name: 'alone', digests: ['md5'] })
     const wanted = await digestsOf([FILES[1]?.content as Uint8Array])
-    const places = async (digest: string) =>
+    const positions = async (digest: string) =>
       (await all(cairn.find(digest))).map(({ path, pin }) => `${pin.name} ${path}`).sort()
-    assert.equal(await places(`md5:${wanted.md5}`), ['alone alone', 'dir/ sub/big'])
+    assert.equal(await positions(`md5:${wanted.md5}`), ['alone alone', 'dir/ sub/big'])
     for (const name of ['sha1', 'sha256', 'sha512'] as const) {
-      assert.equal(await places(`${name}:${wanted[name]}`), ['dir/ sub/big'])
+      assert.equal(await positions(`${name}:${wanted[name]}`), ['dir/ sub/big'])
     }
-    assert.equal(await places(`md5:${'0'.repeat(32)}`), [])
+    assert.equal(await positions(`md5:${'0'.repeat(32)}`), [])
     await cairn.pins.rm(dir.cid)
-    assert.equal(await places(`sha1:${wanted.sha1}`), []) // only pinned content is searched
+    assert.equal(await positions(`sha1:${wanted.sha1}`), []) // only pinned content is searched
   })
 )
 

@@ -22,7 +22,7 @@ interface Site {
   /** Proxies in front of the first three nodes, which advertise the proxies' addresses. */
   holders: BadProxy[]
   /** The proxy in front of the fourth node, which the client is configured with. */
-  given: BadProxy
+  configured: BadProxy
   client(options?: ClientOptions): Client
   /** Reads all stored data once. @throws if any byte differs */
   read(client: Client): Promise<void>
@@ -31,7 +31,8 @@ interface Site {
 }
 
 const NONE: Fault = { type: 'none' }
-const asked = ({ paths }: BadProxy): number => paths.filter((path) => path.startsWith('/v1/blocks')).length
+const requested = ({ paths }: BadProxy): number =>
+  paths.filter((path) => path.startsWith('/v1/blocks')).length
 
 async function withSite(body: (site: Site) => Promise<void>): Promise<void> {
   const net = await openNodes(3)
@@ -62,12 +63,12 @@ async function withSite(body: (site: Site) => Promise<void>): Promise<void> {
           .filter(({ http }) => http !== undefined).length === HOLDERS.length,
       'the fourth knows where the others are'
     )
-    const given = await before(3)
+    const supplied = await before(3)
     const site: Site = {
       net,
       holders,
-      given,
-      client: (options = {}) => createClient({ url: given.url, token: net.at(3).token, ...options }),
+      configured: supplied,
+      client: (options = {}) => createClient({ url: supplied.url, token: net.at(3).token, ...options }),
       async read(client) {
         let at = 0
         for await (const entry of client.getTree(cid)) {
@@ -80,7 +81,7 @@ async function withSite(body: (site: Site) => Promise<void>): Promise<void> {
         assert.is(at, FILES)
       },
       async readStraight(client) {
-        const sum = (): number => holders.reduce((all, holder) => all + asked(holder), 0)
+        const sum = (): number => holders.reduce((all, holder) => all + requested(holder), 0)
         const least = sum() + HOLDERS.length
         await eventually(async () => {
           await site.read(client)
@@ -100,13 +101,13 @@ async function misled({ net, holders, client, read, readStraight }: Site): Promi
   const decoy = await startProxy(second.url, NONE)
   try {
     net.at(0).announceHttp(decoy.url)
-    const told = (): boolean =>
+    const reported = (): boolean =>
       net
         .at(3)
         .peers()
         .some(({ http }) => http === decoy.url)
-    await eventually(async () => told(), 'it is told')
-    const before = asked(first)
+    await eventually(async () => reported(), 'it is told')
+    const before = requested(first)
     const cairn = client()
     await readStraight(cairn)
     await eventually(async () => {
@@ -114,7 +115,7 @@ async function misled({ net, holders, client, read, readStraight }: Site): Promi
       return decoy.paths.includes('/v1/node')
     }, 'it is asked who it is')
     await read(cairn)
-    assert.equal([asked(decoy), asked(first)], [0, before])
+    assert.equal([requested(decoy), requested(first)], [0, before])
   } finally {
     await decoy.close()
   }
@@ -133,7 +134,7 @@ direct('holders that prove their identity are read directly, without a token, un
     await readStraight(on)
     await eventually(async () => {
       await read(on)
-      return holders.every((holder) => asked(holder) > 0)
+      return holders.every((holder) => requested(holder) > 0)
     }, 'each of them is asked')
     assert.is(tokens().length, known)
     await misled(site)
@@ -165,7 +166,7 @@ const FAULTS: Fault[] = [
 ]
 
 direct('reads fall back to other nodes when a holder is corrupt, disconnected, silent or busy', () =>
-  withSite(async ({ holders, given, client, read, readStraight }) => {
+  withSite(async ({ holders, configured, client, read, readStraight }) => {
     const [bad] = holders as [BadProxy]
     for (const fault of FAULTS) {
       bad.fault = NONE
@@ -182,9 +183,9 @@ direct('reads fall back to other nodes when a holder is corrupt, disconnected, s
     const cairn = client()
     await readStraight(cairn)
     for (const holder of holders) holder.fault = { type: 'stall', at: 0 }
-    const before = asked(given)
+    const before = requested(configured)
     await read(cairn)
-    assert.ok(asked(given) > before, 'with all silent, the node that was given is asked')
+    assert.ok(requested(configured) > before, 'with all silent, the node that was given is asked')
   })
 )
 

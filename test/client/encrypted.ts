@@ -27,11 +27,11 @@ encrypted(
     assert.ok(Buffer.from(await (await cairn.get(cid)).bytes()).equals(bytes))
     assert.ok(bad.done > 0)
     const alone = clientOf([[bad.url, one.node]], SECRETS)
-    const said = await (await alone.get(cid)).bytes().then(
+    const output = await (await alone.get(cid)).bytes().then(
       () => 'nothing',
       (error: Error) => error.message
     )
-    assert.match(said, /do not match the hash of block/)
+    assert.match(output, /do not match the hash of block/)
   })
 )
 

@@ -16,8 +16,8 @@ function programOf(example: string): string {
 }
 
 const AsyncFunction = (async () => {}).constructor as new (
-  ...given: string[]
-) => (...given: unknown[]) => Promise<void>
+  ...supplied: string[]
+) => (...supplied: unknown[]) => Promise<void>
 
 examples('every example returns the documented values', async () => {
   const text = await readFile(join(ROOT, 'packages/client/src/api.ts'), 'utf8')

@@ -10,52 +10,52 @@ const fetching = suite('createFetchBlock')
 const MIB = 1024 * 1024
 
 /** Transport faults, and the error that the client must report when no other node is left. */
-const FAULTS: { name: string; fault: () => Fault; code: string; says: RegExp }[] = [
+const FAULTS: { name: string; fault: () => Fault; code: string; message: RegExp }[] = [
   {
     name: 'a flipped bit',
     fault: () => ({ type: 'flip', at: 700_000, towards: 'client' }),
     code: 'BLOCK_CORRUPT',
-    says: /do not match the hash of block/
+    message: /do not match the hash of block/
   },
   {
     name: 'a flipped bit in a CID',
     fault: () => ({ type: 'flip', at: 40, towards: 'client' }),
     code: 'BLOCK_CORRUPT',
-    says: /./
+    message: /./
   },
   {
     name: 'a cut',
     fault: () => ({ type: 'cut', at: 500_000 }),
     code: 'UNREACHABLE',
-    says: /lost the connection/
+    message: /lost the connection/
   },
   {
     name: 'a cut before the first byte',
     fault: () => ({ type: 'cut', at: 0 }),
     code: 'UNREACHABLE',
-    says: /lost the connection|reached/
+    message: /lost the connection|reached/
   },
   {
     name: 'an end that looks whole',
     fault: () => ({ type: 'shorten', at: 500_000 }),
     code: 'BAD_CAR',
-    says: /truncated/
+    message: /truncated/
   },
-  { name: 'silence', fault: () => ({ type: 'stall', at: 500_000 }), code: 'TIMEOUT', says: /no progress/ },
+  { name: 'silence', fault: () => ({ type: 'stall', at: 500_000 }), code: 'TIMEOUT', message: /no progress/ },
   {
     name: 'silence from the start',
     fault: () => ({ type: 'stall', at: 0 }),
     code: 'TIMEOUT',
-    says: /no progress/
+    message: /no progress/
   },
-  { name: 'a drip', fault: () => ({ type: 'drip' }), code: 'TIMEOUT', says: /no progress/ },
-  { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', says: /not a Cairn response/ }
+  { name: 'a drip', fault: () => ({ type: 'drip' }), code: 'TIMEOUT', message: /no progress/ },
+  { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', message: /not a Cairn response/ }
 ]
 
 /** Stall timeout for the cases that do not test stalls: longer than any pause of a busy machine. */
 const NO_STALL_MS = 60_000
 
-for (const { name, fault, code, says } of FAULTS) {
+for (const { name, fault, code, message } of FAULTS) {
   fetching(
     `${name} in transit is detected, and the next node is asked`,
     withWorld(async (world) => {
@@ -92,7 +92,7 @@ for (const { name, fault, code, says } of FAULTS) {
         ['BLOCK_CORRUPT', 'BAD_CAR', 'UNREACHABLE', 'TIMEOUT', 'BAD_MESSAGE', 'BAD_CID'].includes(error.code)
       )
       assert.match(error.message, new RegExp(new URL(bad.url).host))
-      assert.match(error.message, says)
+      assert.match(error.message, message)
     })
   )
 }
@@ -100,12 +100,12 @@ for (const { name, fault, code, says } of FAULTS) {
 fetching('a valid block that was not requested is rejected, and so is an extra block', async () => {
   const [a, b] = [1, 2].map((byte) => ({ cid: cidOf(Uint8Array.of(byte)), bytes: Uint8Array.of(byte) }))
   if (a === undefined || b === undefined) return
-  let asked = 0
+  let requested = 0
   const answering = (blocks: (typeof a)[]) =>
     createClient({
       urls: ['http://one.example', 'http://two.example'],
       fetch: async (url) => {
-        asked++
+        requested++
         const right = url.startsWith('http://two.example') ? [a] : blocks
         const parts: Uint8Array[] = []
         for await (const part of carOf([], right)) parts.push(part)
@@ -113,13 +113,13 @@ fetching('a valid block that was not requested is rejected, and so is an extra b
       }
     })
   assert.equal(await answering([b]).getBlock(a.cid), a.bytes)
-  assert.is(asked, 2)
+  assert.is(requested, 2)
   const more = answering([a, b])
   assert.equal(await more.getBlock(a.cid), a.bytes)
-  assert.is(asked, 3)
+  assert.is(requested, 3)
   await new Promise((resolve) => setTimeout(resolve)) // the response has now been read to the end
   await more.getBlock(a.cid)
-  assert.is(asked, 4)
+  assert.is(requested, 4)
   const wrong = await failureOf(
     createClient({
       url: 'http://one.example',
@@ -252,16 +252,16 @@ fetching(
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
     const { cid } = await cairn.put(randomBytes(80 * MIB))
-    let asked = 0
+    let requested = 0
     const get = node.get
     node.get = (...args) => {
-      asked++
+      requested++
       return get(...args)
     }
     for await (const _ of await cairn.get(cid)) break
     const { body } = await cairn.get(cid)
     await body.cancel()
-    assert.ok(asked <= 80, `${asked} asked for`)
+    assert.ok(requested <= 80, `${requested} asked for`)
   })
 )
 

@@ -61,11 +61,11 @@ function held({ net, serving }: Site): number {
 
 /** Waits until nothing is buffered for several polls, since a cancellation may still be in flight. */
 async function idle(at: Site, limitMs = LIMIT_MS): Promise<void> {
-  let looks = 0
-  await eventually('nothing is held', limitMs, (tell) => {
-    tell(`${held(at)} bytes`)
-    looks = held(at) === 0 ? looks + 1 : 0
-    return looks > 3 || undefined
+  let attempts = 0
+  await eventually('nothing is held', limitMs, (report) => {
+    report(`${held(at)} bytes`)
+    attempts = held(at) === 0 ? attempts + 1 : 0
+    return attempts > 3 || undefined
   })
 }
 
@@ -123,7 +123,7 @@ flow(
     await idle(at)
     const cids = Array.from({ length: FILE_MIB }, (_, i) => `${cidOf(file.subarray(i * MIB, (i + 1) * MIB))}`)
     let most = 0
-    const look = (): number => {
+    const check = (): number => {
       const bytes = held(at)
       most = Math.max(most, bytes)
       return bytes
@@ -132,20 +132,20 @@ flow(
     let seen = -1
     await eventually('it has come to a stop', LIMIT_MS, () => {
       const now = served(at)
-      const stands = look() > 0 && now === seen
+      const stands = check() > 0 && now === seen
       seen = now
       return stands || undefined
     })
     for (let i = 0; i < 40; i++) {
       slow.read(10_000) ?? (await once(slow, 'readable'))
-      look()
+      check()
     }
     const quick = await at.client.put(randomBytes(9 * MIB, 5), BARE)
     assert.is((await (await at.client.get(quick.cid)).bytes()).length, 9 * MIB)
     let bytes = 40 * 10_000
     for await (const piece of slow as AsyncIterable<Uint8Array>) {
       bytes += piece.length
-      look()
+      check()
     }
     assert.ok(bytes > FILE_MIB * MIB, `${bytes} bytes came`)
     assert.ok(most <= 2 * ANSWERING_BYTES + SOCKET_BYTES, `${most} bytes were held`)
@@ -209,12 +209,12 @@ flow(
 
 /** Requests blocks and returns the response unread. */
 async function answerOf(url: string, cids: readonly string[]): Promise<IncomingMessage> {
-  const asked = request(`${url}/v1/blocks`, {
+  const requested = request(`${url}/v1/blocks`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' }
   })
-  asked.end(JSON.stringify({ cids }))
-  const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+  requested.end(JSON.stringify({ cids }))
+  const [answer] = (await once(requested, 'response')) as [IncomingMessage]
   return answer
 }
 

@@ -26,18 +26,18 @@ async function asking(
 }
 
 late('the client receives progress during the work, and then the result', async () => {
-  const heard = Promise.withResolvers<WorkProgress>()
+  const received = Promise.withResolvers<WorkProgress>()
   const node = loneNode()
   node.usage = async ({ onProgress } = {}) => {
     onProgress?.({ names: 2, of: 3 })
-    await heard.promise // finish only after the client has received progress
+    await received.promise // finish only after the client has received progress
     return REPORT
   }
   const use = async (client: ReturnType<typeof createClient>) => assert.equal(await client.usage(), REPORT)
   await asking(node, use, (progress) => {
-    if (progress.names !== undefined) heard.resolve(progress)
+    if (progress.names !== undefined) received.resolve(progress)
   })
-  assert.equal(await heard.promise, { names: 2, of: 3 })
+  assert.equal(await received.promise, { names: 2, of: 3 })
 })
 
 late('an error after progress lines is reported unchanged', async () => {

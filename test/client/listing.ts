@@ -10,8 +10,8 @@ const listing = suite('listing')
 const PINS = 1_000
 
 /** A client of three nodes that have the same pins. Its requests are recorded. */
-async function manyPins(world: World, open: boolean): Promise<{ client: Client; asked: string[] }> {
-  const asked: string[] = []
+async function manyPins(world: World, open: boolean): Promise<{ client: Client; requested: string[] }> {
+  const requested: string[] = []
   const urls: string[] = []
   for (let i = 0; i < 3; i++) {
     const { node, url } = await world.node()
@@ -19,17 +19,17 @@ async function manyPins(world: World, open: boolean): Promise<{ client: Client; 
     urls.push(url)
   }
   const fetch: typeof globalThis.fetch = (input, init) => {
-    asked.push(new URL(String(input)).pathname)
+    requested.push(new URL(String(input)).pathname)
     return globalThis.fetch(input, init)
   }
-  return { client: createClient({ urls, fetch: fetch as (input: string) => Promise<Response> }), asked }
+  return { client: createClient({ urls, fetch: fetch as (input: string) => Promise<Response> }), requested }
 }
 
 function pinMany(node: Lone, open: boolean): void {
   const pins = Array.from({ length: PINS }, (_, i) => {
     const root = cidOf(Uint8Array.of(i >> 8, i & 0xff))
-    const facts = { replicas: 1, blocks: 1, bytes: 2, createdMs: 0, lifetimeMs: 0 }
-    return { root, upload: '', name: `${i}`, ...facts }
+    const attributes = { replicas: 1, blocks: 1, bytes: 2, createdMs: 0, lifetimeMs: 0 }
+    return { root, upload: '', name: `${i}`, ...attributes }
   })
   node.pins = async () => pins
   Object.assign(node.network, { open })
@@ -44,18 +44,18 @@ async function countPins({ pins }: Client): Promise<number> {
 listing(
   'a thousand pins of a private network take one request, whatever the number of nodes',
   withWorld(async (world) => {
-    const { client, asked } = await manyPins(world, false)
+    const { client, requested } = await manyPins(world, false)
     assert.is(await countPins(client), PINS)
-    assert.equal(asked, ['/v1/pins'])
+    assert.equal(requested, ['/v1/pins'])
   })
 )
 
 listing(
   'in an open network, where nodes know only their own pins, all are asked and pins are deduplicated',
   withWorld(async (world) => {
-    const { client, asked } = await manyPins(world, true)
+    const { client, requested } = await manyPins(world, true)
     assert.is(await countPins(client), PINS)
-    assert.equal(asked, ['/v1/pins', '/v1/pins', '/v1/pins'])
+    assert.equal(requested, ['/v1/pins', '/v1/pins', '/v1/pins'])
   })
 )
 

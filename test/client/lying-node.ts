@@ -157,17 +157,17 @@ lying(
     let sequence = 0
     for (const [field, lie] of Object.entries(LIES)) {
       at.liar.lie = drafting((body) => ({ [field]: lie(body) }))
-      const before = at.liar.told
+      const before = at.liar.lies
       if (OF_FIRST.includes(field)) {
         await at.fresh().refs.set(`first-${field}`, one)
         honestly(at, { name: `first-${field}`, sequence: 1, root: one })
-        assert.ok(at.liar.told > before, `${field} of a first`)
+        assert.ok(at.liar.lies > before, `${field} of a first`)
       }
       const root = sequence % 2 === 0 ? one : two
-      const told = at.liar.told
+      const reported = at.liar.lies
       const set = await at.fresh().refs.set('site', root)
       assert.is(set.sequence, ++sequence, field)
-      if (sequence > 1) assert.ok(at.liar.told > told, field)
+      if (sequence > 1) assert.ok(at.liar.lies > reported, field)
       honestly(at, { name: 'site', sequence, root })
       assert.is(`${(await at.honest.refs.get('site', { latest: true })).root}`, root)
     }
@@ -188,18 +188,18 @@ lying(
       })
     const knows = (answers: number): Lie => {
       const draft = drafting(() => ({ electorate: [alone] }))
-      return (asked, answer) => {
-        if (at.liar.told - before >= answers) return undefined
-        if (asked.path !== '/v1/peers') return draft(asked, answer)
+      return (requested, answer) => {
+        if (at.liar.lies - before >= answers) return undefined
+        if (requested.path !== '/v1/peers') return draft(requested, answer)
         return { peers: (answer.peers as Json[]).filter(({ id }) => id === alone) }
       }
     }
-    let before = at.liar.told
+    let before = at.liar.lies
     at.liar.lie = knows(7)
     assert.is((await pair().refs.set('site', two)).sequence, 2)
-    assert.is(at.liar.told - before, 7)
+    assert.is(at.liar.lies - before, 7)
     honestly(at, { name: 'site', sequence: 2, root: two })
-    before = at.liar.told
+    before = at.liar.lies
     at.liar.lie = knows(Number.POSITIVE_INFINITY)
     const error = await pair()
       .refs.set('site', one)
@@ -253,7 +253,7 @@ lying(
       return { type: 'acknowledged', receipts: madeUp(at, hash) }
     }
     const instead = (draft: () => Json): Lie => {
-      return (asked, answer) => (isDraft(asked.path) ? draft() : acknowledges(asked, answer))
+      return (requested, answer) => (isDraft(requested.path) ? draft() : acknowledges(requested, answer))
     }
     const lies: Record<string, Lie> = {
       'votes that nobody cast': acknowledges,
@@ -301,12 +301,12 @@ lying(
     }
     let sequence = 2
     for (const [what, lie] of Object.entries(lies)) {
-      const before = at.liar.told
+      const before = at.liar.lies
       at.liar.lie = lie
       const root = sequence % 2 === 0 ? three : two
       const set = await at.fresh().refs.set('site', root)
       at.liar.lie = () => undefined
-      assert.ok(at.liar.told > before, what)
+      assert.ok(at.liar.lies > before, what)
       const now = await at.honest.refs.get('site', { latest: true })
       assert.equal([now.hash, `${now.root}`], [set.hash, root], what)
       assert.ok(set.sequence > sequence, what)
@@ -323,7 +323,7 @@ lying(
     assert.is(await codeOf(knowing.refs.set('site', one)), 'TOO_FEW_REPLICAS')
     assert.equal(at.signed, [])
     // A record that only the liar received, reported as already committed.
-    const given: Lie = ({ path, body }, answer) => {
+    const supplied: Lie = ({ path, body }, answer) => {
       if (isProposal(path)) proposed = String(body.record)
       if (isProposal(path)) return { type: 'acknowledged', receipts: [] }
       return isDraft(path) && proposed !== ''
@@ -331,7 +331,7 @@ lying(
         : answer
     }
     proposed = ''
-    at.liar.lie = given
+    at.liar.lie = supplied
     const alone = createClient({ url: at.liar.url, token: at.net.at(0).token, key: at.key })
     assert.is(await codeOf(alone.refs.set('site', one)), 'BAD_MESSAGE')
     assert.ok(proposed !== '')
@@ -345,7 +345,7 @@ lying(
     const first = await at.honest.refs.set('site', one)
     const second = await at.honest.refs.set('site', two)
     const lies: Record<string, (ref: Json) => Json> = {
-      'a later sequence on an earlier record': () => ({ ...told(first), sequence: 9 }),
+      'a later sequence on an earlier record': () => ({ ...reported(first), sequence: 9 }),
       'another root': (ref) => ({ ...ref, root: one }),
       'another past': (ref) => ({ ...ref, history: [{ sequence: 1, root: two }] }),
       'other words': (ref) => ({ ...ref, metadata: { promoted: 'yes' } }),
@@ -361,11 +361,11 @@ lying(
         const isRead = method === 'GET' && path.includes('/site') && answer.ref !== undefined
         return isRead ? { ref: lie(answer.ref as Json) } : undefined
       }
-      const before = at.liar.told
+      const before = at.liar.lies
       const { sequence, root, history, metadata, electorate, rivals } = await client.refs.get('site')
       const { root: past } = await client.refs.resolve('site@1')
       at.liar.lie = () => undefined
-      assert.ok(at.liar.told > before, what)
+      assert.ok(at.liar.lies > before, what)
       assert.equal([sequence, `${root}`, `${history[0]?.root}`, `${past}`], [2, two, one, one], what)
       assert.equal([metadata, rivals], [{}, []], what)
       assert.not(
@@ -405,7 +405,7 @@ lying(
   })
 )
 
-function told({
+function reported({
   root,
   history,
   record,

@@ -12,7 +12,7 @@ import { eventually } from '../support/eventually.ts'
 
 const names = suite('network names')
 
-interface Scene {
+interface Context {
   nodes: readonly CairnNode[]
   /** A client that uses only node i. */
   client(i: number): ReturnType<typeof createClient>
@@ -20,7 +20,7 @@ interface Scene {
   clientOfAll(): ReturnType<typeof createClient>
 }
 
-function withThree(body: (scene: Scene) => Promise<void>): () => Promise<void> {
+function withThree(body: (context: Context) => Promise<void>): () => Promise<void> {
   return async () => {
     const all = await openNodes(3)
     const servers = await Promise.all(all.nodes.map((node) => serveNode(node, { onStop: () => {} })))
@@ -91,8 +91,8 @@ names(
     let refused = 0
     /** Imitates an older node, which has the route but rejects this field. */
     const older: typeof fetch = async (input, init) => {
-      const asked = typeof init?.body === 'string' ? (JSON.parse(init.body) as object) : {}
-      if (!('car' in asked)) return fetch(input, init)
+      const requested = typeof init?.body === 'string' ? (JSON.parse(init.body) as object) : {}
+      if (!('car' in requested)) return fetch(input, init)
       refused++
       const error = { code: 'BAD_REQUEST', message: 'Unrecognized key: "car"' }
       return Response.json({ error }, { status: 400 })

@@ -17,13 +17,13 @@ const MIB = 1024 * 1024
 const SECRET = randomBytes(32, 9)
 const buckets = suite('encrypted client buckets')
 
-interface Scene {
+interface Context {
   node: CairnNode
   url: string
   clientOf(options?: ClientOptions): Client
 }
 
-function withNode(work: (scene: Scene) => Promise<void>, secrets?: Uint8Array[]): () => Promise<void> {
+function withNode(work: (context: Context) => Promise<void>, secrets?: Uint8Array[]): () => Promise<void> {
   return async () => {
     const node = await createNode({ home: ':memory:', ...(secrets === undefined ? {} : { secrets }) })
     const { url, close } = await serveNode(node, { onStop: () => {} })
@@ -132,8 +132,8 @@ buckets(
       const object = await node.buckets.get('shared', 'ours')
       assert.is(await textOf(files.get(object?.cid as CID)), 'of a client')
       const { cid, size, md5, release } = await files.put(Readable.from([Buffer.from('of S3')]))
-      const about = { cid, size, etag: toHex(md5), modifiedMs: 0 }
-      await node.buckets.change('shared', [{ key: 'theirs', object: about }])
+      const options = { cid, size, etag: toHex(md5), modifiedMs: 0 }
+      await node.buckets.change('shared', [{ key: 'theirs', object: options }])
       await release()
       await node.client.bucket('shared').put('more', 'of the client inside')
       assert.equal(

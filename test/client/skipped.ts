@@ -23,8 +23,8 @@ skipped(
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
-    const whole = randomBytes(MIB + 5, 7)
-    const good: TreeEntry = { type: 'file', path: ['c'], content: [whole] }
+    const full = randomBytes(MIB + 5, 7)
+    const good: TreeEntry = { type: 'file', path: ['c'], content: [full] }
     const root: TreeEntry = { type: 'directory', path: [] }
     for (const digests of [['md5', 'sha256'] as const, []]) {
       node.calls.length = 0
@@ -33,10 +33,10 @@ skipped(
       const names: string[] = []
       for await (const file of cairn.digests(put.cid)) {
         names.push(file.path.join('/'))
-        if (digests.length > 0) assert.equal(file.digests, await digestsOf([whole], digests))
+        if (digests.length > 0) assert.equal(file.digests, await digestsOf([full], digests))
       }
       assert.equal(names, ['c'])
-      await cairn.putDir([root, failing('a', 100), { ...good, content: [whole] }], { digests })
+      await cairn.putDir([root, failing('a', 100), { ...good, content: [full] }], { digests })
       assert.is(node.calls.at(-1), 'finish', 'nothing of it was sent: the pin takes the claims over')
     }
   })

@@ -50,7 +50,7 @@ export async function runRound(
   const sides = split(order, random)
   const links = network === undefined ? [] : linksCutBy(network, sides)
   const all = order.map((machine) => nodeOn(cluster, machine))
-  const logged = all.map(({ said }) => said.length)
+  const logged = all.map(({ events }) => events.length)
   log(`${network ?? 'no cut'}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}`)
   cluster.hub.drop(links)
   if (network === 'partition') {

@@ -82,7 +82,7 @@ function report({ cluster, workload: { history, failures }, faults, events }: Ru
   write('history', history)
   write('failures', failures)
   write('faults', events)
-  for (const [i, { name, said }] of cluster.processes.entries()) write(`log-${name}-${i}`, said)
+  for (const [i, { name, events }] of cluster.processes.entries()) write(`log-${name}-${i}`, events)
 }
 
 /** The history of one bucket, in which a read returns a value that was overwritten before the read began. */

@@ -64,10 +64,12 @@ packages('the root manifest, which git URLs install, has the same versions as th
   const { dependencies = {}, optionalDependencies = {}, version } = manifestOf('')
   const own = PACKAGES.map((name) => manifestOf(`packages/${name}`))
   for (const [name, wanted] of Object.entries({ ...dependencies, ...optionalDependencies })) {
-    const others = own.flatMap((about) => ({ ...about.dependencies, ...about.devDependencies })[name] ?? [])
+    const others = own.flatMap(
+      (options) => ({ ...options.dependencies, ...options.devDependencies })[name] ?? []
+    )
     assert.equal([...new Set(others)], [wanted], `${name} in package.json`)
   }
-  assert.equal([...new Set(own.map((about) => about.version))], [version], 'version in package.json')
+  assert.equal([...new Set(own.map((options) => options.version))], [version], 'version in package.json')
 })
 
 packages('dependencies of scripts and tests are hoisted to the root', () => {

@@ -21,22 +21,22 @@ const apart = (here: readonly number[], there: readonly number[]) => [
 export function cut(net: Hub, kind: Cut, machines: readonly number[]): () => Promise<void> {
   const [few, rest] = [machines.slice(0, 2), machines.slice(2)]
   const [one, others] = [machines.slice(0, 1), machines.slice(1)]
-  const whole = async (): Promise<void> => net.drop([])
+  const full = async (): Promise<void> => net.drop([])
   switch (kind) {
     case 'halves':
       net.drop(apart(few, rest))
-      return whole
+      return full
     case 'one-way':
       net.drop(between(one, others))
-      return whole
+      return full
     case 'bridge':
       net.drop(apart(few, machines.slice(3)))
-      return whole
+      return full
     case 'flapping':
       return flap(net, apart(few, rest))
     case 'lossy':
       net.drop(apart(one, others).map((rule) => ({ ...rule, percent: LOSSY_PERCENT })))
-      return whole
+      return full
   }
 }
 

@@ -90,10 +90,10 @@ export function keysToHold(
   id: string,
   { keys, n }: { keys: readonly BlockKey[]; n: number }
 ): BlockKey[] {
-  const placed = peers
+  const member = peers
     .filter(({ state }) => state === 'alive' || state === 'suspect')
     .map((peer) => ({ id: peer.id, weight: weightOf(peer.capacity), zone: peer.zone }))
-  return keys.filter((key) => holders(slotOf(key), placed, n).some((holder) => holder === id))
+  return keys.filter((key) => holders(slotOf(key), member, n).some((holder) => holder === id))
 }
 
 /** Opens the store of a stopped node and returns the keys of the blocks that it holds intact. */

@@ -89,18 +89,18 @@ function shell({ folder, cwd }: Sandbox, machine: string, script: string) {
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
     printed += text
   })
-  const ended = new Promise<number | null>((resolve) => child.once('close', resolve))
-  return { child, ended, printed: () => printed }
+  const finished = new Promise<number | null>((resolve) => child.once('close', resolve))
+  return { child, exited: finished, printed: () => printed }
 }
 
 /** Runs a command as in a terminal: variables and the working directory carry over to the next. */
 async function run(sandbox: Sandbox, machine: string, command: string) {
   const where = join(sandbox.folder, 'cwd')
   const exported = join(sandbox.folder, `exported${machine}`)
-  const keep = `export -p | grep -Ev ' (PWD|OLDPWD|SHLVL|HOME|PATH|_)=' > '${exported}'`
+  const retain = `export -p | grep -Ev ' (PWD|OLDPWD|SHLVL|HOME|PATH|_)=' > '${exported}'`
   const script = `set -a; [ -f '${exported}' ] && . '${exported}'\n${typed(sandbox, command)}\ncode=$?`
-  const one = shell(sandbox, machine, `${script}; ${keep}; pwd > '${where}'; exit $code`)
-  const exit = await one.ended
+  const one = shell(sandbox, machine, `${script}; ${retain}; pwd > '${where}'; exit $code`)
+  const exit = await one.exited
   const printed = one.printed()
   sandbox.cwd = (await readFile(where, 'utf8').catch(() => sandbox.cwd)).trim()
   sandbox.cid = /\bbaf[a-z2-7]{50,}/.exec(printed)?.[0] ?? sandbox.cid
@@ -114,15 +114,15 @@ async function stay(sandbox: Sandbox, machine: string, command: string): Promise
   sandbox.running.push({
     async stop() {
       one.child.kill()
-      await one.ended
+      await one.exited
     }
   })
-  const ended = one.ended.then((exit) => assert.unreachable(`it ended with ${exit}: ${one.printed()}`))
+  const finished = one.exited.then((exit) => assert.unreachable(`it ended with ${exit}: ${one.printed()}`))
   const up = new Promise<void>((resolve) => {
     one.child.stdout.on('data', () => one.printed().includes('is up') && resolve())
   })
-  await Promise.race([up, ended])
-  ended.catch(() => {})
+  await Promise.race([up, finished])
+  finished.catch(() => {})
   for (const [title, usual] of USUAL_PORTS) {
     const at = new RegExp(`^ *${title} +http://([\\d.]+:\\d+)`, 'm').exec(one.printed())?.[1]
     if (at !== undefined) sandbox.ports.set(usual, at)

@@ -2,28 +2,28 @@
 import { setTimeout as wait } from 'node:timers/promises'
 
 /** Polling interval. */
-const LOOK_MS = 50
+const POLL_MS = 50
 
 /**
- * Polls until `look` returns a value. The last text passed to `tell` appears in the timeout error.
- * @throws Error on timeout, or whatever `look` throws
+ * Polls until `check` returns a value. The last text passed to `report` appears in the timeout error.
+ * @throws Error on timeout, or whatever `check` throws
  */
 export async function eventually<T>(
   what: string,
   limitMs: number,
-  look: (tell: (seen: string) => void) => Promise<T | undefined> | T | undefined
+  check: (report: (seen: string) => void) => Promise<T | undefined> | T | undefined
 ): Promise<T> {
   const startedMs = performance.now()
   let last = ''
-  const tell = (seen: string): void => {
+  const report = (seen: string): void => {
     last = seen
   }
   for (;;) {
-    const seen = await look(tell)
+    const seen = await check(report)
     if (seen !== undefined) return seen
     if (performance.now() - startedMs >= limitMs) {
       throw new Error(`waited ${limitMs / 1_000} s in vain until ${what}${last === '' ? '' : ` (${last})`}`)
     }
-    await wait(LOOK_MS)
+    await wait(POLL_MS)
   }
 }

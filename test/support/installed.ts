@@ -6,27 +6,27 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { cleanEnv } from '../../packages/cli/test/support/run.ts'
 
-export interface Ended {
+export interface Exit {
   code: number | null
   stdout: string
   stderr: string
 }
 
 /** Runs a program and returns its exit code and output. A non-zero code does not throw. */
-export async function ended(
+export async function finished(
   program: string,
   args: readonly string[],
   options: { cwd: string; env?: NodeJS.ProcessEnv }
-): Promise<Ended> {
+): Promise<Exit> {
   const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
-  const said = { stdout: '', stderr: '' }
+  const output = { stdout: '', stderr: '' }
   for (const name of ['stdout', 'stderr'] as const) {
     child[name].setEncoding('utf8').on('data', (text: string) => {
-      said[name] += text
+      output[name] += text
     })
   }
   const [code] = (await once(child, 'close')) as [number | null]
-  return { code, ...said }
+  return { code, ...output }
 }
 
 /** An environment with the home and cache directories inside `folder`, and optionally another PATH. */
@@ -39,7 +39,7 @@ export function envOf(folder: string, path = process.env.PATH): NodeJS.ProcessEn
 export async function installWithNpm(folder: string, ...tarballs: string[]): Promise<string> {
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--cache', join(folder, 'npm')]
-  const { code, stderr } = await ended('npm', ['install', ...tarballs, ...flags], {
+  const { code, stderr } = await finished('npm', ['install', ...tarballs, ...flags], {
     cwd: folder,
     env: envOf(folder)
   })

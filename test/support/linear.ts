@@ -6,7 +6,7 @@
 export interface Operation {
   kind: 'read' | 'put' | 'delete'
   startedMs: number
-  endedMs: number
+  endMs: number
   /** The ETag that a write required or a read returned; empty for no object. */
   expected: string
   /** The ETag after a write; empty for no object. */
@@ -17,29 +17,31 @@ export interface Operation {
 
 /** A partial order in the search: a bit set of the placed operations, and the resulting ETag. */
 interface Order {
-  placed: bigint
+  linearized: bigint
   etag: string
 }
 
 /** Returns an operation that fits in no order, or undefined if the history is linearizable. */
-export function unexplained(told: readonly Operation[]): Operation | undefined {
-  const all = told.toSorted((a, b) => a.startedMs - b.startedMs)
+export function unexplained(reported: readonly Operation[]): Operation | undefined {
+  const all = reported.toSorted((a, b) => a.startedMs - b.startedMs)
   const known = new Set<string>()
-  const orders: Order[] = [{ placed: 0n, etag: '' }]
+  const orders: Order[] = [{ linearized: 0n, etag: '' }]
   let furthest: { missing: number; next: Operation | undefined } = { missing: Infinity, next: undefined }
   for (let order = orders.pop(); order !== undefined; order = orders.pop()) {
-    const { placed, etag } = order
-    const left = all.flatMap((one, i) => ((placed >> BigInt(i)) & 1n ? [] : [{ one, bit: 1n << BigInt(i) }]))
+    const { linearized, etag } = order
+    const left = all.flatMap((one, i) =>
+      (linearized >> BigInt(i)) & 1n ? [] : [{ one, bit: 1n << BigInt(i) }]
+    )
     const due = left.filter(({ one }) => one.outcome !== 'open')
     if (due.length === 0) return undefined
-    const next = due.reduce((first, each) => (each.one.endedMs < first.one.endedMs ? each : first)).one
+    const next = due.reduce((first, each) => (each.one.endMs < first.one.endMs ? each : first)).one
     if (due.length < furthest.missing) furthest = { missing: due.length, next }
-    const possible = left.filter(({ one }) => one.startedMs <= next.endedMs && after(one, etag) !== undefined)
+    const possible = left.filter(({ one }) => one.startedMs <= next.endMs && after(one, etag) !== undefined)
     // An operation that changes nothing can be placed greedily without losing a solution.
     const still = possible.find(({ one }) => one.kind === 'read' || one.outcome === 'refused')
     for (const { one, bit } of still === undefined ? possible : [still]) {
-      const longer = { placed: placed | bit, etag: after(one, etag) as string }
-      const name = `${longer.placed.toString(36)} ${longer.etag}`
+      const longer = { linearized: linearized | bit, etag: after(one, etag) as string }
+      const name = `${longer.linearized.toString(36)} ${longer.etag}`
       if (!known.has(name)) orders.push(longer)
       known.add(name)
     }

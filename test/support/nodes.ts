@@ -20,13 +20,13 @@ const STOP_MS = 30_000
 /** Deadline for membership to converge. It takes a second or two on an idle machine. */
 export const MEET_MS = 60_000
 /** Lines of a node's output that are kept for failure messages. */
-const SAID_LINES = 400
+const REPORTED_LINES = 400
 const SHOWN_LINES = 15
 
 const MAIN = join(ROOT, 'packages', 'cli', 'src', 'main.ts')
 
 /** A line of a node's `--json` output. */
-export type Said = Record<string, unknown>
+export type NodeOutput = Record<string, unknown>
 
 export interface StartOptions {
   /** An invite or an address. Without one, the node creates a network or rejoins its own. */
@@ -53,13 +53,13 @@ export interface Node {
   readonly pid: number
   readonly options: StartOptions
   /** Its events since startup, oldest first. */
-  readonly said: Said[]
+  readonly events: NodeOutput[]
   /** Resolves with the exit code, or the signal, once the process is gone. */
-  readonly ended: Promise<number | NodeJS.Signals>
+  readonly exited: Promise<number | NodeJS.Signals>
   alive(): boolean
 }
 
-export interface Ended {
+export interface Exit {
   exit: number | NodeJS.Signals
   stdout: string
   stderr: string
@@ -84,7 +84,7 @@ export async function cairn(
     env?: Record<string, string>
     stdin?: string | Uint8Array
   } = {}
-): Promise<Ended> {
+): Promise<Exit> {
   const [program = '', ...rest] = command(args, options)
   const child = spawn(program, rest, { env: cleanEnv(options.env ?? {}) })
   const stdout: Buffer[] = []
@@ -99,10 +99,10 @@ export async function cairn(
 }
 
 /** The last line of `--json` output, which holds the result or the error. */
-export function lastJson(text: string): Said {
+export function lastJson(text: string): NodeOutput {
   const line = text.trimEnd().split('\n').at(-1) ?? ''
   try {
-    return JSON.parse(line) as Said
+    return JSON.parse(line) as NodeOutput
   } catch {
     throw new Error(`not a line of JSON: ${line || '(nothing was said)'}`)
   }
@@ -120,35 +120,47 @@ async function start(home: string, options: StartOptions, started: (child: Child
     stdio: ['ignore', 'pipe', 'pipe']
   })
   started(child)
-  const said: Said[] = []
-  const heard = hear(child, said)
-  const ended = new Promise<number | NodeJS.Signals>((resolve) => {
+  const output: NodeOutput[] = []
+  const received = receive(child, output)
+  const finished = new Promise<number | NodeJS.Signals>((resolve) => {
     child.once('exit', (code, signal) => resolve(code ?? signal ?? 'SIGKILL'))
   })
   let end: number | NodeJS.Signals | undefined
-  ended.then((why) => {
+  finished.then((why) => {
     end = why
   })
   const ready = await eventually(`the node of ${home} answers`, READY_MS, () => {
-    if (end !== undefined) throw new Error(`the node ended by ${end}:\n${lastOf(heard)}`)
-    return said.find(({ event }) => event === 'ready')
+    if (end !== undefined) throw new Error(`the node ended by ${end}:\n${lastOf(received)}`)
+    return output.find(({ event }) => event === 'ready')
   }).catch((error: Error) => {
     child.kill('SIGKILL')
-    throw new Error(`${error.message}\n${lastOf(heard)}`, { cause: error })
+    throw new Error(`${error.message}\n${lastOf(received)}`, { cause: error })
   })
   const token = (await readFile(join(home, 'token'), 'utf8')).trim()
   const { id, name, url, addresses } = ready as { id: string; name: string; url: string; addresses: string[] }
   const pid = child.pid as number
-  return { home, id, name, url, token, addresses, pid, options, said, ended, alive: () => end === undefined }
+  return {
+    home,
+    id,
+    name,
+    url,
+    token,
+    addresses,
+    pid,
+    options,
+    events: output,
+    exited: finished,
+    alive: () => end === undefined
+  }
 }
 
 /** Collects a node's output, as parsed events and as raw lines. */
-function hear({ stdout, stderr }: Child, said: Said[]): string[] {
+function receive({ stdout, stderr }: Child, output: NodeOutput[]): string[] {
   const lines: string[] = []
   const take = (line: string, isJson: boolean): void => {
     lines.push(line)
-    if (lines.length > SAID_LINES) lines.shift()
-    if (isJson) said.push(JSON.parse(line) as Said)
+    if (lines.length > REPORTED_LINES) lines.shift()
+    if (isJson) output.push(JSON.parse(line) as NodeOutput)
   }
   for (const [stream, isJson] of [[stdout, true] as const, [stderr, false] as const]) {
     let rest = ''
@@ -230,36 +242,36 @@ export function clientOf(nodes: readonly Node[], options: ClientOptions = {}): C
 
 /** Waits until each node sees exactly this many nodes alive. */
 export async function met(nodes: readonly Node[], limitMs = MEET_MS): Promise<void> {
-  await eventually(`all ${nodes.length} nodes see ${nodes.length} alive`, limitMs, async (tell) => {
+  await eventually(`all ${nodes.length} nodes see ${nodes.length} alive`, limitMs, async (report) => {
     const seen = await Promise.all(nodes.map(async (node) => (await clientOf([node]).status()).alive))
-    tell(`alive as each sees it: ${seen.join(', ')}`)
+    report(`alive as each sees it: ${seen.join(', ')}`)
     return seen.every((alive) => alive === nodes.length) ? true : undefined
   })
 }
 
 /** Waits until every node reports a healthy network with no under-replicated block. */
 export async function healed(nodes: readonly Node[], limitMs: number): Promise<void> {
-  await eventually('no block is below N copies', limitMs, async (tell) => {
+  await eventually('no block is below N copies', limitMs, async (report) => {
     const seen = await Promise.all(nodes.map((node) => clientOf([node]).status()))
     const below = seen.map(({ byCopies, wanted }) => byCopies.slice(0, wanted).reduce((sum, n) => sum + n, 0))
-    tell(`blocks below N as each sees it: ${below.join(', ')}; ${seen[0]?.reason}`)
+    report(`blocks below N as each sees it: ${below.join(', ')}; ${seen[0]?.reason}`)
     return seen.every(({ verdict }, i) => verdict === 'healthy' && below[i] === 0) ? true : undefined
   })
 }
 
 /** Waits until a node stores at least this many blocks. */
 export async function hasBlocks(node: Node, least: number, limitMs: number): Promise<void> {
-  await eventually(`${node.name} holds its share`, limitMs, async (tell) => {
+  await eventually(`${node.name} holds its share`, limitMs, async (report) => {
     const { usage } = await clientOf([node]).status()
-    tell(`${usage.blocks} of ${least} blocks`)
+    report(`${usage.blocks} of ${least} blocks`)
     return usage.blocks >= least ? true : undefined
   })
 }
 
 /** Lists which observer declared which node dead, optionally from an index in each observer's events. */
 export function buried(observers: readonly Node[], since: readonly number[] = []): string[] {
-  return observers.flatMap(({ name, said }, i) =>
-    said
+  return observers.flatMap(({ name, events }, i) =>
+    events
       .slice(since[i])
       .flatMap((one) => (one.event === 'member' && one.state === 'dead' ? [`${name}: ${one.name}`] : []))
   )
@@ -272,7 +284,7 @@ export function signal(nodes: readonly Node[], name: NodeJS.Signals): void {
 /** Kills the nodes simultaneously, as in a crash. */
 export async function kill(nodes: readonly Node[]): Promise<void> {
   signal(nodes, 'SIGKILL')
-  await Promise.all(nodes.map(({ ended }) => ended))
+  await Promise.all(nodes.map(({ exited }) => exited))
 }
 
 /** Stops the nodes cleanly. @throws Error if one fails to exit cleanly in time */
@@ -280,7 +292,7 @@ export async function stop(nodes: readonly Node[]): Promise<void> {
   signal(nodes, 'SIGTERM')
   await eventually('the nodes stop', STOP_MS, () => (nodes.some((node) => node.alive()) ? undefined : true))
   for (const node of nodes) {
-    const code = await node.ended
+    const code = await node.exited
     if (code !== 0 && code !== 143) throw new Error(`${node.name} stopped with ${code}`)
   }
 }

@@ -61,14 +61,14 @@ function blockOf(kind: string, text: string, line: number): Step[] {
 function scriptOf(text: string, first: number): Step[] {
   const lines = text.replace(/ +#.*$/gm, '').split('\n')
   const steps: Step[] = []
-  for (let i = 0, whole = ''; i < lines.length; i++) {
-    whole += lines[i]
-    if (whole.endsWith('\\')) {
-      whole = whole.slice(0, -1)
+  for (let i = 0, full = ''; i < lines.length; i++) {
+    full += lines[i]
+    if (full.endsWith('\\')) {
+      full = full.slice(0, -1)
       continue
     }
-    if (whole !== '') steps.push(commandAt(first + i, '', whole, undefined))
-    whole = ''
+    if (full !== '') steps.push(commandAt(first + i, '', full, undefined))
+    full = ''
   }
   return steps
 }
@@ -92,8 +92,8 @@ function commandsOf(text: string, first: number): Step[] {
     else steps.at(-1)?.shown.push(line)
   }
   return steps.map(({ line, machine, command, shown }) => {
-    const said = shown.join('\n').trim()
-    return commandAt(line, machine, command, said === '' ? undefined : said)
+    const output = shown.join('\n').trim()
+    return commandAt(line, machine, command, output === '' ? undefined : output)
   })
 }
 

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { run, sweepSpaces } from './netns.ts'
 
-export interface Places {
+export interface SearchLocations {
   /** The isolated outside network, in which nodes can dial each other. */
   outside: string
   router: string
@@ -13,7 +13,10 @@ export interface Places {
  * Creates two namespaces joined by a NAT router. `net` is the /24 prefix of the outside network, where .1 is
  * a node and .2 the router. At home they are 192.168.77.2 and .1.
  */
-export async function withRouter(use: (places: Places) => Promise<void>, net = '198.18.0'): Promise<void> {
+export async function withRouter(
+  use: (positions: SearchLocations) => Promise<void>,
+  net = '198.18.0'
+): Promise<void> {
   const name = (what: string) => `cairn-${process.pid}-${what}`
   const [outside, router, home] = [name('outside'), name('router'), name('home')]
   const all = [outside, router, home]

@@ -9,7 +9,7 @@ export const WITH_S3 = ['--s3', '--s3-port', '0']
 
 export async function s3Of(node: Node): Promise<string> {
   return await eventually(`${node.name} serves S3`, READY_MS, () => {
-    return node.said.find(({ event }) => event === 's3')?.url as string | undefined
+    return node.events.find(({ event }) => event === 's3')?.url as string | undefined
   })
 }
 

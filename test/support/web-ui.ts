@@ -32,8 +32,8 @@ export async function inBrowser(url: string, body: (watched: Watched) => Promise
     const watched: Watched = { page: await context.newPage(), errors: [], requests: [] }
     context.on('request', (request) => watched.requests.push(request.url()))
     watched.page.on('pageerror', ({ message }) => watched.errors.push(message))
-    watched.page.on('console', (said) => {
-      if (/Content Security Policy/.test(said.text())) watched.errors.push(said.text())
+    watched.page.on('console', (output) => {
+      if (/Content Security Policy/.test(output.text())) watched.errors.push(output.text())
     })
     watched.page.on('dialog', (dialog) => {
       watched.errors.push(`unexpected dialog: ${dialog.message()}`)
@@ -48,7 +48,7 @@ export async function inBrowser(url: string, body: (watched: Watched) => Promise
     assert.equal(watched.errors, [])
     const { origin } = new URL(url)
     const foreign = watched.requests.filter(
-      (asked) => !asked.startsWith(origin) && !/^(blob|data):/.test(asked)
+      (requested) => !requested.startsWith(origin) && !/^(blob|data):/.test(requested)
     )
     assert.equal(foreign, [], 'requests to other hosts')
   } finally {
@@ -77,12 +77,12 @@ export async function review(page: Page, name: string): Promise<void> {
 /** Clicks a button that opens one dialog, answers it, and returns its question. False cancels it. */
 export async function answer(page: Page, button: string, reply: string | boolean): Promise<string> {
   page.removeAllListeners('dialog')
-  const asked = page.waitForEvent('dialog').then(async (dialog) => {
+  const requested = page.waitForEvent('dialog').then(async (dialog) => {
     await (reply === false ? dialog.dismiss() : dialog.accept(reply === true ? '' : reply))
     return dialog.message()
   })
   await page.getByRole('button', { name: new RegExp(`^${button}`) }).click()
-  return await asked
+  return await requested
 }
 
 export async function withServedNode(use: (client: Client, node: CairnNode) => Promise<void>): Promise<void> {

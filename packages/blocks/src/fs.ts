@@ -1,5 +1,11 @@
 /** Node-only entry point: conversion between files on disk and block trees. */
-export { diskError, systemCode, systemWords } from './disk/error.ts'
+export {
+  diskError,
+  systemCode,
+  systemErrorText,
+  /** @deprecated Use `systemErrorText`. */
+  systemErrorText as systemWords
+} from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
 export { sameContent } from './disk/resume.ts'

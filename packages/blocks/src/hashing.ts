@@ -1,5 +1,14 @@
 /** Node-only entry point: hashing in worker threads, and shared block buffers. */
-export { ASIDE_BYTES_MIN, type HashName, hashAside, sha256Soon } from './hashing/block-hash.ts'
+export {
+  type HashName,
+  hashOffThread,
+  /** @deprecated Use `hashOffThread`. */
+  hashOffThread as hashAside,
+  OFF_THREAD_BYTES_MIN,
+  /** @deprecated Use `OFF_THREAD_BYTES_MIN`. */
+  OFF_THREAD_BYTES_MIN as ASIDE_BYTES_MIN,
+  sha256Soon
+} from './hashing/block-hash.ts'
 export { blockBuffers, freeNow, isPaged, isShared, paged } from './hashing/buffers.ts'
 export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } from './hashing/checksums.ts'
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'

@@ -2,7 +2,7 @@
 
 export { DEFAULT_DIGESTS } from '#digests'
 export { digest, loadHash } from '#hash'
-export { keepYoung, noteGarbage, setYoung } from '#young'
+export { limitYoungGeneration, recordGarbage, setYoung } from '#young'
 export type * from './api.ts'
 export {
   applyChanges,
@@ -21,13 +21,13 @@ export * from './bucket/lifecycle.ts'
 export { deletionRecords } from './bucket/lost-ranges.ts'
 export {
   checkNotLost,
-  decodeFacts,
+  decodeObjectAttributes,
   EMPTY_FILE,
-  encodeFacts,
-  FACTS_BYTES_MAX,
+  encodeObjectAttributes,
   NO_ETAG,
   NULL_VERSION,
-  type ObjectFacts,
+  OBJECT_ATTRIBUTES_BYTES_MAX,
+  type ObjectAttributes,
   type Retention,
   type StoredObject
 } from './bucket/object.ts'
@@ -104,7 +104,7 @@ export { parseSums } from './digests/checksum-file.ts'
 export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/checksum-line.ts'
 export * from './digests/digests.ts'
 export * from './digests/record.ts'
-export { emptySealedBucket, type SealedChange, sealBucket } from './encryption/bucket.ts'
+export { type EncryptedChange, emptyEncryptedBucket, sealBucket } from './encryption/bucket.ts'
 export { openRequest, sealRequest } from './encryption/bucket-request.ts'
 export {
   accessTo,
@@ -116,10 +116,10 @@ export {
   openPart
 } from './encryption/decrypt-tree.ts'
 export { createSealer, type Sealer, type SealerOptions } from './encryption/encrypt-tree.ts'
-export { joinSealed, sealFile } from './encryption/file.ts'
+export { joinEncrypted, sealFile } from './encryption/file.ts'
 export { keyFor, SECRET_BYTES } from './encryption/keys.ts'
 export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
-export { sealedIn } from './encryption/node.ts'
+export { ciphertextIn } from './encryption/node.ts'
 export { encryptedRoot } from './encryption/root.ts'
 export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'

@@ -89,7 +89,7 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
 
 /** Flags that need every command loaded, wherever they appear. */
 const VERSION = ['--version', '-V']
-const ABOUT_ALL = ['--help', '-h', ...VERSION]
+const GLOBAL_FLAGS = ['--help', '-h', ...VERSION]
 
 /** Loads only the command that the arguments name, or all of them for help and suggestions. */
 export async function buildProgram(program: Program, args: readonly string[]): Promise<Command> {
@@ -109,30 +109,31 @@ export async function buildProgram(program: Program, args: readonly string[]): P
 function nameIn(args: readonly string[], root: Command): string | undefined {
   const [first = ''] = args
   if (args.length === 1 && VERSION.includes(first)) return 'version'
-  return args.some((arg) => ABOUT_ALL.includes(arg)) ? undefined : firstWord(args, root)
+  return args.some((arg) => GLOBAL_FLAGS.includes(arg)) ? undefined : firstPositional(args, root)
 }
 
 /** The first argument that is neither an option nor an option's value. */
-function firstWord(args: readonly string[], { options }: Command): string | undefined {
+function firstPositional(args: readonly string[], { options }: Command): string | undefined {
   const valued = options.flatMap(({ required, long }) => (required && long !== undefined ? [long] : []))
   return args.find((arg, i) => !arg.startsWith('-') && !valued.includes(args[i - 1] ?? ''))
 }
 
 /** The command path for hints, such as `cairn put` or `cairn ref set`. */
 export function commandOf(args: readonly string[], root: Command): string {
-  const word = firstWord(args, root)
-  if (word === undefined) return 'cairn'
-  const next = args[args.indexOf(word) + 1]
-  const below = root.commands.find((one) => one.name() === word)?.commands
-  return ['cairn', word, ...(below?.some((one) => one.name() === next) ? [next] : [])].join(' ')
+  const positional = firstPositional(args, root)
+  if (positional === undefined) return 'cairn'
+  const next = args[args.indexOf(positional) + 1]
+  const below = root.commands.find((one) => one.name() === positional)?.commands
+  return ['cairn', positional, ...(below?.some((one) => one.name() === next) ? [next] : [])].join(' ')
 }
 
 /** Makes `cairn help gett` behave like `cairn gett`: commander's help does not report unknown commands. */
-export function askedOf(args: readonly string[], root: Command): readonly string[] {
+export function helpArgumentsOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.indexOf('help')
-  const word = args[at + 1]
-  if (firstWord(args, root) !== 'help' || word === undefined || word.startsWith('-')) return args
-  return root.commands.some((one) => one.name() === word) ? args : args.toSpliced(at, 1)
+  const positional = args[at + 1]
+  if (firstPositional(args, root) !== 'help' || positional === undefined || positional.startsWith('-'))
+    return args
+  return root.commands.some((one) => one.name() === positional) ? args : args.toSpliced(at, 1)
 }
 
 function globalProgram(): Command {
@@ -186,10 +187,10 @@ export function usageError(error: CommanderError, command: string): CairnError |
   if (error.code === 'commander.help') {
     return new CairnError('BAD_REQUEST', 'a command is missing', { hint: `${command} --help` })
   }
-  const [, message = error.message, meant] =
+  const [, message = error.message, suggestion] =
     /^error: ([\s\S]*?)(?:\n\(Did you mean (?:one of )?(.*)\?\))?$/.exec(error.message) ?? []
   const dashed = /^unknown option '(-[^-].+)'$/.exec(message.trim())?.[1]
-  if (dashed !== undefined && meant === undefined) {
+  if (dashed !== undefined && suggestion === undefined) {
     return new CairnError('BAD_REQUEST', message.trim(), {
       hint: `${command} --help; put a name that starts with a dash last: ${command} ${operand(dashed)}`
     })
@@ -200,15 +201,15 @@ export function usageError(error: CommanderError, command: string): CairnError |
       hint: `give their folder, or one path at a time: ${command} --help`
     })
   }
-  const known = error.code === 'commander.unknownCommand' ? command.replace(wordIn(message), '') : command
-  const equivalent = known === 'cairn' ? COMMAND_HINTS.get(wordIn(message).trim()) : undefined
+  const known = error.code === 'commander.unknownCommand' ? command.replace(quotedIn(message), '') : command
+  const equivalent = known === 'cairn' ? COMMAND_HINTS.get(quotedIn(message).trim()) : undefined
   return new CairnError('BAD_REQUEST', message.trim(), {
-    hint: equivalent ?? (meant === undefined ? `${known} --help` : `did you mean ${meant}?`)
+    hint: equivalent ?? (suggestion === undefined ? `${known} --help` : `did you mean ${suggestion}?`)
   })
 }
 
 /** Extracts ` word` from `unknown command 'word'`, to remove it from the hint. */
-function wordIn(message: string): string {
+function quotedIn(message: string): string {
   return ` ${/'(.*)'/.exec(message)?.[1]}`
 }
 

@@ -15,7 +15,7 @@ interface Contents {
   files: { path: string; bytes: number }[]
 }
 
-function isWhole(folder: string, { files }: Contents): boolean {
+function isIntact(folder: string, { files }: Contents): boolean {
   return files.every(
     ({ path, bytes }) => statSync(join(folder, path), { throwIfNoEntry: false })?.size === bytes
   )
@@ -33,7 +33,7 @@ function unpack(folder: string, contents: Contents): void {
     renameSync(part, folder)
   } catch (error) {
     rmSync(part, { recursive: true, force: true })
-    if (!isWhole(folder, contents)) throw error
+    if (!isIntact(folder, contents)) throw error
   }
 }
 
@@ -43,7 +43,7 @@ function start(): void {
   try {
     if (cache === undefined) throw new Error('no writable cache folder')
     const folder = join(cache, contents.id)
-    if (!isWhole(folder, contents)) unpack(folder, contents)
+    if (!isIntact(folder, contents)) unpack(folder, contents)
     createRequire(join(folder, 'package.json'))('./dist/code/cairn.js')
   } catch (error) {
     process.stderr.write(`error: cairn could not unpack itself: ${(error as Error).message}\n`)

@@ -120,7 +120,7 @@ async function scheduledRun({ folder, url }: Scope): Promise<string> {
   const log: string[] = []
   const add = (text: string) => log.push(text)
   const over = new AbortController()
-  const running = runScheduler({ home, url, out: { note: add, warn: add }, signal: over.signal })
+  const running = runScheduler({ home, url, out: { info: add, warn: add }, signal: over.signal })
   await until(() => /backup b saved|NOT saved/.test(log.join()) || undefined, { limitMs: 60_000 })
   over.abort()
   await running

@@ -17,29 +17,29 @@ backup('a deleted file is restored from an earlier state; the oldest states expi
     const env = { CAIRN_HOME: join(folder, 'home') }
     const photos = join(folder, 'photos')
     const run = async (...args: string[]) => {
-      const ended = await cairn(args, { env })
-      assert.is(ended.exit, 0, `${args.join(' ')}: ${ended.stderr}`)
-      return ended.stdout
+      const finished = await cairn(args, { env })
+      assert.is(finished.exit, 0, `${args.join(' ')}: ${finished.stderr}`)
+      return finished.stdout
     }
-    const keep = () => run('backup', photos, '--name', 'photos', '--keep', '2')
+    const retain = () => run('backup', photos, '--name', 'photos', '--keep', '2')
     const states = async () =>
       jsonLines(await run('--json', 'backup', 'ls', 'photos')).map(({ name }) => name)
     await run('start', '-d', '--port', '0', '--replicas', '1', '--capacity', '100MB')
     try {
       await mkdir(photos)
       await writeFile(join(photos, 'sea.jpg'), 'the sea')
-      await keep()
-      await keep() // nothing has changed
+      await retain()
+      await retain() // nothing has changed
       const [first] = await states()
       assert.equal(await states(), [first])
       await rm(join(photos, 'sea.jpg'))
       await writeFile(join(photos, 'hill.jpg'), 'a hill')
-      await keep()
+      await retain()
       assert.is((await states()).length, 2)
       await run('get', `${first}/sea.jpg`, '-o', join(folder, 'again.jpg'))
       assert.is(await readFile(join(folder, 'again.jpg'), 'utf8'), 'the sea')
       await writeFile(join(photos, 'lake.jpg'), 'a lake')
-      await keep()
+      await retain()
       assert.not((await states()).includes(first))
       assert.is((await states()).length, 2)
       assert.is((await cairn(['backup', 'ls', 'none'], { env })).exit, 4)

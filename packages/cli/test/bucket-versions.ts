@@ -2,7 +2,7 @@
 /** The CLI and the library on buckets with versioning, object lock and a quota, plain and encrypted. */
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setImmediate as nextTick } from 'node:timers/promises'
 import { createClient, type RefState } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -16,7 +16,7 @@ const versions = suite('versioned buckets')
 /** `NAME@TIME` for the present second, once that second is over. */
 async function stateNow(name: string): Promise<string> {
   const now = new Date()
-  while (Math.floor(Date.now() / 1_000) === Math.floor(now.getTime() / 1_000)) await nextTurn()
+  while (Math.floor(Date.now() / 1_000) === Math.floor(now.getTime() / 1_000)) await nextTick()
   return titleAt(name, now.getTime())
 }
 
@@ -126,9 +126,9 @@ versions(
       const secrets = await secretsOf(join(folder, 'home'))()
       const client = createClient({ urls: [{ url, token: node.token }], secrets })
       const must = async (...args: string[]) => {
-        const ended = await cairn(...args)
-        assert.is(ended.exit, 0, `${args}: ${ended.stderr}`)
-        return ended.stdout
+        const finished = await cairn(...args)
+        assert.is(finished.exit, 0, `${args}: ${finished.stderr}`)
+        return finished.stdout
       }
       const refuses = async (reason: string, ...args: string[]) => {
         const { exit, stderr } = await cairn(...args)

@@ -55,8 +55,8 @@ encrypt('every read command works on encrypted data, and reports a missing key',
     assert.is((await cairn('get', 'mine', '-o', back, '--check')).exit, 0)
     assert.equal(await readFile(join(back, 'sub/big')), await readFile(join(tree, 'sub/big')))
 
-    const told = (await scope.node.refs.list()).map(({ name }) => name)
-    assert.is(told.length > 0 && told.some((name) => name.includes('mine')), false, `${told}`)
+    const reported = (await scope.node.refs.list()).map(({ name }) => name)
+    assert.is(reported.length > 0 && reported.some((name) => name.includes('mine')), false, `${reported}`)
     assert.is((await elsewhere(scope, 'cat', 'mine/a.txt')).exit, 4, 'it is not called so there')
     const locked = await elsewhere(scope, 'cat', `${list[0]?.root}/a.txt`)
     assert.is(locked.exit, 8, locked.stderr)
@@ -81,9 +81,9 @@ encrypt(
       assert.is((await cairn('pin', 'add', cid, '--title', 'diary')).exit, 0)
       const changed = await cairn('network', 'set', 'replicas', '2', '--yes')
       assert.match(changed.stdout, '2 names changed', changed.stderr)
-      const told = await node.client.pins.list()
+      const reported = await node.client.pins.list()
       assert.equal(
-        told.map(({ name, replicas }) => [name?.slice(0, 10), replicas]),
+        reported.map(({ name, replicas }) => [name?.slice(0, 10), replicas]),
         [
           ['encrypted:', 2],
           ['encrypted:', 2]
@@ -165,9 +165,9 @@ encrypt('an update reads and sends only changed files, and keeps the rest', asyn
     const bytes = (await node.status()).usage.bytes
     await writeFile(join(tree, 'a.txt'), 'changed')
     const update = await cairn('put', tree, '--encrypt', '--name', 'mine', '--keep', '0', '--json')
-    const told = jsonLines(update.stdout)[0] as { unchanged: { files: number }; size: number }
-    assert.ok(told.unchanged.files >= 1, update.stdout)
-    assert.is(told.size, 2_500_009)
+    const reported = jsonLines(update.stdout)[0] as { unchanged: { files: number }; size: number }
+    assert.ok(reported.unchanged.files >= 1, update.stdout)
+    assert.is(reported.size, 2_500_009)
     assert.ok((await node.status()).usage.bytes - bytes < 20_000, 'the large file is not kept again')
     assert.is((await cairn('gc', '--now')).exit, 0)
     const verified = await cairn('verify', tree, 'mine')
@@ -190,8 +190,8 @@ encrypt('nodes cannot read the titles of an encrypted backup', async () => {
     assert.is(made.exit, 0, made.stderr)
     const states = jsonLines((await cairn('backup', 'ls', 'mine', '--json')).stdout)
     assert.match(String(states[0]?.name), /^mine@/)
-    const told = await elsewhere({ folder, ...scope }, 'ls', '--json')
-    assert.equal([told.exit, told.stdout.includes('mine')], [0, false], told.stdout)
+    const reported = await elsewhere({ folder, ...scope }, 'ls', '--json')
+    assert.equal([reported.exit, reported.stdout.includes('mine')], [0, false], reported.stdout)
     assert.is((await cairn('backup', 'rm', 'mine')).exit, 0)
     assert.is((await cairn('ls', '--json')).stdout, '')
   })

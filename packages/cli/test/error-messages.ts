@@ -22,8 +22,8 @@ words('output on a full disk is one line and exit code 9', async () => {
       stdio: ['ignore', full.fd, 'pipe'],
       env: cleanEnv()
     })
-    const said = ((await child.stderr?.toArray()) ?? []).join('')
-    assert.is(said, 'error: the output could not be written: the disk is full\n')
+    const output = ((await child.stderr?.toArray()) ?? []).join('')
+    assert.is(output, 'error: the output could not be written: the disk is full\n')
     assert.is(child.exitCode ?? (await new Promise((resolve) => child.once('exit', resolve))), 9)
   } finally {
     await full.close()
@@ -49,11 +49,12 @@ words('a node that listens only on loopback is detected as unreachable', () => {
 
 words('a table drops optional columns to fit a terminal, and is complete in a pipe', () => {
   const rows = [['photos', '3', 'b'.repeat(59)]]
-  const show = (room: number | undefined) => fitted(['NAME', 'COPIES', 'CID'], rows, { room, spare: ['CID'] })
+  const show = (capacity: number | undefined) =>
+    fitted(['NAME', 'COPIES', 'CID'], rows, { room: capacity, spare: ['CID'] })
   assert.match(show(undefined), 'b'.repeat(59))
   assert.match(show(40), /photos {2}3 {7}b{20,}…$/)
-  for (const room of [20, 40, 60])
-    for (const line of show(room).split('\n')) assert.ok(width(line) <= room, `${room}: ${line}`)
+  for (const capacity of [20, 40, 60])
+    for (const line of show(capacity).split('\n')) assert.ok(width(line) <= capacity, `${capacity}: ${line}`)
 })
 
 words.run()

@@ -5,9 +5,9 @@ import { width } from '../src/output/format.ts'
 
 const list = suite('listing of names and pins')
 const cid = (char: string) => `bafkrei${char.repeat(52)}`
-const about = { kind: 'pin', bytes: 3e5, replicas: 3, lifetimeMs: 0, createdMs: 0 }
+const options = { kind: 'pin', bytes: 3e5, replicas: 3, lifetimeMs: 0, createdMs: 0 }
 const shown = (...kept: [name: string, root: string][]) =>
-  keptText(kept.map(([name, root]) => ({ ...about, name, root })) as never, 80).split('\n')
+  keptText(kept.map(([name, root]) => ({ ...options, name, root })) as never, 80).split('\n')
 
 list('the list fits a terminal, even if a folder has both a name and a pin', () => {
   for (const line of shown(['photos', cid('a')], ['photos/', cid('a')], ['notes', cid('b')]))

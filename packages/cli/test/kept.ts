@@ -75,8 +75,8 @@ kept('putting the wrong folder twice retains the original for a month', async ()
     const cid = await put(join(folder, 'tree'), '--name', 'photos')
     const wrong = join(folder, 'wrong.txt')
     await writeFile(wrong, 'wrong')
-    const told = await cairn('put', wrong, '--name', 'photos')
-    assert.match(told.stderr, /this replaced most of photos \(2\.5 MB\); .* until \d{4}-.* as photos@1/)
+    const reported = await cairn('put', wrong, '--name', 'photos')
+    assert.match(reported.stderr, /this replaced most of photos \(2\.5 MB\); .* until \d{4}-.* as photos@1/)
     await writeFile(wrong, 'wrong again')
     assert.is((await cairn('put', wrong, '--name', 'photos')).exit, 0)
     assert.match((await cairn('ref', 'log', 'photos')).stdout, new RegExp(` 1 +${cid} +kept until \\d{4}-`))
@@ -135,8 +135,8 @@ kept('rm removes one file or folder from a name and keeps the rest', async () =>
       assert.is((await cairn('rm', `my photos/${missing}`)).exit, 4, missing)
     await node.client.bucket('my photos').put('sub/', '') // as S3 clients mark a folder
     const all = await cairn('rm', 'my photos/sub/', '--json')
-    const [told] = jsonLines(all.stdout)
-    assert.equal([told?.removed, told?.name, told?.objects], ['sub/', 'my photos', 2], all.stderr)
+    const [reported] = jsonLines(all.stdout)
+    assert.equal([reported?.removed, reported?.name, reported?.objects], ['sub/', 'my photos', 2], all.stderr)
     assert.equal(await names(), ['a.txt', 'back\\slash', 'empty'])
     assert.is((await cairn('get', 'my photos', '-o', join(folder, 'back'))).exit, 0)
     assert.equal((await readdir(join(folder, 'back'))).sort(), ['a.txt', 'back\\slash', 'empty'])
@@ -153,7 +153,7 @@ kept('an update that keeps or moves most files does not warn', async () => {
       assert.is(exit, 0, stdout + stderr)
       assert.is(jsonLines(stdout)[0]?.replaced, undefined, stdout)
     }
-    const asked = await cairn(
+    const requested = await cairn(
       'put',
       join(folder, 'tree', 'a.txt'),
       '--name',
@@ -162,7 +162,7 @@ kept('an update that keeps or moves most files does not warn', async () => {
       '0',
       '--json'
     )
-    assert.is(jsonLines(asked.stdout)[0]?.replaced, undefined, 'nothing earlier was asked for')
+    assert.is(jsonLines(requested.stdout)[0]?.replaced, undefined, 'nothing earlier was asked for')
   })
 })
 

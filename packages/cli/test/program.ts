@@ -147,10 +147,10 @@ program('cid skips hidden files by default, and a missing path exits with 4', as
 })
 
 program('the version command and flag both print the version', async () => {
-  for (const asked of ['version', '--version', '-V']) {
-    const { exit, stdout } = await cairn([asked])
-    assert.is(exit, 0, asked)
-    assert.match(stdout, /^cairn \d+\.\d+\.\d+ /, asked)
+  for (const requested of ['version', '--version', '-V']) {
+    const { exit, stdout } = await cairn([requested])
+    assert.is(exit, 0, requested)
+    assert.match(stdout, /^cairn \d+\.\d+\.\d+ /, requested)
   }
 })
 

@@ -112,10 +112,10 @@ strangers('doctor explains why a node is unreachable, and the fix', async () => 
     [{ ...outlook, seen: [seen] }, false, /open TCP port 4001 in the firewall/],
     [{ ...outlook, told: ['/ip4/127.0.0.1/tcp/4001/p2p/x'], seen: [seen] }, false, /--listen 0.0.0.0:4001/]
   ]
-  for (const [told, isReached, advice] of cases) {
-    const said = diagnose(told)
-    assert.is(said.isReached, isReached)
-    assert.match(said.advice.join('\n'), advice)
+  for (const [reported, isReached, advice] of cases) {
+    const output = diagnose(reported)
+    assert.is(output.isReached, isReached)
+    assert.match(output.advice.join('\n'), advice)
   }
   await inScope(async ({ cairn }) => {
     const { exit, stdout } = await cairn('doctor')

@@ -14,7 +14,7 @@ const s3 = suite('s3')
 s3('cairn s3 --temporary prints what clients need, answers S3, and cleans up after itself', async () => {
   const before = await readdir(tmpdir())
   const child = spawn(process.execPath, [COMMAND, 's3', '--temporary', '--json'], { env: cleanEnv() })
-  const ended = once(child, 'exit')
+  const finished = once(child, 'exit')
   try {
     const [line] = (await once(createInterface(child.stdout), 'line')) as [string]
     const { url, region, id, secret } = JSON.parse(line) as Record<string, string>
@@ -27,7 +27,7 @@ s3('cairn s3 --temporary prints what clients need, answers S3, and cleans up aft
   } finally {
     child.kill('SIGTERM') // forwarded by the CLI; a terminal sends SIGINT to both processes
   }
-  await ended
+  await finished
   assert.equal(await readdir(tmpdir()), before, 'nothing is left')
 })
 
@@ -35,10 +35,10 @@ s3('the server ends with its parent process, even if the parent is killed', asyn
   const before = await readdir(tmpdir())
   const start = `child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })`
   const parent = spawn(process.execPath, ['-e', start, COMMAND, 's3', '--temporary'], { env: cleanEnv() })
-  const ended = once(parent, 'close') // fires once no process holds its stdout
+  const finished = once(parent, 'close') // fires once no process holds its stdout
   await once(createInterface(parent.stdout), 'line')
   parent.kill('SIGKILL')
-  await ended
+  await finished
   assert.equal(await readdir(tmpdir()), before, 'nothing is left')
 })
 

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { until } from '../src/local/processes.ts'
 import { EXIT } from '../src/output/failure.ts'
 import { isAlive, readRunning } from '../src/session/home.ts'
-import { COMMAND, cairn, cleanEnv, type Ended, inTempFolder, jsonLines } from './support/run.ts'
+import { COMMAND, cairn, cleanEnv, type Exit, inTempFolder, jsonLines } from './support/run.ts'
 
 const start = suite('start')
 
@@ -17,14 +17,14 @@ interface Started {
   home: string
   /** The node's process id, from its running.json. */
   pid: number
-  ended: Promise<Ended>
+  exited: Promise<Exit>
 }
 
 interface Scope {
   folder: string
   /** Runs `start` or `join` and waits until the node answers. */
   begin(home: string, args: string[], stdin?: string): Promise<Started>
-  run(home: string, ...args: string[]): Promise<Ended>
+  run(home: string, ...args: string[]): Promise<Exit>
 }
 
 /** Data directories in one temporary folder. All their nodes are stopped at the end. */
@@ -39,9 +39,9 @@ async function inScope(use: (scope: Scope) => Promise<void>): Promise<void> {
         const child = spawn(process.execPath, [COMMAND, ...args, '--home', at(home)], { env: cleanEnv() })
         children.push(child)
         child.stdin.end(stdin)
-        const ended = collect(child)
-        let over: Ended | undefined
-        ended.then((result) => {
+        const finished = collect(child)
+        let over: Exit | undefined
+        finished.then((result) => {
           over = result
         })
         const running = await until(
@@ -52,7 +52,7 @@ async function inScope(use: (scope: Scope) => Promise<void>): Promise<void> {
           { limitMs: LIMIT_MS }
         )
         assert.ok(running, `${home} answers`)
-        return { home: at(home), pid: running.pid, ended }
+        return { home: at(home), pid: running.pid, exited: finished }
       }
     }
     try {
@@ -68,7 +68,7 @@ async function inScope(use: (scope: Scope) => Promise<void>): Promise<void> {
 
 const isOver = (child: ChildProcess): boolean => child.exitCode !== null || child.signalCode !== null
 
-function collect(child: ChildProcess): Promise<Ended> {
+function collect(child: ChildProcess): Promise<Exit> {
   let stdout = ''
   let stderr = ''
   child.stdout?.on('data', (chunk) => {
@@ -115,7 +115,7 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     const left = await run('two', 'leave', '--force')
     assert.is(left.exit, 6, left.stderr)
     assert.match(left.stdout, /^second has left, and of \d+ blocks?: \d+ have 1/)
-    assert.is((await two.ended).exit, 0)
+    assert.is((await two.exited).exit, 0)
     assert.not.ok(isAlive(two.pid))
     const known = async () => (await run('one', 'peers', '--json')).stdout.includes('"state":"left"')
     assert.ok(await until(async () => (await known()) || undefined, { limitMs: LIMIT_MS }), 'it is known')
@@ -128,9 +128,9 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     assert.match(last.stderr, /\d+ blocks? would have no copy left/)
     const stopped = await run('one', 'stop')
     assert.is(stopped.exit, 0, stopped.stderr)
-    const ended = await one.ended
-    assert.is(ended.exit, 0, ended.stderr)
-    assert.match(ended.stderr, /second has left/)
+    const finished = await one.exited
+    assert.is(finished.exit, 0, finished.stderr)
+    assert.match(finished.stderr, /second has left/)
     assert.is(await readRunning(one.home), undefined)
   })
 })
@@ -144,15 +144,18 @@ start('secrets are readable only by their owner and are never printed', async ()
     const { secret } = JSON.parse(await readFile(join(one.home, 'network.json'), 'utf8'))
     const token = (await readFile(join(one.home, 'token'), 'utf8')).trim()
     assert.is(typeof secret, 'string')
-    const told = [(await run('one', 'status', '--json')).stdout, (await run('one', 'peers', '--json')).stdout]
+    const reported = [
+      (await run('one', 'status', '--json')).stdout,
+      (await run('one', 'peers', '--json')).stdout
+    ]
     process.kill(one.pid, 'SIGTERM')
-    const ended = await one.ended
-    assert.is(ended.exit, 0, ended.stderr)
-    for (const text of [...told, ended.stdout, ended.stderr]) {
+    const finished = await one.exited
+    assert.is(finished.exit, 0, finished.stderr)
+    for (const text of [...reported, finished.stdout, finished.stderr]) {
       assert.not.match(text, secret)
       assert.not.match(text, token)
     }
-    assert.is(jsonLines(ended.stdout)[0]?.event, 'ready')
+    assert.is(jsonLines(finished.stdout)[0]?.event, 'ready')
   })
 })
 
@@ -171,14 +174,14 @@ start('cairn.toml is used, and flags override it', async () => {
   await inScope(async ({ begin, run, folder }) => {
     const one = await begin('one', ['start', '--port', '0'])
     await run('one', 'stop')
-    await one.ended
+    await one.exited
     await writeFile(join(folder, 'one', 'cairn.toml'), 'name = "from-file"\ncapacity = "2GB"\nport = 0\n')
     const again = await begin('one', ['start', '--name', 'flag'])
     const [status] = jsonLines((await run('one', 'status', '--json')).stdout)
     assert.is(status?.name, 'flag')
     assert.match(JSON.stringify(status), '"capacity":2000000000')
     await run('one', 'stop')
-    assert.is((await again.ended).exit, 0)
+    assert.is((await again.exited).exit, 0)
   })
 })
 
@@ -198,14 +201,14 @@ start('on an external address, reads need the token unless --free-reads is given
   await inScope(async ({ begin, run }) => {
     for (const free of [false, true]) {
       const flags = ['--port', '0', '--host', '127.0.0.2', ...(free ? ['--free-reads'] : [])]
-      const { home, ended } = await begin('one', ['start', ...flags])
+      const { home, exited } = await begin('one', ['start', ...flags])
       const url = (await readRunning(home))?.url ?? ''
       assert.match(url, /^http:\/\/127\.0\.0\.2:/)
       assert.is((await fetch(`${url}/v1/node`)).status, free ? 200 : 401)
       assert.is((await fetch(`${url}/v1/invite`)).status, 401)
       assert.is((await run('one', 'peers')).exit, 0)
       assert.is((await run('one', 'stop')).exit, 0)
-      assert.is((await ended).exit, 0)
+      assert.is((await exited).exit, 0)
     }
     const wrong = await run('one', 'start', '--host', '203.0.113.7')
     assert.match(wrong.stderr, /not an address of this machine/)
@@ -215,11 +218,11 @@ start('on an external address, reads need the token unless --free-reads is given
 start('a restart serves the same, with the same certificate, until that is turned off', async () => {
   await inScope(async ({ begin, run }) => {
     const servedWith = async (flags: string[], check?: (home: string) => Promise<void>) => {
-      const { home, ended } = await begin('one', ['start', ...flags])
+      const { home, exited } = await begin('one', ['start', ...flags])
       const { url, s3, files, tls } = (await readRunning(home)) ?? {}
       await check?.(home)
       assert.is((await run('one', 'stop')).exit, 0)
-      assert.is((await ended).exit, 0)
+      assert.is((await exited).exit, 0)
       return [...[url, s3, files].map((each) => each?.replace(/:\d+$/, '')), tls?.fingerprint]
     }
     const flags = '--port 0 --s3 --s3-port 0 --files 0 --tls --host 0.0.0.0 --hostname nas.test'.split(' ')

@@ -33,8 +33,8 @@ whatif('under-replicated data is reported with its size, fewest copies first', (
 })
 
 whatif('each affected pin and ref is listed with the blocks that it would lose', () => {
-  const told: WhatIf = { network: SAFETY, affected: [AFFECTED], roots: 4 }
-  const text = whatIfText(told)
+  const reported: WhatIf = { network: SAFETY, affected: [AFFECTED], roots: 4 }
+  const text = whatIfText(reported)
   for (const part of [
     SAFETY.reason,
     'of 10 blocks (10.0 kB)',
@@ -43,8 +43,8 @@ whatif('each affected pin and ref is listed with the blocks that it would lose',
   ]) {
     assert.ok(text.includes(part), `${part} in ${text}`)
   }
-  assert.match(whatIfText({ ...told, affected: [] }), 'none of 4 pins and names')
-  assert.match(whatIfText({ ...told, affected: new Array(25).fill(AFFECTED) }), 'and 5 more')
+  assert.match(whatIfText({ ...reported, affected: [] }), 'none of 4 pins and names')
+  assert.match(whatIfText({ ...reported, affected: new Array(25).fill(AFFECTED) }), 'and 5 more')
 })
 
 const PEERS = [
@@ -89,12 +89,12 @@ whatif('the outcome of each loss and the reason for the exit code are given in w
 })
 
 whatif('leave reports the effect of a forced departure, and its ETA', () => {
-  const told = forcedText('a', SAFETY)
-  assert.match(told, 'if no blocks are handed over, then without iron-owl: 1 block')
-  assert.match(told, 'of 10 blocks: 1 has 0')
-  const whole = { ...SAFETY, byCopies: [0, 0, 0, 10] }
-  assert.match(forcedText('a', { ...whole, verdict: 'healthy' }), 'would still have 3 copies')
-  const unsure = { ...whole, verdict: 'under-replicated', reason: 'no answer from salt-elk' } as const
+  const reported = forcedText('a', SAFETY)
+  assert.match(reported, 'if no blocks are handed over, then without iron-owl: 1 block')
+  assert.match(reported, 'of 10 blocks: 1 has 0')
+  const full = { ...SAFETY, byCopies: [0, 0, 0, 10] }
+  assert.match(forcedText('a', { ...full, verdict: 'healthy' }), 'would still have 3 copies')
+  const unsure = { ...full, verdict: 'under-replicated', reason: 'no answer from salt-elk' } as const
   assert.match(forcedText('a', unsure), 'no answer from salt-elk')
   const { progress, eta } = drain()
   assert.is(eta(), '')

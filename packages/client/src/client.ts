@@ -29,7 +29,7 @@ import type { RefKey } from './names/keys.ts'
 import { createPins, keptBy } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
 import { createRefs, isRefWhere } from './names/refs.ts'
-import { retainCurrent, retainingRefs, sparedCounts } from './names/replaced-versions.ts'
+import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
 import { keptBelow } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
@@ -48,7 +48,7 @@ import { type PutDependencies, putCar, putFile, putTree } from './upload/importe
 import { begun } from './upload/put.ts'
 
 /** Polling interval of `waitFor`, ms. */
-const LOOK_MS = 500
+const POLL_MS = 500
 
 /**
  * Creates a client for the HTTP API of one or more nodes. Sends no request until the first call.
@@ -78,7 +78,7 @@ export function createClient(options: ClientOptions): Client {
 }
 
 function postInto(sharedMemory: boolean): Post | undefined {
-  return post && ((url, asked) => post(url, { ...asked, sharedMemory }))
+  return post && ((url, request) => post(url, { ...request, sharedMemory }))
 }
 
 export interface ClientParts {
@@ -109,33 +109,36 @@ function memoizeSuccess<T>(ask: () => Promise<T>): () => Promise<T> {
 
 /** Builds a client over any transport. @param own calls that the transport implements itself */
 export function clientOver(
-  { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: told = UNSAID }: ClientParts,
+  { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: encryptionOptions = UNSAID }: ClientParts,
   own: Partial<Client> = {}
 ): Client {
   /** The name of the last read. The next read is probably part of it, so its mirrors are tried too. */
   let named: string | undefined
-  const fetchBlock: FetchBlock = (cid, asked) => fetchAny(cid, { ref: named, ...asked })
+  const fetchBlock: FetchBlock = (cid, request) => fetchAny(cid, { ref: named, ...request })
   const first = nodes.all[0] as NodeAt
-  const encryption: Encryption = { ...told, isAmongStrangers: memoizeSuccess(() => isPublic(nodes)) }
+  const encryption: Encryption = {
+    ...encryptionOptions,
+    isAmongStrangers: memoizeSuccess(() => isPublic(nodes))
+  }
   const reading = createReading(fetchBlock, encryption.secrets)
 
   const readable = createRefs(nodes, key)
   const refs = withHiddenNames(readable, encryption.secrets)
   const shown = shownWith(encryption.secrets)
   /** Resolves a text that may start with a name to a CID or `CID/path`. */
-  const placeOf = async (where: CID | string, signal?: AbortSignal): Promise<CID | string> => {
+  const locate = async (where: CID | string, signal?: AbortSignal): Promise<CID | string> => {
     if (typeof where !== 'string' || isCidPath(where)) {
       named = undefined
       const written = await writtenAt(rootOf(where), pathOf(where), signal)
       return written === undefined ? where : [rootOf(where), ...written].join('/')
     }
-    const { root, path, key, ref } = await meant(where, signal)
+    const { root, path, key, ref } = await resolve(where, signal)
     named = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
     return [root, ...(key === undefined ? path : [key])].join('/')
   }
   const writtenAt = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
     storedSpelling(root, path, (cid) => reading.fetchBlock(cid, { signal }))
-  const meant = async (where: string, signal: AbortSignal | undefined): Promise<Meant> => {
+  const resolve = async (where: string, signal: AbortSignal | undefined): Promise<Meant> => {
     const found = isCidPath(where)
       ? { root: rootOf(where), path: pathOf(where) }
       : await resolveArgument({ refs, pins }, where, signal)
@@ -144,11 +147,20 @@ export function clientOver(
     return { ...found, path, ...(key === undefined ? {} : { key }) }
   }
   const cidAt = async (where: CID | string, signal?: AbortSignal) =>
-    reading.stored(await placeOf(where, signal), signal)
+    reading.stored(await locate(where, signal), signal)
 
   const pins = createPins(nodes, cidAt, encryption.secrets, reading)
-  const spared = sparedCounts(pins.list)
-  const means: PutDependencies = { nodes, fetchBlock, refs, pins, spared, holdOutMs, encryption, reading }
+  const retainedVersions = replacedCounts(pins.list)
+  const means: PutDependencies = {
+    nodes,
+    fetchBlock,
+    refs,
+    pins,
+    retainedVersions,
+    holdOutMs,
+    encryption,
+    reading
+  }
 
   const recordsOf = (signal: AbortSignal | undefined, root?: CID): Records => ({
     fetchBlock: reading.fetchBlock,
@@ -167,8 +179,8 @@ export function clientOver(
     put: (source, options = {}) => begun(() => putFile(means, source, options)),
     putDir: (entries, options = {}) => begun(() => putTree(means, entries, options)),
     locate: (where, { signal } = {}) => cidAt(where, signal),
-    place: (where, { signal } = {}) => placeOf(where, signal),
-    meant: (where, { signal } = {}) => meant(where, signal),
+    place: (where, { signal } = {}) => locate(where, signal),
+    meant: (where, { signal } = {}) => resolve(where, signal),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reading.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
     done: receiveBuffers.give,
@@ -183,7 +195,7 @@ export function clientOver(
         signal?.throwIfAborted()
         const now = await status(cid, { signal })
         if (hasCopies(now, replicas)) return now
-        await wait(LOOK_MS, signal)
+        await wait(POLL_MS, signal)
       }
     },
     refs: retainingRefs({ ...means, refs }),
@@ -203,7 +215,7 @@ export function clientOver(
     isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reading, parseCid(root), signal),
     spare: (name, now, { signal } = {}) => retainCurrent(means, name, { now, signal }),
     share: async (where, options = {}) =>
-      (await import('./lazy-calls.ts')).share(means, await placeOf(where, options.signal), options),
+      (await import('./lazy-calls.ts')).share(means, await locate(where, options.signal), options),
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
@@ -215,10 +227,10 @@ export function clientOver(
     },
     async link(cid, { signal } = {}) {
       const path = `/v1/content/${await cidAt(cid, signal)}`
-      const said = await nodes.json(first, { method: 'POST', path, signal })
-      return { url: first.url + toText(said, 'path'), untilMs: (said as { untilMs: number }).untilMs }
+      const reply = await nodes.json(first, { method: 'POST', path, signal })
+      return { url: first.url + toText(reply, 'path'), untilMs: (reply as { untilMs: number }).untilMs }
     },
-    ...contentCalls({ nodes, fetchBlock: reading.fetchBlock, placeOf, recordsOf }),
+    ...contentCalls({ nodes, fetchBlock: reading.fetchBlock, locate, recordsOf }),
     ...nodeCalls(nodes, first, shown),
     ...own
   })
@@ -235,28 +247,28 @@ async function statusAt(nodes: Nodes, cid: CID, signal: AbortSignal | undefined)
 interface Contents {
   nodes: Nodes
   fetchBlock: FetchBlock
-  placeOf(where: CID | string, signal?: AbortSignal): Promise<CID | string>
+  locate(where: CID | string, signal?: AbortSignal): Promise<CID | string>
   recordsOf(signal: AbortSignal | undefined, root?: CID): Records
 }
 
-function contentCalls({ nodes, fetchBlock, placeOf, recordsOf }: Contents) {
+function contentCalls({ nodes, fetchBlock, locate: partitionOf, recordsOf }: Contents) {
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   return {
-    get: async (cid, options) => getFile(fetchBlock, await placeOf(cid, options?.signal), options),
+    get: async (cid, options) => getFile(fetchBlock, await partitionOf(cid, options?.signal), options),
     walk: (cid, { signal } = {}) =>
       listOf(async function* () {
-        yield* walkFrom(fetchBlock, await placeOf(cid, signal), signal)
+        yield* walkFrom(fetchBlock, await partitionOf(cid, signal), signal)
       }),
     async *getTree(cid, options = {}) {
-      yield* treeFrom(fetchBlock, await placeOf(cid, options.signal), options)
+      yield* treeFrom(fetchBlock, await partitionOf(cid, options.signal), options)
     },
     ls: (cid, { signal } = {}) =>
       listOf(async function* () {
-        const at = await locate(fetchBlock, await placeOf(cid, signal), signal)
+        const at = await locate(fetchBlock, await partitionOf(cid, signal), signal)
         yield* readDirectory(at, blockOf(signal))
       }),
     async stat(named, { signal } = {}) {
-      const where = await placeOf(named, signal)
+      const where = await partitionOf(named, signal)
       const root = rootOf(where)
       const cid = await locate(fetchBlock, where, signal)
       const { type, size } = await statOf(cid, blockOf(signal))
@@ -268,7 +280,7 @@ function contentCalls({ nodes, fetchBlock, placeOf, recordsOf }: Contents) {
     },
     digests: (named, { signal } = {}) =>
       listOf(async function* () {
-        const where = await placeOf(named, signal)
+        const where = await partitionOf(named, signal)
         const { withDigests } = await import('./lazy-calls.ts')
         const root = rootOf(where)
         yield* withDigests(recordsOf(signal, root), root, walkFrom(fetchBlock, where, signal))
@@ -293,8 +305,8 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
       await nodes.json(first, { method: 'DELETE', path: `/v1/peers/${encodeURIComponent(id)}`, signal })
     },
     async page() {
-      const said = await nodes.json(first, { method: 'POST', path: '/v1/sign-ins' })
-      return first.url + toText(said, 'path')
+      const reply = await nodes.json(first, { method: 'POST', path: '/v1/sign-ins' })
+      return first.url + toText(reply, 'path')
     },
     safetyWithout: async (lose, { signal } = {}) =>
       withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), shown),

@@ -48,18 +48,18 @@ export async function changeCopies(
   const pins = (await client.pins.list({ signal })).filter((pin) => pin.replicas !== replicas)
   const of = refs.length + pins.length
   let done = 0
-  const tell = (): void => onProgress?.({ done, of })
-  tell()
+  const report = (): void => onProgress?.({ done, of })
+  report()
   for (const { name } of refs) {
     await client.refs.set(name, 'same', { replicas, signal })
     done++
-    tell()
+    report()
   }
   for (const { root, name: shown, hiddenAs: name = shown, lifetimeMs } of pins) {
     const as = name === undefined ? {} : { name, hide: false }
     await client.pins.add(root, { replicas, lifetimeMs, ...as, signal })
     done++
-    tell()
+    report()
   }
   const others = all.filter((ref) => !refs.includes(ref)).map(({ owner, name }) => `${owner}/${name}`)
   return { replicas, changed: done, others }

@@ -8,14 +8,14 @@ import type { Nodes } from './nodes/nodes.ts'
 export function lazyMirrors(nodes: Nodes, refs: Refs, by: By): Mirrors {
   const load = async () => (await import('./lazy-calls.ts')).createMirrors(nodes, refs, by)
   return {
-    list: (...given) =>
+    list: (...args) =>
       listOf(async function* () {
-        yield* (await load()).list(...given)
+        yield* (await load()).list(...args)
       }),
-    add: async (...given) => (await load()).add(...given),
-    get: async (...given) => (await load()).get(...given),
-    rm: async (...given) => (await load()).rm(...given),
-    promote: async (...given) => (await load()).promote(...given),
-    waitFor: async (...given) => (await load()).waitFor(...given)
+    add: async (...args) => (await load()).add(...args),
+    get: async (...args) => (await load()).get(...args),
+    rm: async (...args) => (await load()).rm(...args),
+    promote: async (...args) => (await load()).promote(...args),
+    waitFor: async (...args) => (await load()).waitFor(...args)
   }
 }

@@ -198,21 +198,21 @@ function checked(parts: object, calls: Calls<object>, name: string): object {
     if (takes === undefined) return [key, part]
     if (typeof part !== 'function') return [key, checked(part as object, takes as Calls<object>, path)]
     const [position, known] = takes as Takes
-    const call = (...given: unknown[]): unknown => {
-      const error = wrongOption(path, given[position], known)
-      return error === undefined ? part(...given) : failed(error)
+    const call = (...args: unknown[]): unknown => {
+      const error = wrongOption(path, args[position], known)
+      return error === undefined ? part(...args) : failed(error)
     }
     return [key, call]
   })
   return Object.fromEntries(entries)
 }
 
-function wrongOption(call: string, given: unknown, known: Takes[1]): TypeError | undefined {
-  if (given === undefined) return undefined
-  if (typeof given !== 'object' || given === null)
+function wrongOption(call: string, args: unknown, known: Takes[1]): TypeError | undefined {
+  if (args === undefined) return undefined
+  if (typeof args !== 'object' || args === null)
     return new TypeError(`the options of ${call} must be an object`)
   const names = Object.keys(known)
-  const wrong = Object.entries(given).find(([key, value]) => value !== undefined && !names.includes(key))
+  const wrong = Object.entries(args).find(([key, value]) => value !== undefined && !names.includes(key))
   if (wrong === undefined) return undefined
   const near = nearest(wrong[0], names)
   const hint = near === undefined ? `known options are ${names.join(', ')}` : `did you mean ${near}?`

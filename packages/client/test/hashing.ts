@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 
-const aside = suite('hashing')
+const hashing = suite('hashing')
 
 /** Enough blocks to exceed the inline hashing limit. */
 const GOOD = 20
@@ -20,15 +20,15 @@ const PROGRAM = `
   console.log(JSON.stringify({ asked, code }))
 `
 
-aside('without SHA instructions, workers verify blocks and detect corruption', () => {
+hashing('without SHA instructions, workers verify blocks and detect corruption', () => {
   // disables SHA instructions; on other architectures OpenSSL ignores it
   const env = { ...process.env, OPENSSL_ia32cap: ':~0x20000000' }
   const flags = [...process.execArgv, '--input-type=module', '--eval', PROGRAM]
   const { stdout, stderr } = spawnSync(process.execPath, flags, { cwd: import.meta.dirname, env })
   assert.is(`${stderr}`, '')
-  const { asked, code } = JSON.parse(`${stdout}`)
+  const { asked: requested, code } = JSON.parse(`${stdout}`)
   assert.is(code, 'BLOCK_CORRUPT')
-  if (process.arch === 'x64') assert.ok(asked > 0, 'none went to a thread')
+  if (process.arch === 'x64') assert.ok(requested > 0, 'none went to a thread')
 })
 
-aside.run()
+hashing.run()

@@ -18,12 +18,12 @@ async function serve(
   act: (url: string, sockets: Socket[]) => Promise<void>
 ) {
   const sockets: Socket[] = []
-  let asked = 0
+  let requested = 0
   const server = createServer((socket) => {
     sockets.push(socket)
     socket.on('error', () => {})
     socket.on('data', async () => {
-      const answer = answers[asked++] ?? 'close'
+      const answer = answers[requested++] ?? 'close'
       if (answer === 'close') return void socket.end()
       for (const piece of answer) await new Promise((done) => socket.write(piece, 'latin1', done))
     })
@@ -72,10 +72,10 @@ posting('Content-Length, close-delimited and informational responses are parsed'
   const early = 'HTTP/1.1 103 Early Hints\r\nlink: x\r\n\r\nHTTP/1.1 404 No\r\ncontent-length: 4\r\n\r\nnone'
   await serve([[early], ['HTTP/1.1 200 OK\r\n\r\nall', ' of it']], async (url, sockets) => {
     assert.is(await ask(url), '404 none')
-    const whole = ask(url)
+    const full = ask(url)
     while (sockets[0]?.bytesWritten !== early.length + 28) await new Promise((done) => setImmediate(done))
     sockets[0].end()
-    assert.is(await whole, '200 all of it')
+    assert.is(await full, '200 all of it')
   })
 })
 
@@ -83,9 +83,9 @@ posting('a large response of known length is read into one buffer, where its pie
   const body = randomBytes(3_000_000).toString('latin1')
   const answer = `HTTP/1.1 200 OK\r\ncontent-length: ${body.length}\r\n\r\n${body}`
   await serve([[answer], [answer]], async (url, sockets) => {
-    const whole = { headers: {}, body: '{}', signal: new AbortController().signal }
+    const full = { headers: {}, body: '{}', signal: new AbortController().signal }
     for (const sharedMemory of [false, true]) {
-      const posted = await post?.(url, { ...whole, sharedMemory })
+      const posted = await post?.(url, { ...full, sharedMemory })
       const pieces: Uint8Array[] = []
       for await (const piece of posted?.pieces ?? []) pieces.push(piece)
       assert.ok(posted?.lasts)
@@ -186,8 +186,8 @@ posting('an abort closes the connection at once', async () => {
 })
 
 posting('a header cannot contain a line break', async () => {
-  const asked = { headers: { a: 'b\r\nc: d' }, body: '', signal: new AbortController().signal }
-  assert.instance(await failureOf(post?.('http://127.0.0.1:1/', asked) as Promise<unknown>), TypeError)
+  const requested = { headers: { a: 'b\r\nc: d' }, body: '', signal: new AbortController().signal }
+  assert.instance(await failureOf(post?.('http://127.0.0.1:1/', requested) as Promise<unknown>), TypeError)
 })
 
 posting('a request without a body uses GET', async () => {

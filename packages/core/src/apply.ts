@@ -4,18 +4,18 @@
  */
 
 import { restrictRoster } from './admission/roster.ts'
-import { onListed, onListFailed, onLookedUp } from './anti-entropy/listing.ts'
+import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import { invalidateCoverage, onRepaired, onSummaries, reconcileRestart } from './anti-entropy/reconciler.ts'
 import { onAuditListed } from './audits/auditor.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
-import { noteGone, noteStored } from './audits/prover.ts'
+import { recordGone, recordStored } from './audits/prover.ts'
 import { slotOf } from './base/block.ts'
 import { onStoreAnswer } from './base/store-requests.ts'
 import { cancelDeletion, isGcEvent, onGcEvent, onLost } from './gc/gc.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
 import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
-import { placeOf } from './placement/place.ts'
+import { partitionOf } from './placement/partition.ts'
 import { receive } from './receive.ts'
 import { probeSpace } from './refs/inline-support.ts'
 import { onRefEvent } from './refs/refs.ts'
@@ -25,19 +25,19 @@ import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
-import { onFetchEnded, onFetched, unread, unwant, want } from './transfer/fetch.ts'
-import { noteServed } from './transfer/repair-throttle.ts'
-import { cancelPut, onAnswered, onSendEnded, startPut } from './transfer/write.ts'
+import { onFetchEnd, onFetched, unread, unwant, want } from './transfer/fetch.ts'
+import { recordServed } from './transfer/repair-throttle.ts'
+import { cancelPut, onAnswered, onSendEnd, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
-import { refScene, restorePersisted, seatScene, surveyScene, viewOf } from './views.ts'
+import { refContext, restorePersisted, seatContext, surveyContext, viewOf } from './views.ts'
 import { REASON_CHARS_MAX } from './wire.ts'
 
 export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: number): readonly Effect[] {
   const { holders, writes, fetches, reconciler, surveys } = core
   if (isGcEvent(event)) {
     if (event.type === 'gone' || event.type === 'collected')
-      noteGone(core.auditing.holding, event.keys, dataMs)
-    if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.lapses, event.keys)
+      recordGone(core.auditing.holding, event.keys, dataMs)
+    if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.leaseExpiry, event.keys)
     return onGcEvent(core.gc, core, event, dataMs)
   }
   switch (event.type) {
@@ -54,8 +54,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return cancelPut(writes, event.put)
     case 'answered':
       return onAnswered(writes, holders, event, dataMs)
-    case 'send-ended':
-      return onSendEnded(writes, holders, event, dataMs)
+    case 'send-finished':
+      return onSendEnd(writes, holders, event, dataMs)
     case 'want':
       wanted(core, event, dataMs)
       return []
@@ -66,12 +66,12 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return unread(fetches, event.key, dataMs)
     case 'fetched':
       return fetched(core, event, dataMs)
-    case 'fetch-ended':
-      onFetchEnded(fetches, event, dataMs)
+    case 'fetch-finished':
+      onFetchEnd(fetches, event, dataMs)
       return []
     case 'stored':
       cancelDeletion(core.gc, event.keys)
-      noteStored(core.auditing.holding, event.keys)
+      recordStored(core.auditing.holding, event.keys)
       return event.keys.flatMap((key) => unwant(fetches, key))
     case 'summaries':
       onSummaries(reconciler, holders, event.summaries, dataMs)
@@ -87,25 +87,25 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       onListFailed(reconciler.listings, event.token)
       surveys.lookups.open.delete(event.token) // the requester times out
       return []
-    case 'looked-up':
+    case 'lookup-result':
       return [
         ...onStoreAnswer(surveys.lookups, event, undefined),
         ...onAuditStore(core.auditing, event, viewOf(core, dataMs)),
-        ...onLookedUp(reconciler.listings, (id) => reconciler.peers.get(id), event, dataMs)
+        ...onLookupResult(reconciler.listings, (id) => reconciler.peers.get(id), event, dataMs)
       ]
     case 'lost':
       cancelDeletion(core.gc, [event.key])
       onLost(core.gc, event.key)
-      invalidateCoverage(reconciler, placeOf({ slot: slotOf(event.key), replicas: event.replicas }))
+      invalidateCoverage(reconciler, partitionOf({ slot: slotOf(event.key), replicas: event.replicas }))
       repairLost(fetches, holders, event, dataMs)
-      noteGone(core.auditing.holding, [event.key], dataMs)
+      recordGone(core.auditing.holding, [event.key], dataMs)
       recheckMirrors(core.mirrors)
       return []
     case 'reached':
-      if (core.rounds !== undefined) onReached(core.rounds, seatScene(core), event, dataMs)
+      if (core.rounds !== undefined) onReached(core.rounds, seatContext(core), event, dataMs)
       return []
     case 'owned':
-      return core.rounds === undefined ? [] : onOwnedListed(core.rounds, seatScene(core), event, dataMs)
+      return core.rounds === undefined ? [] : onOwnedListed(core.rounds, seatContext(core), event, dataMs)
     case 'remember':
       return membershipStep(
         core.membership,
@@ -120,8 +120,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return membershipStep(core.membership, event, nowMs)
     case 'survey':
     case 'inquire':
-    case 'ask-doomed':
-      return startSurvey(surveys, surveyScene(core, dataMs), event)
+    case 'list-at-risk':
+      return startSurvey(surveys, surveyContext(core, dataMs), event)
     case 'ref-probe':
       return probeSpace(core, dataMs)
     case 'ref-read':
@@ -130,17 +130,17 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-finish':
     case 'ref-space':
     case 'ref-list':
-    case 'ref-kept':
-    case 'ref-tidied':
+    case 'ref-persisted':
+    case 'ref-collected':
     case 'forks-claimed':
     case 'ref-clock':
     case 'ref-forget-nodes':
-      return onRefEvent(core.refs, refScene(core, dataMs), event)
+      return onRefEvent(core.refs, refContext(core, dataMs), event)
     case 'mirror':
     case 'mirror-hold':
     case 'unmirror':
     case 'mirror-fetched':
-    case 'mirror-kept':
+    case 'mirror-persisted':
     case 'mirror-freed':
       return onMirrorEvent(core.mirrors, event, dataMs)
     case 'challenge':
@@ -157,12 +157,14 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
 function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
   served(core, nowMs)
   if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
-  const told = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
-  const living = told.filter((peer) => peer !== core.self && core.holders.standing.get(peer)?.living === true)
+  const advertised = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
+  const online = advertised.filter(
+    (peer) => peer !== core.self && core.holders.standing.get(peer)?.online === true
+  )
   for (const key of keys) {
     const request = { key, replicas, purpose: 'read', notBeforeMs: nowMs } as const
     want(core.fetches, request, nowMs)
-    for (const source of living) want(core.fetches, { ...request, source }, nowMs)
+    for (const source of online) want(core.fetches, { ...request, source }, nowMs)
   }
 }
 
@@ -180,6 +182,6 @@ function fetched(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: num
 
 /** Records a client's read or write: repair yields to it, and audits resume. */
 function served({ fetches, auditing }: Core, nowMs: number): void {
-  noteServed(fetches.throttle, nowMs)
+  recordServed(fetches.throttle, nowMs)
   auditing.audits.servedMs = nowMs
 }

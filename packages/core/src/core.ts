@@ -14,19 +14,19 @@ import {
 } from './anti-entropy/reconciler.ts'
 import { apply } from './apply.ts'
 import { auditDeadline, auditMember, auditTick } from './audits/audits.ts'
-import { noteAsked } from './audits/prover.ts'
+import { recordRequested } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
 import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
-import { isLiving, type Member } from './membership/member.ts'
+import { isOnline, type Member } from './membership/member.ts'
 import { ownMember } from './membership/state.ts'
 import { members, deadline as membershipDeadline, step as membershipStep } from './membership/swim.ts'
 import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
-import { placeMember, vacancyDeadline, vacatePlaces } from './placement/holders.ts'
+import { applyMember, removeExpiredMembers, vacancyDeadline } from './placement/holders.ts'
 import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
-import { livingCarriers } from './refs/table.ts'
+import { onlineCarriers } from './refs/table.ts'
 import { type Missing, mayList, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
 import type { Count } from './safety/replica-count.ts'
@@ -36,7 +36,7 @@ import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/ro
 import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
-import { membersKnown, mirrorScene, refScene, seatScene, viewOf, withSeats } from './views.ts'
+import { membersKnown, mirrorContext, refContext, seatContext, viewOf, withSeats } from './views.ts'
 import { isGossip } from './wire.ts'
 
 /** When the next `tick` is due. */
@@ -53,8 +53,8 @@ function restDeadline(core: Core): number {
     surveysDeadline(core.surveys),
     refsDeadline(core.refs),
     mirrorsDeadline(core.mirrors),
-    core.mirrorDirectory.tellMirrorsAtMs,
-    core.mirrorDirectory.tellReadsAtMs,
+    core.mirrorDirectory.advertiseAtMs,
+    core.mirrorDirectory.reportReadsAtMs,
     auditDeadline(core.auditing),
     core.rounds === undefined ? Number.POSITIVE_INFINITY : roundsDeadline(core.rounds)
   )
@@ -67,15 +67,15 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   const touched = scopeOf(core, event)
   const emit = (more: readonly Effect[]): void => {
     for (const action of more) {
-      if (action.type === 'fetch-blocks') emit(noteAsked(core.auditing.holding, action, dataMs))
+      if (action.type === 'fetch-blocks') emit(recordRequested(core.auditing.holding, action, dataMs))
       if (action.type === 'missing')
         repairMissing(core.fetches, core.holders, withoutExpired(core, action), dataMs)
       else if (action.type === 'differing') onDiffering(core.gc, action.from, action.blocks)
-      else if (action.type === 'mirror-look')
-        emit(onRefEvent(core.refs, refScene(core, dataMs), pollRequest(core.mirrors, action.id)))
-      else if (action.type === 'ref-read-over' && isPoll(action.request))
+      else if (action.type === 'mirror-poll')
+        emit(onRefEvent(core.refs, refContext(core, dataMs), pollRequest(core.mirrors, action.id)))
+      else if (action.type === 'ref-read-finished' && isPoll(action.request))
         onMirrorPolled(core.mirrors, action, dataMs)
-      else actions.push(action.type === 'keep' ? withSeats(core, action, dataMs) : action)
+      else actions.push(action.type === 'persist-members' ? withSeats(core, action, dataMs) : action)
       if (action.type === 'member') emit(memberChanged(core, action.member, dataMs))
       if (action.type === 'forget' && core.rounds !== undefined) forgetMember(core.rounds, action.id)
     }
@@ -86,27 +86,27 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     if (touched === 'comparing' || dataMs >= core.dataDueMs) emit(compareTick(core, dataMs))
     return actions
   }
-  if (core.placed !== ownMember(core.membership)) {
-    core.placed = ownMember(core.membership)
-    placeMember(core.holders, core.placed, dataMs)
-    if (core.refs.roster !== undefined) updateRoster(core.refs.roster, core.placed)
+  if (core.placementRecord !== ownMember(core.membership)) {
+    core.placementRecord = ownMember(core.membership)
+    applyMember(core.holders, core.placementRecord, dataMs)
+    if (core.refs.roster !== undefined) updateRoster(core.refs.roster, core.placementRecord)
   }
   if (core.rounds !== undefined) {
-    const { vouched } = core.rounds.seats
-    const before = vouched.size
-    emit(roundsTick(core.rounds, seatScene(core), dataMs))
-    if (vouched.size > before) emit(membershipStep(core.membership, { type: 'vouched' }, nowMs))
+    const { attested } = core.rounds.seats
+    const before = attested.size
+    emit(roundsTick(core.rounds, seatContext(core), dataMs))
+    if (attested.size > before) emit(membershipStep(core.membership, { type: 'attested' }, nowMs))
   }
-  vacatePlaces(core.holders, dataMs)
+  removeExpiredMembers(core.holders, dataMs)
   emit(writesTick(core.writes, core.holders, dataMs))
   emit(compareTick(core, dataMs))
   emit(gcTick(core.gc, core, dataMs, membersKnown(core, dataMs)))
   emit(fetchTick(core.fetches, core.holders, dataMs))
   emit(answerRecounts(core.surveys, core, dataMs))
   emit(surveysTick(core.surveys, dataMs))
-  emit(refsTick(core.refs, refScene(core, dataMs)))
-  emit(mirrorsTick(core.mirrors, mirrorScene(core, dataMs), dataMs))
-  const carriersOf = (id: string) => livingCarriers(core.refs.table, core.holders, id)
+  emit(refsTick(core.refs, refContext(core, dataMs)))
+  emit(mirrorsTick(core.mirrors, mirrorContext(core, dataMs), dataMs))
+  const carriersOf = (id: string) => onlineCarriers(core.refs.table, core.holders, id)
   emit(
     directoryTick(core.mirrorDirectory, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs })
   )
@@ -119,8 +119,8 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
 
 /** Missing blocks, except those just deleted because their owner's lease expired. */
 function withoutExpired({ rounds }: Core, missing: Missing): Missing {
-  if (rounds === undefined || rounds.lapses.dropped.size === 0) return missing
-  return { ...missing, entries: missing.entries.filter((entry) => !isDropped(rounds.lapses, entry)) }
+  if (rounds === undefined || rounds.leaseExpiry.dropped.size === 0) return missing
+  return { ...missing, entries: missing.entries.filter((entry) => !isDropped(rounds.leaseExpiry, entry)) }
 }
 
 /** Starts an anti-entropy round if one is due, and updates the data deadline. */
@@ -141,7 +141,7 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
   if (isGossip(event.message)) return 'nothing'
   const { type } = event.message
   if (core.auditing.faults.cases.length > 0) return 'all' // any message proves that its sender is alive
-  if (type === 'ref-compare' || type === 'ref-ask') return 'nothing' // read-only: they only reply
+  if (type === 'ref-compare' || type === 'ref-query') return 'nothing' // read-only: they only reply
   const isView = core.reconciler.viewVersion === core.holders.version
   return isView && (type === 'compare' || type === 'agree') ? 'comparing' : 'all'
 }
@@ -162,18 +162,18 @@ function dataTime(core: Core, nowMs: number): number {
 function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[] {
   if (member.id === core.self) return []
   if (core.rounds !== undefined) meetMember(core.rounds, member, dataMs)
-  placeMember(core.holders, member, dataMs)
+  applyMember(core.holders, member, dataMs)
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
-  const audit = auditMember(core.auditing, member.id, isLiving(member.state))
-  if (isLiving(member.state)) {
-    if (core.lives.get(member.id) !== member.incarnation) {
+  const audit = auditMember(core.auditing, member.id, isOnline(member.state))
+  if (isOnline(member.state)) {
+    if (core.incarnations.get(member.id) !== member.incarnation) {
       reconcileRestart(core.reconciler, member.id)
       resetInlinePeer(core.refs, member.id)
     }
-    core.lives.set(member.id, member.incarnation)
+    core.incarnations.set(member.id, member.incarnation)
     return audit
   }
-  core.lives.delete(member.id)
+  core.incarnations.delete(member.id)
   resetInlinePeer(core.refs, member.id)
   reconcileForget(core.reconciler, member.id)
   gcForget(core.gc, member.id)
@@ -216,5 +216,5 @@ export function pendingHandoff(core: Core): Count {
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
 export function isDeleting({ gc, rounds }: Core, key: BlockKey): boolean {
-  return isBeingReleased(gc, key) || rounds?.lapses.going.has(key) === true
+  return isBeingReleased(gc, key) || rounds?.leaseExpiry.going.has(key) === true
 }

@@ -10,7 +10,7 @@ import { ownMember } from './membership/state.ts'
 import { createMembership } from './membership/swim.ts'
 import { createMirrorDirectory } from './mirrors/discovery.ts'
 import { createMirrors } from './mirrors/mirrors.ts'
-import { createHolders, placeMember } from './placement/holders.ts'
+import { applyMember, createHolders } from './placement/holders.ts'
 import { createRefs } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
 import { createSurveys } from './safety/survey.ts'
@@ -33,21 +33,21 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const { network } = options.refs ?? { network: NO_NETWORK }
   const config = configure(options.config)
   const isPublic = options.seats !== undefined
-  const isVouched = (peer: PeerId): boolean => rounds?.seats.vouched.has(peer) === true
-  const membership = createMembership({ ...options, config, isPublic, isVouched }, nowMs)
-  const placed = ownMember(membership)
+  const isAttested = (peer: PeerId): boolean => rounds?.seats.attested.has(peer) === true
+  const membership = createMembership({ ...options, config, isPublic, isVouched: isAttested }, nowMs)
+  const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
   const reachMs = Math.max(REACH_LEAST_MS, REACH_PROBES * config.probeTimeoutMs)
   const rounds = seats && createRounds(seats, { self: id, random, founds, crypto, reachMs }, nowMs)
-  if (founds) membership.keepDueMs = nowMs // otherwise it would have no seat after a restart
-  const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [placed], nowMs))
-  placeMember(holders, placed, nowMs)
+  if (founds) membership.persistDueMs = nowMs // otherwise it would have no seat after a restart
+  const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [ownRecord], nowMs))
+  applyMember(holders, ownRecord, nowMs)
   const reconciler = createReconciler(id, config, crypto.sha256, nowMs)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const hasRoster = !isPublic && options.refs?.shared !== undefined
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
-  if (refs.roster !== undefined) updateRoster(refs.roster, placed)
+  if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   return {
     self: id,
@@ -76,15 +76,15 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     rounds,
     mirrorDirectory: createMirrorDirectory(),
     cachedTally: undefined,
-    placed,
+    placementRecord: ownRecord,
     stalledMs: 0,
     steppedMs: nowMs,
     dataDueMs: Number.NEGATIVE_INFINITY,
     restDueMs: Number.NEGATIVE_INFINITY,
     passVersion: -1,
     bornMs: nowMs,
-    lives: new Map(),
-    asked: new Map(),
-    askedSecond: 0
+    incarnations: new Map(),
+    requestCounts: new Map(),
+    requestSecond: 0
   }
 }

@@ -26,7 +26,7 @@ export { isStillLost, planRevocation, type RevocationPlan } from './admission/ro
 export { recordJoin, revoke } from './admission/rotate.ts'
 export type { KnownClaims, TakeOutcome } from './anti-entropy/claim-sync.ts'
 export type { Listed } from './anti-entropy/messages.ts'
-export type { Asked, AuditRecord } from './audits/auditor.ts'
+export type { AuditRecord, ChallengedRange } from './audits/auditor.ts'
 export type { AuditEvent } from './audits/audits.ts'
 export { isWatched } from './audits/faults.ts'
 export type { AuditAction, Fault, Proven } from './audits/messages.ts'
@@ -49,7 +49,7 @@ export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'
 export { createLru, evictOldest, type Lru, type LruOptions } from './base/lru.ts'
 export * from './base/merkle.ts'
-export { type Given, given } from './base/omit-undefined.ts'
+export { omitUndefined, type WithoutUndefined } from './base/omit-undefined.ts'
 export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
 export { type Runtime, type Suspension, sleep, startTask, suspend, type Task } from './base/task.ts'
@@ -96,14 +96,14 @@ export {
 export { createCore } from './create.ts'
 export * from './deprecated.ts'
 export type { Copy } from './gc/release.ts'
-export type { EndedCopy } from './gc/tombstones.ts'
+export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
 export * from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER } from './membership/reachability.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
-export { factsStatement, hasSigned, signFacts } from './membership/signed-facts.ts'
-export type { KeptMember, Looking, Membership, MembershipAction } from './membership/state.ts'
+export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'
+export type { DiscoveryMode, KeptMember, Membership, MembershipAction } from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
 export {
@@ -120,15 +120,15 @@ export {
 } from './mirrors/mirrors.ts'
 export {
   actingHolders,
+  applyMember,
   createHolders,
   type Holders,
   isUncounted,
-  placeMember,
-  seatMembers,
-  vacatePlaces
+  removeExpiredMembers,
+  seatMembers
 } from './placement/holders.ts'
 export * from './placement/placement.ts'
-export { type PlacedMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
+export { type PlacementMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
@@ -163,9 +163,9 @@ export {
   type Holding,
   isDamaged,
   keptTrees,
+  LOGGED_ROOTS_MAX,
+  type LoggedRoot,
   type NameClaimer,
-  NOTED_ROOTS_MAX,
-  type NotedRoot,
   type TreeClaims,
   toGiveUp,
   toHold,
@@ -174,7 +174,7 @@ export {
   toReplace
 } from './refs/rules/claims.ts'
 export type { Draft, RefWant } from './refs/rules/draft.ts'
-export { doubtOf, isPlaced } from './refs/rules/draft-check.ts'
+export { doubtOf, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export { isFinal } from './refs/rules/finality.ts'
@@ -198,20 +198,20 @@ export {
   PIN_CLAIM_KEYS,
   type PinNow,
   sameClaims,
-  UPLOAD_ENDED,
-  UPLOAD_LIVE
+  UPLOAD_LIVE,
+  UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
 export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
 export {
   BUCKET_CREATED,
-  isSpared,
-  isToSpare,
-  SPARED_MS,
-  sparedLabel,
-  sparedName,
-  wantsNothingSpared
+  declinesRetention,
+  isReplacedVersion,
+  REPLACED_RETENTION_MS,
+  replacedVersionLabel,
+  replacedVersionName,
+  shouldRetainReplaced
 } from './refs/rules/replaced-versions.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
 export {
@@ -232,7 +232,7 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export { checkRefState, isStoredBy, joinStates, livingSlotCarriers, recordsInState } from './refs/table.ts'
+export { checkRefState, isStoredBy, joinStates, onlineSlotCarriers, recordsInState } from './refs/table.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
 export { isConfirmedProblem, type RefProblem, refProblems } from './safety/quorums.ts'
@@ -242,18 +242,18 @@ export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
-export { chargeOf, overQuota, type QuotaScene, quotaOf } from './seats/quota.ts'
+export { chargeOf, overQuota, type QuotaContext, quotaOf } from './seats/quota.ts'
 export { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from './seats/rules.ts'
 export {
+  type Attestation,
+  buildVoucher,
   candidates,
   createSeats,
   endRound,
   forget,
-  hearVouchers,
   meet,
-  type Seats,
-  type Vouched,
-  vouchFor
+  receiveVouchers,
+  type Seats
 } from './seats/seats.ts'
 export { seatingOf } from './seats/weights.ts'
 export {

@@ -5,11 +5,11 @@
 
 import { onCompareMessage } from './anti-entropy/reconciler.ts'
 import { onAuditMessage } from './audits/audits.ts'
-import { faultsHeard } from './audits/faults.ts'
+import { recordMessageFrom } from './audits/faults.ts'
 import type { PeerId } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { onGcMessage } from './gc/gc.ts'
-import { isLiving } from './membership/member.ts'
+import { isOnline } from './membership/member.ts'
 import { ownMember } from './membership/state.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { onDirectoryMessage, shareDirectory } from './mirrors/discovery.ts'
@@ -20,7 +20,7 @@ import { onScrubMessage } from './safety/scrub.ts'
 import { onSurveyMessage, type SurveyAction, type SurveyMessage } from './safety/survey.ts'
 import { onSeatMessage } from './seats/receive.ts'
 import type { Core, CoreEvent, Effect } from './types.ts'
-import { refScene, surveyScene, viewOf } from './views.ts'
+import { refContext, surveyContext, viewOf } from './views.ts'
 import {
   isAudit,
   isCompare,
@@ -41,7 +41,7 @@ export function receive(
   nowMs: number,
   dataMs: number
 ): readonly Effect[] {
-  faultsHeard(core.auditing.faults, from, dataMs)
+  recordMessageFrom(core.auditing.faults, from, dataMs)
   if (isGossip(message)) {
     return membershipStep(core.membership, { type: 'message', from, message }, nowMs)
   }
@@ -54,10 +54,10 @@ export function receive(
     return []
   }
   if (isRef(message)) {
-    const answers = onRefMessage(core.refs, refScene(core, dataMs), from, message)
-    if (message.type !== 'ref-ask') return answers
-    const asked = { ref: message.id, self: core.self, to: from }
-    return [...shareDirectory(core.mirrorDirectory, core.mirrors, asked, dataMs), ...answers]
+    const answers = onRefMessage(core.refs, refContext(core, dataMs), from, message)
+    if (message.type !== 'ref-query') return answers
+    const request = { ref: message.id, self: core.self, to: from }
+    return [...shareDirectory(core.mirrorDirectory, core.mirrors, request, dataMs), ...answers]
   }
   if (message.type === 'bad-copy') {
     return [{ type: 'check-copy', key: message.key, from, reason: message.reason }]
@@ -80,34 +80,34 @@ const RATE_LIMITED: readonly Message['type'][] = [
     'bad-copy',
     'release',
     'more-claims',
-    'ended',
-    'ended-many'
+    'gc-query',
+    'gc-query-batch'
   ] as const),
   ...([
     'ref-list',
-    'ref-over',
+    'ref-expiry-poll',
     'ask-hold',
     'challenge',
     'witness',
     'accuse',
-    'ask-scrub',
-    'ask-doomed',
+    'scrub-request',
+    'list-at-risk',
     'vouchers',
     'reports',
     'ask-seats',
-    'lapsed'
+    'leases-expired'
   ] as const)
 ]
 
 function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): boolean {
   const member = core.membership.table.known.get(from)?.member
-  if (from === core.self || member === undefined || !isLiving(member.state)) return false
+  if (from === core.self || member === undefined || !isOnline(member.state)) return false
   if (!RATE_LIMITED.includes(type)) return true
   const second = Math.floor(nowMs / 1_000)
-  if (second !== core.askedSecond) core.asked.clear()
-  core.askedSecond = second
-  const count = (core.asked.get(from) ?? 0) + 1
-  core.asked.set(from, count)
+  if (second !== core.requestSecond) core.requestCounts.clear()
+  core.requestSecond = second
+  const count = (core.requestCounts.get(from) ?? 0) + 1
+  core.requestCounts.set(from, count)
   return count <= LIMITS.questionsPerSecond
 }
 
@@ -122,5 +122,5 @@ function surveyed(
 ): SurveyAction[] {
   const isStaying = ownMember(core.membership).state === 'alive'
   if (message.type === 'inquiry' && message.keys.length === 0 && !isStaying) return []
-  return onSurveyMessage(core.surveys, surveyScene(core, nowMs), from, message)
+  return onSurveyMessage(core.surveys, surveyContext(core, nowMs), from, message)
 }

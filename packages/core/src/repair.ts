@@ -12,7 +12,7 @@ import type { Listed } from './anti-entropy/messages.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
-import { type Fetches, hasRepairRoom, want } from './transfer/fetch.ts'
+import { type Fetches, hasRepairCapacity, want } from './transfer/fetch.ts'
 import { isBusy } from './transfer/repair-throttle.ts'
 
 /** Blocks that another member has and that are missing here. */
@@ -32,7 +32,7 @@ const BACKLOG_BLOCKS = 1_024
 
 /** Whether the repair queue has space for all keys that listings from this member may return. */
 export function mayList(fetches: Fetches, from: PeerId): boolean {
-  return hasRepairRoom(fetches, from, LIMITS.keysExpected)
+  return hasRepairCapacity(fetches, from, LIMITS.keysExpected)
 }
 
 /** Queues repairs of missing blocks that this member must hold. A full member fetches nothing. */
@@ -65,5 +65,5 @@ function isBacklog({ wants, throttle }: Fetches, { entries }: Missing, nowMs: nu
 
 /** Whether a holder of the slot is dead. A missing block is then unlikely to be a write still in flight. */
 function isUrgent({ placement, standing }: Holders, slot: number, replicas: number): boolean {
-  return placement.order(slot, replicas).some((id) => !standing.get(id)?.living)
+  return placement.order(slot, replicas).some((id) => !standing.get(id)?.online)
 }

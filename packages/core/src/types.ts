@@ -43,7 +43,7 @@ export type CoreEvent =
       transfer: number
       items: readonly { key: BlockKey; outcome: SendOutcome; reason?: string }[]
     }
-  | { type: 'send-ended'; transfer: number; reason: string }
+  | { type: 'send-finished'; transfer: number; reason: string }
   /** A request to read blocks that are not stored locally. `ref`: the ref that points to them. */
   | { type: 'want'; keys: readonly BlockKey[]; replicas: number; ref?: string }
   /** Cancels the read of a block. */
@@ -51,7 +51,7 @@ export type CoreEvent =
   /** This node is serving a client. Need not be sent for every request. */
   | { type: 'served' }
   | { type: 'fetched'; transfer: number; key: BlockKey; outcome: FetchOutcome; reason?: string }
-  | { type: 'fetch-ended'; transfer: number; reason: string | undefined }
+  | { type: 'fetch-finished'; transfer: number; reason: string | undefined }
   /** These blocks are now durable locally, from any source. */
   | { type: 'stored'; keys: readonly BlockKey[] }
   | { type: 'summaries'; summaries: readonly SlotSummary[] }
@@ -59,7 +59,7 @@ export type CoreEvent =
   | { type: 'list-failed'; token: number }
   /** The store's listings of the requested slots, in request order. */
   | { type: 'listed'; token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] }
-  | { type: 'looked-up'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
+  | { type: 'lookup-result'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
   /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }
   | SurveyEvent
@@ -76,7 +76,7 @@ export type CoreAction =
   | Exclude<
       | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | GcAction)
       | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction),
-      { type: 'send' } | { type: 'mirror-look' } | { type: 'missing' } | { type: 'differing' }
+      { type: 'send' } | { type: 'mirror-poll' } | { type: 'missing' } | { type: 'differing' }
     >
 
 export interface CoreOptions extends Omit<MembershipOptions, 'config' | 'isPublic' | 'isVouched'> {
@@ -112,7 +112,7 @@ export interface Core {
   /** Cached replication report, if it showed under-replication, and the placement version it is for. */
   cachedTally: { tally: Tally; atMs: number; view: number } | undefined
   /** The local member's record as last applied to placement. */
-  placed: Member
+  placementRecord: Member
   /** This node's total stall time, ms, which is not counted against other members. */
   stalledMs: number
   /** When this run began. */
@@ -126,10 +126,10 @@ export interface Core {
   /** The placement version at the last full pass over the data modules. */
   passVersion: number
   /** The incarnation of each live member. A change means that it may have restarted. */
-  readonly lives: Map<PeerId, number>
+  readonly incarnations: Map<PeerId, number>
   /** Requests received from each member in the current second. */
-  readonly asked: Map<PeerId, number>
-  askedSecond: number
+  readonly requestCounts: Map<PeerId, number>
+  requestSecond: number
 }
 
 /** A module's output. `core.ts` routes the effects that are meant for other modules. */

@@ -1,37 +1,37 @@
 /** Read-only views that each core module gets of the others, so that modules need not import each other. */
 
 import type { PeerId } from './base/block.ts'
-import { isLiving } from './membership/member.ts'
+import { isOnline } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
-import type { MirrorScene } from './mirrors/mirrors.ts'
-import { livingMembers } from './placement/holders.ts'
+import type { MirrorContext } from './mirrors/mirrors.ts'
+import { onlineMembers } from './placement/holders.ts'
 import { hasFeature } from './refs/features.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
-import type { RefScene } from './refs/state.ts'
+import type { RefContext } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
-import { atRiskPlaces, type Tally, tally } from './safety/replica-count.ts'
-import type { SurveyScene } from './safety/survey.ts'
+import { atRiskPartitions, type Tally, tally } from './safety/replica-count.ts'
+import type { SurveyContext } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
 import { keptSeats, restoreSeats } from './seats/receive.ts'
 import { ownLeaseMs } from './seats/rounds.ts'
-import type { SeatScene } from './seats/state.ts'
+import type { SeatContext } from './seats/state.ts'
 import type { Core, CoreAction, CoreEvent } from './types.ts'
 
 /** How long a starting node waits for members known only by address, ms: the duration of a join. */
 const JOIN_WAIT_MS = 30_000
 
 /** The view for ref consensus. */
-export function refScene({ holders, membership, bornMs }: Core, nowMs: number): RefScene {
+export function refContext({ holders, membership, bornMs }: Core, nowMs: number): RefContext {
   const young = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
   return {
     holders,
     nowMs,
     young,
     supports: (peer, feature) => hasFeature(membership.table.known.get(peer)?.member.version ?? '', feature),
-    apart: young && livingMembers(holders).every((id) => id === membership.self)
+    apart: young && onlineMembers(holders).every((id) => id === membership.self)
   }
 }
 
@@ -40,12 +40,12 @@ export function refScene({ holders, membership, bornMs }: Core, nowMs: number): 
  * for members known only by address.
  */
 export function membersKnown(core: Core, nowMs: number): number {
-  const { living, dead } = core.membership.table
-  return refScene(core, nowMs).young ? Number.POSITIVE_INFINITY : living.length + dead.length
+  const { online, dead } = core.membership.table
+  return refContext(core, nowMs).young ? Number.POSITIVE_INFINITY : online.length + dead.length
 }
 
 /** The view for mirrors. */
-export function mirrorScene({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorScene {
+export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorContext {
   return {
     bestOf: (id) => knownRef(refs.table, id)?.entry.best?.record,
     isWorth: (id, isOne) => isWorthMirroring(mirrorDirectory, { ref: id, self, isOne }, nowMs)
@@ -54,11 +54,11 @@ export function mirrorScene({ refs, mirrorDirectory, self }: Core, nowMs: number
 
 /** The view for audits. */
 export function viewOf({ holders, membership }: Core, nowMs: number) {
-  const lives = (id: PeerId): boolean => {
+  const isUp = (id: PeerId): boolean => {
     const member = membership.table.known.get(id)?.member
-    return member !== undefined && isLiving(member.state)
+    return member !== undefined && isOnline(member.state)
   }
-  return { holders, lives, nowMs }
+  return { holders, isOnline: isUp, nowMs }
 }
 
 /**
@@ -80,17 +80,17 @@ function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): T
 }
 
 /** The view for surveys: the local results, and the members to ask. */
-export function surveyScene(core: Core, nowMs: number): SurveyScene {
+export function surveyContext(core: Core, nowMs: number): SurveyContext {
   return {
-    others: livingMembers(core.holders).filter((id) => id !== core.self),
+    others: onlineMembers(core.holders).filter((id) => id !== core.self),
     nowMs,
     tallyOf: (without) => ownTally(core, nowMs, without),
-    doomedOf: (without) => atRiskPlaces(core, new Set(without))
+    atRiskOf: (without) => atRiskPartitions(core, new Set(without))
   }
 }
 
 /** The view for witnesses. A member that ignored many audits may hold nothing at all. */
-export function seatScene({ holders, membership, auditing, reconciler }: Core): SeatScene {
+export function seatContext({ holders, membership, auditing, reconciler }: Core): SeatContext {
   return {
     holders,
     sha256: reconciler.sha256,
@@ -115,13 +115,13 @@ export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | un
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
   { rounds, self, refs }: Core,
-  action: CoreAction & { type: 'keep' },
+  action: CoreAction & { type: 'persist-members' },
   nowMs: number
 ): CoreAction {
   if (refs.roster !== undefined) return { ...action, members: withRoster(refs.roster, self, action.members) }
   if (rounds === undefined) return action
   const seats = new Map(keptSeats(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
-  const away = new Map(absences(rounds.lapses.leases, nowMs).map((one) => [one.id, one]))
+  const away = new Map(absences(rounds.leaseExpiry.leases, nowMs).map((one) => [one.id, one]))
   const known = new Map(action.members.map((one) => [one.id, one]))
   const members = [...new Set([self, ...known.keys(), ...away.keys()])].map((id): KeptMember => {
     return { addresses: [], ...known.get(id), ...seats.get(id), ...away.get(id), id }

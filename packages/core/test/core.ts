@@ -2,10 +2,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS } from '../src/base/limits.ts'
 import { coreDeadline, coreStep, pendingHandoff, repairPausedFor } from '../src/core.ts'
-import type { LivingMember } from '../src/membership/member.ts'
+import type { OnlineMember } from '../src/membership/member.ts'
 import type { CoreEvent } from '../src/types.ts'
 import { decodeMessage, encodeMessage } from '../src/wire.ts'
-import { hear, meet, newCore, sends } from './support/core.ts'
+import { meet, newCore, receive, sends } from './support/core.ts'
 import { keyIn, member, peer } from './support/data.ts'
 
 const core = suite('core')
@@ -23,7 +23,7 @@ core('a single node stores a put locally', () => {
   const done = coreStep(one, { type: 'answered', transfer: send.transfer, items }, 1)
   assert.equal(
     done.filter(({ type }) => type.startsWith('put-')).map(({ type }) => type),
-    ['put-settled', 'put-over']
+    ['put-settled', 'put-finished']
   )
 })
 
@@ -51,7 +51,7 @@ core('a local stall does not time out pending work', () => {
   assert.ok(fetch?.type === 'fetch-blocks')
   const late: CoreEvent = { type: 'fetched', transfer: fetch.transfer, key: keyIn(9), outcome: 'held' }
   const actions = coreStep(one, late, 3_600_000)
-  assert.ok(actions.some((action) => action.type === 'read-over' && action.found))
+  assert.ok(actions.some((action) => action.type === 'read-finished' && action.found))
   const before = one.stalledMs
   coreStep(one, { type: 'unwant', key: keyIn(9) }, 3_600_000)
   assert.is(one.stalledMs, before, 'it is counted once')
@@ -64,7 +64,12 @@ core('discards the transfers and anti-entropy state of a dead member', () => {
   coreStep(one, { type: 'tick' }, 0)
   coreStep(one, { type: 'want', keys: [keyIn(9)], replicas: 3 }, 1)
   coreStep(one, { type: 'put', put: 1, ack: 'all', entries: [{ key: keyIn(1), replicas: 3 }] }, 1)
-  const actions = hear(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] }, 2)
+  const actions = receive(
+    one,
+    2,
+    { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] },
+    2
+  )
   assert.ok(actions.some(({ type }) => type === 'cancel-fetch'))
   assert.is(one.fetches.transfers.size, 0)
   assert.equal(
@@ -79,13 +84,13 @@ core('storing a block completes its pending read', () => {
   meet(one, 1)
   coreStep(one, { type: 'want', keys: [keyIn(9)], replicas: 3 }, 0)
   const actions = coreStep(one, { type: 'stored', keys: [keyIn(9)] }, 1)
-  assert.ok(actions.some((action) => action.type === 'read-over' && action.found))
+  assert.ok(actions.some((action) => action.type === 'read-finished' && action.found))
 })
 
 core('becoming full or leaving updates placement', () => {
   const one = newCore()
   meet(one, 1)
-  coreStep(one, { type: 'describe', facts: { full: true } }, 0)
+  coreStep(one, { type: 'describe', metadata: { full: true } }, 0)
   assert.is(one.holders.standing.get(peer(0))?.full, true)
   const summary = { slot: 1, replicas: 3, fingerprint: 'ab'.repeat(16), blocks: 2, bytes: 20 }
   coreStep(one, { type: 'summaries', summaries: [summary] }, 0)
@@ -119,18 +124,18 @@ core('reports corrupt bytes to their sender, which verifies its replica', () => 
   const fetched = { type: 'fetched', transfer: fetch.transfer, key: keyIn(9) } as const
   const reason = '€'.repeat(500) // exceeds the limit, at three bytes per character
   const actions = coreStep(one, { ...fetched, outcome: 'corrupt', reason }, 1)
-  const told = actions.find((action) => action.type === 'send' && action.message.type === 'bad-copy')
-  assert.ok(told?.type === 'send' && told.to === peer(1))
-  assert.equal(decodeMessage(encodeMessage(told.message)), told.message)
+  const reported = actions.find((action) => action.type === 'send' && action.message.type === 'bad-copy')
+  assert.ok(reported?.type === 'send' && reported.to === peer(1))
+  assert.equal(decodeMessage(encodeMessage(reported.message)), reported.message)
   assert.equal(sends(coreStep(one, { ...fetched, outcome: 'corrupt' }, 2)).includes('bad-copy'), false)
 
   const bad = { type: 'bad-copy', key: keyIn(9), reason: 'flipped' } as const
-  assert.equal(hear(one, 1, bad, 10_000), [
+  assert.equal(receive(one, 1, bad, 10_000), [
     { type: 'check-copy', key: keyIn(9), from: peer(1), reason: 'flipped' }
   ])
-  assert.equal(hear(one, 2, bad, 10_000), [], 'not a member')
+  assert.equal(receive(one, 2, bad, 10_000), [], 'not a member')
   let checks = 0
-  for (let i = 0; i < 1_000; i++) checks += hear(one, 1, bad, 20_000).length
+  for (let i = 0; i < 1_000; i++) checks += receive(one, 1, bad, 20_000).length
   assert.is(checks, DATA_LIMITS.questionsPerSecond, 'checks are rate-limited')
 })
 
@@ -141,15 +146,15 @@ core('discards handoff confirmations after a disconnect or a new incarnation', (
   coreStep(one, { type: 'leave' }, 0)
   coreStep(one, { type: 'summaries', summaries: [summary] }, 0)
   const settle = () => {
-    hear(one, 1, { type: 'settled', summaries: [summary] })
+    receive(one, 1, { type: 'settled', summaries: [summary] })
     assert.is(pendingHandoff(one).blocks, 0)
   }
   settle()
-  const reborn = { ...member(1), incarnation: 5 } as LivingMember
+  const reborn = { ...member(1), incarnation: 5 } as OnlineMember
   coreStep(one, { type: 'disconnected', peer: peer(1) }, 1)
   assert.is(pendingHandoff(one).blocks, 2)
   settle()
-  hear(one, 1, { type: 'news', rumours: [{ type: 'facts', member: reborn }] })
+  receive(one, 1, { type: 'news', rumours: [{ type: 'metadata', member: reborn }] })
   assert.is(pendingHandoff(one).blocks, 2)
 })
 
@@ -159,7 +164,7 @@ core('reports how long repair is paused after a mass failure', () => {
   assert.is(repairPausedFor(one), undefined)
   for (let n = 1; n <= 10; n++) {
     const rumour = { type: 'dead', id: peer(n), incarnation: member(n).incarnation } as const
-    hear(one, 14, { type: 'news', rumours: [rumour] }, 1_000)
+    receive(one, 14, { type: 'news', rumours: [rumour] }, 1_000)
   }
   assert.equal(repairPausedFor(one), { members: 10, ms: 600_000 })
 })
@@ -167,7 +172,7 @@ core('reports how long repair is paused after a mass failure', () => {
 core('sends no listing when the store is unreadable', () => {
   const one = newCore()
   meet(one, 1)
-  const actions = hear(one, 1, {
+  const actions = receive(one, 1, {
     type: 'list',
     nonce: 0,
     slots: [{ slot: 1, replicas: 3, after: undefined, have: undefined }]

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS } from '../src/base/limits.ts'
 import type { Message } from '../src/wire.ts'
-import { hear, meet, newCore, sends } from './support/core.ts'
+import { meet, newCore, receive, sends } from './support/core.ts'
 import { peer } from './support/data.ts'
 
 const hearing = suite('message admission')
@@ -10,13 +10,13 @@ const hearing = suite('message admission')
 hearing('ignores data messages from anyone but a live member', () => {
   const one = newCore()
   const survey: Message = { type: 'survey', token: 1, without: [] }
-  assert.equal(sends(hear(one, 1, survey)), [])
-  assert.equal(sends(hear(one, 0, survey)), [], 'or from itself')
+  assert.equal(sends(receive(one, 1, survey)), [])
+  assert.equal(sends(receive(one, 0, survey)), [], 'or from itself')
   meet(one, 1)
-  assert.equal(sends(hear(one, 1, survey)), ['tally'])
-  hear(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] })
+  assert.equal(sends(receive(one, 1, survey)), ['tally'])
+  receive(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] })
   assert.equal(
-    sends(hear(one, 1, survey)).filter((type) => type === 'tally'),
+    sends(receive(one, 1, survey)).filter((type) => type === 'tally'),
     []
   )
   assert.is(one.reconciler.peers.size, 0)
@@ -29,7 +29,7 @@ hearing('rate-limits requests per member and second', () => {
   const answers = (from: number, nowMs: number, times: number) => {
     let count = 0
     for (let i = 0; i < times; i++) {
-      count += sends(hear(one, from, { type: 'survey', token: i, without: [] }, nowMs)).filter(
+      count += sends(receive(one, from, { type: 'survey', token: i, without: [] }, nowMs)).filter(
         (type) => type === 'tally'
       ).length
     }

@@ -4,7 +4,7 @@ import { DATA_LIMITS } from '../src/base/limits.ts'
 import { actingHolders } from '../src/placement/holders.ts'
 import { mayList, repairLost, repairMissing } from '../src/repair.ts'
 import { createFetches } from '../src/transfer/fetch.ts'
-import { noteServed } from '../src/transfer/repair-throttle.ts'
+import { recordServed } from '../src/transfer/repair-throttle.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from './support/data.ts'
 
 const six = () => holdersOf(6)
@@ -54,7 +54,7 @@ repair('with a backlog, repairs start at once, and listing stops before the queu
   assert.is(fetches.wants.byKey.get(keyIn(OURS, count - 1))?.notBeforeMs, 100)
   assert.ok(mayList(fetches, peer(2)))
 
-  noteServed(fetches.throttle, 100)
+  recordServed(fetches.throttle, 100)
   for (const [length, delayMs] of [[1, CONFIG.settleMs] as const, [8, 0] as const]) {
     const entries = Array.from({ length }, () => ({ key: keyIn(OURS, count++), size: 1, claims: '00' }))
     repairMissing(fetches, holders, { ...missing(OURS), entries }, 100)

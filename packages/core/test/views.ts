@@ -3,43 +3,43 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../src/base/block.ts'
 import { coreStep } from '../src/core.ts'
 import type { Core } from '../src/types.ts'
-import { mirrorScene, refScene, surveyScene, viewOf } from '../src/views.ts'
-import { hear, meet, newCore } from './support/core.ts'
+import { mirrorContext, refContext, surveyContext, viewOf } from '../src/views.ts'
+import { meet, newCore, receive } from './support/core.ts'
 import { peer } from './support/data.ts'
 
-const scenes = suite('views')
+const contexts = suite('views')
 const ownTally = (core: Core, nowMs: number, without: PeerId[] = []) =>
-  surveyScene(core, nowMs).tallyOf(without)
+  surveyContext(core, nowMs).tallyOf(without)
 
-scenes('a node with only a join address waits a limited time before it votes alone', () => {
+contexts('a node with only a join address waits a limited time before it votes alone', () => {
   const one = newCore()
-  assert.not.ok(refScene(one, 0).apart, 'alone on purpose')
+  assert.not.ok(refContext(one, 0).apart, 'alone on purpose')
   coreStep(one, { type: 'join', addresses: ['/ip4/10.0.0.9/tcp/4001'] }, 0)
-  assert.ok(refScene(one, 0).apart)
-  assert.ok(refScene(one, 29_999).apart)
-  assert.not.ok(refScene(one, 30_000).apart)
+  assert.ok(refContext(one, 0).apart)
+  assert.ok(refContext(one, 29_999).apart)
+  assert.not.ok(refContext(one, 30_000).apart)
   meet(one, 1)
-  assert.not.ok(refScene(one, 0).apart, 'one was met')
+  assert.not.ok(refContext(one, 0).apart, 'one was met')
 })
 
-scenes('audits see a member as alive until its death is reported', () => {
+contexts('audits see a member as alive until its death is reported', () => {
   const one = newCore()
-  assert.not.ok(viewOf(one, 0).lives(peer(1)), 'unknown')
+  assert.not.ok(viewOf(one, 0).isOnline(peer(1)), 'unknown')
   meet(one, 1)
-  assert.ok(viewOf(one, 0).lives(peer(1)))
-  hear(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] })
-  assert.not.ok(viewOf(one, 0).lives(peer(1)))
+  assert.ok(viewOf(one, 0).isOnline(peer(1)))
+  receive(one, 2, { type: 'news', rumours: [{ type: 'dead', id: peer(1), incarnation: 0 }] })
+  assert.not.ok(viewOf(one, 0).isOnline(peer(1)))
 })
 
-scenes('the mirror view has no record of an unknown ref, and the tally counts local blocks', () => {
+contexts('the mirror view has no record of an unknown ref, and the tally counts local blocks', () => {
   const one = newCore()
-  assert.is(mirrorScene(one, 0).bestOf('ab'.repeat(32)), undefined)
+  assert.is(mirrorContext(one, 0).bestOf('ab'.repeat(32)), undefined)
   assert.is(ownTally(one, 0).blocks, 0)
   coreStep(one, { type: 'summaries', summaries: [summary] }, 0)
   assert.is(ownTally(one, 0).blocks, 2)
 })
 
-scenes('an under-replication report is cached for a second per placement; a healthy one never is', () => {
+contexts('an under-replication report is cached for a second per placement; a healthy one never is', () => {
   const one = newCore()
   const put = (slot: number, replicas: number) =>
     coreStep(one, { type: 'summaries', summaries: [{ ...summary, slot, replicas }] }, 0)
@@ -59,4 +59,4 @@ scenes('an under-replication report is cached for a second per placement; a heal
 
 const summary = { slot: 1, replicas: 3, fingerprint: 'ab'.repeat(16), blocks: 2, bytes: 20 }
 
-scenes.run()
+contexts.run()

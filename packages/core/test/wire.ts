@@ -26,7 +26,7 @@ const peerId = fc.stringMatching(/^[A-Za-z0-9]{1,64}$/) as fc.Arbitrary<string> 
 const some = <T>(item: fc.Arbitrary<T>) => fc.array(item, { maxLength: 5 })
 
 const incarnation = fc.nat()
-const facts = {
+const metadata = {
   addresses: some(fc.stringMatching(/^[a-z0-9/.]{1,30}$/)),
   capacity: varint,
   zone: fc.option(fc.stringMatching(/^[a-z]{1,10}$/), { nil: undefined }),
@@ -35,9 +35,9 @@ const facts = {
   http: fc.option(fc.constant('http://127.0.0.1:1'), { nil: undefined }),
   version: fc.constant('0.1.0')
 }
-const living = fc.record({ id: peerId, incarnation, state: fc.constantFrom('alive', 'leaving'), ...facts })
+const online = fc.record({ id: peerId, incarnation, state: fc.constantFrom('alive', 'leaving'), ...metadata })
 const rumour = fc.oneof(
-  fc.record({ type: fc.constant('facts'), member: living }),
+  fc.record({ type: fc.constant('metadata'), member: online }),
   fc.record({ type: fc.constant('suspect'), id: peerId, incarnation, accuser: peerId }),
   fc.record({ type: fc.constant('dead'), id: peerId, incarnation }),
   fc.record({ type: fc.constant('left'), id: peerId, incarnation, signature: bytes(64) })
@@ -75,7 +75,7 @@ const refMessages = {
   }),
   'ref-lookup': fc.record({ token: varint, id: hex(32), under: refAfter }),
   'ref-register': fc.record({ token: varint, directory: entry, entry }),
-  'ref-looked-up': fc.record({ token: varint, id: hex(32), under: refAfter, directory: entry, entry }),
+  'ref-lookup-reply': fc.record({ token: varint, id: hex(32), under: refAfter, directory: entry, entry }),
   'ref-find-directory': fc.constant({}),
   'ref-no-directory': fc.record({ isOlderNetwork: fc.boolean(), isRosterUpgraded: fc.boolean() }),
   'ref-names': fc.record({ token: varint, directory: entry, after: refAfter, wanted: some(hex(32)) }),
@@ -83,10 +83,10 @@ const refMessages = {
   'ref-adopted': fc.record({ directory: entry }),
   'ref-vote': fc.record({ token: varint, receipt: bytes(120) }),
   'ref-refuse': fc.record({ token: varint, why: fc.constantFrom('stale', 'rival', 'unproven'), entry }),
-  'ref-ask': fc.record({ token: varint, id: hex(32) }),
-  'ref-told': fc.record({ token: varint, id: hex(32), entry }),
-  'ref-take': fc.record({ token: fc.option(varint, { nil: undefined }), entry }),
-  'ref-taken': fc.record({ token: varint }),
+  'ref-query': fc.record({ token: varint, id: hex(32) }),
+  'ref-entry': fc.record({ token: varint, id: hex(32), entry }),
+  'ref-push': fc.record({ token: fc.option(varint, { nil: undefined }), entry }),
+  'ref-push-ack': fc.record({ token: varint }),
   'ref-compare': fc.record({ digest: hex(8) }),
   'ref-page': fc.record({
     after: refAfter,
@@ -104,8 +104,8 @@ const refMessages = {
   }),
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
-  'ref-over': fc.record({ token: varint, id: hex(32), hash: hex(32) }),
-  'ref-over-too': fc.record({ token: varint }),
+  'ref-expiry-poll': fc.record({ token: varint, id: hex(32), hash: hex(32) }),
+  'ref-expiry-vote': fc.record({ token: varint }),
   'ref-inline': fc.record({
     token: varint,
     record: bytes(300),
@@ -118,7 +118,7 @@ const refMessages = {
     id: hex(32),
     hash: hex(32),
     receipts: some(bytes(120)),
-    isPlaced: fc.boolean()
+    isOnHolders: fc.boolean()
   }),
   'ref-space': fc.record({ hasSpace: fc.boolean(), wantsReply: fc.boolean() })
 }
@@ -129,8 +129,8 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   called: fc.record({ peer: peerId }),
   'dial-me': fc.record({}),
   dialled: fc.record({ reached: fc.boolean() }),
-  'ask-doomed': fc.record({ token: varint, without: some(peerId), from: varint }),
-  'tell-doomed': fc.record({
+  'list-at-risk': fc.record({ token: varint, without: some(peerId), from: varint }),
+  'at-risk-page': fc.record({
     token: varint,
     keys: some(fc.record({ key, size: varint, replicas: fc.nat(255) })),
     more: fc.boolean(),
@@ -139,7 +139,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   ping: fc.record({ seq: u32, digest, rumours }),
   ack: fc.record({ seq: u32, digest, rumours }),
   probe: fc.record({ seq: u32, target: peerId, rumours }),
-  probed: fc.record({ seq: u32, heard: fc.boolean() }),
+  probed: fc.record({ seq: u32, reached: fc.boolean() }),
   news: fc.record({ rumours }),
   digests: fc.record({ bits: fc.nat(255), digests: some(u32) }),
   summary: fc.record({
@@ -150,7 +150,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   entries: fc.record({
     bits: fc.nat(255),
     entries: some(
-      fc.record({ member: living, agoS: varint, signature: fc.option(bytes(64), { nil: undefined }) })
+      fc.record({ member: online, agoS: varint, signature: fc.option(bytes(64), { nil: undefined }) })
     ),
     wants: some(fc.record({ part: fc.nat(255), tag: u32 })),
     more: fc.boolean()
@@ -163,7 +163,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     spans: some(fc.record({ from: slot, to: slot })),
     summaries: some(summary),
     answer: fc.boolean(),
-    whole: fc.boolean()
+    complete: fc.boolean()
   }),
   parts: fc.record({
     round: varint,
@@ -188,25 +188,25 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   offer: fc.record({ summaries: some(summary) }),
   settled: fc.record({ summaries: some(summary) }),
   release: fc.record({
-    life: hex(8),
+    runId: hex(8),
     attempt: varint,
     copies: some(fc.record({ key, replicas, claims: some(register) }))
   }),
-  promise: fc.record({ life: hex(8), attempt: varint, keys: some(key) }),
+  promise: fc.record({ runId: hex(8), attempt: varint, keys: some(key) }),
   'more-claims': fc.record({ blocks: some(fc.record({ key, claims: hex(8) })) }),
-  ended: fc.record({
-    life: hex(8),
+  'gc-query': fc.record({
+    runId: hex(8),
     round: varint,
     copies: some(fc.record({ key, replicas, claims: some(register) })),
     forS: some(varint)
   }),
-  'ended-too': fc.record({ life: hex(8), round: varint, keys: some(key) }),
-  'ended-many': fc.record({
-    ...{ life: hex(8), round: varint, part: varint },
+  'gc-agree': fc.record({ runId: hex(8), round: varint, keys: some(key) }),
+  'gc-query-batch': fc.record({
+    ...{ runId: hex(8), round: varint, part: varint },
     groups: some(fc.record({ replicas, forS: varint, claims: some(register), keys: some(key) }))
   }),
-  'ended-same': fc.record({
-    ...{ life: hex(8), round: varint, part: varint },
+  'gc-agree-batch': fc.record({
+    ...{ runId: hex(8), round: varint, part: varint },
     same: fc.uint8Array({ maxLength: 128 })
   }),
   'bad-copy': fc.record({ key, reason: fc.string({ maxLength: 64 }) }),
@@ -216,7 +216,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     reports: some(
       fc.record({
         by: peerId,
-        life: incarnation,
+        runId: incarnation,
         number: varint,
         vouchers: fc.uint8Array({ maxLength: 128 }),
         signature: bytes(64)
@@ -225,10 +225,10 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   }),
   'ask-seats': fc.constant({}),
   seats: fc.record({ seats: vouchers, last: fc.boolean() }),
-  lapsed: fc.record({ owners: some(peerId) }),
+  'leases-expired': fc.record({ owners: some(peerId) }),
   absences: fc.record({ absences: some(fc.record({ id: peerId, tookPartMs: age, awayMs: age })) }),
-  'ask-scrub': fc.record({ run: hex(8) }),
-  'tell-scrub': fc.record({
+  'scrub-request': fc.record({ run: hex(8) }),
+  'scrub-progress': fc.record({
     run: hex(8),
     state: fc.constantFrom('running', 'done', 'refused'),
     ...{ blocks: varint, bytes: varint, total: varint, damaged: varint, refetched: varint, besides: varint }
@@ -242,7 +242,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     items: some(fc.record({ key, offset: u32, length: u32 }))
   }),
   proof: fc.record({ token: varint, signed: bytes(300) }),
-  retract: fc.record({ token: varint, life: u32, upMs: varint, keys: some(key) }),
+  retract: fc.record({ token: varint, runId: u32, upMs: varint, keys: some(key) }),
   retracted: fc.record({ token: varint }),
   accuse: fc.record({ signed: bytes(300) }),
   survey: fc.record({ token: varint, without: some(peerId) }),
@@ -276,8 +276,8 @@ wire('every message round-trips', () => {
   for (const [type, body] of Object.entries(MESSAGES)) {
     fc.assert(
       fc.property(body, (fields) => {
-        const said = structuredClone({ type, ...(fields as object) }) as Message // no null prototypes
-        assert.equal(decodeMessage(encodeMessage(said)), said)
+        const statement = structuredClone({ type, ...(fields as object) }) as Message // no null prototypes
+        assert.equal(decodeMessage(encodeMessage(statement)), statement)
       }),
       { numRuns: 50 }
     )
@@ -300,8 +300,8 @@ wire('arbitrary bytes decode to a message or throw BAD_MESSAGE', () => {
 
 wire('a truncated, extended or altered message is rejected or is another canonical message', () => {
   fc.assert(
-    fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (said, at, bend) => {
-      const good = encodeMessage(said)
+    fc.property(message, fc.nat(), fc.integer({ min: 1, max: 255 }), (statement, at, bend) => {
+      const good = encodeMessage(statement)
       assert.ok(refused(good.subarray(0, at % good.length)), 'cut')
       assert.ok(refused(Uint8Array.of(...good, 0)), 'lengthened')
       const bent = good.slice()
@@ -348,11 +348,11 @@ wire('the largest message of each kind fits', () => {
   })
   const long = blockKey(Uint8Array.of(0x13, 64, ...new Uint8Array(64).fill(255)))
   const entry = { key: long, size: most, claims: 'ff'.repeat(8) }
-  const asked = { slot: 65_535, replicas: 32, after: long, have: undefined }
+  const requested = { slot: 65_535, replicas: 32, after: long, have: undefined }
   const have = new Uint8Array(DATA_LIMITS.haveBytes / DATA_LIMITS.slotsListed)
   const keys = (count: number) => Array.from({ length: count }, () => entry)
   const pages = Array.from({ length: DATA_LIMITS.pagesPerMessage }, (_, i) => {
-    return { ...asked, fingerprint: hash, entries: i < 2 ? keys(DATA_LIMITS.pageKeys) : [], next: long }
+    return { ...requested, fingerprint: hash, entries: i < 2 ? keys(DATA_LIMITS.pageKeys) : [], next: long }
   })
   const counts = { blocks: most, bytes: most }
   const rest = { wanted: most, rate: most, waitMs: most }
@@ -361,15 +361,15 @@ wire('the largest message of each kind fits', () => {
   const all: Message[] = [
     { type: 'offer', summaries },
     { type: 'settled', summaries },
-    { type: 'slots', round: most, spans, summaries, answer: true, whole: true },
+    { type: 'slots', round: most, spans, summaries, answer: true, complete: true },
     { type: 'parts', round: most, from: 65_535, groups },
     { type: 'marks', round: most, spans, marks, all: true },
     { type: 'groups', round: most, digests: new Uint8Array(2_048) },
-    { type: 'list', nonce: 0, slots: Array.from({ length: DATA_LIMITS.slotsListed }, () => asked) },
+    { type: 'list', nonce: 0, slots: Array.from({ length: DATA_LIMITS.slotsListed }, () => requested) },
     {
       type: 'list',
       nonce: most,
-      slots: Array.from({ length: DATA_LIMITS.slotsListed }, () => ({ ...asked, have }))
+      slots: Array.from({ length: DATA_LIMITS.slotsListed }, () => ({ ...requested, have }))
     },
     { type: 'listing', pages },
     { type: 'inquiry', token: most, keys: new Array(DATA_LIMITS.inquiryKeys).fill(long) },
@@ -378,16 +378,16 @@ wire('the largest message of each kind fits', () => {
     { type: 'tally', token: most, tally: { ...counts, ...rest, short, enough, unconfirmed: counts } }
   ]
   assert.is(2 * DATA_LIMITS.pageKeys, DATA_LIMITS.keysPerMessage)
-  for (const said of all) {
-    const { length } = encodeMessage(said)
-    assert.ok(length <= MESSAGE_BYTES_MAX, `${said.type} takes ${length} bytes`)
+  for (const statement of all) {
+    const { length } = encodeMessage(statement)
+    assert.ok(length <= MESSAGE_BYTES_MAX, `${statement.type} takes ${length} bytes`)
   }
 })
 
 wire('no message is both gossip and anti-entropy', () => {
   for (const type of Object.keys(MESSAGES)) {
-    const said = { type } as Message
-    assert.not.ok(isGossip(said) && isCompare(said))
+    const statement = { type } as Message
+    assert.not.ok(isGossip(statement) && isCompare(statement))
   }
   assert.ok(isGossip({ type: 'news', rumours: [] }))
   assert.ok(isCompare({ type: 'agree', round: 1, still: false }))

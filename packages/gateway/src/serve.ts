@@ -5,7 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
 import { isWildcard, LOOPBACK, originOf, schemeOf } from './http/host.ts'
@@ -99,7 +99,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const parts: Parts = {
     node,
     guard: createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs),
-    bulk: createBulk(node, { patience, onBug }),
+    bulk: createBulk(node, { heartbeat: patience, onBug }),
     lines: createNdjsonRoutes(node, { onStop, onBug }),
     metrics: createMetrics(node),
     json: jsonAnswers(node, doors, history),
@@ -118,7 +118,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     host,
     port,
     name: hosts[0],
-    ...given({ tls: options.tls })
+    ...omitUndefined({ tls: options.tls })
   })
   return {
     url,
@@ -144,18 +144,18 @@ function limitBody(req: IncomingMessage): void {
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
-  const asked = guardedRequestOf(req)
-  if (asked.origin !== undefined) {
+  const options = guardedRequestOf(req)
+  if (options.origin !== undefined) {
     // Also for an origin that is then refused, or its page would see no reason and keep retrying.
-    setCorsHeaders(res, asked.origin)
+    setCorsHeaders(res, options.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
-  parts.guard.place(asked)
+  parts.guard.checkOrigin(options)
   const url = URL.parse(req.url ?? '/', 'http://node')
   const match = matchRoute(req.method ?? 'GET', url?.pathname ?? '')
   if ('methods' in match) return noRoute(req, res, match.methods)
   if (match.route.body !== 'file') limitBody(req)
-  const holder = parts.guard.right(asked, match)
+  const holder = parts.guard.right(options, match)
   const request = { req, res, params: match.params, query: (url as URL).searchParams }
   if (match.route.name === 'hint' && wantsPage(req)) return sendPage(request)
   if (match.route.kind === 'json') return json(parts, match.route, { ...request, holder })
@@ -167,9 +167,14 @@ function json(
   { name }: JsonRoute,
   { req, res, params, query, holder }: Request & { holder: Principal | undefined }
 ): Promise<void> {
-  const asked = { params, query, holder, json: (bytesMax = SMALL_BODY_BYTES_MAX) => readJson(req, bytesMax) }
-  return sendWithHeartbeat(res, (work) => json[name]({ ...asked, ...work }), {
-    patience,
+  const request = {
+    params,
+    query,
+    holder,
+    json: (bytesMax = SMALL_BODY_BYTES_MAX) => readJson(req, bytesMax)
+  }
+  return sendWithHeartbeat(res, (work) => json[name]({ ...request, ...work }), {
+    heartbeat: patience,
     lines: acceptsNdjson(req),
     onBug
   })
@@ -190,10 +195,10 @@ function stream(
     case 'metrics':
       return sendMetrics(request.res, metrics)
     case 'put-files':
-      return putFiles(node, request, { patience, onBug })
+      return putFiles(node, request, { heartbeat: patience, onBug })
     case 'put-file':
     case 'remove-file':
-      return changeNamedFile(node, request, { patience, onBug })
+      return changeNamedFile(node, request, { heartbeat: patience, onBug })
     case 'send':
       return bulk.send(request)
     case 'blocks':

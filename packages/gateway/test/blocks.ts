@@ -20,14 +20,14 @@ blocks(
     assert.is(outcome.bytes, 2_000_000)
     assert.is(outcome.replicas, 1)
 
-    const asked = blocks.toReversed()
+    const requested = blocks.toReversed()
     const response = await fetch(`${at.url}/v1/blocks`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ cids: asked.map(({ cid }) => cid.toString()) })
+      body: JSON.stringify({ cids: requested.map(({ cid }) => cid.toString()) })
     })
     assert.is(response.headers.get('content-type'), 'application/vnd.ipld.car')
-    const { length } = await collect(carOf([], asked))
+    const { length } = await collect(carOf([], requested))
     assert.is(
       response.headers.get('content-length'),
       String(length),
@@ -37,7 +37,7 @@ blocks(
     const got = await all(car.blocks)
     assert.equal(
       got.map(({ cid }) => cid.toString()),
-      asked.map(({ cid }) => cid.toString())
+      requested.map(({ cid }) => cid.toString())
     )
   })
 )

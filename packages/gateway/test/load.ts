@@ -54,7 +54,11 @@ load('transfers above the limit get BUSY, and the API stays responsive', async (
 })
 
 /** A request that stalls before the end of its declared body. */
-function halfSent(at: Served, announced: number, sent: Uint8Array): { socket: Socket; told: () => string } {
+function halfSent(
+  at: Served,
+  announced: number,
+  sent: Uint8Array
+): { socket: Socket; received: () => string } {
   const { hostname, port } = new URL(at.url)
   const socket = connect(Number(port), hostname)
   const head = [
@@ -66,12 +70,12 @@ function halfSent(at: Served, announced: number, sent: Uint8Array): { socket: So
   ]
   socket.write(`${head.join('\r\n')}\r\n\r\n`)
   socket.write(sent)
-  let told = ''
+  let reported = ''
   socket.on('data', (part) => {
-    told += part
+    reported += part
   })
   socket.on('error', () => {})
-  return { socket, told: () => told }
+  return { socket, received: () => reported }
 }
 
 load(
@@ -87,9 +91,9 @@ load(
       while (hung.length < BULK_MAX) hung.push(halfSent(at, 50_000_000, new Uint8Array(0)))
       await until(async () => (await send(at, car)).status === 503)
       await until(async () => (await send(at, car)).status === 200)
-      const told = hung.find((one) => one.told() !== '')?.told() ?? ''
-      assert.match(told, /^HTTP\/1.1 504 /)
-      assert.match(told, /while others waited/)
+      const reported = hung.find((one) => one.received() !== '')?.received() ?? ''
+      assert.match(reported, /^HTTP\/1.1 504 /)
+      assert.match(reported, /while others waited/)
     } finally {
       for (const { socket } of hung) socket.destroy()
     }

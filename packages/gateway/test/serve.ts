@@ -84,15 +84,15 @@ serve(
 serve(
   'status accepts a bounded list of nodes to assume lost',
   during(async (at) => {
-    const asked: unknown[] = []
+    const requested: unknown[] = []
     const { status, statusOf } = at.node
     at.node.status = (options) => {
-      asked.push(options)
+      requested.push(options)
       return status()
     }
     at.node.statusOf = (root, options) => {
       const { signal: _, onProgress: __, ...rest } = options ?? {}
-      asked.push(rest)
+      requested.push(rest)
       return statusOf(root)
     }
     const lost = 'without=node:amber-fox&without=zone:x'
@@ -100,7 +100,7 @@ serve(
       assert.is((await ask(`${at.url}/v1/status${path}`)).status, 200)
     }
     const without = ['node:amber-fox', 'zone:x']
-    assert.equal(asked, [{}, { without }, {}, { without, replicas: 2 }])
+    assert.equal(requested, [{}, { without }, {}, { without, replicas: 2 }])
     for (const wrong of [`without=${'x'.repeat(70)}`, Array(257).fill('without=a').join('&'), 'replicas=0']) {
       assert.is((await ask(`${at.url}/v1/status/${CID_TEXT}?${wrong}`)).status, 400, wrong.slice(0, 40))
     }
@@ -116,16 +116,16 @@ serve(
       assert.is(answer.status, 400, `${path} ${body}: ${answer.body}`)
       return errorOf(answer)
     }
-    const keep = `/v1/uploads/${ID}/keep`
-    assert.is(await bad(keep, '{'), 'BAD_REQUEST')
-    assert.is(await bad(keep, '{"cids":[]}'), 'BAD_REQUEST')
-    assert.is(await bad(keep, '{"cids":["x"]}'), 'BAD_CID')
-    assert.is(await bad(keep, `{"cids":["${CID_TEXT}"],"more":1}`), 'BAD_REQUEST')
-    assert.is(await bad(`${keep}?replicas=0`, `{"cids":["${CID_TEXT}"]}`), 'BAD_REQUEST')
-    assert.is(await bad(`${keep}?ack=maybe`, `{"cids":["${CID_TEXT}"]}`), 'BAD_REQUEST')
+    const retain = `/v1/uploads/${ID}/keep`
+    assert.is(await bad(retain, '{'), 'BAD_REQUEST')
+    assert.is(await bad(retain, '{"cids":[]}'), 'BAD_REQUEST')
+    assert.is(await bad(retain, '{"cids":["x"]}'), 'BAD_CID')
+    assert.is(await bad(retain, `{"cids":["${CID_TEXT}"],"more":1}`), 'BAD_REQUEST')
+    assert.is(await bad(`${retain}?replicas=0`, `{"cids":["${CID_TEXT}"]}`), 'BAD_REQUEST')
+    assert.is(await bad(`${retain}?ack=maybe`, `{"cids":["${CID_TEXT}"]}`), 'BAD_REQUEST')
     assert.is(await bad('/v1/uploads/short/keep', `{"cids":["${CID_TEXT}"]}`), 'BAD_REQUEST')
     assert.is(await bad('/v1/blocks', `{"cids":${JSON.stringify(Array(257).fill(CID_TEXT))}}`), 'BAD_REQUEST')
-    const long = await ask(at.url + keep, { method: 'POST', headers, body: `"${'x'.repeat(2_000_000)}"` })
+    const long = await ask(at.url + retain, { method: 'POST', headers, body: `"${'x'.repeat(2_000_000)}"` })
     assert.is(long.status, 413)
   })
 )
@@ -135,8 +135,8 @@ serve(
   during(async (at) => {
     const stop = new AbortController()
     const response = await fetch(`${at.url}/v1/events?types=log`, { signal: stop.signal })
-    at.node.tell({ type: 'repair', blocks: 1, bytes: 1, left: 0, atMs: 1 })
-    at.node.tell({ type: 'log', level: 'info', text: 'hello', atMs: 2 })
+    at.node.emit({ type: 'repair', blocks: 1, bytes: 1, left: 0, atMs: 1 })
+    at.node.emit({ type: 'log', level: 'info', text: 'hello', atMs: 2 })
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
     const line = new TextDecoder().decode((await reader.read()).value)
     assert.equal(JSON.parse(line), { type: 'log', level: 'info', text: 'hello', atMs: 2 })

@@ -4,7 +4,7 @@ import { keyOf, type LeaseRenewal, type LeaseRenewalRequest, parseCid, type Scru
 import type { Client } from '@cairn/client'
 import {
   CairnError,
-  checkFacts,
+  checkMetadata,
   checkRefName,
   leaseHereMs,
   members,
@@ -16,7 +16,7 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CairnNode, Pin, Upload } from './api/node.ts'
-import type { RefAsked } from './api/refs.ts'
+import type { RefRequest } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
 import { auditOf } from './blocks/audits.ts'
 import { claimExistingBlocks } from './blocks/claim-existing.ts'
@@ -99,8 +99,8 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     announceHttp(http) {
       if (transport.isAmongStrangers()) return
       // validate here, so that the caller gets the error; in the event loop it would stop the node
-      checkFacts({ ...core.placed, http })
-      shell.dispatch({ type: 'describe', facts: { http } })
+      checkMetadata({ ...core.placementRecord, http })
+      shell.dispatch({ type: 'describe', metadata: { http } })
     },
     files: createFiles(shell),
     ...networkSealer(shell),
@@ -111,7 +111,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     ...pinsApi(shell, pins),
     refs: refsApi(shell, ownNames, siblings),
     buckets: createBuckets({ ...shell, refs: ownNames }),
-    renewLeases: (asked = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, asked),
+    renewLeases: (request = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, request),
     mirrors: {
       add: shell.mirrors.add,
       list: async () => shell.mirrors.list(),
@@ -120,7 +120,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     },
     async get(cid, { signal, ref, lent = false, asItIs = false } = {}) {
       checkServed(shell, cid)
-      shell.noteForeground()
+      shell.recordForeground()
       const refKey = ref && refId(ref, shell.crypto.sha256)
       const bytes = await shell.reads.get(cid, signal, refKey, asItIs)
       return lent ? bytes : new Uint8Array(bytes)
@@ -132,7 +132,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     nodeUsages: () => nodeUsages(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()
-      return { diskBytes, capacity, ...shell.lending.told(Date.now()) }
+      return { diskBytes, capacity, ...shell.egress.usage(Date.now()) }
     },
     refused: home.refused,
     outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
@@ -201,9 +201,9 @@ function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 
   return {
     upload: (upload) => uploadOf(shell, pins, upload),
     pins: () => pins.list(),
-    async pin(root, asked = {}, { onProgress } = {}) {
+    async pin(root, request = {}, { onProgress } = {}) {
       shell.usable()
-      const pin = await pins.keep(root, asked, onProgress)
+      const pin = await pins.pinStored(root, request, onProgress)
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },
@@ -220,7 +220,7 @@ function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 
  * Unnamed data is retained by a ref named after its CID. Pointing that ref elsewhere would release the data,
  * so such names are refused. @throws CairnError BAD_NAME
  */
-function refuseCid(name: string, { root }: Pick<RefAsked, 'root'>): void {
+function refuseCid(name: string, { root }: Pick<RefRequest, 'root'>): void {
   if (root === undefined || root === 'same') return
   const [cid = ''] = name.split('~')
   try {
@@ -237,23 +237,23 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
   const { refs } = shell
   return {
     get: (ref, options) => readConfirmingAbsence(shell, ref, options),
-    async set(name, asked, owner = shell.id, { onProgress, brought, restricted } = {}) {
-      refuseCid(name, asked)
+    async set(name, request, owner = shell.id, { onProgress, brought, restricted } = {}) {
+      refuseCid(name, request)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
-      if (brought !== undefined) return await nameBrought(shell, name, { asked, by, brought })
+      if (brought !== undefined) return await nameBrought(shell, name, { request, by, brought })
       // Any node may update the network's names, so a split vote is resolved automatically.
-      return await ownNames.set(name, by === shell ? asked : { settle: true, ...asked }, by, {
+      return await ownNames.set(name, by === shell ? request : { settle: true, ...request }, by, {
         onProgress,
         restricted
       })
     },
-    async draft({ owner, name, ...asked }) {
-      refuseCid(name, asked)
-      return await refs.draft(wantOf(owner, checkRefName(name), asked))
+    async draft({ owner, name, ...request }) {
+      refuseCid(name, request)
+      return await refs.draft(wantOf(owner, checkRefName(name), request))
     },
     propose: refs.propose,
     list: refs.list,
-    carried: () => shell.core.refs.table.carried.size
+    carried: () => shell.core.refs.table.stored.size
   }
 }
 
@@ -270,14 +270,14 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
       const all = listedNodes(shell)
-      const told = await safety.tell(lost(without), foretell)
+      const report = await safety.assess(lost(without), foretell)
       const local = {
         alive: all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
         members: all.length,
         disks: disk.disks.list()
       }
       return {
-        ...withLocalFaults(told, { ...local, exclusion: ownExclusion(shell), lockout: lockoutText(shell) }),
+        ...withLocalFaults(report, { ...local, exclusion: ownExclusion(shell), lockout: lockoutText(shell) }),
         id: shell.id,
         name: shell.nameOf(shell.id),
         ...local,
@@ -343,7 +343,7 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
     puttingBytes: uploads.held().bytes,
     ...transport.flow(),
     repaired: reads.repaired(),
-    asked: { ...core.fetches.asked }
+    asked: { ...core.fetches.requestCounts }
   }
 }
 
@@ -376,13 +376,22 @@ function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
     id,
     put: (blocks, options) => shell.uploads.put(id, blocks, options),
     keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }),
-    async finish(root, about) {
+    async finish(root, details) {
       await shell.reads.get(root) // never pin a root that no node has
-      const replicas = about.replicas ?? shell.network.replicas
-      const { name, bytes, blocks, digests } = about
+      const replicas = details.replicas ?? shell.network.replicas
+      const { name, bytes, blocks, digests } = details
       if (digests !== undefined) await shell.reads.get(digests)
-      const facts = { root, upload: id, name, replicas, blocks, bytes, createdMs: Date.now(), lifetimeMs: 0 }
-      const pin: Pin = await pins.add(digests === undefined ? facts : { ...facts, digests })
+      const attributes = {
+        root,
+        upload: id,
+        name,
+        replicas,
+        blocks,
+        bytes,
+        createdMs: Date.now(),
+        lifetimeMs: 0
+      }
+      const pin: Pin = await pins.add(digests === undefined ? attributes : { ...attributes, digests })
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },

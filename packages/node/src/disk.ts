@@ -86,15 +86,15 @@ export async function openDisk(parts: DiskParts) {
     const running = shell()
     if (running === undefined) return
     const { capacity } = store.usage()
-    advertised ??= running.core.placed.capacity
-    if (capacity !== advertised) running.dispatch({ type: 'describe', facts: { capacity } })
+    advertised ??= running.core.placementRecord.capacity
+    if (capacity !== advertised) running.dispatch({ type: 'describe', metadata: { capacity } })
     advertised = capacity
     running.changed()
   }
   const disks = await openDisks({
     ...(await layoutFile(home)),
     store: shared,
-    capacity: { bytes: settings.capacity, isGiven: options.capacity !== undefined },
+    capacity: { bytes: settings.capacity, isConfigured: options.capacity !== undefined },
     ...diskSpecs(options),
     onChange: () => queueMicrotask(changed), // not in the middle of a change, or of a step of the core
     onNote: (text) => report('info', text),
@@ -122,7 +122,7 @@ export async function openDisk(parts: DiskParts) {
   const scrubbed: Scrubbed = {
     heads: (keys) => store.heads(keys),
     usage: () => store.usage(),
-    scrubNow: (asked) => disks.scrubNow(asked),
+    scrubNow: (request) => disks.scrubNow(request),
     scrubStatus: () => disks.scrubStatus()
   }
   return {

@@ -34,23 +34,23 @@ export function transportEvents(to: {
   const { dispatch, log, found } = to
   const warn = throttleLog((text) => log('warn', text), monotonicMs)
   const twin = watchForDuplicate(to.crypto)
-  let heard = false
+  let received = false
   let doubt: NodeJS.Timeout | undefined
   return {
     message(from, bytes) {
-      heard = true
+      received = true
       clearTimeout(doubt)
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
       const shell = to.shell()
       if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
-      shell?.roundTrips.heard(from, message, monotonicMs())
-      const error = shell && twin.hear(message, shell.core.placed, monotonicMs())
+      shell?.roundTrips.onMessage(from, message, monotonicMs())
+      const error = shell && twin.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
-        const hear = (): void => dispatch({ type: 'message', from, message })
+        const receive = (): void => dispatch({ type: 'message', from, message })
         if (message.type === 'survey') shell?.expediteSummaries()
         const first = message.type === 'compare' ? shell?.beforeCompare(from, message.root) : undefined
-        return void (first === undefined ? hear() : first.then(hear))
+        return void (first === undefined ? receive() : first.then(receive))
       }
       log('error', error.message)
       shell?.fail(error)
@@ -59,7 +59,7 @@ export function transportEvents(to: {
       // Peers send to the first process that used this identity, so a duplicate receives nothing.
       const warnOfTwin = (): void =>
         log('warn', `${peer} accepts connections but sends nothing: ${TWIN_HINT}`)
-      if (!heard) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()
+      if (!received) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()
       dispatch({ type: 'connected', peer })
     },
     unreached: (peer) => dispatch({ type: 'unreached', peer }),

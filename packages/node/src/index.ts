@@ -1,7 +1,7 @@
 /** The embeddable node: libp2p, the disk and timers carry out the core's decisions. */
 
 export { blockBuffers, verifySoon } from '@cairn/store'
-export { CARRIED_BYTES_MAX } from './api/files.ts'
+export { INLINE_FILE_BYTES_MAX } from './api/files.ts'
 export type * from './api/index.ts'
 export { toJson } from './base/json.ts'
 export {
@@ -17,7 +17,7 @@ export { blocksIn } from './blocks/small-car.ts'
 export * from './deprecated.ts'
 export { createAccess } from './home/access.ts'
 export {
-  type HomeFacts,
+  type HomeInfo,
   type Running,
   readHome,
   refuseOther,

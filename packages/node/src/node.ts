@@ -13,8 +13,8 @@ import {
   configure,
   createCore,
   DEFAULTS,
-  type Facts,
   isError,
+  type MemberMetadata,
   type RefOptions,
   seeded,
   withFeatures
@@ -42,7 +42,7 @@ import { answerOutlook } from './health/reachability.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
-import { createLending, type Lending, persistEgress } from './home/egress-limit.ts'
+import { createEgress, type Egress, persistEgress } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
@@ -53,9 +53,9 @@ import { openRefFiles } from './home/ref-files.ts'
 import {
   keptMembers,
   networkToMake,
-  noteIgnored,
   resolveSettings,
-  stableListen
+  stableListen,
+  warnIfIgnored
 } from './home/startup-settings.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
@@ -94,8 +94,8 @@ const NOT_PRIVATE =
  * @throws CairnError BAD_CONFIG, LOCKED, NEWER_VERSION, PORT_IN_USE, BAD_INVITE, WRONG_NETWORK, WRONG_SECRET,
  * WRONG_VERSION, UNREACHABLE, STORE_DAMAGED
  */
-export function createNode(given: NodeOptions): Promise<CairnNode> {
-  return createNodeWith(given, {})
+export function createNode(input: NodeOptions): Promise<CairnNode> {
+  return createNodeWith(input, {})
 }
 
 /** Fault injection hooks, for testing how other nodes cope with a misbehaving one. */
@@ -106,9 +106,9 @@ export interface FaultHooks {
 }
 
 /** Starts a node with fault injection. For tests only. */
-export async function createNodeWith(given: NodeOptions, ways: FaultHooks): Promise<CairnNode> {
+export async function createNodeWith(input: NodeOptions, ways: FaultHooks): Promise<CairnNode> {
   checkArrays()
-  const options = checkOptions(given, Object.keys(DEFAULTS))
+  const options = checkOptions(input, Object.keys(DEFAULTS))
   checkConfig(options.config)
   if (options.tuneV8 === true) tuneV8()
   const ending = createShutdown()
@@ -147,14 +147,14 @@ async function start(
   ending: Shutdown,
   ways: FaultHooks
 ): Promise<CairnNode> {
-  const notes: string[] = home.isPrivate ? [] : [NOT_PRIVATE]
+  const notices: string[] = home.isPrivate ? [] : [NOT_PRIVATE]
   const known = await home.network()
   const created = known ?? networkToMake(options)
-  noteIgnored(options, known, notes)
-  const { credentials, addresses: given } = joinNetwork.credentials(created, options.join)
-  const expected = { isNamed: credentials.id !== undefined, isLooking: options.mdns === true }
-  const settings = await resolveSettings(options, { home, notes, isPublic: isPublic(credentials) })
-  const members = await keptMembers(home, notes)
+  warnIfIgnored(options, known, notices)
+  const { credentials, addresses: input } = joinNetwork.credentials(created, options.join)
+  const expected = { isNamed: credentials.id !== undefined, isDiscovering: options.mdns === true }
+  const settings = await resolveSettings(options, { home, notes: notices, isPublic: isPublic(credentials) })
+  const members = await keptMembers(home, notices)
   const events = broadcast<NodeEvent>((count) => {
     return { type: 'log', level: 'warn', text: `${count} events were dropped: read faster`, atMs: Date.now() }
   })
@@ -171,7 +171,7 @@ async function start(
     home,
     settings,
     known,
-    notes,
+    notes: notices,
     log,
     ending,
     shell: () => shell,
@@ -194,7 +194,7 @@ async function start(
     privateAdmission,
     local: settings.local,
     mdns: options.mdns ?? false,
-    patience: timeoutsOf(options.config),
+    timeoutFactor: timeoutsOf(options.config),
     bulkPort: options.bulkPort,
     on: {
       ...on,
@@ -215,9 +215,9 @@ async function start(
     formerNames: new Map(),
     sync: syncLedgers(privateAdmission.gatekeeper, transport, rpcHandlers)
   }
-  notes.push(...transport.notes)
+  notices.push(...transport.notes)
   // Without a network id, whichever network answers at a seed would be joined.
-  const contacts = [...given, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
+  const contacts = [...input, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
   const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts
   const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, expected))
   const backlog = createBlockBacklog(store, {
@@ -241,7 +241,7 @@ async function start(
   if (known === undefined) await home.saveNetwork(network)
 
   shell = runningShell({
-    lending: lendingOf({ home, settings, log, ending }),
+    egress: egressOf({ home, settings, log, ending }),
     core,
     home,
     network,
@@ -275,13 +275,13 @@ async function start(
   shell.dispatch({ type: 'join', addresses })
   await startParticipating(shell, ending)
   const unfinished = joins ? await awaitHandover(shell) : undefined
-  if (unfinished !== undefined) notes.push(unfinished)
-  const refusal = known && (await refusalAt(given, shell))
-  if (refusal !== undefined) notes.push(refusal)
+  if (unfinished !== undefined) notices.push(unfinished)
+  const refusal = known && (await refusalAt(input, shell))
+  if (refusal !== undefined) notices.push(refusal)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
   const recovery = await startSiblings(shell, ending, created === undefined)
   return createCairnNode(shell, {
-    notes,
+    notes: notices,
     closed: ending.closed,
     disk,
     stop: ending.end,
@@ -299,21 +299,21 @@ async function startSiblings(shell: Shell, ending: Shutdown, hasJoined: boolean)
   return { siblings, renewer }
 }
 
-interface LendingParts extends Pick<Shell, 'home' | 'log'> {
+interface EgressParts extends Pick<Shell, 'home' | 'log'> {
   settings: Settings
   ending: Shutdown
 }
 
 /** Creates the egress counters and persists them in the data directory. */
-function lendingOf({ home, settings, log, ending }: LendingParts): Lending {
-  const lending = createLending(home.lent, settings.lend ?? {})
+function egressOf({ home, settings, log, ending }: EgressParts): Egress {
+  const egress = createEgress(home.egressHours, settings.lend ?? {})
   ending.add(
-    persistEgress(lending, {
-      save: home.saveLent,
+    persistEgress(egress, {
+      save: home.saveEgress,
       failed: (cause) => log('warn', `could not save the upload counters: ${asCairnError(cause).message}`)
     })
   )
-  return lending
+  return egress
 }
 
 /** Starts address announcements, and resumes mirrors and names. */
@@ -367,7 +367,7 @@ interface CoreParts {
 function coreOf(parts: CoreParts): Core {
   const { options, settings, network, home, transport, disk, refs, founds } = parts
   const usage = disk.store.usage()
-  const facts: Facts = {
+  const metadata: MemberMetadata = {
     addresses: advertisedAddresses(transport),
     capacity: usage.capacity,
     // In a permissionless network the zone is derived from the addresses, not taken on trust.
@@ -380,7 +380,7 @@ function coreOf(parts: CoreParts): Core {
   return createCore(
     {
       id: home.identity.id,
-      facts,
+      facts: metadata,
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
       life: incarnationOf(disk.identity),

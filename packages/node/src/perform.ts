@@ -26,9 +26,9 @@ const ofMirrors = ({ mirrors }: Shell, action: Parameters<Shell['mirrors']['perf
   mirrors.perform(action)
 
 const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { type: T }) => unknown } = {
-  send({ roundTrips, send: tell }, { to, message }) {
+  send({ roundTrips, send: transmit }, { to, message }) {
     roundTrips.sent(to, message, monotonicMs())
-    tell(to, message)
+    transmit(to, message)
   },
   dial({ transport }, { addresses, peer }) {
     // Failures are not reported: the core notices the silence and retries.
@@ -54,65 +54,65 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
     events.emit({ type: 'member', peer, name: nameOf(peer), state, was, atMs: Date.now() })
   },
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),
-  keep,
-  look: ({ transport }, { how }) => transport.look(how),
+  'persist-members': persistMembers,
+  discover: ({ transport }, { how }) => transport.discover(how),
   alone: (shell, { missed }) => shell.log('warn', aloneText(shell, missed)),
   log: ({ log }, { text }) => log('info', text),
   'send-blocks': ({ uploads }, action) => uploads.send(action),
   'put-settled': ({ uploads }, action) => uploads.settled(action),
-  'put-over': ({ uploads }, action) => uploads.over(action),
+  'put-finished': ({ uploads }, action) => uploads.over(action),
   'fetch-blocks': ({ reads }, action) => reads.fetch(action),
   'cancel-fetch': ({ reads }, { transfer }) => reads.cancel(transfer),
-  'read-over': ({ reads }, action) => reads.over(action),
+  'read-finished': ({ reads }, action) => reads.over(action),
   'list-slots': listSlots,
   'look-up': lookUp,
-  'keep-ref': ofRefs,
+  'persist-ref': ofRefs,
   'drop-ref': ofRefs,
   'log-blocks': ofRefs,
   'release-blocks': ofRefs,
   'ref-unstored': ofRefs,
-  'keep-boot': ofRefs,
-  'ref-read-over': ofRefs,
+  'persist-boot': ofRefs,
+  'ref-read-finished': ofRefs,
   'ref-drafted': ofRefs,
   'ref-updated': ofRefs,
   'refs-listed': ofRefs,
   'ref-changed': ofRefs,
   'renew-ref': ofRefs,
-  'tidy-ref': ofRefs,
+  'collect-ref': ofRefs,
   'claim-forks': ofRefs,
   'mirror-fetch': ofMirrors,
-  'mirror-keep': ofMirrors,
+  'mirror-persist': ofMirrors,
   'mirror-free': ofMirrors,
   'mirror-drop': ofMirrors,
   'check-copy': checkCopy,
   'list-copies': listCopies,
   'verify-copies': verifyCopies,
-  'let-go': trimReplicas,
+  trim: trimReplicas,
   'take-claims': takeClaims,
-  'know-claims': lookUpClaims,
-  'list-ended': listTombstoned,
+  'look-up-claims': lookUpClaims,
+  'list-unclaimed': listTombstoned,
   collect,
   'list-owned': listOwned,
-  'drop-lapsed': dropExpired,
+  'drop-expired': dropExpired,
   'forget-claims': forgetClaims,
   'make-challenge': makeChallenge,
   prove,
-  'scrub-message': ({ scrubs }, { from, message }) => scrubs.heard(from, message),
+  'scrub-message': ({ scrubs }, { from, message }) => scrubs.receive(from, message),
   fault: reportFault,
   challenged: resolveRequest,
   surveyed: resolveRequest,
   inquired: resolveRequest,
-  doomed: resolveRequest
+  'at-risk-listed': resolveRequest
 }
 
-function resolveRequest({ coreRequests: asked }: Shell, action: CoreAnswer): void {
-  asked.get(action.request)?.resolve(action)
-  asked.delete(action.request)
+function resolveRequest({ coreRequests: requests }: Shell, action: CoreAnswer): void {
+  requests.get(action.request)?.resolve(action)
+  requests.delete(action.request)
 }
 
-function keep(
+function persistMembers(
   shell: Shell,
-  { incarnation, isHidden, members }: CoreAction & { type: 'keep' }
+  { incarnation, isHidden, members }: CoreAction & { type: 'persist-members' }
 ): Promise<void> {
   const save = async () => {
     await shell.home.saveMembers(members.map((member) => ({ ...member, name: shell.nameOf(member.id) })))

@@ -28,7 +28,7 @@ export async function rebuildHome(path: string, { onProgress }: RebuildOptions =
     const ignore = (): void => undefined // a stopped node has no log, and the list below has every fault
     const disks = await openDisks({
       ...(await layoutFile(home)),
-      capacity: { bytes: settings.capacity, isGiven: false },
+      capacity: { bytes: settings.capacity, isConfigured: false },
       store: { rebuild: true, ...progress },
       ...{ onChange: ignore, onNote: ignore, onError: ignore }
     })

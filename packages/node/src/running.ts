@@ -35,7 +35,7 @@ export interface ShellParts
     | 'secrets'
     | 'core'
     | 'home'
-    | 'lending'
+    | 'egress'
     | 'network'
     | 'privateNetwork'
     | 'store'
@@ -71,7 +71,7 @@ export function runningShell({
   const reads = createReads(there)
   const refs = explainingExclusion(createNodeRefs(there, refFiles, home.path), there)
   const mirrors = createNodeMirrors(there, mirrorFiles)
-  const asked: Shell['coreRequests'] = new Map()
+  const coreRequests: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
   const stopped = (): CairnError =>
     new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'use another node, or restart this one' })
@@ -91,7 +91,7 @@ export function runningShell({
     reads.close(stopped())
     refs.close(stopped())
     mirrors.close(stopped())
-    for (const { reject } of asked.values()) reject(stopped())
+    for (const { reject } of coreRequests.values()) reject(stopped())
   })
   const outside = createExternalAddresses(there)
   ending.add(outside.close)
@@ -101,11 +101,17 @@ export function runningShell({
     send: createSend({ send: transport.send, log, nowMs: monotonicMs }),
     roundTrips: roundTrips(),
     clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
-    ...{ refs, mirrors, coreRequests: asked, drained: settled, scrubs: createNetworkScrubs(there, scrub) },
+    ...{
+      refs,
+      mirrors,
+      coreRequests: coreRequests,
+      drained: settled,
+      scrubs: createNetworkScrubs(there, scrub)
+    },
     trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
     dispatch: loop.dispatch,
     eventsProcessed: loop.taken,
-    noteForeground: atMostEvery(SERVED_MS, () => loop.dispatch({ type: 'served' })),
+    recordForeground: atMostEvery(SERVED_MS, () => loop.dispatch({ type: 'served' })),
     changed: summaries.changed,
     expediteSummaries: summaries.hasten,
     beforeCompare: summaries.compared,

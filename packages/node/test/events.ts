@@ -7,17 +7,17 @@ import { foundPeers } from '../src/net/joining.ts'
 const events = suite('events')
 
 events('a peer that was refused is named once in the warning', () => {
-  const said: string[] = []
+  const output: string[] = []
   const { rejected } = transportEvents({
     dispatch: () => assert.unreachable(),
-    log: (_level, text) => void said.push(text),
+    log: (_level, text) => void output.push(text),
     found: foundPeers(),
     crypto: { verify: () => true },
     shell: () => undefined
   })
   rejected('12D3one', new CairnError('UNREACHABLE', '12D3one closed the connection at once'))
   rejected('12D3two', new CairnError('BAD_MESSAGE', 'no message of this protocol'))
-  assert.equal(said, ['12D3one closed the connection at once', '12D3two: no message of this protocol'])
+  assert.equal(output, ['12D3one closed the connection at once', '12D3two: no message of this protocol'])
 })
 
 events.run()

@@ -52,13 +52,13 @@ liars(
     const liar = await net.addLiar(drops(deeds, isDropped), { config })
     await net.gathered()
     const honest = [0, 1, 2, 3].map((i) => net.at(i))
-    const told = honest.map(eventsOf)
+    const reported = honest.map(eventsOf)
     const blocks = blocksOf(150, 2_000)
     await uploadOn(net.at(0)).put(blocks)
     const faultAt = (node: CairnNode) => node.peers().find(({ id }) => id === liar.id)?.audit?.fault
     await until(() => honest.every((node) => faultAt(node) !== undefined), 'all know of it', 60_000)
     assert.is(faultAt(net.at(1))?.kind, 'wrong-answer')
-    const accused = told.flat().flatMap((event) => (event.type === 'fault' ? [event.peer] : []))
+    const accused = reported.flat().flatMap((event) => (event.type === 'fault' ? [event.peer] : []))
     assert.equal(new Set(accused), new Set([liar.id]))
 
     const all = async () => {

@@ -137,7 +137,7 @@ node(
   'a stop during work ends it, closes everything once, and releases the data directory',
   scoped(async (use) => {
     const net = use(await openNodes(3))
-    const told = eventsOf(net.at(0))
+    const reported = eventsOf(net.at(0))
     const puts = blocksOf(24, 1_000_000).map((block) => codeOf(uploadOn(net.at(0)).put([block])))
     const status = codeOf(net.at(0).status())
     const stops = [net.at(0).stop(), net.at(0).stop()]
@@ -151,7 +151,7 @@ node(
     assert.is(await codeOf(uploadOn(net.at(0)).put(blocksOf(1))), 'UNREACHABLE')
     assert.is(await codeOf(net.at(0).leave()), 'UNREACHABLE')
     assert.equal(
-      told.filter((event) => event.type === 'log' && event.level === 'error'),
+      reported.filter((event) => event.type === 'log' && event.level === 'error'),
       []
     )
     await net.restart(0)
@@ -175,9 +175,9 @@ node(
     assert.is((await failure(at)).code, 'PORT_IN_USE', 'on the same machine it finds its port in use')
     const copy = await createNode({ ...at, listen: ['/ip4/127.0.0.1/tcp/0'] })
     try {
-      const told = eventsOf(copy)
+      const reported = eventsOf(copy)
       const warned = () =>
-        told.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
+        reported.some((event) => event.type === 'log' && /copy of this data directory/.test(event.text))
       await until(warned, 'elsewhere it hears nothing, and says why')
       const { reason } = await copy.status()
       assert.match(reason, 'another process may be using a copy of this data directory')

@@ -29,13 +29,13 @@ perform(
       if (holders[0]?.peer === holder.id) elsewhere.push(block)
     }
     for (const { cid, bytes } of elsewhere) assert.ok(sameBytes(await reader.get(cid), bytes))
-    assert.ok(liar.asked.length > 0, 'it was asked, and lied')
+    assert.ok(liar.requested.length > 0, 'it was asked, and lied')
     const mine = new Set(elsewhere.map(({ cid }) => keyOf(cid)))
-    const lies = new Set(liar.asked.filter((key) => mine.has(key)))
+    const lies = new Set(liar.requested.filter((key) => mine.has(key)))
     // responses that lost to a hedged request, or came too late, are not checked
     await until(() => liar.accused.some((key) => lies.has(key)), 'it is told of the lies that were heard')
     assert.ok(
-      liar.accused.every((key) => liar.asked.includes(key)),
+      liar.accused.every((key) => liar.requested.includes(key)),
       'and of nothing else'
     )
   })
@@ -52,15 +52,15 @@ perform(
     await until(() => knows(two, peer.id), 'it is heard')
     const [bad, good] = blocks as [Block, Block]
     assert.ok(await flipBlock(net.home(1), keyOf(bad.cid)))
-    const told: NodeEvent[] = []
+    const reported: NodeEvent[] = []
     void (async () => {
-      for await (const event of two.events()) told.push(event)
+      for await (const event of two.events()) reported.push(event)
     })()
-    const reports = () => told.flatMap((event) => (event.type === 'log' ? [event.text] : []))
+    const reports = () => reported.flatMap((event) => (event.type === 'log' ? [event.text] : []))
     for (const { cid } of [bad, good]) {
       peer.send(two.id, { type: 'bad-copy', key: keyOf(cid), reason: 'not that block' })
     }
-    const lost = () => told.flatMap((event) => (event.type === 'block-lost' ? [keyOf(event.cid)] : []))
+    const lost = () => reported.flatMap((event) => (event.type === 'block-lost' ? [keyOf(event.cid)] : []))
     await until(() => lost().length > 0, 'it is found and told of')
     await until(() => reports().some((text) => text.includes('the local copy is intact')), 'so is the other')
     assert.equal(lost(), [keyOf(bad.cid)])

@@ -12,12 +12,12 @@ import { scoped } from './support/scope.ts'
 
 const repair = suite('repair')
 
-const whole = (node: CairnNode, blocks: number) => async () => {
+const full = (node: CairnNode, blocks: number) => async () => {
   const { verdict, byCopies } = await node.status()
   return verdict === 'healthy' && byCopies.at(-1) === blocks
 }
-const repaired = (told: readonly NodeEvent[]) =>
-  told.reduce((sum, event) => sum + (event.type === 'repair' ? event.blocks : 0), 0)
+const repaired = (reported: readonly NodeEvent[]) =>
+  reported.reduce((sum, event) => sum + (event.type === 'repair' ? event.blocks : 0), 0)
 
 repair(
   'the replicas of a lost node are restored, and the loss is reported',
@@ -27,9 +27,9 @@ repair(
     const net = use(await openNodes(5, { config }))
     const blocks = blocksOf(30)
     await uploadOn(net.at(0)).put(blocks)
-    await eventually(whole(net.at(0), 30), 'all have three')
+    await eventually(full(net.at(0), 30), 'all have three')
     await eventually(async () => (await copiesIn(net)) === 90, 'and no more')
-    const told = net.nodes.map(eventsOf)
+    const reported = net.nodes.map(eventsOf)
     const gone = net.at(4)
     await gone.stop()
     const state = () =>
@@ -38,9 +38,9 @@ repair(
         .peers()
         .find(({ id }) => id === gone.id)?.state
     await until(() => state() === 'dead', 'it is known to be dead')
-    await until(() => told.some((events) => repaired(events) > 0), 'repairs are told')
-    await eventually(whole(net.at(0), 30), 'four make up for the fifth')
-    const states = (told[0] ?? []).flatMap((event) =>
+    await until(() => reported.some((events) => repaired(events) > 0), 'repairs are told')
+    await eventually(full(net.at(0), 30), 'four make up for the fifth')
+    const states = (reported[0] ?? []).flatMap((event) =>
       event.type === 'member' && event.peer === gone.id ? [event.state] : []
     )
     assert.is(states[states.indexOf('dead') - 1], 'suspect')
@@ -65,19 +65,19 @@ repair(
     const net = use(await openNodes(3, { config: { repairDelayMs: 60_000 } }))
     const blocks = blocksOf(30)
     await uploadOn(net.at(0)).put(blocks)
-    await eventually(whole(net.at(0), 30), 'all have three')
-    const told = net.nodes.map(eventsOf)
+    await eventually(full(net.at(0), 30), 'all have three')
+    const reported = net.nodes.map(eventsOf)
     await net.at(2).stop()
     await net.restart(2)
-    told.push(eventsOf(net.at(2)))
+    reported.push(eventsOf(net.at(2)))
     await net.gathered()
-    await eventually(whole(net.at(0), 30), 'all have three again')
-    assert.equal(told.map(repaired), [0, 0, 0, 0])
+    await eventually(full(net.at(0), 30), 'all have three again')
+    assert.equal(reported.map(repaired), [0, 0, 0, 0])
     await net.at(2).stop()
     await rm(join(net.home(2), 'store'), { recursive: true })
     await net.restart(2)
     await eventually(async () => (await net.at(2).status()).usage.blocks === 30, 'it has all again')
-    await eventually(whole(net.at(0), 30), 'and is counted')
+    await eventually(full(net.at(0), 30), 'and is counted')
   })
 )
 
@@ -87,7 +87,7 @@ repair(
     const net = use(await openNodes(3))
     const blocks = blocksOf(20, 50_000)
     await uploadOn(net.at(0)).put(blocks)
-    await eventually(whole(net.at(0), 20), 'all have three')
+    await eventually(full(net.at(0), 20), 'all have three')
     await net.at(1).stop()
     const store = join(net.home(1), 'store')
     for (const name of await readdir(store, { recursive: true })) {
@@ -97,7 +97,7 @@ repair(
     await net.gathered()
     for (const { cid } of blocks) await net.at(1).get(cid)
     await eventually(async () => (await net.at(1).status()).usage.blocks === 20, 'it has all again')
-    await eventually(whole(net.at(1), 20), 'and all are counted')
+    await eventually(full(net.at(1), 20), 'and all are counted')
     await net.stopAll()
     assert.ok((await onDisk(net.home(1), blocks)).every((stat) => stat !== undefined))
   })
@@ -109,7 +109,7 @@ repair(
     const net = use(await openNodes(4))
     const [old, late] = [blocksOf(20), blocksOf(20)]
     await uploadOn(net.at(0)).put(old)
-    await eventually(whole(net.at(0), 20), 'all have three')
+    await eventually(full(net.at(0), 20), 'all have three')
     await net.at(3).stop()
     const backup = `${net.home(3)}-backup`
     await cp(net.home(3), backup, { recursive: true })
@@ -117,14 +117,14 @@ repair(
     assert.equal(net.at(3).notes, [], 'the original is no copy')
     await net.gathered()
     await uploadOn(net.at(0)).put(late)
-    await eventually(whole(net.at(0), 40), 'all have three')
+    await eventually(full(net.at(0), 40), 'all have three')
     await net.at(3).stop()
     await rm(net.home(3), { recursive: true })
     await cp(backup, net.home(3), { recursive: true })
     await net.restart(3)
     assert.match(net.at(3).notes.join(), 'restored from a backup')
     await net.gathered()
-    for (const node of net.nodes) await eventually(whole(node, 40), 'all have three again')
+    for (const node of net.nodes) await eventually(full(node, 40), 'all have three again')
     await net.at(3).stop()
     await net.restart(3)
     assert.equal(net.at(3).notes, [], 'it is told once')
@@ -146,11 +146,11 @@ repair(
     const block = { cid: cidOf(bytes), bytes }
     const upload = uploadOn(net.at(0))
     await upload.put([block])
-    const about = { name: 'leaf', bytes: bytes.length, blocks: 1 }
-    const pin = await upload.finish(block.cid, about)
+    const options = { name: 'leaf', bytes: bytes.length, blocks: 1 }
+    const pin = await upload.finish(block.cid, options)
     const other = net.at(0).upload('ef'.repeat(16))
     await other.put([block])
-    await Promise.all([other.finish(block.cid, about), upload.finish(block.cid, about)])
+    await Promise.all([other.finish(block.cid, options), upload.finish(block.cid, options)])
     assert.equal(
       (await net.at(0).pins()).map(({ root }) => String(root)),
       [String(pin.root)]

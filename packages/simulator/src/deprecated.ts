@@ -1,5 +1,33 @@
-/** Deprecated aliases: the names under which 0.1.0 exported what has since been renamed. */
+/** Deprecated aliases: the names under which earlier releases exported what has since been renamed. */
 
+export {
+  /** @deprecated Use `hasCapacity`. */
+  hasCapacity as hasRoom,
+  /** @deprecated Use `listUnclaimed`. */
+  listUnclaimed as listEnded
+} from './cluster/disk.ts'
+export {
+  /** @deprecated Use `recordReleaseMessages`. */
+  recordReleaseMessages as noteWords,
+  /** @deprecated Use `runIdOf`. */
+  runIdOf as lifeOf
+} from './cluster/release.ts'
+export {
+  /** @deprecated Use `reportChanges`. */
+  reportChanges as tellChanges
+} from './cluster/state.ts'
+export {
+  /** @deprecated Use `metadataOf`. */
+  metadataOf as factsOf
+} from './engine/members.ts'
+export {
+  /** @deprecated Use `finalUpdate`. */
+  finalUpdate as lastWord
+} from './experiments/ref-chaos.ts'
+export {
+  /** @deprecated Use `trackClaims`. */
+  trackClaims as keepLedger
+} from './experiments/ref-claims.ts'
 export type {
   /** @deprecated Use `MutantResult`. */
   MutantResult as Bite
@@ -18,3 +46,11 @@ export {
   /** @deprecated Use `startWorker`. */
   startWorker as startCrew
 } from './mutants/worker-pool.ts'
+export {
+  /** @deprecated Use `logEvent`. */
+  logEvent as note,
+  /** @deprecated Use `recordReplicated`. */
+  recordReplicated as noteWhole,
+  /** @deprecated Use `unclaimedKeys`. */
+  unclaimedKeys as endedKeys
+} from './scenario/world.ts'

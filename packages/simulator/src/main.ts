@@ -141,19 +141,19 @@ async function playSeeds(values: Values, settings: Settings, scenarios: Iterator
   const { threads } = settings
   // Random faults may destroy all replicas of a block. For a recorded trace, data loss is the result to
   // report.
-  const isGiven = values.trace !== undefined || values.scenario !== undefined
+  const isConfigured = values.trace !== undefined || values.scenario !== undefined
   await playAll(scenarios, { threads, mutant: undefined }, (outcome, scenario) => {
     done++
     progress(`${done} seeds, ${failed.length} broken`)
     if (outcome.broken !== undefined) failed.push(scenario)
-    else if (isGiven && outcome.lost > 0) losses++
-    if (values.json || isGiven || outcome.broken !== undefined || settings.seeds <= 20) {
+    else if (isConfigured && outcome.lost > 0) losses++
+    if (values.json || isConfigured || outcome.broken !== undefined || settings.seeds <= 20) {
       const { log, ...rest } = outcome
       print(values, rest, formatOutcome(outcome))
     }
     return false
   })
-  const lost = isGiven ? `, ${losses} with losses` : ''
+  const lost = isConfigured ? `, ${losses} with losses` : ''
   if (!values.json) print(values, {}, `${done} seeds, ${failed.length} broken${lost}, after ${seconds()} s`)
   if (failed[0] !== undefined) explain(values, settings, failed[0])
   return failed.length + losses
@@ -175,8 +175,8 @@ async function playMutants(values: Values, settings: Settings): Promise<number> 
     print(values, found, `${found.name.padEnd(60)} ${how}`)
   })
   const alone = unsound.size > 0 ? `; seeds that also fail without a mutant: ${[...unsound].join()}` : ''
-  const told = `${MUTANTS.length - missed} of ${MUTANTS.length} found${alone}, after ${seconds()} s`
-  print(values, { planted: MUTANTS.length, missed, unsound: [...unsound] }, told)
+  const summary = `${MUTANTS.length - missed} of ${MUTANTS.length} found${alone}, after ${seconds()} s`
+  print(values, { planted: MUTANTS.length, missed, unsound: [...unsound] }, summary)
   return missed + unsound.size
 }
 
@@ -186,18 +186,18 @@ function playAttacks(values: Values, { first }: Settings): number {
   const size = { seed: first, days, honest, slots: 256 }
   progress('without an attack')
   const quiet = quietNetwork(size)
-  print(values, { name: 'no attack', ...quiet.told }, `no attack: ${JSON.stringify(quiet.told)}`)
+  print(values, { name: 'no attack', ...quiet.metrics }, `no attack: ${JSON.stringify(quiet.metrics)}`)
   let missed = 0
   for (const planned of PLANNED) {
-    for (const isWhole of [true, false]) {
+    for (const isComplete of [true, false]) {
       progress(planned.name)
-      const { name, broken, ...told } = tryAttack(planned, size, { quiet, isWhole })
-      if ((broken === undefined) !== isWhole) missed++
-      const how = isWhole ? name : '  with its defence disabled'
+      const { name, broken, ...summary } = tryAttack(planned, size, { quiet, isComplete })
+      if ((broken === undefined) !== isComplete) missed++
+      const how = isComplete ? name : '  with its defence disabled'
       print(
         values,
-        { name, isWhole, broken, ...told },
-        `${how}: ${broken ?? 'holds'} ${JSON.stringify(told)}`
+        { name, isWhole: isComplete, broken, ...summary },
+        `${how}: ${broken ?? 'holds'} ${JSON.stringify(summary)}`
       )
     }
   }

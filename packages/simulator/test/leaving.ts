@@ -23,7 +23,7 @@ import {
 import { seedsOr } from './support/seeds.ts'
 
 const N = 3
-const LOOK_MS = 100
+const POLL_MS = 100
 const LIMIT_MS = 90_000
 /** Slow gossip, so that a member may finish its handoff before it hears that another is leaving. */
 const SLOW_NEWS = { newsIntervalMs: 8_000, probeIntervalMs: 4_000, suspicionMinMs: 8_000 }
@@ -35,7 +35,7 @@ function leaveAtOnce(cluster: Cluster, nodes: readonly number[], random: Random)
   const gone: number[] = []
   const endMs = cluster.nowMs + LIMIT_MS
   while ((waiting.length > 0 || leaving.size > 0) && cluster.nowMs < endMs) {
-    runTo(cluster, cluster.nowMs + LOOK_MS)
+    runTo(cluster, cluster.nowMs + POLL_MS)
     for (const one of leaving) {
       const now = goOnLeaving(cluster, one)
       if (now !== 'waits') leaving.delete(one)
@@ -47,7 +47,7 @@ function leaveAtOnce(cluster: Cluster, nodes: readonly number[], random: Random)
     }
   }
   assert.is(leaving.size, 0, `seed ${cluster.options.seed}: somebody waits for ever`)
-  runTo(cluster, cluster.nowMs + LOOK_MS)
+  runTo(cluster, cluster.nowMs + POLL_MS)
   for (const node of gone) kill(cluster, node)
   return gone
 }

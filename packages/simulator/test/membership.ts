@@ -177,7 +177,7 @@ membership('a member that restarts with only its identity rejoins with a higher 
   for (const seed of SEEDS) {
     for (const downMs of [100, 20_000]) {
       const sim = five(seed)
-      feed(sim, 3, { type: 'describe', facts: { capacity: 5 } })
+      feed(sim, 3, { type: 'describe', metadata: { capacity: 5 } })
       runTo(sim, sim.nowMs + 5_000)
       kill(sim, 3)
       runTo(sim, sim.nowMs + downMs)

@@ -3,7 +3,7 @@
  * Data movement after joins, departures, and changes of capacity, zone or replication factor. It may be at
  * most 1.1 times the minimum, which is one transfer per replica that must be somewhere new.
  */
-import { type BlockKey, type Core, type Facts, pendingHandoff, slotOf } from '@cairn/core'
+import { type BlockKey, type Core, type MemberMetadata, pendingHandoff, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -39,9 +39,9 @@ const LEFT_MS = 30_000
 
 const QUICK = { repairDelayMs: 5_000, releaseAfterMs: 20_000 }
 
-/** Ten members with blocks at N = 3. The `spare` nodes are up but have not joined. */
-function tenWith(seed: number, spare = 0): { ten: Cluster; keys: BlockKey[]; done: Put } {
-  const ten = simulateCluster({ seed, nodes: 10 + spare, link: LAN, config: QUICK, capacity: () => 2 ** 38 })
+/** Ten members with blocks at N = 3. The `extra` nodes are up but have not joined. */
+function tenWith(seed: number, extra = 0): { ten: Cluster; keys: BlockKey[]; done: Put } {
+  const ten = simulateCluster({ seed, nodes: 10 + extra, link: LAN, config: QUICK, capacity: () => 2 ** 38 })
   for (let node = 1; node < 10; node++) feed(ten, node, { type: 'join', addresses: [peerOf(0)] })
   const met = () => ten.cores.slice(0, 10).every(({ holders }) => holders.placement.size === 10)
   assert.ok(runUntil(ten, 60_000, met) !== undefined, 'they have met')
@@ -128,18 +128,18 @@ moves('a handoff finishes in time while its blocks are claimed again continuousl
 
 moves('a change of capacity or zone moves only the affected replicas', () => {
   const { ten, keys } = tenWith(3)
-  const told = (nodes: readonly number[], what: (said: Facts) => boolean) => () =>
+  const reported = (nodes: readonly number[], what: (output: MemberMetadata) => boolean) => () =>
     ten.cores.every(({ membership: { table } }) =>
-      nodes.every((node) => what(table.known.get(peerOf(node))?.member as Facts))
+      nodes.every((node) => what(table.known.get(peerOf(node))?.member as MemberMetadata))
     )
-  const grow = () => feed(ten, 4, { type: 'describe', facts: { capacity: 2 ** 39 } })
-  const grown = told([4], ({ capacity }) => capacity === 2 ** 39)
+  const grow = () => feed(ten, 4, { type: 'describe', metadata: { capacity: 2 ** 39 } })
+  const grown = reported([4], ({ capacity }) => capacity === 2 ** 39)
   judge('twice the capacity', moved(ten, keys, { change: grow, changed: grown }))
   const attic = [4, 5, 6]
   const zone = () => {
-    for (const node of attic) feed(ten, node, { type: 'describe', facts: { zone: 'attic' } })
+    for (const node of attic) feed(ten, node, { type: 'describe', metadata: { zone: 'attic' } })
   }
-  const zoned = told(attic, (said) => said.zone === 'attic')
+  const zoned = reported(attic, (output) => output.zone === 'attic')
   judge('three members in one zone', moved(ten, keys, { change: zone, changed: zoned }))
 })
 

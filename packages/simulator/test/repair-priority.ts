@@ -68,22 +68,22 @@ urgency('when two of a hundred members die, last replicas are copied within a se
   const { pair, shared } = closest(cluster, keys)
   assert.ok(shared.length >= 5, `${shared.length} blocks on both`)
   for (const node of pair) kill(cluster, node)
-  const living = cluster.cores.filter((_, node) => !pair.includes(node))
+  const online = cluster.cores.filter((_, node) => !pair.includes(node))
   const isDead = ({ holders }: Core) =>
-    pair.every((node) => holders.standing.get(peerOf(node))?.living !== true)
-  assert.ok(runUntil(cluster, 60_000, () => living.every(isDead)) !== undefined, 'all know')
+    pair.every((node) => holders.standing.get(peerOf(node))?.online !== true)
+  assert.ok(runUntil(cluster, 60_000, () => online.every(isDead)) !== undefined, 'all know')
   const isBack = () => shared.every((key) => copiesOf(cluster, key).length >= 2)
   const tookMs = runUntil(cluster, 60_000, isBack)
   assert.ok((tookMs ?? Infinity) <= SECOND_COPY_MS, `the last of ${shared.length} after ${tookMs} ms`)
 
-  const { holders, config } = living[0] as Core
-  const by = cluster.cores.indexOf(living[0] as Core)
+  const { holders, config } = online[0] as Core
+  const by = cluster.cores.indexOf(online[0] as Core)
   assert.ok(runUntil(cluster, 60_000, () => holders.placement.size === MEMBERS - 2) !== undefined)
-  const saidMs = safeInMs(holders, config, surveyed(cluster, by)) ?? 0
+  const loggedMs = safeInMs(holders, config, surveyed(cluster, by)) ?? 0
   const healedMs = runUntil(cluster, 120_000, () => surveyed(cluster, by).short.length === 0, 1_000) ?? 0
-  const told = `${saidMs} ms said, ${healedMs} ms took`
-  assert.ok(saidMs > healedMs / 2 && saidMs < healedMs * 2, told)
-  console.log(`${shared.length} last copies: ${tookMs} ms; the rest: ${told}`)
+  const reported = `${loggedMs} ms said, ${healedMs} ms took`
+  assert.ok(loggedMs > healedMs / 2 && loggedMs < healedMs * 2, reported)
+  console.log(`${shared.length} last copies: ${tookMs} ms; the rest: ${reported}`)
 })
 
 urgency.run()

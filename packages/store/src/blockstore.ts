@@ -54,7 +54,7 @@ export function blockstoreOf(
 ): Blockstore {
   async function put(cid: CID, bytes: Bytes, { signal }: Abortable = {}): Promise<CID> {
     signal?.throwIfAborted()
-    await store.put([{ key: keyOf(cid), bytes: await whole(bytes), claims }])
+    await store.put([{ key: keyOf(cid), bytes: await concatenate(bytes), claims }])
     return cid
   }
 
@@ -116,7 +116,7 @@ function settled<T>(work: Promise<T>): Promise<T> {
   return work
 }
 
-async function whole(bytes: Bytes): Promise<Uint8Array> {
+async function concatenate(bytes: Bytes): Promise<Uint8Array> {
   if (ArrayBuffer.isView(bytes)) return bytes
   const parts: Uint8Array[] = []
   for await (const part of bytes) parts.push(part)

@@ -5,7 +5,7 @@
 
 import { rm, writeFile } from 'node:fs/promises'
 import type { ScrubStatus, Usage } from '@cairn/blocks'
-import { type BlockKey, CairnError, type HeldClaim, isEnded, isError } from '@cairn/core'
+import { type BlockKey, CairnError, type HeldClaim, isError, isUnclaimed } from '@cairn/core'
 import { createCallOrder } from './blocks/call-order.ts'
 import { mirroredPage } from './blocks/mirror-listing.ts'
 import { type Op, putOp, seconds } from './blocks/operations.ts'
@@ -15,13 +15,10 @@ import type { Catalog, SegmentRow } from './catalog/catalog.ts'
 import { SlotChanges } from './catalog/slot-changes.ts'
 import { slotSource } from './catalog/slot-source.ts'
 import type { Totals } from './catalog/space-accounting.ts'
-import { collectedPage, endedPage } from './catalog/tombstone-listing.ts'
+import { collectedPage, unclaimedPage } from './catalog/tombstone-listing.ts'
 import type {
   BlockHead,
   BlockStat,
-  EndedOptions,
-  EndedPage,
-  EndedTotal,
   Entry,
   HeldBlock,
   KnownBlock,
@@ -31,7 +28,10 @@ import type {
   MirroredOptions,
   MirroredPage,
   SlotSummary,
-  StoreOptions
+  StoreOptions,
+  UnclaimedOptions,
+  UnclaimedPage,
+  UnclaimedTotal
 } from './contract/store.ts'
 import {
   claimEntries,
@@ -73,7 +73,7 @@ export interface DiskOptions extends StoreOptions {
 
 interface Parts {
   options: DiskOptions
-  room: FreeSpace
+  freeSpace: FreeSpace
   files: Files
   known: Known
   recovered: Recovered
@@ -100,7 +100,7 @@ export class DiskStore implements Volume {
   readonly #openedMs: number
   #closed: Promise<void> | undefined
 
-  constructor({ options, room, files, known, recovered, position }: Parts) {
+  constructor({ options, freeSpace, files, known, recovered, position }: Parts) {
     const { catalog, segments, totals } = recovered
     const nonce = Buffer.from(known.identity.nonce, 'hex')
     this.#identity = known.identity
@@ -109,13 +109,13 @@ export class DiskStore implements Volume {
     this.#directory = options.directory
     this.#files = files
     this.#catalog = catalog
-    this.#room = room
+    this.#room = freeSpace
     this.#totals = totals
     this.#segments = segments
     this.#nowMs = options.nowMs ?? Date.now
     this.#openedMs = this.#nowMs()
     const changes = this.#changes
-    this.#writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
+    this.#writer = new Writer({ files, catalog, nonce, segments, totals, freeSpace, changes, position })
     catalog.watchdog = files.watchdog
     // The caller of a rejected put reuses its bytes. The next open verifies what was being written.
     files.watchdog.onHang((error) => this.#writer.end(error))
@@ -125,7 +125,7 @@ export class DiskStore implements Volume {
     this.#reader = new Reader({ files, catalog, write, onLost, memory, prove: options.prove })
     const [writer, reader] = [this.#writer, this.#reader]
     const { compactBytesPerSecond = COMPACT_BYTES_PER_SECOND } = options
-    const parts = { files, catalog, writer, reader, room, segments, nonce, compactBytesPerSecond }
+    const parts = { files, catalog, writer, reader, freeSpace, segments, nonce, compactBytesPerSecond }
     this.#background = new Background({
       ...parts,
       nowMs: Date.now,
@@ -200,7 +200,7 @@ export class DiskStore implements Volume {
 
   /** Submits all operations or none. If they are all tombstones, a full store writes as many as fit. */
   async #submit(ops: readonly Op[], entries: readonly Entry[]): Promise<void> {
-    const areEnds = entries.every(({ bytes, claims }) => bytes === undefined && isEnded(claims))
+    const areEnds = entries.every(({ bytes, claims }) => bytes === undefined && isUnclaimed(claims))
     if (!areEnds)
       return await this.#writer.submit(
         ops,
@@ -251,19 +251,21 @@ export class DiskStore implements Volume {
     return this.#call(() => this.#reader.knownHeads(keys))
   }
 
-  async ended(options: EndedOptions): Promise<EndedPage> {
+  async ended(options: UnclaimedOptions): Promise<UnclaimedPage> {
     const nowMs = this.#nowMs()
-    const endedForMs = ({ endedAtS }: { endedAtS?: number }): number =>
-      Math.max(0, nowMs - (endedAtS === undefined ? this.#openedMs : endedAtS * 1_000))
-    const where = { catalog: this.#catalog, endedForMs }
+    const tombstoneAgeMs = ({ tombstonedAtS }: { tombstonedAtS?: number }): number =>
+      Math.max(0, nowMs - (tombstonedAtS === undefined ? this.#openedMs : tombstonedAtS * 1_000))
+    const where = { catalog: this.#catalog, tombstoneAgeMs }
     return this.#call(() =>
-      options.collected ? collectedPage(where, options) : endedPage(where, this.#changes.endedSlots(options))
+      options.collected
+        ? collectedPage(where, options)
+        : unclaimedPage(where, this.#changes.unclaimedSlots(options))
     )
   }
 
-  endedTotal(): EndedTotal {
+  endedTotal(): UnclaimedTotal {
     this.#usable()
-    return this.#changes.endedTotal
+    return this.#changes.unclaimedTotal
   }
 
   async list(slot: number, { after, limit }: ListOptions): Promise<BlockHead[]> {
@@ -285,7 +287,7 @@ export class DiskStore implements Volume {
   }
 
   async letGo(copies: readonly KnownCopy[]): Promise<void> {
-    await this.#delete(copies.map(({ key, claims }) => ({ type: 'let-go', key, claims })))
+    await this.#delete(copies.map(({ key, claims }) => ({ type: 'trim', key, claims })))
   }
 
   async collect(copies: readonly KnownCopy[]): Promise<void> {

@@ -41,20 +41,20 @@ export async function openStore(options: OpenOptions): Promise<DiskStore> {
 
 async function open(options: OpenOptions): Promise<DiskStore> {
   const { directory, capacity, index, onProgress, rebuild = false, direct = true } = options
-  const room = new FreeSpace(directory, capacity)
+  const freeSpace = new FreeSpace(directory, capacity)
   const files = await Files.open(directory, { direct, watchdog: options.watchdog })
   let catalog: Catalog | undefined
   try {
     const sizes = await files.list()
     const known = await identify(directory, await segmentNonce(files, sizes))
     const nonce = Buffer.from(known.identity.nonce, 'hex')
-    const { writeBufferBytes } = room
+    const { writeBufferBytes } = freeSpace
     const nowS = seconds((options.nowMs ?? Date.now)())
     const recovered = await recover({ files, nonce, writeBufferBytes, nowS, rebuild, index, onProgress })
     catalog = recovered.catalog
     const store = new DiskStore({
       options,
-      room,
+      freeSpace,
       files,
       known,
       recovered,

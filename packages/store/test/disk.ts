@@ -14,7 +14,7 @@ import { CAPACITY_BYTES, damage, entry, inScratch, segmentNames, withStore } fro
 
 const disk = suite('disk')
 
-const facts = storeContract(async (options) => {
+const attributes = storeContract(async (options) => {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-store-'))
   let store = await openStore({ ...options, directory })
   return {
@@ -31,7 +31,7 @@ const facts = storeContract(async (options) => {
     }
   }
 })
-for (const [fact, check] of facts) disk(fact, check)
+for (const [description, check] of attributes) disk(description, check)
 
 disk('every segment is a CAR file whose blocks other readers can read', () =>
   inScratch(async (directory) => {
@@ -168,7 +168,7 @@ disk('a store full of small blocks accepts tombstones until all are collected', 
   inScratch(async (directory) => {
     await withStore({ directory }, async (store) => {
       const proof = (seed: number) => Buffer.alloc(650, `${seed} `) // the proof size of a whole change
-      const claim = (seed: number, said = {}) => [sampleClaim('01', { proof: proof(seed), ...said })]
+      const claim = (seed: number, output = {}) => [sampleClaim('01', { proof: proof(seed), ...output })]
       let held: BlockKey[] = []
       for (let seed = 0; held.length === seed; seed += 100) {
         const blocks = Array.from({ length: 100 }, (_, i) => sampleBlock(seed + i, 4_096))
@@ -214,8 +214,8 @@ disk('getMany returns results in request order, including missing blocks', () =>
     withStore({ directory }, async (store) => {
       const entries = Array.from({ length: 40 }, (_, i) => entry(i, 3000))
       await store.put(entries)
-      const asked = [...entries.toReversed(), entry(999)]
-      const got = await store.getMany(asked.map(({ key }) => key))
+      const requested = [...entries.toReversed(), entry(999)]
+      const got = await store.getMany(requested.map(({ key }) => key))
       assert.equal(got, [...entries.toReversed().map(({ bytes }) => bytes), undefined])
     })
   )

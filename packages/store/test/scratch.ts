@@ -57,21 +57,24 @@ export async function flip(path: string, at: number): Promise<void> {
 }
 
 /** The offsets of the block's bytes in every segment that contains them. */
-export async function placesOf(directory: string, key: BlockKey): Promise<{ path: string; at: number }[]> {
-  const places: { path: string; at: number }[] = []
+export async function searchLocationsOf(
+  directory: string,
+  key: BlockKey
+): Promise<{ path: string; at: number }[]> {
+  const positions: { path: string; at: number }[] = []
   for (const name of await segmentNames(directory)) {
     const path = join(directory, name)
     const bytes = await readFile(path)
     const cid = Buffer.from(`0155${key}`, 'hex')
     const at = bytes.indexOf(cid)
-    if (at >= 0) places.push({ path, at: at + cid.length })
+    if (at >= 0) positions.push({ path, at: at + cid.length })
   }
-  return places
+  return positions
 }
 
 /** Flips the first bit of every copy of the block. */
 export async function damage(directory: string, key: BlockKey): Promise<void> {
-  for (const { path, at } of await placesOf(directory, key)) await flip(path, at)
+  for (const { path, at } of await searchLocationsOf(directory, key)) await flip(path, at)
 }
 
 /** Deadline for a call to succeed or fail. */
@@ -103,11 +106,20 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
     const segments = new Map<number, SegmentRow>([
       [1, { size: ALIGN_BYTES, live: 0, sealed: false, scrubbedAtMs: 0 }]
     ])
-    const [totals, room] = [{ blocks: 0, bytes: 0 }, new FreeSpace(directory, CAPACITY_BYTES)]
+    const [totals, capacity] = [{ blocks: 0, bytes: 0 }, new FreeSpace(directory, CAPACITY_BYTES)]
     const changes = new SlotChanges({ sweep: false })
-    const writer = new Writer({ files, catalog, nonce, segments, totals, room, changes, position })
+    const writer = new Writer({
+      files,
+      catalog,
+      nonce,
+      segments,
+      totals,
+      freeSpace: capacity,
+      changes,
+      position
+    })
     try {
-      await work({ writer, files, catalog, room, segments, nonce })
+      await work({ writer, files, catalog, freeSpace: capacity, segments, nonce })
     } finally {
       await writer.close()
       await catalog.close()
@@ -125,12 +137,12 @@ export function hold<K extends string>(
   name: K
 ): { reached: Promise<void>; end: (failure?: Error) => void } {
   const { promise: reached, resolve: reach } = Promise.withResolvers<void>()
-  const { promise: ended, resolve: end } = Promise.withResolvers<Error | undefined>()
+  const { promise: tombstoned, resolve: end } = Promise.withResolvers<Error | undefined>()
   const real = on[name]
   on[name] = async (...args) => {
     on[name] = real
     reach()
-    const failure = await ended
+    const failure = await tombstoned
     if (failure !== undefined) throw failure
     return real.apply(on, args)
   }

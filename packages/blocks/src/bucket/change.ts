@@ -18,7 +18,7 @@ import {
   nodeBlock,
   type TreeNode
 } from './node.ts'
-import { encodeFacts, type StoredObject } from './object.ts'
+import { encodeObjectAttributes, type StoredObject } from './object.ts'
 import { hasBase, isRemoved, removedEntry } from './overlay.ts'
 
 /** A write to one key. Without an object, it deletes the key if that exists. */
@@ -106,7 +106,7 @@ function editsOf(changes: readonly ObjectChange[], isOver: boolean): Edit[] {
   for (const { key, object } of changes) {
     checkKey(key)
     const gone = isOver && !key.startsWith(HIDDEN) ? removedEntry(key) : undefined
-    const entry = object ? entryFor(key, object.cid, object.size, encodeFacts(object)) : gone
+    const entry = object ? entryFor(key, object.cid, object.size, encodeObjectAttributes(object)) : gone
     edits.set(key, { key, entry })
   }
   return inOrder(edits.values())
@@ -132,7 +132,7 @@ function openTree(root: CID, getBlock: GetBlock): Tree {
 }
 
 interface Located {
-  readonly place: NodePosition
+  readonly position: NodePosition
   readonly node: TreeNode
 }
 
@@ -141,19 +141,19 @@ interface Located {
  * if the level is above it.
  */
 async function locate(tree: Tree, level: number, isNotAfter: (key: string) => boolean): Promise<Located> {
-  let place = tree.root
+  let position = tree.root
   for (let depth = 0; ; depth++) {
-    const node = await readAt(tree, place, depth)
-    if (node.level <= level) return { place, node }
-    place = childPosition(place, node, Math.max(0, countBefore(node.entries, isNotAfter) - 1))
+    const node = await readAt(tree, position, depth)
+    if (node.level <= level) return { position, node }
+    position = childPosition(position, node, Math.max(0, countBefore(node.entries, isNotAfter) - 1))
   }
 }
 
-async function readAt({ last, getBlock }: Tree, place: NodePosition, depth: number): Promise<TreeNode> {
+async function readAt({ last, getBlock }: Tree, position: NodePosition, depth: number): Promise<TreeNode> {
   const known = last[depth]
-  if (known?.cid.equals(place.cid) === true) return known.node
-  const node = nodeAt(place, await getBlock(place.cid))
-  last[depth] = { cid: place.cid, node }
+  if (known?.cid.equals(position.cid) === true) return known.node
+  const node = nodeAt(position, await getBlock(position.cid))
+  last[depth] = { cid: position.cid, node }
   return node
 }
 
@@ -186,7 +186,7 @@ async function cutAnew(
   { edits, done: from, above }: { edits: readonly Edit[]; done: number; above: Map<string, Edit> }
 ): Promise<number> {
   const cutter = new NodeChunker(start.node.level)
-  const keep = (node: TreeNode | undefined): void => {
+  const collect = (node: TreeNode | undefined): void => {
     if (node === undefined) return
     const entry = entryOf(tree, node)
     above.set(entry.key, { key: entry.key, entry })
@@ -196,18 +196,18 @@ async function cutAnew(
     above.delete(entry.key)
   }
   let done = from
-  for (let { place, node } = start; ; ) {
-    const { to } = place
+  for (let { position, node } = start; ; ) {
+    const { to } = position
     const first = node.entries[0]?.key ?? ''
     above.set(first, { key: first, entry: undefined })
-    tree.gone.set(`${place.cid}`, place.cid)
+    tree.gone.set(`${position.cid}`, position.cid)
     const next = to === undefined ? edits.length : countEdits(edits, to, done)
-    for (const entry of merged(node.entries, edits.slice(done, next))) keep(cutter.add(entry))
+    for (const entry of merged(node.entries, edits.slice(done, next))) collect(cutter.add(entry))
     done = next
     if (to === undefined || (cutter.beginsWith(to) && !removes(edits[done], to))) break
-    ;({ place, node } = await locate(tree, node.level, (key) => compareKeys(key, to) <= 0))
+    ;({ position, node } = await locate(tree, node.level, (key) => compareKeys(key, to) <= 0))
   }
-  keep(cutter.end())
+  collect(cutter.end())
   return done
 }
 

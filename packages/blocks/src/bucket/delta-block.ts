@@ -14,7 +14,7 @@ import { firstFieldOf } from './scan.ts'
 
 const VERSION = 2
 const KINDS = ['log', 'manifest', 'index', 'leaf'] as const
-const FIELDS = { version: 4, kind: 5, key: 6, facts: 7, folding: 8, cursor: 9 } as const
+const FIELDS = { version: 4, kind: 5, key: 6, attributes: 7, folding: 8, cursor: 9 } as const
 /** Encoded bytes of the cached blocks. Decoded, they take about five times as much. */
 const CACHED_BYTES_MAX = 2 * 1024 * 1024
 
@@ -38,14 +38,14 @@ export interface DeltaBlock {
 export function encodeDelta({ kind, below, entries, folding = 0, cursor = '' }: DeltaBlock): Block {
   const head = new Fields().varint(FIELDS.version, VERSION).varint(FIELDS.kind, KINDS.indexOf(kind))
   if (folding > 0) head.varint(FIELDS.folding, folding).bytes(FIELDS.cursor, utf8.encode(cursor))
-  const about = [head.end()]
+  const extension = [head.end()]
   const links = below === undefined ? [] : [below]
   for (const { key, link, facts } of entries) {
     const text = utf8.encode(key)
-    about.push(fieldOf(FIELDS.key, text.length), text, fieldOf(FIELDS.facts, facts.length), facts)
+    extension.push(fieldOf(FIELDS.key, text.length), text, fieldOf(FIELDS.attributes, facts.length), facts)
     if (facts.length > 0) links.push(link.name === '' ? link : { ...link, name: '' })
   }
-  const bytes = encodeBucketPart(links, concat(about))
+  const bytes = encodeBucketPart(links, concat(extension))
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
 
@@ -72,15 +72,15 @@ export function decodeDelta(cid: CID, bytes: Uint8Array): DeltaBlock {
 
 const text = new TextDecoder('utf-8', { ignoreBOM: true })
 
-function deltaOf(links: readonly Link[], about: Uint8Array): DeltaBlock {
+function deltaOf(links: readonly Link[], extension: Uint8Array): DeltaBlock {
   const numbers: number[] = []
   const keys: string[] = []
-  const allFacts: Uint8Array[] = []
+  const allAttributes: Uint8Array[] = []
   let cursor = ''
-  eachField(about, (field, value) => {
+  eachField(extension, (field, value) => {
     if (typeof value === 'number') numbers[field] = value
     else if (field === FIELDS.key) keys.push(text.decode(value))
-    else if (field === FIELDS.facts) allFacts.push(value)
+    else if (field === FIELDS.attributes) allAttributes.push(value)
     else if (field === FIELDS.cursor) cursor = text.decode(value)
   })
   const version = numbers[FIELDS.version] ?? 0
@@ -89,7 +89,12 @@ function deltaOf(links: readonly Link[], about: Uint8Array): DeltaBlock {
   }
   const kind = KINDS[numbers[FIELDS.kind] ?? -1]
   const folding = numbers[FIELDS.folding] ?? 0
-  if (version !== VERSION || kind === undefined || keys.length !== allFacts.length || folding > keys.length)
+  if (
+    version !== VERSION ||
+    kind === undefined ||
+    keys.length !== allAttributes.length ||
+    folding > keys.length
+  )
     return badDag("a bucket's delta is malformed")
   let used = 0
   const nextLink = () => links[used++] ?? badDag("a bucket's delta has too few links")
@@ -97,8 +102,8 @@ function deltaOf(links: readonly Link[], about: Uint8Array): DeltaBlock {
   const entries = keys.map((key, i): NodeEntry => {
     if (kind !== 'manifest' && i > 0 && compareKeys(keys[i - 1] as string, key) >= 0)
       badDag("a bucket's delta is not sorted")
-    const facts = allFacts[i] as Uint8Array
-    return { key, link: facts.length === 0 ? NO_LINK : nextLink(), facts }
+    const attributes = allAttributes[i] as Uint8Array
+    return { key, link: attributes.length === 0 ? NO_LINK : nextLink(), facts: attributes }
   })
   if (used !== links.length) badDag("a bucket's delta has too many links")
   return { kind, below, entries, folding, cursor }

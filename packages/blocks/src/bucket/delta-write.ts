@@ -169,8 +169,8 @@ async function buildRun(
   })
   const link = index.length === 1 ? (index[0] as NodeEntry).link : add('index', index)
   const { count, bytes, removals } = totalOf(leaves.map(volumeOf))
-  const facts = new Fields().varint(1, count).varint(2, bytes).varint(3, removals).end()
-  return { run: { key: '', link, facts }, blocks }
+  const totals = new Fields().varint(1, count).varint(2, bytes).varint(3, removals).end()
+  return { run: { key: '', link, facts: totals }, blocks }
 }
 
 function volumeOfRun({ facts }: NodeEntry): Volume {

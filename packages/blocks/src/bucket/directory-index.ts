@@ -38,21 +38,21 @@ export async function indexDirectory(
     directories.set(id, before)
     return before
   }
-  let isWhole = true
+  let isComplete = true
   const left: LeaveOut = (name, why) => {
-    isWhole = false
+    isComplete = false
     leaveOut(name, why)
   }
   const packer = createPacker()
   for await (const entry of directoryEntries(cid, getBlock, { leaveOut: left })) packer.add(entry)
-  const places = packer.done()
+  const positions = packer.done()
   // an incomplete index is not cached, so the next reader also sees the skipped entries
-  if (isWhole) remember(id, places)
-  return places
+  if (isComplete) remember(id, positions)
+  return positions
 }
 
-function remember(id: string, places: Packed): void {
-  directories.set(id, places)
+function remember(id: string, positions: Packed): void {
+  directories.set(id, positions)
   let total = 0
   for (const { bytes } of directories.values()) total += bytes
   for (const [oldest, { bytes }] of directories) {

@@ -77,7 +77,7 @@ export function abortDaysOf(rules: readonly LifecycleRule[], key: string): numbe
 }
 
 /** A version's place in the history of its key. */
-export interface VersionPlace {
+export interface VersionPosition {
   /** When the next version was put. Undefined for the latest one. */
   readonly replacedMs: number | undefined
   /** Noncurrent versions that are newer. Delete markers do not count, so they never displace content. */
@@ -91,7 +91,7 @@ export interface VersionPlace {
 export function expiryChange(
   rules: readonly LifecycleRule[],
   version: ObjectVersion,
-  { replacedMs, newer, hasOlder, sinceMs }: VersionPlace,
+  { replacedMs, newer, hasOlder, sinceMs }: VersionPosition,
   nowMs: number
 ): ExpiryChange | undefined {
   const { key, versionId, modifiedMs } = version

@@ -36,12 +36,12 @@ export interface NodeEntry {
    * child.
    */
   readonly link: Link
-  /** The object's metadata, for `decodeFacts`. Empty for a child node. */
+  /** The object's metadata, for `decodeObjectAttributes`. Empty for a child node. */
   readonly facts: Uint8Array
 }
 
-export function entryFor(key: string, cid: CID, size: number, facts: Uint8Array = NOTHING): NodeEntry {
-  return { key, link: { name: nameOfKey(key), cid: cid.bytes, size }, facts }
+export function entryFor(key: string, cid: CID, size: number, attributes: Uint8Array = NOTHING): NodeEntry {
+  return { key, link: { name: nameOfKey(key), cid: cid.bytes, size }, facts: attributes }
 }
 
 export interface TreeNode {
@@ -58,10 +58,10 @@ export function inOrderOfLinks(entries: readonly NodeEntry[]): NodeEntry[] {
 
 export function nodeBlock({ level, entries }: TreeNode): Block {
   const named = inOrderOfLinks(entries)
-  const about = [new Fields().varint(1, level).end()]
-  if (level === 0) for (const { facts } of named) about.push(fieldOf(2, facts.length), facts)
+  const extension = [new Fields().varint(1, level).end()]
+  if (level === 0) for (const { facts } of named) extension.push(fieldOf(2, facts.length), facts)
   const links = named.map(({ link }) => link)
-  const bytes = encodeBucketPart(links, concat(about))
+  const bytes = encodeBucketPart(links, concat(extension))
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
 
@@ -88,18 +88,18 @@ export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
 /** @throws CairnError BAD_DAG */
 function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Array }): TreeNode {
   let level = -1
-  const facts: Uint8Array[] = []
+  const attributes: Uint8Array[] = []
   eachField(about, (field, value) => {
     if (field === 1 && typeof value === 'number') level = value
-    else if (field === 2 && typeof value !== 'number') facts.push(value)
+    else if (field === 2 && typeof value !== 'number') attributes.push(value)
     else if (field === ENCRYPTED_FIELD) throw noKey()
   })
   if (level < 0 || level > LEVEL_MAX) badDag(`a bucket node with invalid level ${level}`)
-  if (facts.length !== (level === 0 ? links.length : 0))
+  if (attributes.length !== (level === 0 ? links.length : 0))
     badDag('a bucket node whose objects and metadata do not match')
   if (level > 0 && links.length === 0) badDag('an empty inner node of a bucket')
   const entries = links.map((link, i): NodeEntry => {
-    return { key: keyOfName(link.name), link, facts: facts[i] ?? NOTHING }
+    return { key: keyOfName(link.name), link, facts: attributes[i] ?? NOTHING }
   })
   return { level, entries: entries.sort((a, b) => compareKeys(a.key, b.key)) }
 }

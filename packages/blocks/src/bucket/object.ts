@@ -6,7 +6,7 @@ import { CODECS } from '../dag/cid.ts'
 import { badDag, eachField, Fields } from '../dag/dag-pb.ts'
 
 /** Metadata of an object. */
-export interface ObjectFacts {
+export interface ObjectAttributes {
   /** MD5 of the bytes in hexadecimal, or that of the parts' MD5s with `-N`; without quotes. */
   etag: string
   /** Milliseconds since 1970. */
@@ -45,7 +45,7 @@ export interface Retention {
   readonly untilMs: number
 }
 
-export interface StoredObject extends ObjectFacts {
+export interface StoredObject extends ObjectAttributes {
   /**
    * Any text of up to 1,024 bytes of UTF-8, including slashes and dots. Internal keys, which begin with
    * U+0000, may have 1,100 bytes so that they can embed a user's key.
@@ -61,7 +61,7 @@ export const SYMLINK_TYPE = 'inode/symlink'
 /** The empty file, which needs no stored block. */
 export const EMPTY_FILE = CID.createV1(CODECS.raw, Digest.create(0, new Uint8Array(0)))
 /** Size limit of an object's metadata. S3 allows 2 KB of user metadata and 8 KB of headers in total. */
-export const FACTS_BYTES_MAX = 16 * 1024
+export const OBJECT_ATTRIBUTES_BYTES_MAX = 16 * 1024
 
 /** The id of a version that was put while versioning was not enabled. A key has at most one. */
 export const NULL_VERSION = 'null'
@@ -83,30 +83,30 @@ export function checkNotLost<T extends Pick<StoredObject, 'key' | 'lost'>>(objec
 }
 
 /** @throws CairnError TOO_LARGE */
-export function encodeFacts(object: ObjectFacts): Uint8Array {
+export function encodeObjectAttributes(object: ObjectAttributes): Uint8Array {
   const { etag, modifiedMs, type, headers, metadata, tags, version, retention } = object
   const [, md5, parts] = ETAG.exec(etag) ?? []
   if (md5 === undefined) throw new RangeError(`not an etag: ${etag}`)
-  const facts = new Fields().bytes(1, fromHex(md5))
-  if (parts !== undefined) facts.varint(2, Number(parts))
-  facts.varint(3, Math.max(0, Math.floor(modifiedMs)))
-  if (type !== undefined) facts.bytes(4, toUtf8(type))
-  addPairs(facts, 5, headers)
-  addPairs(facts, 7, metadata)
-  addPairs(facts, 9, tags)
+  const attributes = new Fields().bytes(1, fromHex(md5))
+  if (parts !== undefined) attributes.varint(2, Number(parts))
+  attributes.varint(3, Math.max(0, Math.floor(modifiedMs)))
+  if (type !== undefined) attributes.bytes(4, toUtf8(type))
+  addPairs(attributes, 5, headers)
+  addPairs(attributes, 7, metadata)
+  addPairs(attributes, 9, tags)
   if (version !== undefined)
-    facts.bytes(11, fromHex(version.id === NULL_VERSION ? '' : version.id)).varint(12, version.rank)
-  if (retention !== undefined) facts.varint(13, retention.untilMs)
+    attributes.bytes(11, fromHex(version.id === NULL_VERSION ? '' : version.id)).varint(12, version.rank)
+  if (retention !== undefined) attributes.varint(13, retention.untilMs)
   const flags = flagsOf(object)
-  if (flags !== 0) facts.varint(14, flags)
-  const bytes = facts.end()
-  if (bytes.length <= FACTS_BYTES_MAX) return bytes
+  if (flags !== 0) attributes.varint(14, flags)
+  const bytes = attributes.end()
+  if (bytes.length <= OBJECT_ATTRIBUTES_BYTES_MAX) return bytes
   throw new CairnError('TOO_LARGE', `an object with ${bytes.length} bytes of headers and metadata`, {
-    hint: `the limit is ${FACTS_BYTES_MAX} bytes: store the rest in a separate object`
+    hint: `the limit is ${OBJECT_ATTRIBUTES_BYTES_MAX} bytes: store the rest in a separate object`
   })
 }
 
-function flagsOf({ deleteMarker, retention, legalHold, lost }: ObjectFacts): number {
+function flagsOf({ deleteMarker, retention, legalHold, lost }: ObjectAttributes): number {
   const hold = legalHold === undefined ? 0 : legalHold ? FLAGS.holdOn : FLAGS.holdOff
   return (
     hold |
@@ -117,23 +117,23 @@ function flagsOf({ deleteMarker, retention, legalHold, lost }: ObjectFacts): num
 }
 
 /** Writes names and values as alternating fields, sorted so that the encoding is deterministic. */
-function addPairs(facts: Fields, field: number, pairs: Readonly<Record<string, string>> = {}): void {
+function addPairs(attributes: Fields, field: number, pairs: Readonly<Record<string, string>> = {}): void {
   for (const name of Object.keys(pairs).sort()) {
-    facts.bytes(field, toUtf8(name)).bytes(field + 1, toUtf8(pairs[name] as string))
+    attributes.bytes(field, toUtf8(name)).bytes(field + 1, toUtf8(pairs[name] as string))
   }
 }
 
 /** @throws CairnError BAD_DAG */
-export function decodeFacts(bytes: Uint8Array): ObjectFacts {
-  const facts: ObjectFacts = { etag: '', modifiedMs: 0 }
+export function decodeObjectAttributes(bytes: Uint8Array): ObjectAttributes {
+  const attributes: ObjectAttributes = { etag: '', modifiedMs: 0 }
   const headers: [string, string][] = []
   const metadata: [string, string][] = []
   const tags: [string, string][] = []
   let id = NULL_VERSION
   eachField(bytes, (field, value) => {
-    if (typeof value === 'number') readNumber(facts, field, value, id)
-    else if (field === 1) facts.etag = toHex(value)
-    else if (field === 4) facts.type = text.decode(value)
+    if (typeof value === 'number') readNumber(attributes, field, value, id)
+    else if (field === 1) attributes.etag = toHex(value)
+    else if (field === 4) attributes.type = text.decode(value)
     else if (field === 11) id = toHex(value) || NULL_VERSION
     else if (field >= 5 && field <= 10) {
       const pairs = field < 7 ? headers : field < 9 ? metadata : tags
@@ -141,28 +141,28 @@ export function decodeFacts(bytes: Uint8Array): ObjectFacts {
       else giveValue(pairs, value)
     }
   })
-  if (!ETAG.test(facts.etag)) badDag('an object of a bucket without an etag')
-  if (headers.length > 0) facts.headers = Object.fromEntries(headers)
-  if (metadata.length > 0) facts.metadata = Object.fromEntries(metadata)
-  if (tags.length > 0) facts.tags = Object.fromEntries(tags)
-  return facts
+  if (!ETAG.test(attributes.etag)) badDag('an object of a bucket without an etag')
+  if (headers.length > 0) attributes.headers = Object.fromEntries(headers)
+  if (metadata.length > 0) attributes.metadata = Object.fromEntries(metadata)
+  if (tags.length > 0) attributes.tags = Object.fromEntries(tags)
+  return attributes
 }
 
 /** @param id the version id, which precedes the rank */
-function readNumber(facts: ObjectFacts, field: number, value: number, id: string): void {
-  if (field === 2) facts.etag += `-${value}`
-  else if (field === 3) facts.modifiedMs = value
-  else if (field === 12) facts.version = { id, rank: value }
-  else if (field === 13) facts.retention = { mode: 'compliance', untilMs: value }
-  else if (field === 14) readFlags(facts, value)
+function readNumber(attributes: ObjectAttributes, field: number, value: number, id: string): void {
+  if (field === 2) attributes.etag += `-${value}`
+  else if (field === 3) attributes.modifiedMs = value
+  else if (field === 12) attributes.version = { id, rank: value }
+  else if (field === 13) attributes.retention = { mode: 'compliance', untilMs: value }
+  else if (field === 14) readFlags(attributes, value)
 }
 
-function readFlags(facts: ObjectFacts, flags: number): void {
-  if (flags & FLAGS.lost) facts.lost = true
-  if (flags & FLAGS.deleteMarker) facts.deleteMarker = true
-  if (flags & FLAGS.governance && facts.retention)
-    facts.retention = { ...facts.retention, mode: 'governance' }
-  if (flags & (FLAGS.holdOn | FLAGS.holdOff)) facts.legalHold = (flags & FLAGS.holdOn) !== 0
+function readFlags(attributes: ObjectAttributes, flags: number): void {
+  if (flags & FLAGS.lost) attributes.lost = true
+  if (flags & FLAGS.deleteMarker) attributes.deleteMarker = true
+  if (flags & FLAGS.governance && attributes.retention)
+    attributes.retention = { ...attributes.retention, mode: 'governance' }
+  if (flags & (FLAGS.holdOn | FLAGS.holdOff)) attributes.legalHold = (flags & FLAGS.holdOn) !== 0
 }
 
 function giveValue(pairs: [string, string][], value: Uint8Array): void {

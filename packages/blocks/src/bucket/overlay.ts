@@ -25,7 +25,14 @@ import {
   nodeBlock,
   type TreeNode
 } from './node.ts'
-import { decodeFacts, EMPTY_FILE, encodeFacts, NO_ETAG, type StoredObject, SYMLINK_TYPE } from './object.ts'
+import {
+  decodeObjectAttributes,
+  EMPTY_FILE,
+  encodeObjectAttributes,
+  NO_ETAG,
+  type StoredObject,
+  SYMLINK_TYPE
+} from './object.ts'
 import { isAllBefore, isBefore, isPast, type KeyRange, type Range, skipUnreadable } from './range.ts'
 
 /**
@@ -52,8 +59,8 @@ export interface Base {
 /** A bucket with only the objects of this base. @param bytes the root block of the base */
 export function bucketOver({ cid, name, modifiedMs, digests }: Base, bytes: Uint8Array): Block {
   const metadata = { name, ...(digests === undefined ? {} : { digests: `${digests}` }) }
-  const facts = encodeFacts({ etag: NO_ETAG, modifiedMs, metadata })
-  const entry = entryFor(BASE_KEY, cid, bytesBelow(readNode(cid, bytes), bytes), facts)
+  const attributes = encodeObjectAttributes({ etag: NO_ETAG, modifiedMs, metadata })
+  const entry = entryFor(BASE_KEY, cid, bytesBelow(readNode(cid, bytes), bytes), attributes)
   return nodeBlock({ level: 0, entries: [entry] })
 }
 
@@ -84,15 +91,15 @@ export function removedEntry(key: string): NodeEntry {
   return entryFor(key, EMPTY_FILE, 0)
 }
 
-/** @param place the position of the root */
-export async function baseOf(place: NodePosition, getBlock: GetBlock): Promise<Base | undefined> {
-  const bytes = await getBlock(place.cid)
-  if (isDeltaBlock({ cid: place.cid, bytes })) return undefined
-  const node = nodeAt(place, bytes)
+/** @param position the position of the root */
+export async function baseOf(position: NodePosition, getBlock: GetBlock): Promise<Base | undefined> {
+  const bytes = await getBlock(position.cid)
+  if (isDeltaBlock({ cid: position.cid, bytes })) return undefined
+  const node = nodeAt(position, bytes)
   if (!hasBase(node)) return undefined
-  if (node.level > 0) return baseOf(childPosition(place, node, 0), getBlock)
+  if (node.level > 0) return baseOf(childPosition(position, node, 0), getBlock)
   const { link, facts } = node.entries[0] as NodeEntry
-  const { modifiedMs, metadata: { name = '', digests } = {} } = decodeFacts(facts)
+  const { modifiedMs, metadata: { name = '', digests } = {} } = decodeObjectAttributes(facts)
   return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests)[0] }
 }
 
@@ -103,7 +110,7 @@ export type InBase =
 
 /** The type of an entry, read from its block. */
 type EntryType =
-  | { readonly type: 'file'; readonly size: number; readonly facts?: Partial<StoredObject> }
+  | { readonly type: 'file'; readonly size: number; readonly attributes?: Partial<StoredObject> }
   | { readonly type: 'directory' | 'bucket' | 'other' }
 
 export async function findInBase(base: Base, key: string, getBlock: GetBlock): Promise<InBase | undefined> {
@@ -160,7 +167,7 @@ function objectIn({ modifiedMs, digests }: Base, key: string, { cid, what, getBl
     key,
     async object() {
       const md5 = digests && (await md5sIn(digests, getBlock)).get(`${cid}`)
-      return { key, cid, size: what.size, etag: md5 ?? etagOf(cid), modifiedMs, ...what.facts }
+      return { key, cid, size: what.size, etag: md5 ?? etagOf(cid), modifiedMs, ...what.attributes }
     }
   }
 }
@@ -190,23 +197,24 @@ export async function* entriesInBase(
 
   async function* below(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
     if (depth > NESTING_MAX) badDag(`directories nested more than ${NESTING_MAX} deep`)
-    const places = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why)).catch(
+    const positions = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why)).catch(
       (error: unknown) => skipUnreadable(range, keysBelow(path), error)
     )
-    if (places === undefined) return
-    if (places.length === 0 && path !== '' && !isBefore(path, range))
+    if (positions === undefined) return
+    if (positions.length === 0 && path !== '' && !isBefore(path, range))
       yield objectIn(base, path, { cid: EMPTY_FILE, what: NO_BYTES, getBlock })
-    const start = startOf(places, path, range)
-    for (let i = start, asked = start; i < places.length; i++) {
-      const { key: name, entry } = places.at(i)
+    const start = startOf(positions, path, range)
+    for (let i = start, prefetched = start; i < positions.length; i++) {
+      const { key: name, entry } = positions.at(i)
       const key = path + name
       if (isPast(key, range)) return
       const isFolder = name.endsWith('/')
       if (isFolder ? isAllBefore(key, range) : isBefore(key, range)) continue
       if (entry.type !== 'file') {
-        const end = Math.min(i + ENTRIES_AHEAD, places.length)
-        for (asked = Math.max(asked, i); asked < end; asked++)
-          entryType(places.at(asked).entry, getBlock).catch(() => {}) // the later await reports the error
+        const end = Math.min(i + ENTRIES_AHEAD, positions.length)
+        for (prefetched = Math.max(prefetched, i); prefetched < end; prefetched++)
+          // The later await reports the error.
+          entryType(positions.at(prefetched).entry, getBlock).catch(() => {})
       }
       const what = await entryType(entry, getBlock).catch((error) =>
         skipUnreadable(range, keysBelow(key), error)
@@ -260,10 +268,10 @@ async function readEntryType(entry: Entry, getBlock: GetBlock): Promise<EntryTyp
     const { mtime } = node.attributes ?? {}
     const atMs = mtime && 1_000 * mtime.seconds + mtime.nanoseconds / 1e6
     const modifiedMs = atMs && Math.min(DATE_MS_MAX, Math.max(0, atMs))
-    const facts = modifiedMs === undefined ? {} : { modifiedMs }
-    if (node.type === 'file') return { type: 'file', size: node.size, facts }
+    const attributes = modifiedMs === undefined ? {} : { modifiedMs }
+    if (node.type === 'file') return { type: 'file', size: node.size, attributes }
     if (node.type !== 'symlink') return { type: node.type === 'bucket' ? 'bucket' : 'directory' }
-    return { type: 'file', size: node.target.length, facts: { ...facts, type: SYMLINK_TYPE } }
+    return { type: 'file', size: node.target.length, attributes: { ...attributes, type: SYMLINK_TYPE } }
   } catch (error) {
     if (!CairnError.is(error, 'BAD_DAG')) throw error
     return { type: 'other' }
@@ -271,13 +279,13 @@ async function readEntryType(entry: Entry, getBlock: GetBlock): Promise<EntryTyp
 }
 
 /** The first index that can be in the range. */
-function startOf(places: DirectoryIndex, path: string, { prefix, after = '' }: Range): number {
+function startOf(positions: DirectoryIndex, path: string, { prefix, after = '' }: Range): number {
   const first = compareKeys(prefix, after) < 0 ? after : prefix
   let low = 0
-  let high = places.length
+  let high = positions.length
   while (low < high) {
     const middle = (low + high) >>> 1
-    if (compareKeys(path + places.at(middle).key, first) <= 0) low = middle + 1
+    if (compareKeys(path + positions.at(middle).key, first) <= 0) low = middle + 1
     else high = middle
   }
   return Math.max(0, low - 1) // the folder that contains the range's start sorts before it

@@ -39,12 +39,12 @@ export async function* pathsOf(
       const folder = `${last.key}/`
       if (next?.startsWith(folder)) leaveOut(last.key, 'a directory has the same name')
       else if (next !== undefined && compareKeys(next, folder) < 0) return
-      else yield* placed(last)
+      else yield* pathEntries(last)
       waiting.pop()
     }
   }
 
-  function* placed(object: StoredObject): Generator<PathEntry, void> {
+  function* pathEntries(object: StoredObject): Generator<PathEntry, void> {
     const path = object.key.split('/')
     const isFolder = path.at(-1) === '' && path.length > 1 && object.size === 0
     if (isFolder) path.pop()

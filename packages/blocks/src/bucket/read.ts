@@ -31,7 +31,7 @@ import {
   nodeAt,
   type TreeNode
 } from './node.ts'
-import { decodeFacts, type StoredObject } from './object.ts'
+import { decodeObjectAttributes, type StoredObject } from './object.ts'
 import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
 import { contains, isBefore, isPast, overlaps, type Range, skipUnreadable } from './range.ts'
 import { isLeafWithout } from './scan.ts'
@@ -116,21 +116,22 @@ async function lookUp(root: CID, key: string, getBlock: GetBlock): Promise<Looku
 }
 
 async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: GetBlock): Promise<Lookup> {
-  let place: NodePosition = { cid: root }
+  let position: NodePosition = { cid: root }
   let absent: Lookup
   let mayBeBelow = false
   for (;;) {
-    const block = place.level === undefined ? bytes : await getBlock(place.cid)
-    if (place.level === 0 && !mayBeBelow && isLeafWithout(block, key, place.from as string)) return absent
-    const node = nodeAt(place, block)
-    if (place.level === undefined) {
+    const block = position.level === undefined ? bytes : await getBlock(position.cid)
+    if (position.level === 0 && !mayBeBelow && isLeafWithout(block, key, position.from as string))
+      return absent
+    const node = nodeAt(position, block)
+    if (position.level === undefined) {
       mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
       if (mayHaveLostRanges(node)) absent = DOUBTFUL
     }
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]
     if (entry !== undefined && node.level > 0) {
-      place = childPosition(place, node, found)
+      position = childPosition(position, node, found)
       continue
     }
     if (entry?.key === key) return isRemoved(entry) ? undefined : objectOf(entry)
@@ -336,12 +337,12 @@ async function* ownEntries(
     { cid: root },
     {
       fetch: ({ cid }) => getBlock(cid).catch((error: unknown) => ({ error })),
-      expand(place, bytes) {
+      expand(position, bytes) {
         if ('error' in bytes)
-          return skipUnreadable(range, { from: place.from ?? '', to: place.to }, bytes.error) ?? []
-        const node = nodeAt(place, bytes)
-        nodes.set(place, node)
-        return placesBelow(place, node).filter(({ from }) => !isPast(from as string, range))
+          return skipUnreadable(range, { from: position.from ?? '', to: position.to }, bytes.error) ?? []
+        const node = nodeAt(position, bytes)
+        nodes.set(position, node)
+        return childPositions(position, node).filter(({ from }) => !isPast(from as string, range))
       },
       skip: ({ to }) => to !== undefined && isBefore(to, range),
       readAhead
@@ -362,10 +363,10 @@ async function* ownEntries(
   }
 }
 
-function placesBelow(place: NodePosition, node: TreeNode): NodePosition[] {
-  return node.level === 0 ? [] : node.entries.map((_, i) => childPosition(place, node, i))
+function childPositions(position: NodePosition, node: TreeNode): NodePosition[] {
+  return node.level === 0 ? [] : node.entries.map((_, i) => childPosition(position, node, i))
 }
 
 export function objectOf({ key, link, facts }: NodeEntry): StoredObject {
-  return { key, cid: cidOfLink(link), size: link.size, ...decodeFacts(facts) }
+  return { key, cid: cidOfLink(link), size: link.size, ...decodeObjectAttributes(facts) }
 }

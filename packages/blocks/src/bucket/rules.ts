@@ -5,7 +5,13 @@
 import { CairnError } from '@cairn/core'
 import { HIDDEN } from './keys.ts'
 import { dateFloorOf, LIFECYCLE_KEY, withDateFloor } from './lifecycle.ts'
-import { EMPTY_FILE, encodeFacts, NULL_VERSION, type ObjectFacts, type Retention } from './object.ts'
+import {
+  EMPTY_FILE,
+  encodeObjectAttributes,
+  NULL_VERSION,
+  type ObjectAttributes,
+  type Retention
+} from './object.ts'
 import { checkLockEnabled, checkNewRetention, defaultRetention } from './object-lock.ts'
 import { type Condition, failedCondition, type MadeChange } from './preconditions.ts'
 import { checkSettingsChange } from './protection.ts'
@@ -206,7 +212,11 @@ async function newId({ entries, nowMs }: Bucket, { key, newVersionId }: Requeste
 }
 
 /** A copied object does not bring its source's place in a history. */
-function newObject<T extends ObjectFacts>(settings: BucketSettings, from: T, options: DestroyOptions): T {
+function newObject<T extends ObjectAttributes>(
+  settings: BucketSettings,
+  from: T,
+  options: DestroyOptions
+): T {
   const { version: _version, deleteMarker: _deleteMarker, ...object } = from
   if (object.retention !== undefined || object.legalHold !== undefined) checkLockEnabled(settings)
   const retention = object.retention ?? defaultRetention(settings, options)
@@ -232,9 +242,9 @@ function amendVersion(bucket: Bucket, change: RequestedChange, target: ObjectVer
 }
 
 /** Storage would fail the whole commit for one entry that is too large. */
-function checkSize(object: ObjectFacts): void {
+function checkSize(object: ObjectAttributes): void {
   try {
-    encodeFacts(object)
+    encodeObjectAttributes(object)
   } catch (error) {
     if (!CairnError.is(error, 'TOO_LARGE')) throw error
     throw new Refusal('TOO_LARGE', error.message, { hint: 'use fewer tags or less metadata' })

@@ -10,7 +10,10 @@ const LINK_CID = 0x0a
 const LINK_NAME = 0x12
 
 /** Where the content of UnixFS field 15 begins. Undefined if the block is not written as Cairn writes it. */
-function aboutAt(bytes: Uint8Array, onName?: (start: number, length: number) => void): number | undefined {
+function extensionAt(
+  bytes: Uint8Array,
+  onName?: (start: number, length: number) => void
+): number | undefined {
   const at = { offset: 0 }
   const next = (expected: number) => bytes[at.offset++] === expected
   while (bytes[at.offset] === LINK) {
@@ -32,7 +35,7 @@ function aboutAt(bytes: Uint8Array, onName?: (start: number, length: number) => 
 
 /** The number of a bucket block's first field, which tells its format. @throws CairnError BAD_DAG */
 export function firstFieldOf(bytes: Uint8Array): number | undefined {
-  const at = aboutAt(bytes)
+  const at = extensionAt(bytes)
   return at === undefined ? undefined : (bytes[at] ?? 0) >> 3
 }
 
@@ -44,7 +47,7 @@ export function isLeafWithout(bytes: Uint8Array, key: string, first: string): bo
   const wanted = utf8.encode(nameOfKey(key))
   const expected = utf8.encode(nameOfKey(first))
   const found = { wanted: false, expected: false }
-  const at = aboutAt(bytes, (start, length) => {
+  const at = extensionAt(bytes, (start, length) => {
     found.wanted ||= length === wanted.length && startsAt(bytes, start, wanted)
     found.expected ||= length === expected.length && startsAt(bytes, start, expected)
   })

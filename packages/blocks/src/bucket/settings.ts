@@ -6,7 +6,7 @@ import { CairnError, createLru, isError, toHex, toUtf8 } from '@cairn/core'
 import { cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
 import { HIDDEN } from './keys.ts'
-import type { ObjectFacts } from './object.ts'
+import type { ObjectAttributes } from './object.ts'
 
 /** An absent field means that the feature is off. */
 export interface BucketSettings {
@@ -99,7 +99,7 @@ const parsed = createLru<string, { settings: BucketSettings; length: number }>({
  * The attributes of the settings entry. Its ETag is a hash of the document, for compare-and-swap.
  * @throws CairnError TOO_LARGE
  */
-export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectFacts {
+export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectAttributes {
   const json = JSON.stringify(settings)
   const bytes = toUtf8(json)
   if (bytes.length > SETTINGS_BYTES_MAX) {
@@ -116,7 +116,7 @@ export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectF
  * The settings in the entry at `SETTINGS_KEY`. The result is shared between callers.
  * @throws CairnError BAD_DAG
  */
-export function decodeSettings(entry: Pick<ObjectFacts, 'metadata'> | undefined): BucketSettings {
+export function decodeSettings(entry: Pick<ObjectAttributes, 'metadata'> | undefined): BucketSettings {
   if (entry === undefined) return NONE
   const { json = '', version } = entry.metadata ?? {}
   if (version !== VERSION) {

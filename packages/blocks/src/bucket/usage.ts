@@ -5,7 +5,7 @@
  */
 import type { CID } from 'multiformats/cid'
 import { compareKeys, HIDDEN } from './keys.ts'
-import { NO_ETAG, type ObjectFacts, type StoredObject } from './object.ts'
+import { NO_ETAG, type ObjectAttributes, type StoredObject } from './object.ts'
 import type { MadeChange } from './preconditions.ts'
 import type { BucketQuota } from './settings.ts'
 import { type BucketView, VERSIONS_PREFIX } from './versions.ts'
@@ -44,7 +44,7 @@ export const NO_USAGE: BucketUsage = {
 const FIELDS = ['objects', 'bytes', 'noncurrentObjects', 'noncurrentBytes', 'uploadBytes'] as const
 
 /** The counters in the entry at `USAGE_KEY`. */
-export function decodeCounters(entry: ObjectFacts | undefined): Counters | undefined {
+export function decodeCounters(entry: ObjectAttributes | undefined): Counters | undefined {
   const { counts, cursor } = entry?.metadata ?? {}
   if (counts === undefined) return undefined
   const [objects = 0, bytes = 0, noncurrentObjects = 0, noncurrentBytes = 0, uploadBytes = 0] = counts

@@ -6,7 +6,7 @@
 import { toHex, toUtf8 } from '@cairn/core'
 import { cidOf } from '../dag/cid.ts'
 import { HIDDEN } from './keys.ts'
-import { NULL_VERSION, type ObjectFacts, type StoredObject } from './object.ts'
+import { NULL_VERSION, type ObjectAttributes, type StoredObject } from './object.ts'
 
 export const VERSIONS_PREFIX = `${HIDDEN}v\0`
 /** Prefix of the entries that give the rank of a noncurrent version whose id does not imply it. */
@@ -42,8 +42,8 @@ export function isVersionId(text: string): boolean {
   return text === NULL_VERSION || /^[0-9a-f]{32}$/.test(text)
 }
 
-export const versionIdOf = ({ version }: ObjectFacts): string => version?.id ?? NULL_VERSION
-export const rankOf = ({ version }: ObjectFacts): number => version?.rank ?? 0
+export const versionIdOf = ({ version }: ObjectAttributes): string => version?.id ?? NULL_VERSION
+export const rankOf = ({ version }: ObjectAttributes): number => version?.rank ?? 0
 
 /** The rank of a version unless an earlier commit had that rank or a higher one. */
 export function impliedRank(id: string): number {
@@ -97,7 +97,7 @@ export async function findVersion(
 }
 
 /** Changes when the object is put again, gets other tags, or stops or starts being the latest version. */
-export function fingerprintOf(object: ObjectFacts & { isLatest?: boolean }): string {
+export function fingerprintOf(object: ObjectAttributes & { isLatest?: boolean }): string {
   const { etag, modifiedMs, tags = {}, isLatest = true } = object
   const names = Object.keys(tags).sort()
   const text = JSON.stringify([

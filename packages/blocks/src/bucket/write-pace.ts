@@ -27,7 +27,7 @@ export interface Activity {
   readonly holdUntilMs: number
 }
 
-export interface PacedCommit {
+export interface CommitActivity {
   readonly changes: readonly ObjectChange[]
   readonly hasDeltas: boolean
   /** False if some node cannot read deltas, or space is short. */
@@ -37,7 +37,7 @@ export interface PacedCommit {
 
 export function paceCommit(
   known: Activity | undefined,
-  { changes, hasDeltas, mayDefer, nowMs }: PacedCommit
+  { changes, hasDeltas, mayDefer, nowMs }: CommitActivity
 ): { pace: WriteOptions['pace']; activity: Activity } {
   const before = known ?? { lastMs: nowMs, commits: 0, foldedMs: nowMs, holdUntilMs: nowMs }
   const activity = {

@@ -86,8 +86,8 @@ const SPELLINGS = new Map(
   [base16, base16upper, base32upper, base36upper].map((base) => [base.prefix as string, base.decoder])
 )
 
-function fromText(given: string): CID {
-  const text = given.trim()
+function fromText(input: string): CID {
+  const text = input.trim()
   const shown = text.length > 60 ? `${text.slice(0, 60)}…` : text
   if (text.length > CID_TEXT_MAX)
     throw new CairnError('BAD_CID', `too long for a CID: ${shown}`, { hint: CID_HINT })

@@ -7,7 +7,7 @@ import { badDag } from './dag-pb.ts'
 /** Default read-ahead in blocks: 16 MiB of a file. */
 export const READ_AHEAD_BLOCKS = 16
 /** Items scanned for read-ahead candidates. Most directory entries are files that need no fetch. */
-const LOOKED_AT_MAX = 1_024
+const SCANNED_MAX = 1_024
 /** Limit on pending links. A directory of maximum block size has about 40,000. */
 const PENDING_MAX = 262_144
 
@@ -32,14 +32,14 @@ interface Slot<T, V> {
 }
 
 /**
- * Pending items, the next one last. Slots below `floor` have not been fetched; `asked` counts fetches in
- * flight. The stack is rescanned when at most `lookAt` items remain, so that fetches are batched.
+ * Pending items, the next one last. Slots below `floor` have not been fetched; `prefetched` counts fetches in
+ * flight. The stack is rescanned when at most `scanAt` items remain, so that fetches are batched.
  */
 interface Stack<T, V> {
   readonly slots: Slot<T, V>[]
-  asked: number
+  prefetched: number
   floor: number
-  lookAt: number
+  scanAt: number
 }
 
 export async function* depthFirst<T, V>(
@@ -47,7 +47,7 @@ export async function* depthFirst<T, V>(
   walk: Walk<T, V>
 ): AsyncGenerator<{ item: T; value: V }, void> {
   const readAhead = walk.readAhead ?? READ_AHEAD_BLOCKS
-  const stack: Stack<T, V> = { slots: [], asked: 0, floor: 0, lookAt: 0 }
+  const stack: Stack<T, V> = { slots: [], prefetched: 0, floor: 0, scanAt: 0 }
   push(stack, [root])
   for (let slot = pop(stack); slot !== undefined; slot = pop(stack)) {
     const { item } = slot
@@ -55,7 +55,7 @@ export async function* depthFirst<T, V>(
     const value = (await (slot.value ?? fetched(walk, item))) as V
     const below = walk.expand(item, value)
     push(stack, below)
-    if (below.some((one) => walk.isBare?.(one) !== true) || stack.slots.length <= stack.lookAt)
+    if (below.some((one) => walk.isBare?.(one) !== true) || stack.slots.length <= stack.scanAt)
       askAhead(stack, walk, readAhead)
     yield { item, value }
   }
@@ -67,7 +67,7 @@ function fetched<T, V>(walk: Walk<T, V>, item: T): Promise<V> | undefined {
 
 function pop<T, V>(stack: Stack<T, V>): Slot<T, V> | undefined {
   const slot = stack.slots.pop()
-  if (slot?.value !== undefined) stack.asked--
+  if (slot?.value !== undefined) stack.prefetched--
   stack.floor = Math.min(stack.floor, stack.slots.length)
   return slot
 }
@@ -84,7 +84,7 @@ function push<T, V>(stack: Stack<T, V>, items: readonly T[]): void {
  */
 function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number): void {
   const { slots } = stack
-  const lowest = Math.max(0, slots.length - LOOKED_AT_MAX)
+  const lowest = Math.max(0, slots.length - SCANNED_MAX)
   let at = slots.length
   for (let ahead = 0; ahead < readAhead && at > lowest; ) {
     const slot = slots[--at] as Slot<T, V>
@@ -94,16 +94,16 @@ function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number)
       if (slot.value === undefined) continue
       // the walk gets the error when it awaits this slot, unless it has ended early
       slot.value.catch(() => {})
-      stack.asked++
+      stack.prefetched++
     }
     ahead++
   }
-  stack.lookAt = Math.floor((slots.length + at) / 2)
+  stack.scanAt = Math.floor((slots.length + at) / 2)
   stack.floor = Math.min(stack.floor, at)
-  for (; stack.asked > 2 * readAhead; stack.floor++) {
+  for (; stack.prefetched > 2 * readAhead; stack.floor++) {
     const slot = slots[stack.floor] as Slot<T, V>
     if (slot.value === undefined) continue
     slot.value = undefined
-    stack.asked--
+    stack.prefetched--
   }
 }

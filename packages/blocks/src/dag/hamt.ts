@@ -28,8 +28,8 @@ function multiply(aHigh: number, aLow: number, bHigh: number, bLow: number): voi
   const cross0 = a0 * b1
   const cross1 = a1 * b0
   const middle = (least >>> 16) + (cross0 & 0xffff) + (cross1 & 0xffff)
-  const carried = a1 * b1 + (cross0 >>> 16) + (cross1 >>> 16) + (middle >>> 16)
-  high = (carried + Math.imul(aHigh, bLow) + Math.imul(aLow, bHigh)) | 0
+  const inlined = a1 * b1 + (cross0 >>> 16) + (cross1 >>> 16) + (middle >>> 16)
+  high = (inlined + Math.imul(aHigh, bLow) + Math.imul(aLow, bHigh)) | 0
   low = (middle << 16) | (least & 0xffff)
 }
 
@@ -120,23 +120,23 @@ export function levelsOf(bits: number): number {
 }
 
 /** The slot index of a hash in a shard of `bits` at `depth`, which must be below `levelsOf(bits)`. */
-export function placeOf(hash: Uint8Array, bits: number, depth: number): number {
-  let place = 0
+export function slotIndexOf(hash: Uint8Array, bits: number, depth: number): number {
+  let slot = 0
   for (let bit = depth * bits; bit < (depth + 1) * bits; bit++) {
-    place = (place << 1) | (((hash[bit >> 3] as number) >> (7 - (bit & 7))) & 1)
+    slot = (slot << 1) | (((hash[bit >> 3] as number) >> (7 - (bit & 7))) & 1)
   }
-  return place
+  return slot
 }
 
 /** A shard's link prefix for a slot: fixed-width hexadecimal. */
-export function labelOf(place: number, bits: number): string {
+export function labelOf(slot: number, bits: number): string {
   const width = (2 ** bits - 1).toString(16).length
-  return place.toString(16).toUpperCase().padStart(width, '0')
+  return slot.toString(16).toUpperCase().padStart(width, '0')
 }
 
 /** The profile's fanout is 256, so each level uses one byte of the hash. */
 const BITS = 8
-const LABELS = Array.from({ length: 2 ** BITS }, (_, place) => labelOf(place, BITS))
+const LABELS = Array.from({ length: 2 ** BITS }, (_, slot) => labelOf(slot, BITS))
 
 interface Hashed {
   readonly link: Link
@@ -162,19 +162,19 @@ function* shard(
 ): Generator<Block, Link> {
   if (depth === levelsOf(BITS)) throw sameHash(entries)
   const links: Link[] = []
-  const places: number[] = []
+  const slotPath: number[] = []
   for (let from = 0; from < entries.length; ) {
-    const place = (entries[from] as Hashed).hash[depth] as number
+    const slot = (entries[from] as Hashed).hash[depth] as number
     let to = from + 1
-    while (to < entries.length && (entries[to] as Hashed).hash[depth] === place) to++
-    const label = LABELS[place] as string
+    while (to < entries.length && (entries[to] as Hashed).hash[depth] === slot) to++
+    const label = LABELS[slot] as string
     const only = (entries[from] as Hashed).link
     if (to - from === 1) links.push({ name: label + only.name, cid: only.cid, size: only.size })
     else links.push({ ...(yield* shard(entries.slice(from, to), depth + 1, block)), name: label })
-    places.push(place)
+    slotPath.push(slot)
     from = to
   }
-  const { cid, bytes } = block(encodeShard(links, places, 2 ** BITS, attributes))
+  const { cid, bytes } = block(encodeShard(links, slotPath, 2 ** BITS, attributes))
   yield { cid, bytes }
   let size = bytes.length
   for (const link of links) size += link.size

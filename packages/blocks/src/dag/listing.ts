@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import { bytesAt, CODECS, type GetBlock } from './cid.ts'
 import { badDag, type Link } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
-import { hashName, labelOf, levelsOf, placeOf } from './hamt.ts'
+import { hashName, labelOf, levelsOf, slotIndexOf } from './hamt.ts'
 import { badName, type LeaveOut } from './names.ts'
 import { checkReadable, cidOfLink, readNode, type ShardNode, TYPE_NAMES, type UnixfsNode } from './unixfs.ts'
 
@@ -27,7 +27,7 @@ export interface ShardPart {
   /** The bit width of the parent shards, which must be the same throughout a directory. */
   readonly bits: number | undefined
   /** The slot indexes that lead here, one per level. */
-  readonly places: readonly number[]
+  readonly slotPath: readonly number[]
 }
 
 interface Listing {
@@ -50,7 +50,7 @@ export async function* directoryEntries(
   const found = new Map<ShardPart, Entry[]>()
   let isBucket = false
   const walk = depthFirst<ShardPart, Uint8Array>(
-    { cid: checkReadable(cid), depth: 0, bits: undefined, places: [] },
+    { cid: checkReadable(cid), depth: 0, bits: undefined, slotPath: [] },
     {
       fetch: (part) => bytesAt(part.cid, getBlock),
       expand(part, bytes) {
@@ -81,11 +81,11 @@ export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): 
   const shards: ShardPart[] = []
   const width = labelOf(0, node.bits).length
   for (const link of node.links) {
-    const place = Number.parseInt(link.name.slice(0, width), 16)
+    const slot = Number.parseInt(link.name.slice(0, width), 16)
     const name = link.name.slice(width)
-    if (name === '') shards.push(shardOf(part, node, link, place))
+    if (name === '') shards.push(shardOf(part, node, link, slot))
     else {
-      if (badName(name) === undefined) checkPlace(part, node, name, place)
+      if (badName(name) === undefined) checkSlot(part, node, name, slot)
       links.push({ ...link, name })
     }
   }
@@ -110,15 +110,15 @@ function checkShard({ depth, bits }: ShardPart, node: ShardNode): void {
   if (depth >= levelsOf(node.bits)) badDag('a sharded directory is deeper than its hash allows')
 }
 
-function shardOf({ depth, places }: ShardPart, { bits }: ShardNode, link: Link, place: number): ShardPart {
-  return { cid: cidOfLink(link), depth: depth + 1, bits, places: [...places, place] }
+function shardOf({ depth, slotPath }: ShardPart, { bits }: ShardNode, link: Link, slot: number): ShardPart {
+  return { cid: cidOfLink(link), depth: depth + 1, bits, slotPath: [...slotPath, slot] }
 }
 
 /** Checks that the name's hash leads to its slot. Otherwise it could be listed but never looked up. */
-function checkPlace({ places }: ShardPart, { bits }: ShardNode, name: string, place: number): void {
+function checkSlot({ slotPath }: ShardPart, { bits }: ShardNode, name: string, slot: number): void {
   const hash = hashName(name)
-  for (const [depth, want] of [...places, place].entries()) {
-    if (placeOf(hash, bits, depth) !== want) badDag(`${JSON.stringify(name)} is in the wrong shard`)
+  for (const [depth, want] of [...slotPath, slot].entries()) {
+    if (slotIndexOf(hash, bits, depth) !== want) badDag(`${JSON.stringify(name)} is in the wrong shard`)
   }
 }
 
@@ -149,9 +149,9 @@ export async function lookUp(
   const hash = hashName(name)
   let bits: number | undefined
   for (let depth = 0; node.type === 'shard'; depth++) {
-    checkShard({ cid, depth, bits, places: [] }, node)
+    checkShard({ cid, depth, bits, slotPath: [] }, node)
     bits = node.bits
-    const label = labelOf(placeOf(hash, bits, depth), bits)
+    const label = labelOf(slotIndexOf(hash, bits, depth), bits)
     const link = node.links.find((link) => link.name === label || link.name === label + name)
     if (link?.name !== label) return link
     node = await getNode(cidOfLink(link), getBlock)

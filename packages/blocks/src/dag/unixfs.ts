@@ -111,8 +111,10 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
       return fileNode(node, message)
     case TYPES.directory: {
       const { links } = node
-      const { about } = message
-      return about === undefined ? { type: 'directory', links } : { type: 'bucket', links, about }
+      const { extension } = message
+      return extension === undefined
+        ? { type: 'directory', links }
+        : { type: 'bucket', links, about: extension }
     }
     case TYPES.shard:
       return shardNode(node, message)
@@ -155,7 +157,7 @@ interface Message {
   blockSizes: number[]
   hashType: number | undefined
   fanout: number | undefined
-  about: Uint8Array | undefined
+  extension: Uint8Array | undefined
   attributes: Attributes | undefined
 }
 
@@ -167,7 +169,7 @@ function decodeMessage({ data, links }: PbNode): Message {
     blockSizes: [],
     hashType: undefined,
     fanout: undefined,
-    about: undefined,
+    extension: undefined,
     attributes: undefined
   }
   eachField(data, (field, value) => {
@@ -180,7 +182,7 @@ function decodeMessage({ data, links }: PbNode): Message {
       else if (field === 3) message.fileSize = value
       else if (field === 5) message.hashType = value
       else if (field === 6) message.fanout = value
-    } else if (field === BUCKET_FIELD) message.about = value
+    } else if (field === BUCKET_FIELD) message.extension = value
     else if (field === 1 || field === 3 || field === 5 || field === 6) badDag('not UnixFS')
   })
   const { type, attributes } = message
@@ -218,20 +220,18 @@ function shardNode({ links }: PbNode, { data, hashType, fanout }: Message): Shar
   const width = (fanout - 1).toString(16).length
   const seen = new Set<number>()
   for (const { name } of links) {
-    const place = /^[0-9A-F]+$/.test(name.slice(0, width))
-      ? Number.parseInt(name.slice(0, width), 16)
-      : fanout
-    if (name.length < width || place >= fanout) badDag('a shard has a misplaced entry')
-    if (seen.has(place) || !bitSet(data, place)) badDag("a shard's entries do not match its bitmap")
-    seen.add(place)
+    const slot = /^[0-9A-F]+$/.test(name.slice(0, width)) ? Number.parseInt(name.slice(0, width), 16) : fanout
+    if (name.length < width || slot >= fanout) badDag('a shard has a misplaced entry')
+    if (seen.has(slot) || !bitSet(data, slot)) badDag("a shard's entries do not match its bitmap")
+    seen.add(slot)
   }
   return { type: 'shard', links, bits: Math.log2(fanout) }
 }
 
 /** The bitmap is a big-endian number without leading zeros. */
-function bitSet(bitmap: Uint8Array, place: number): boolean {
-  const byte = bitmap[bitmap.length - 1 - (place >> 3)] ?? 0
-  return ((byte >> (place & 7)) & 1) === 1
+function bitSet(bitmap: Uint8Array, slot: number): boolean {
+  const byte = bitmap[bitmap.length - 1 - (slot >> 3)] ?? 0
+  return ((byte >> (slot & 7)) & 1) === 1
 }
 
 export function encodeFile(
@@ -255,22 +255,22 @@ export function encodeDirectory(links: readonly Link[], attributes?: Attributes)
 }
 
 /** @param about Cairn's extension data */
-export function encodeBucketPart(links: readonly Link[], about: Uint8Array): Uint8Array {
-  const message = new Fields().varint(1, TYPES.directory).bytes(BUCKET_FIELD, about)
+export function encodeBucketPart(links: readonly Link[], extension: Uint8Array): Uint8Array {
+  const message = new Fields().varint(1, TYPES.directory).bytes(BUCKET_FIELD, extension)
   return encodeNode(links, message.end())
 }
 
-/** @param places the slot index of each link */
+/** @param slotPath the slot index of each link */
 export function encodeShard(
   links: readonly Link[],
-  places: readonly number[],
+  slotPath: readonly number[],
   fanout: number,
   attributes?: Attributes
 ): Uint8Array {
   const bitmap = new Uint8Array(fanout / 8)
-  for (const place of places) {
-    const at = bitmap.length - 1 - (place >> 3)
-    bitmap[at] = (bitmap[at] as number) | (1 << (place & 7))
+  for (const slot of slotPath) {
+    const at = bitmap.length - 1 - (slot >> 3)
+    bitmap[at] = (bitmap[at] as number) | (1 << (slot & 7))
   }
   const first = bitmap.findIndex((byte) => byte !== 0)
   const message = new Fields()

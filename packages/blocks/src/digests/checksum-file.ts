@@ -12,7 +12,7 @@ const CERTUTIL = /^(md5|sha-?\d+)[ -]hash \S+ (?:file )?(.+?) ?:$/i
 const ROW = /^"?(md5|sha\d+)"?(?:\s+|[,;\t])"?([0-9a-f]{32,})"?(?:\s+|[,;\t])(.+)$/i
 /** `Hash : E3B0…`. */
 const FIELD = /^(algorithm|hash|path)\s*:\s?(.*)$/i
-const SAYS_NOTHING = [
+const IGNORED_LINES = [
   /^[#;]/,
   /^certutil:/i,
   /^[-\s]+$/,
@@ -37,16 +37,16 @@ export function parseSums(text: string): Sum[] {
   }
   for (const [i, line] of linesOf(text)) {
     const more = field === undefined ? undefined : INDENTED.exec(line)?.[1]
-    const [, word, value = ''] = FIELD.exec(line) ?? []
+    const [, label, value = ''] = FIELD.exec(line) ?? []
     const certutil = CERTUTIL.exec(line.trim())
     if (more !== undefined && field !== undefined) open[field] += more
-    else if (word !== undefined) {
-      field = word.toLowerCase() as keyof Fields
+    else if (label !== undefined) {
+      field = label.toLowerCase() as keyof Fields
       if (open[field] !== undefined) close()
-      field = word.toLowerCase() as keyof Fields
+      field = label.toLowerCase() as keyof Fields
       open[field] = value
     } else if (certutil !== null) open = { algorithm: certutil[1] as string, path: certutil[2] as string }
-    else if (SAYS_NOTHING.some((pattern) => pattern.test(line))) continue
+    else if (IGNORED_LINES.some((pattern) => pattern.test(line))) continue
     else if (open.path !== undefined && open.hash === undefined) {
       open.hash = line.replaceAll(' ', '')
       close()
@@ -84,7 +84,7 @@ function sumOf({ algorithm = '', hash = '', path = '' }: Fields): Sum {
   const hex = hash.trim().toLowerCase()
   const name = algorithm === '' ? digestOfLength(hex.length) : digestNamed(algorithm.trim())
   if (name === undefined || !isDigest(name, hex)) return notOne(`${algorithm} ${hash} ${path}`)
-  return { path: whole(path.trim()), name, hex }
+  return { path: untruncated(path.trim()), name, hex }
 }
 
 function isDigest(name: DigestName, hex: string): boolean {
@@ -99,7 +99,7 @@ function rowOf(line: string): Sum | undefined {
 }
 
 /** @throws CairnError for a name that PowerShell's table output has truncated */
-function whole(path: string): string {
+function untruncated(path: string): string {
   if (!/(?:\.\.\.|…)$/.test(path)) return path
   throw new CairnError('BAD_REQUEST', `PowerShell truncated a name: ${path}`, {
     hint: 'Get-FileHash … | Export-Csv SUMS.csv keeps the whole name'

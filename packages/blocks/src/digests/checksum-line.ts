@@ -25,7 +25,7 @@ export function formatSum({ path, name, hex }: Sum, { tag = false }: FormatSumOp
 }
 
 const ESCAPES: Record<string, string> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r' }
-const MEANT: Record<string, string> = { '\\': '\\', n: '\n', r: '\r' }
+const UNESCAPED: Record<string, string> = { '\\': '\\', n: '\n', r: '\r' }
 
 /**
  * Reads a line of either form, undefined for neither. @throws CairnError BAD_REQUEST for an unknown digest
@@ -36,10 +36,10 @@ export function parseSum(text: string): Sum | undefined {
   const tagged = /^([A-Za-z0-9-]+) ?\(([\s\S]+)\) ?= ([0-9a-f]+)\s*$/i.exec(line)
   // coreutils write two spaces, or a space and a star; `md5 -r` writes one space, others a tab
   const plain = tagged === null ? /^([0-9a-f]{8,})(?: [ *]|[ \t])([\s\S]+)$/i.exec(line) : null
-  const [word, written, hex] = tagged === null ? [undefined, plain?.[2], plain?.[1]] : tagged.slice(1)
+  const [label, written, hex] = tagged === null ? [undefined, plain?.[2], plain?.[1]] : tagged.slice(1)
   if (written === undefined || hex === undefined) return undefined
-  const name = word === undefined ? digestOfLength(hex.length) : digestNamed(word.replace('SHA2-', 'SHA'))
-  if (name === undefined || hex.length !== 2 * DIGESTS[name]) throw unknown(word ?? `${hex.length} digits`)
+  const name = label === undefined ? digestOfLength(hex.length) : digestNamed(label.replace('SHA2-', 'SHA'))
+  if (name === undefined || hex.length !== 2 * DIGESTS[name]) throw unknown(label ?? `${hex.length} digits`)
   const path = escaped ? unescaped(written) : written
   return path === undefined ? undefined : { path, name, hex: hex.toLowerCase() }
 }
@@ -47,8 +47,8 @@ export function parseSum(text: string): Sum | undefined {
 function unescaped(written: string): string | undefined {
   let bad = false
   const path = written.replace(/\\([\s\S]?)/g, (_, char: string) => {
-    bad ||= MEANT[char] === undefined
-    return MEANT[char] ?? ''
+    bad ||= UNESCAPED[char] === undefined
+    return UNESCAPED[char] ?? ''
   })
   return bad ? undefined : path
 }

@@ -59,8 +59,8 @@ export interface NamedDigest {
 
 /** Parses `sha256:e3b0…`, or bare hex whose length implies the algorithm. @throws CairnError BAD_REQUEST */
 export function parseDigest(text: string): NamedDigest {
-  const [, word, hex = ''] = /^(?:([a-z0-9-]+?)\s*[:= ]\s*)?([0-9a-f]+)$/i.exec(text.trim()) ?? []
-  const name = word === undefined ? digestOfLength(hex.length) : digestNamed(word)
+  const [, label, hex = ''] = /^(?:([a-z0-9-]+?)\s*[:= ]\s*)?([0-9a-f]+)$/i.exec(text.trim()) ?? []
+  const name = label === undefined ? digestOfLength(hex.length) : digestNamed(label)
   if (name !== undefined && hex.length === 2 * DIGESTS[name]) return { name, hex: hex.toLowerCase() }
   const [shown, digits] = [JSON.stringify(text.slice(0, 40)), name && 2 * DIGESTS[name]]
   throw new CairnError(
@@ -78,8 +78,8 @@ export function digestOfLength(digits: number): DigestName | undefined {
 }
 
 /** The digest of a name such as `SHA-256` or `sha256`. */
-export function digestNamed(word: string): DigestName | undefined {
-  const plain = word.toLowerCase().replace('-', '')
+export function digestNamed(label: string): DigestName | undefined {
+  const plain = label.toLowerCase().replace('-', '')
   return DIGEST_NAMES.find((name) => name === plain)
 }
 
@@ -88,10 +88,10 @@ export function parseDigestNames(text: string): DigestName[] {
   if (text === 'all') return [...DIGEST_NAMES]
   if (text === 'none') return []
   return inOrder(
-    text.split(',').map((word) => {
-      const name = digestNamed(word.trim())
+    text.split(',').map((label) => {
+      const name = digestNamed(label.trim())
       if (name !== undefined) return name
-      throw new CairnError('BAD_REQUEST', `"${word}" is not a digest`, {
+      throw new CairnError('BAD_REQUEST', `"${label}" is not a digest`, {
         hint: `use all, none, or some of ${DIGEST_NAMES.join(',')}`
       })
     })

@@ -30,7 +30,7 @@ export function systemCode(error: Error): string | undefined {
 }
 
 /** The system's error text without code and syscall: `directory not empty`. */
-export function systemWords({ message }: Error): string {
+export function systemErrorText({ message }: Error): string {
   return message.replace(/^E[A-Z0-9]+: /, '').replace(/, [a-z]+( '.*')?$/s, '')
 }
 
@@ -40,7 +40,7 @@ export function diskError(cause: unknown, path: string): unknown {
   if (!isError(cause) || !('syscall' in cause)) return cause
   const [ours, why, hint] = MEANINGS[systemCode(cause) ?? ''] ?? [
     'DISK_FAILED',
-    systemWords(cause),
+    systemErrorText(cause),
     'check the disk'
   ]
   return new CairnError(ours, `${path}: ${why}`, { cause, hint })

@@ -7,19 +7,19 @@ import { systemCode } from './error.ts'
 const WITHOUT_MODES = ['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP']
 
 /** Returns false if the file system has no modes. @throws the system error for another user's file */
-export async function setMode(place: string | Buffer, mode: number, change = chmod): Promise<boolean> {
+export async function setMode(fsPath: string | Buffer, mode: number, change = chmod): Promise<boolean> {
   try {
-    await change(place, mode)
+    await change(fsPath, mode)
     return true
   } catch (cause) {
     const code = isError(cause) ? systemCode(cause) : undefined
-    if (code === undefined || !WITHOUT_MODES.includes(code) || !(await isOurs(place))) throw cause
+    if (code === undefined || !WITHOUT_MODES.includes(code) || !(await isOurs(fsPath))) throw cause
     return false
   }
 }
 
 /** Whether this user may change the file's mode: its owner and the administrator may. */
-async function isOurs(place: string | Buffer): Promise<boolean> {
+async function isOurs(fsPath: string | Buffer): Promise<boolean> {
   const self = process.getuid?.()
-  return self === undefined || self === 0 || (await stat(place)).uid === self
+  return self === undefined || self === 0 || (await stat(fsPath)).uid === self
 }

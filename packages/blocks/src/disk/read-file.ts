@@ -12,7 +12,7 @@ import { diskError } from './error.ts'
 /** Options and callbacks of a file read. */
 export interface Reading {
   /** The path as the filesystem takes it. */
-  place: string | Buffer
+  fsPath: string | Buffer
   /** The flags of `open`, besides those for reading. */
   flags: number
   memory: Memory
@@ -44,7 +44,7 @@ export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uin
   let next: Promise<Buffer> | undefined
   try {
     const openedMs = Date.now()
-    file = await open(how.place, READ | how.flags)
+    file = await open(how.fsPath, READ | how.flags)
     const before = await file.stat({ bigint: true })
     if (!before.isFile()) throw changed(path)
     const size = Number(before.size)
@@ -123,8 +123,8 @@ function readSmall(path: string, how: Reading): Buffer | undefined {
   }
 }
 
-function readAtOnce(path: string, { place, flags, memory, onRead }: Reading): Buffer | undefined {
-  const file = openSync(place, READ | flags)
+function readAtOnce(path: string, { fsPath, flags, memory, onRead }: Reading): Buffer | undefined {
+  const file = openSync(fsPath, READ | flags)
   try {
     for (let tries = 0; tries < SMALL_TRIES_MAX; tries++) {
       const openedMs = Date.now()
@@ -152,10 +152,10 @@ function readAtOnce(path: string, { place, flags, memory, onRead }: Reading): Bu
 export function doubleBuffer(): Memory {
   let [last, first]: (Buffer | undefined)[] = []
   return (length) => {
-    const whole = first ?? Buffer.allocUnsafeSlow(CHUNK_BYTES)
+    const buffer = first ?? Buffer.allocUnsafeSlow(CHUNK_BYTES)
     first = last
-    last = whole
-    return whole.subarray(0, length)
+    last = buffer
+    return buffer.subarray(0, length)
   }
 }
 

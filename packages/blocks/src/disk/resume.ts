@@ -26,10 +26,10 @@ export async function statOf(path: string): Promise<Stats | undefined> {
 
 export async function openPart(part: string, mode: number): Promise<FileHandle> {
   const there = await statOf(part)
-  const place = diskPath(part)
+  const fsPath = diskPath(part)
   // A hard link, symlink or pipe is not a partial download: unlink it instead of writing through it.
-  if (there !== undefined && (!there.isFile() || there.nlink !== 1)) await unlink(place)
-  return await open(place, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
+  if (there !== undefined && (!there.isFile() || there.nlink !== 1)) await unlink(fsPath)
+  return await open(fsPath, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
 }
 
 /** Renames a completed file into place. Succeeds if another process has put the same content there first. */

@@ -106,12 +106,12 @@ interface Listed {
 
 /** A directory's entries, sorted by the bytes of their names. */
 async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed> {
-  const place = diskPath(directory)
-  const entries = await readdir(place, { encoding: 'buffer', withFileTypes: true })
+  const fsPath = diskPath(directory)
+  const entries = await readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
   entries.sort((a, b) => compareBytes(a.name, b.name))
   const ignores = await options.ignores?.(path, directory)
   if (options.preserve !== true) return { entries, ignores }
-  return { entries, ignores, attributes: attributesOf(await stat(place, { bigint: true })) }
+  return { entries, ignores, attributes: attributesOf(await stat(fsPath, { bigint: true })) }
 }
 
 async function* walkDirectory(
@@ -136,8 +136,8 @@ async function* walkDirectory(
       const file = fileAt(full, below, constants.O_NOFOLLOW, options)
       if (!needsStats(options)) yield file
       else {
-        const told = await tried(full, options, () => withStats(file, full, options))
-        if (told !== undefined) yield told
+        const entry = await tried(full, options, () => withStats(file, full, options))
+        if (entry !== undefined) yield entry
       }
     } else options.onLeftOut?.({ path: full, why: 'not a file, directory or symlink' })
   }
@@ -163,10 +163,10 @@ function isLeftOut(path: string, cause: unknown, { onUnread }: WalkPathOptions):
 }
 
 async function linkAt(full: string, path: readonly string[], { preserve }: Walk): Promise<TreeEntry> {
-  const place = diskPath(full)
-  const target = await readlink(place, 'buffer')
+  const fsPath = diskPath(full)
+  const target = await readlink(fsPath, 'buffer')
   if (preserve !== true) return { type: 'symlink', path, target }
-  const { mtime } = attributesOf(await lstat(place, { bigint: true }))
+  const { mtime } = attributesOf(await lstat(fsPath, { bigint: true }))
   return { type: 'symlink', path, target, attributes: { mtime } }
 }
 
@@ -174,8 +174,8 @@ type FileEntry = TreeEntry & { type: 'file' }
 
 function fileAt(full: string, path: readonly string[], flags: number, options: Walk): FileEntry {
   const { onRead, onUnread, memory, atOnce } = options
-  const place = diskPath(full)
-  const how: Reading = { place, flags, memory, onRead: (stats, openedMs) => onRead?.(path, stats, openedMs) }
+  const fsPath = diskPath(full)
+  const how: Reading = { fsPath, flags, memory, onRead: (stats, openedMs) => onRead?.(path, stats, openedMs) }
   const content = atOnce === true ? contentAtOnce(full, how) : contentOf(full, how)
   const skip =
     onUnread === undefined || path.length === 0

@@ -34,13 +34,13 @@ const ZEROS = Buffer.alloc(BLOCK_BYTES_MAX)
 /** Sets mode and time. A symlink has a time but no mode, and some disks keep no modes. */
 export async function setAttributes(path: string, { mode, mtime }: Attributes = {}): Promise<void> {
   if (mode === undefined && mtime === undefined) return
-  const place = diskPath(path)
+  const fsPath = diskPath(path)
   await onDisk(path, async () => {
-    const isLink = (await lstat(place)).isSymbolicLink()
-    if (mode !== undefined && !isLink) await setMode(place, mode)
+    const isLink = (await lstat(fsPath)).isSymbolicLink()
+    if (mode !== undefined && !isLink) await setMode(fsPath, mode)
     if (mtime === undefined) return
     // Passed as text: Node replaces a negative number, a time before 1970, with the current time.
     const seconds = String(mtime.seconds + mtime.nanoseconds / 1e9)
-    await lutimes(place, seconds, seconds)
+    await lutimes(fsPath, seconds, seconds)
   })
 }

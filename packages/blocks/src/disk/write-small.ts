@@ -25,16 +25,16 @@ export function isFree(path: string): boolean {
  * @returns false if the temporary file already exists; it is left unchanged
  */
 export function writeSmall(path: string, part: string, bytes: Uint8Array): boolean {
-  const place = diskPath(part)
+  const fsPath = diskPath(part)
   try {
-    const file = openSync(place, NEW, 0o666)
+    const file = openSync(fsPath, NEW, 0o666)
     try {
       for (let done = 0; done < bytes.length; )
         done += writeSync(file, bytes, done, bytes.length - done, done)
     } finally {
       closeSync(file)
     }
-    renameSync(place, diskPath(path))
+    renameSync(fsPath, diskPath(path))
     return true
   } catch (cause) {
     if (isError(cause) && 'code' in cause && cause.code === 'EEXIST') return false

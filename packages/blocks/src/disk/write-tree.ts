@@ -123,7 +123,7 @@ async function writeEntries(job: Job, cid: CID): Promise<void> {
 
 /** @throws CairnError BAD_NAME if the name cannot be created, UNSAFE_PATH, FILE_EXISTS */
 async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
-  const path = await placeOf(job, entry)
+  const path = await targetPathOf(job, entry)
   if (entry.type === 'directory') return await makeDirectory(job, path, entry.attributes)
   if (entry.type === 'symlink') return deferSymlink(job, path, entry)
   const attributes = job.options.fileAttributes?.(entry)
@@ -149,7 +149,7 @@ interface Job {
   readonly running: Set<Promise<void>>
   runningBytes: number
   /** Called when a running write ends. */
-  ended: () => void
+  onWriteEnd: () => void
   readonly last: DeferredEntry[]
   lastBytes: number
   /** Existing read-only directories with their original modes, which a failure must leave unchanged. */
@@ -170,7 +170,7 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     options,
     running: new Set(),
     runningBytes: 0,
-    ended() {},
+    onWriteEnd() {},
     last: [],
     lastBytes: 0,
     unlocked: [],
@@ -183,30 +183,30 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
 }
 
 /** The path on disk where the entry goes. @throws CairnError BAD_NAME */
-async function placeOf(job: Job, { path }: WalkEntry): Promise<string> {
+async function targetPathOf(job: Job, { path }: WalkEntry): Promise<string> {
   const name = path.at(-1)
   if (name === undefined) return job.target
   const unsafe = unsafeName(name, process.platform)
   if (unsafe !== undefined) {
     throw new CairnError('BAD_NAME', unsafe, { hint: 'fetch it under another name: cairn cat' })
   }
-  const place = join(job.target, ...path)
+  const fsPath = join(job.target, ...path)
   job.names.length = Math.min(job.names.length, path.length) // the walk has left the deeper directories
   const names = job.names[path.length - 1] ?? new Map<string, string>()
   job.names[path.length - 1] = names
   const folded = name.normalize('NFC').toLowerCase()
   const other = names.get(folded)
   names.set(folded, name)
-  if (other !== undefined) await checkClash(job, place, other)
-  return place
+  if (other !== undefined) await checkClash(job, fsPath, other)
+  return fsPath
 }
 
 /** Refuses two names that differ only in case or normalization, if the file system treats them as one. */
-async function checkClash(job: Job, place: string, other: string): Promise<void> {
+async function checkClash(job: Job, fsPath: string, other: string): Promise<void> {
   await Promise.all(job.running)
-  if ((await statOf(place)) === undefined) return
-  if ((await onDisk(place, () => readdir(diskPath(dirname(place))))).includes(basename(place))) return
-  throw new CairnError('BAD_NAME', `${place} and ${other} are the same name on this filesystem`, {
+  if ((await statOf(fsPath)) === undefined) return
+  if ((await onDisk(fsPath, () => readdir(diskPath(dirname(fsPath))))).includes(basename(fsPath))) return
+  throw new CairnError('BAD_NAME', `${fsPath} and ${other} are the same name on this filesystem`, {
     hint: 'choose a target on a case-sensitive filesystem'
   })
 }
@@ -248,7 +248,7 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   const most = isSmall(job, entry) ? SMALL_FILES_AT_ONCE : FILES_AT_ONCE
   while (running.size >= most || (running.size > 0 && job.runningBytes + bytes > BYTES_AT_ONCE)) {
     await new Promise<void>((resolve) => {
-      job.ended = resolve
+      job.onWriteEnd = resolve
     })
   }
   if (job.failure !== undefined) throw job.failure.error
@@ -263,7 +263,7 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
     .finally(() => {
       running.delete(task)
       job.runningBytes -= bytes
-      job.ended()
+      job.onWriteEnd()
     })
   running.add(task)
 }

@@ -16,7 +16,7 @@ export const TAIL_BYTES = 8
 const TAG_BYTES = 16
 /** The overhead of an encrypted block beyond its text and padding. */
 const OVERHEAD_BYTES = TAIL_BYTES + TAG_BYTES
-const SEALED_BYTES_MAX = BLOCK_BYTES_MAX - OVERHEAD_BYTES
+const PLAINTEXT_BYTES_MAX = BLOCK_BYTES_MAX - OVERHEAD_BYTES
 /** Minimum padded length, so that short texts are indistinguishable. */
 const TEXT_BYTES_MIN = 256
 /** Significant bits of a padded length, which reveals the true length to within 1/32. */
@@ -35,7 +35,7 @@ const PAGED_BYTES_MIN = 64 * 1024
 const PAGE_BYTES = 4_096
 
 /** The ciphertext size for a padded text of this length. */
-export function sealedLength(length: number): number {
+export function ciphertextLength(length: number): number {
   const bytes = length + OVERHEAD_BYTES
   return bytes < PAGED_BYTES_MIN ? bytes : Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES
 }
@@ -44,7 +44,7 @@ export const paddedLength = (bytes: number): number => Math.max(TEXT_BYTES_MIN, 
 
 export interface Text {
   /** Key derivation input besides the length. It must determine the whole text. */
-  about: readonly Uint8Array[]
+  keyInfo: readonly Uint8Array[]
   bytes: Uint8Array
   /** The accesses of its links, in order. */
   below: Uint8Array
@@ -55,33 +55,33 @@ export interface Text {
 /** Reusable buffers for one block at a time. Fresh memory would cost as much as the encryption. */
 export interface Scratch {
   readonly text: Uint8Array
-  readonly sealed: Uint8Array
+  readonly ciphertext: Uint8Array
 }
 
 export function newScratch(): Scratch {
-  return { text: new Uint8Array(BLOCK_BYTES_MAX), sealed: new Uint8Array(BLOCK_BYTES_MAX) }
+  return { text: new Uint8Array(BLOCK_BYTES_MAX), ciphertext: new Uint8Array(BLOCK_BYTES_MAX) }
 }
 
 /** Encrypts a block into `scratch`, which the next call overwrites. @throws CairnError BLOCK_TOO_LARGE */
 export async function sealBlock(
   key: Uint8Array,
-  { about, bytes, below, length: wanted }: Text,
+  { keyInfo, bytes, below, length: wanted }: Text,
   scratch: Scratch
 ): Promise<{ block: Block; access: Uint8Array }> {
-  const length = sealedLength(wanted) - OVERHEAD_BYTES
-  if (length > SEALED_BYTES_MAX) {
+  const length = ciphertextLength(wanted) - OVERHEAD_BYTES
+  if (length > PLAINTEXT_BYTES_MAX) {
     throw new CairnError('BLOCK_TOO_LARGE', `a block of ${bytes.length} bytes is too large to encrypt`, {
       hint: 'put the bytes as a file, which is split into blocks'
     })
   }
   const text = writeText(scratch.text.subarray(0, length + TAIL_BYTES), { bytes, below })
-  const own = keyed(key, uint32(length), ...about, below)
-  const sealed = await encrypt({ key: own, nonce: NONCE }, text, scratch.sealed)
-  const cid = cidOf(sealed)
+  const own = keyed(key, uint32(length), ...keyInfo, below)
+  const ciphertext = await encrypt({ key: own, nonce: NONCE }, text, scratch.ciphertext)
+  const cid = cidOf(ciphertext)
   const access = new Uint8Array(ACCESS_BYTES)
   access.set(cid.multihash.digest)
   access.set(own, HASH_BYTES)
-  return { block: { cid, bytes: sealed }, access }
+  return { block: { cid, bytes: ciphertext }, access }
 }
 
 /** Encodes the plaintext: block, accesses, zero padding, block length and access count. */
@@ -118,11 +118,15 @@ export interface Opened {
 }
 
 /**
- * @param sealed the ciphertext, already verified against the hash in the access
- * @param into a buffer as long as `sealed`, or `sealed` itself
+ * @param ciphertext the ciphertext, already verified against the hash in the access
+ * @param into a buffer as long as `ciphertext`, or `ciphertext` itself
  * @throws CairnError BAD_DAG
  */
-export async function openBlock(access: Uint8Array, sealed: Uint8Array, into: Uint8Array): Promise<Opened> {
-  const text = await decryptKnown({ key: access.subarray(HASH_BYTES), nonce: NONCE }, sealed, into)
+export async function openBlock(
+  access: Uint8Array,
+  ciphertext: Uint8Array,
+  into: Uint8Array
+): Promise<Opened> {
+  const text = await decryptKnown({ key: access.subarray(HASH_BYTES), nonce: NONCE }, ciphertext, into)
   return text === undefined ? badDag('an encrypted block is truncated') : readText(text)
 }

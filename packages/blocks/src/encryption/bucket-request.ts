@@ -2,10 +2,14 @@
  * A client's write to an encrypted bucket whose rules a node must run. It holds the object's key and the
  * access to its file, so it is encrypted with the bucket's key: a node without that key learns nothing.
  */
-import { bytes, CairnError, decode, encode, given, optional, struct, text, varint } from '@cairn/core'
+import { bytes, CairnError, decode, encode, omitUndefined, optional, struct, text, varint } from '@cairn/core'
 import type { ObjectChange } from '../bucket/change.ts'
 import { checkKey, HIDDEN, KEY_BYTES_MAX } from '../bucket/keys.ts'
-import { decodeFacts, encodeFacts, FACTS_BYTES_MAX } from '../bucket/object.ts'
+import {
+  decodeObjectAttributes,
+  encodeObjectAttributes,
+  OBJECT_ATTRIBUTES_BYTES_MAX
+} from '../bucket/object.ts'
 import type { Condition } from '../bucket/preconditions.ts'
 import { utf8 } from '../dag/dag-pb.ts'
 import { ACCESS_BYTES } from './block.ts'
@@ -25,12 +29,12 @@ const requestCodec = struct({
       cid: bytes(CID_BYTES_MAX),
       access: bytes(ACCESS_BYTES),
       size: varint,
-      facts: bytes(FACTS_BYTES_MAX)
+      attributes: bytes(OBJECT_ATTRIBUTES_BYTES_MAX)
     })
   )
 })
 
-const about = (name: string) => ({ use: 'bucket request', about: utf8.encode(name) })
+const context = (name: string) => ({ use: 'bucket request', aad: utf8.encode(name) })
 
 /** @param name the bucket's encoded ref name, to which the request is bound */
 export function sealRequest(
@@ -44,9 +48,9 @@ export function sealRequest(
     cid: object.cid.bytes,
     access: accessAt(object.cid.multihash.digest) ?? NO_ACCESS,
     size: object.size,
-    facts: encodeFacts(object)
+    attributes: encodeObjectAttributes(object)
   }
-  return sealSmall(secret, encode(requestCodec, { key, ifMatch, ifNoneMatch, file }), about(name))
+  return sealSmall(secret, encode(requestCodec, { key, ifMatch, ifNoneMatch, file }), context(name))
 }
 
 /**
@@ -56,21 +60,21 @@ export function sealRequest(
 export async function openRequest(
   secret: Uint8Array,
   name: string,
-  sealed: Uint8Array,
+  ciphertext: Uint8Array,
   nowMs: number
 ): Promise<ObjectChange & Condition> {
-  const opened = await openSmall(secret, sealed, about(name))
+  const opened = await openSmall(secret, ciphertext, context(name))
   if (opened === undefined)
     throw new CairnError('WRONG_SECRET', "the request is not encrypted with this bucket's key")
   const { key, file, ...condition } = decode(requestCodec, opened)
   checkUserKey(key)
-  if (file === undefined) return { key, ...given(condition) }
-  const { etag, type } = decodeFacts(file.facts)
+  if (file === undefined) return { key, ...omitUndefined(condition) }
+  const { etag, type } = decodeObjectAttributes(file.attributes)
   const cid = cidWith(file.cid, new Uint8Array(file.access))
   return {
     key,
-    ...given(condition),
-    object: { cid, size: file.size, etag, modifiedMs: nowMs, ...given({ type }) }
+    ...omitUndefined(condition),
+    object: { cid, size: file.size, etag, modifiedMs: nowMs, ...omitUndefined({ type }) }
   }
 }
 

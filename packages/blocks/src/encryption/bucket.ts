@@ -7,7 +7,7 @@ import type { Block } from '../dag/cid.ts'
 import { accessAt, remember } from './decrypt-tree.ts'
 import { NO_ACCESS, sealNode } from './node.ts'
 
-export interface SealedChange {
+export interface EncryptedChange {
   readonly root: CID
   /** The ciphertext blocks to store. */
   readonly blocks: readonly Block[]
@@ -22,7 +22,7 @@ export interface SealedChange {
 export async function sealBucket(
   secret: Uint8Array,
   { root, blocks, nodes }: Pick<Changed, 'root' | 'blocks' | 'nodes'>
-): Promise<SealedChange> {
+): Promise<EncryptedChange> {
   const moved = new Map<string, CID>()
   const made: Block[] = []
   const plain: Block[] = []
@@ -58,7 +58,7 @@ function accessOf({ key, link }: NodeEntry): Uint8Array {
 }
 
 /** An encrypted bucket without objects. */
-export function emptySealedBucket(secret: Uint8Array): Promise<SealedChange> {
+export function emptyEncryptedBucket(secret: Uint8Array): Promise<EncryptedChange> {
   const empty = emptyBucket()
   return sealBucket(secret, { root: empty.cid, blocks: [empty], nodes: [{ level: 0, entries: [] }] })
 }

@@ -16,13 +16,13 @@ export interface Box {
   /** 12 bytes. */
   nonce: Uint8Array
   /** Additional authenticated data. */
-  about?: Uint8Array
+  aad?: Uint8Array
 }
 
 /** Writes the ciphertext and its 16-byte tag to the start of `into`. */
 export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Promise<Uint8Array> {
   const cipher = createCipheriv(CIPHER, box.key, box.nonce)
-  if (box.about !== undefined) cipher.setAAD(box.about)
+  if (box.aad !== undefined) cipher.setAAD(box.aad)
   pass(cipher, bytes, into)
   cipher.final()
   into.set(cipher.getAuthTag(), bytes.length)
@@ -32,15 +32,15 @@ export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Pr
 /** Writes the plaintext to the start of `into`. Returns undefined if authentication fails. */
 export async function decrypt(
   box: Box,
-  sealed: Uint8Array,
+  ciphertext: Uint8Array,
   into: Uint8Array
 ): Promise<Uint8Array | undefined> {
-  const length = sealed.length - TAG_BYTES
+  const length = ciphertext.length - TAG_BYTES
   if (length < 0) return undefined
   const decipher = createDecipheriv(CIPHER, box.key, box.nonce)
-  if (box.about !== undefined) decipher.setAAD(box.about)
-  decipher.setAuthTag(sealed.subarray(length))
-  pass(decipher, sealed.subarray(0, length), into)
+  if (box.aad !== undefined) decipher.setAAD(box.aad)
+  decipher.setAuthTag(ciphertext.subarray(length))
+  pass(decipher, ciphertext.subarray(0, length), into)
   try {
     decipher.final()
   } catch {
@@ -55,13 +55,13 @@ export async function decrypt(
  */
 export async function decryptKnown(
   { key, nonce }: Pick<Box, 'key' | 'nonce'>,
-  sealed: Uint8Array,
+  ciphertext: Uint8Array,
   into: Uint8Array
 ): Promise<Uint8Array | undefined> {
-  const length = sealed.length - TAG_BYTES
+  const length = ciphertext.length - TAG_BYTES
   if (length < 0) return undefined
   const decipher = createDecipheriv('aes-256-ctr', key, Uint8Array.of(...nonce, ...FIRST_COUNT))
-  pass(decipher, sealed.subarray(0, length), into)
+  pass(decipher, ciphertext.subarray(0, length), into)
   return into.subarray(0, length)
 }
 

@@ -6,22 +6,22 @@ const NOTHING = new Uint8Array(0)
 
 export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Promise<Uint8Array> {
   const { subtle } = globalThis.crypto
-  const sealed =
+  const ciphertext =
     subtle === undefined
       ? (await plain(box)).encrypt(bytes)
       : new Uint8Array(await subtle.encrypt(how(box), await keyOf(box, 'encrypt'), bytes as BufferSource))
-  into.set(sealed)
-  return into.subarray(0, sealed.length)
+  into.set(ciphertext)
+  return into.subarray(0, ciphertext.length)
 }
 
 export async function decrypt(
   box: Box,
-  sealed: Uint8Array,
+  ciphertext: Uint8Array,
   into: Uint8Array
 ): Promise<Uint8Array | undefined> {
-  if (sealed.length < TAG_BYTES) return undefined
+  if (ciphertext.length < TAG_BYTES) return undefined
   // both report only that authentication failed
-  const bytes = await opened(box, sealed).catch(() => undefined)
+  const bytes = await opened(box, ciphertext).catch(() => undefined)
   if (bytes === undefined) return undefined
   into.set(bytes)
   return into.subarray(0, bytes.length)
@@ -30,26 +30,28 @@ export async function decrypt(
 /** WebCrypto always checks the tag and returns a new buffer, which is used without copying. */
 export function decryptKnown(
   box: Box,
-  sealed: Uint8Array,
+  ciphertext: Uint8Array,
   _into: Uint8Array
 ): Promise<Uint8Array | undefined> {
-  return opened(box, sealed).catch(() => undefined)
+  return opened(box, ciphertext).catch(() => undefined)
 }
 
-async function opened(box: Box, sealed: Uint8Array): Promise<Uint8Array> {
+async function opened(box: Box, ciphertext: Uint8Array): Promise<Uint8Array> {
   const { subtle } = globalThis.crypto
-  if (subtle === undefined) return (await plain(box)).decrypt(sealed)
-  return new Uint8Array(await subtle.decrypt(how(box), await keyOf(box, 'decrypt'), sealed as BufferSource))
+  if (subtle === undefined) return (await plain(box)).decrypt(ciphertext)
+  return new Uint8Array(
+    await subtle.decrypt(how(box), await keyOf(box, 'decrypt'), ciphertext as BufferSource)
+  )
 }
 
 /** The JavaScript fallback, loaded lazily. */
-async function plain({ key, nonce, about }: Box) {
+async function plain({ key, nonce, aad }: Box) {
   const { gcm } = await import('@noble/ciphers/aes.js')
-  return gcm(key, nonce, about)
+  return gcm(key, nonce, aad)
 }
 
-function how({ nonce, about = NOTHING }: Box): AesGcmParams {
-  return { name: 'AES-GCM', iv: nonce as BufferSource, additionalData: about as BufferSource }
+function how({ nonce, aad = NOTHING }: Box): AesGcmParams {
+  return { name: 'AES-GCM', iv: nonce as BufferSource, additionalData: aad as BufferSource }
 }
 
 function keyOf({ key }: Box, use: 'encrypt' | 'decrypt'): Promise<CryptoKey> {

@@ -10,7 +10,7 @@ import { decodeNode } from '../dag/dag-pb.ts'
 import { encodeFile } from '../dag/unixfs.ts'
 import { ACCESS_BYTES, HASH_BYTES, openBlock } from './block.ts'
 import { NO_ACCESS, type OpenedNode, openNode } from './node.ts'
-import { type EncryptedRoot, encryptedRoot, type Head, openHead, type Place } from './root.ts'
+import { type BlockAccess, type EncryptedRoot, encryptedRoot, type Head, openHead } from './root.ts'
 
 /** Size of the root cache. One command fetches the same root several times. */
 const ROOTS_MAX = 16
@@ -26,25 +26,25 @@ const known = new WeakMap<ArrayBufferLike, Below>()
 
 /** The access for this CID, if the CID was read from an encrypted block. */
 export function accessTo({ multihash: { digest } }: CID): Uint8Array | undefined {
-  const access = placeOf(digest)
+  const access = accessOf(digest)
   return access === NODE ? undefined : access
 }
 
 /** Marker in place of an access: the CID names an encrypted node, which the secret decrypts. */
 const NODE = new Uint8Array(0)
 
-function placeOf(bytes: Uint8Array): Uint8Array | undefined {
+function accessOf(bytes: Uint8Array): Uint8Array | undefined {
   return known.get(bytes.buffer)?.get(bytes.byteOffset + bytes.length)
 }
 
 /** Whether the CID came from an encrypted bucket or tree. */
 export function isEncrypted({ multihash: { digest } }: CID): boolean {
-  return placeOf(digest) !== undefined
+  return accessOf(digest) !== undefined
 }
 
 /** The access for a binary CID: `NO_ACCESS` for a node, undefined for unencrypted content. */
 export function accessAt(cid: Uint8Array): Uint8Array | undefined {
-  const access = placeOf(cid)
+  const access = accessOf(cid)
   return access === NODE ? NO_ACCESS : access
 }
 
@@ -57,7 +57,7 @@ export function keptAs(cid: CID): CID {
 /** Copies a CID into its own buffer and registers its access. @param access `NO_ACCESS` for a node */
 export function cidWith(bytes: Uint8Array, access: Uint8Array): CID {
   const cid = CID.decode(new Uint8Array(bytes))
-  rememberPlace({ cid, access })
+  rememberAccess({ cid, access })
   known.set(cid.bytes.buffer, new Map([[cid.bytes.byteOffset + cid.bytes.length, accessOrNode(access)]]))
   return cid
 }
@@ -100,23 +100,23 @@ export function createOpener<Options>(
   const roots = createLru<string, Uint8Array>({ max: ROOTS_MAX })
 
   const open = async (cid: CID, access: Uint8Array, options?: Options): Promise<Uint8Array> => {
-    const sealed = await fetch(cidOfDigest(access.slice(0, ACCESS_BYTES / 2), CODECS.raw), options)
+    const ciphertext = await fetch(cidOfDigest(access.slice(0, ACCESS_BYTES / 2), CODECS.raw), options)
     const isLeaf = cid.code === CODECS.raw
-    if (isLeaf && memory.has(sealed)) return (await openBlock(access, sealed, sealed)).bytes
-    const into = isLeaf ? memory.take(sealed.length) : newMemory(sealed.length)
-    const { bytes, below } = await openBlock(access, sealed, into)
-    memory.give(sealed)
+    if (isLeaf && memory.has(ciphertext)) return (await openBlock(access, ciphertext, ciphertext)).bytes
+    const into = isLeaf ? memory.take(ciphertext.length) : newMemory(ciphertext.length)
+    const { bytes, below } = await openBlock(access, ciphertext, into)
+    memory.give(ciphertext)
     if (!isLeaf) remember(bytes, below)
     return bytes
   }
   const headOf = async (cid: CID, { head }: EncryptedRoot, options?: Options): Promise<Head> => {
-    const sealed = await fetch(head, options)
+    const ciphertext = await fetch(head, options)
     for (const secret of secrets) {
-      const opened = await openHead(secret, sealed)
+      const opened = await openHead(secret, ciphertext)
       if (opened === undefined) continue
-      if (opened.endsMs > 0 && opened.endsMs <= Date.now()) throw ended(opened.endsMs)
-      rememberPlace(opened.root)
-      if (opened.digests !== undefined) rememberPlace(opened.digests)
+      if (opened.endsMs > 0 && opened.endsMs <= Date.now()) throw expired(opened.endsMs)
+      rememberAccess(opened.root)
+      if (opened.digests !== undefined) rememberAccess(opened.digests)
       return opened
     }
     throw new CairnError('WRONG_SECRET', `${cid} is encrypted, and no available key decrypts it`, {
@@ -136,9 +136,9 @@ export function createOpener<Options>(
       if (part !== undefined) return part.bytes
       const root = encryptedRoot(cid, bytes)
       if (root === undefined) return bytes
-      const { root: place, size } = await headOf(cid, root, options)
-      const isLeaf = place.cid.code === CODECS.raw
-      const plain = isLeaf ? nodeAbove(place, size) : await open(place.cid, place.access, options)
+      const { root: target, size } = await headOf(cid, root, options)
+      const isLeaf = target.cid.code === CODECS.raw
+      const plain = isLeaf ? nodeAbove(target, size) : await open(target.cid, target.access, options)
       roots.set(id, plain)
       return plain
     },
@@ -160,7 +160,7 @@ export async function openPart(
   return node
 }
 
-function ended(endsMs: number): CairnError {
+function expired(endsMs: number): CairnError {
   const time = new Date(endsMs).toISOString().slice(0, 16).replace('T', ', ')
   return new CairnError('NOT_FOUND', `this link expired on ${time} UTC`, {
     hint: 'ask the sender for a new link'
@@ -168,14 +168,14 @@ function ended(endsMs: number): CairnError {
 }
 
 /** Wraps a single-leaf file in a node, because the root CID promises dag-pb. */
-function nodeAbove({ cid, access }: Place, size: number): Uint8Array {
+function nodeAbove({ cid, access }: BlockAccess, size: number): Uint8Array {
   const node = encodeFile([{ name: '', cid: cid.bytes, size }], [size])
   remember(node, access)
   return node
 }
 
 /** Registers the access of a CID that has its own buffer. */
-function rememberPlace({ cid: { multihash }, access }: Place): void {
+function rememberAccess({ cid: { multihash }, access }: BlockAccess): void {
   const { buffer, byteOffset, length } = multihash.digest
   known.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
 }

@@ -7,7 +7,15 @@ import type { CID } from 'multiformats/cid'
 import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, type Link } from '../dag/dag-pb.ts'
 import { CHUNK_BYTES, type Root } from '../tree/file.ts'
-import { HASH_BYTES, newScratch, paddedLength, roundedUp, sealBlock, sealedLength, uint32 } from './block.ts'
+import {
+  ciphertextLength,
+  HASH_BYTES,
+  newScratch,
+  paddedLength,
+  roundedUp,
+  sealBlock,
+  uint32
+} from './block.ts'
 import { bytesIn, hashIn, newBlockSet, setBlocks } from './block-set.ts'
 import { keyFor } from './keys.ts'
 import { headBlock, rootBlock } from './root.ts'
@@ -53,7 +61,7 @@ export function createSealer(
   /** Blocks awaiting a parent, with the number of links still expected. */
   const open = new Map<string, { access: Uint8Array; times: number }>()
 
-  const note = (cid: CID, access: Uint8Array): void => {
+  const record = (cid: CID, access: Uint8Array): void => {
     const id = idOf(cid.bytes)
     open.set(id, { access, times: (open.get(id)?.times ?? 0) + 1 })
   }
@@ -65,16 +73,16 @@ export function createSealer(
     return found.access
   }
   const seal = async (
-    about: readonly Uint8Array[],
+    keyInfo: readonly Uint8Array[],
     text: { bytes: Uint8Array; length: number },
     below = NOTHING
   ) => {
-    const sealed = await sealBlock(key, { about, below, ...text }, scratch)
-    set.add(sealed.block.cid.multihash.digest, sealed.block.bytes.length)
-    return sealed
+    const encrypted = await sealBlock(key, { keyInfo, below, ...text }, scratch)
+    set.add(encrypted.block.cid.multihash.digest, encrypted.block.bytes.length)
+    return encrypted
   }
-  const sealEmpty = async (length: number, ...about: readonly Uint8Array[]): Promise<Block> =>
-    (await seal([EMPTY, ...about], { bytes: NOTHING, length })).block
+  const sealEmpty = async (length: number, ...keyInfo: readonly Uint8Array[]): Promise<Block> =>
+    (await seal([EMPTY, ...keyInfo], { bytes: NOTHING, length })).block
 
   return {
     async *seal({ cid, bytes, start = 0 }) {
@@ -84,14 +92,14 @@ export function createSealer(
         ? leafLength(start, bytes.length)
         : { length: paddedLength(bytes.length + below.length), more: 0 }
       const { block, access } = await seal([cid.bytes], { bytes, length }, below)
-      note(cid, access)
+      record(cid, access)
       yield block
       if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
     },
     async *keep({ cid, access, start, bytes }) {
       const { length, more } = leafLength(start, bytes)
-      set.add(access.subarray(0, HASH_BYTES), sealedLength(length))
-      note(cid, access)
+      set.add(access.subarray(0, HASH_BYTES), ciphertextLength(length))
+      record(cid, access)
       if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
     },
     missing(node) {
@@ -104,17 +112,17 @@ export function createSealer(
       })
     },
     async *end({ cid, size }, digests) {
-      const places = {
+      const locations = {
         root: { cid, access: take(cid.bytes) },
         digests: digests === undefined ? undefined : { cid: digests, access: take(digests.bytes) }
       }
-      const whole = set.entries().filter((entry) => bytesIn(entry) >= CHUNK_BYTES)
+      const fullChunks = set.entries().filter((entry) => bytesIn(entry) >= CHUNK_BYTES)
       // derive the padding from a block that most updates leave unchanged, so that it deduplicates too
-      const name = whole[0] === undefined ? NOTHING : hashIn(whole[0])
-      for (let i = whole.length; i < roundedUp(whole.length); i++) {
-        yield sealEmpty(CHUNK_BYTES, name, uint32(i - whole.length))
+      const name = fullChunks[0] === undefined ? NOTHING : hashIn(fullChunks[0])
+      for (let i = fullChunks.length; i < roundedUp(fullChunks.length); i++) {
+        yield sealEmpty(CHUNK_BYTES, name, uint32(i - fullChunks.length))
       }
-      const head = await headBlock(headSecret, { ...places, size, endsMs })
+      const head = await headBlock(headSecret, { ...locations, size, endsMs })
       const all = yield* setBlocks(set.entries())
       yield head
       const { block, root } = rootBlock(all, head)

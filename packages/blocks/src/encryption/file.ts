@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid'
 import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, encodeNode } from '../dag/dag-pb.ts'
 import { joinFiles, type Root } from '../tree/file.ts'
-import { newScratch, paddedLength, sealBlock, sealedLength } from './block.ts'
+import { ciphertextLength, newScratch, paddedLength, sealBlock } from './block.ts'
 import { accessAt, cidWith } from './decrypt-tree.ts'
 import { leafLength } from './encrypt-tree.ts'
 import { keyFor } from './keys.ts'
@@ -26,7 +26,7 @@ interface Open {
 interface FileSealer {
   seal(block: Block): Promise<Block>
   /** Registers a file that is already stored encrypted. */
-  keep(cid: CID): void
+  reuse(cid: CID): void
   /** The root with a CID that carries its access, so that this process can read it. */
   root(root: Root): Root
 }
@@ -35,7 +35,7 @@ function fileSealer(secret: Uint8Array): FileSealer {
   const key = keyFor(secret, 'blocks')
   const { text } = newScratch()
   const open = new Map<string, Open>()
-  const note = (plain: CID, cid: Uint8Array, access: Uint8Array): void => {
+  const record = (plain: CID, cid: Uint8Array, access: Uint8Array): void => {
     const id = idOf(plain.bytes)
     open.set(id, { cid, access, times: (open.get(id)?.times ?? 0) + 1 })
   }
@@ -50,13 +50,13 @@ function fileSealer(secret: Uint8Array): FileSealer {
     async seal({ cid, bytes, start = 0 }) {
       if (cid.code === CODECS.raw) {
         const length = start === 0 ? paddedLength(bytes.length) : leafLength(start, bytes.length).length
-        const scratch = { text, sealed: new Uint8Array(sealedLength(length)) }
+        const scratch = { text, ciphertext: new Uint8Array(ciphertextLength(length)) }
         const { block, access } = await sealBlock(
           key,
-          { about: [cid.bytes], bytes, below: NOTHING, length },
+          { keyInfo: [cid.bytes], bytes, below: NOTHING, length },
           scratch
         )
-        note(cid, cid.bytes, access)
+        record(cid, cid.bytes, access)
         return block
       }
       const { links, data } = decodeNode(bytes)
@@ -64,13 +64,13 @@ function fileSealer(secret: Uint8Array): FileSealer {
       const moved = links.map((link, i) => ({ ...link, cid: (below[i] as Open).cid }))
       const accesses = below.map(({ access }) => access)
       const block = await sealNode(secret, encodeNode(moved, data), accesses)
-      note(cid, block.cid.bytes, NO_ACCESS)
+      record(cid, block.cid.bytes, NO_ACCESS)
       return block
     },
-    keep(cid) {
+    reuse(cid) {
       const access = accessAt(cid.multihash.digest)
       if (access === undefined) throw new RangeError(`${cid} is not encrypted`)
-      note(cid, cid.bytes, access)
+      record(cid, cid.bytes, access)
     },
     root(root) {
       const { cid, access } = take(root.cid.bytes)
@@ -97,14 +97,14 @@ export async function* sealFile(
 }
 
 /** `joinFiles` for files that are already encrypted. */
-export async function joinSealed(
+export async function joinEncrypted(
   secret: Uint8Array,
   files: readonly Pick<Root, 'cid' | 'size'>[]
 ): Promise<{ blocks: Block[]; root: Root }> {
   const sealer = fileSealer(secret)
   const { blocks, root } = joinFiles(files)
-  for (const { cid, size } of files) if (size > 0) sealer.keep(cid)
-  const sealed: Block[] = []
-  for (const block of blocks) sealed.push(await sealer.seal(block))
-  return { blocks: sealed, root: sealer.root(root) }
+  for (const { cid, size } of files) if (size > 0) sealer.reuse(cid)
+  const encrypted: Block[] = []
+  for (const block of blocks) encrypted.push(await sealer.seal(block))
+  return { blocks: encrypted, root: sealer.root(root) }
 }

@@ -24,23 +24,23 @@ export function keyed(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Ar
 export interface Small {
   use: string
   /** Additional authenticated data. */
-  about: Uint8Array
+  aad: Uint8Array
 }
 
 /** Deterministic encryption: the nonce is derived from the text and the associated data. */
-export async function sealSmall(secret: Uint8Array, text: Uint8Array, { use, about }: Small) {
-  const nonce = keyed(keyFor(secret, `${use} nonce`), about, text).subarray(0, NONCE_BYTES)
-  const box = { key: keyFor(secret, use), nonce, about }
+export async function sealSmall(secret: Uint8Array, text: Uint8Array, { use, aad }: Small) {
+  const nonce = keyed(keyFor(secret, `${use} nonce`), aad, text).subarray(0, NONCE_BYTES)
+  const box = { key: keyFor(secret, use), nonce, aad }
   return concat([nonce, await encrypt(box, text, new Uint8Array(text.length + TAG_BYTES))])
 }
 
 /** Undefined for what was encrypted with another secret, or is damaged. */
 export async function openSmall(
   secret: Uint8Array,
-  sealed: Uint8Array,
-  { use, about }: Small
+  ciphertext: Uint8Array,
+  { use, aad }: Small
 ): Promise<Uint8Array | undefined> {
-  if (sealed.length < NONCE_BYTES + TAG_BYTES) return undefined
-  const box = { key: keyFor(secret, use), nonce: sealed.subarray(0, NONCE_BYTES), about }
-  return decrypt(box, sealed.subarray(NONCE_BYTES), new Uint8Array(sealed.length))
+  if (ciphertext.length < NONCE_BYTES + TAG_BYTES) return undefined
+  const box = { key: keyFor(secret, use), nonce: ciphertext.subarray(0, NONCE_BYTES), aad }
+  return decrypt(box, ciphertext.subarray(NONCE_BYTES), new Uint8Array(ciphertext.length))
 }

@@ -13,20 +13,20 @@ const STEP_BYTES = 32
 export async function sealLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
   const text = utf8.encode(label)
   const padding = new Uint8Array(STEP_BYTES - (text.length % STEP_BYTES))
-  const sealed = await sealSmall(secret, concat([text, padding]), { use: 'label', about: root.bytes })
-  return HIDDEN_PREFIX + base64url.baseEncode(sealed)
+  const ciphertext = await sealSmall(secret, concat([text, padding]), { use: 'label', aad: root.bytes })
+  return HIDDEN_PREFIX + base64url.baseEncode(ciphertext)
 }
 
 /** Decrypts a label. Returns it unchanged if it is not encrypted, or uses another secret. */
 export async function openLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
-  const sealed = bytesOf(label)
-  const text = sealed && (await openSmall(secret, sealed, { use: 'label', about: root.bytes }))
+  const ciphertext = bytesOf(label)
+  const text = ciphertext && (await openSmall(secret, ciphertext, { use: 'label', aad: root.bytes }))
   return text === undefined ? label : new TextDecoder().decode(text).replace(/\0+$/, '')
 }
 
 /** Size limit of a name that can be encrypted, bytes. Its ciphertext reaches the limit for names. */
 const NAME_BYTES_MAX = 155
-const OF_NAME = { use: 'ref', about: new Uint8Array(0) }
+const OF_NAME = { use: 'ref', aad: new Uint8Array(0) }
 
 /** Encrypts a name deterministically, so that it can be looked up. Undefined if it is too long. */
 export async function hideName(secret: Uint8Array, name: string): Promise<string | undefined> {
@@ -40,8 +40,8 @@ export async function hideName(secret: Uint8Array, name: string): Promise<string
 
 /** Decrypts a name. Undefined if it is not encrypted, or uses another secret. */
 export async function openName(secret: Uint8Array, hidden: string): Promise<string | undefined> {
-  const sealed = bytesOf(hidden)
-  const text = sealed && (await openSmall(secret, sealed, OF_NAME))
+  const ciphertext = bytesOf(hidden)
+  const text = ciphertext && (await openSmall(secret, ciphertext, OF_NAME))
   return text && new TextDecoder().decode(text).replace(/\0+$/, '')
 }
 

@@ -21,7 +21,7 @@ import {
 import { NAME_DIGITS } from './block-set.ts'
 import { openSmall, sealSmall } from './keys.ts'
 
-const ABOUT = { use: 'node', about: new Uint8Array(0) }
+const CONTEXT = { use: 'node', aad: new Uint8Array(0) }
 /** Placeholder for the access to a node, which the secret alone decrypts. */
 export const NO_ACCESS: Uint8Array = new Uint8Array(ACCESS_BYTES)
 
@@ -37,9 +37,9 @@ export async function sealNode(
   const accesses = concat([...below])
   const length = paddedLength(bytes.length + accesses.length)
   const text = writeText(new Uint8Array(length + TAIL_BYTES), { bytes, below: accesses })
-  const about = new Fields().bytes(ENCRYPTED_FIELD, await sealSmall(secret, text, ABOUT)).end()
-  const sealed = encodeBucketPart(shownLinks(decodeNode(bytes).links, below), about)
-  return { cid: cidOf(sealed, { codec: 'dag-pb' }), bytes: sealed }
+  const extension = new Fields().bytes(ENCRYPTED_FIELD, await sealSmall(secret, text, CONTEXT)).end()
+  const encrypted = encodeBucketPart(shownLinks(decodeNode(bytes).links, below), extension)
+  return { cid: cidOf(encrypted, { codec: 'dag-pb' }), bytes: encrypted }
 }
 
 /** The visible links: deduplicated, sorted by hash to hide names and order, and with padded sizes. */
@@ -66,23 +66,23 @@ export async function openNode(
   cid: CID,
   bytes: Uint8Array
 ): Promise<OpenedNode | undefined> {
-  const sealed = sealedIn(cid, bytes)
-  if (sealed === undefined) return undefined
+  const encrypted = ciphertextIn(cid, bytes)
+  if (encrypted === undefined) return undefined
   for (const secret of secrets) {
-    const text = await openSmall(secret, sealed, ABOUT)
+    const text = await openSmall(secret, encrypted, CONTEXT)
     if (text !== undefined) return { ...readText(text), secret }
   }
   throw noKey()
 }
 
 /** The encrypted text of a bucket's part. Undefined for all other blocks. */
-export function sealedIn(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
+export function ciphertextIn(cid: CID, bytes: Uint8Array): Uint8Array | undefined {
   if (cid.code !== CODECS['dag-pb']) return undefined
   const node = firstFieldOf(bytes) === ENCRYPTED_FIELD ? readNode(cid, bytes) : undefined
   if (node?.type !== 'bucket') return undefined
-  let sealed: Uint8Array | undefined
+  let encrypted: Uint8Array | undefined
   eachField(node.about, (field, value) => {
-    if (field === ENCRYPTED_FIELD && typeof value !== 'number') sealed = value
+    if (field === ENCRYPTED_FIELD && typeof value !== 'number') encrypted = value
   })
-  return sealed
+  return encrypted
 }

@@ -22,19 +22,19 @@ const NUMBERS_BYTES = 16
 const NOTHING = new Uint8Array(0)
 
 /** The CID of a plain block, and its access. */
-export interface Place {
+export interface BlockAccess {
   readonly cid: CID
   readonly access: Uint8Array
 }
 
 export interface Head {
-  readonly root: Place
+  readonly root: BlockAccess
   /** Bytes of the files. */
   readonly size: number
   /** Expiry of a share link, ms since 1970; 0 for none. */
   readonly endsMs: number
   /** The record of the files' digests. */
-  readonly digests: Place | undefined
+  readonly digests: BlockAccess | undefined
 }
 
 export async function headBlock(secret: Uint8Array, { root, size, endsMs, digests }: Head): Promise<Block> {
@@ -42,38 +42,38 @@ export async function headBlock(secret: Uint8Array, { root, size, endsMs, digest
   const view = new DataView(bytes.buffer)
   view.setBigUint64(0, BigInt(size))
   view.setBigUint64(8, BigInt(endsMs))
-  bytes.set(concat([placeBytes(root), placeBytes(digests)]), NUMBERS_BYTES)
-  const sealed = await sealSmall(secret, bytes, { use: 'head', about: NOTHING })
-  return { cid: cidOf(sealed), bytes: sealed }
+  bytes.set(concat([accessBytes(root), accessBytes(digests)]), NUMBERS_BYTES)
+  const ciphertext = await sealSmall(secret, bytes, { use: 'head', aad: NOTHING })
+  return { cid: cidOf(ciphertext), bytes: ciphertext }
 }
 
-function placeBytes(place: Place | undefined): Uint8Array {
-  if (place === undefined) return Uint8Array.of(0)
-  return concat([Uint8Array.of(place.cid.bytes.length), place.cid.bytes, place.access])
+function accessBytes(block: BlockAccess | undefined): Uint8Array {
+  if (block === undefined) return Uint8Array.of(0)
+  return concat([Uint8Array.of(block.cid.bytes.length), block.cid.bytes, block.access])
 }
 
 /** Returns undefined for a wrong secret. @throws CairnError BAD_DAG */
-export async function openHead(secret: Uint8Array, sealed: Uint8Array): Promise<Head | undefined> {
-  const bytes = await openSmall(secret, sealed, { use: 'head', about: NOTHING })
+export async function openHead(secret: Uint8Array, ciphertext: Uint8Array): Promise<Head | undefined> {
+  const bytes = await openSmall(secret, ciphertext, { use: 'head', aad: NOTHING })
   if (bytes === undefined) return undefined
   if (bytes.length !== HEAD_BYTES) return badDag(`the head of an encrypted tree has ${bytes.length} bytes`)
   const view = new DataView(bytes.buffer, bytes.byteOffset)
   const [size, endsMs] = [Number(view.getBigUint64(0)), Number(view.getBigUint64(8))]
   const at = { offset: NUMBERS_BYTES }
-  const root = placeIn(bytes, at) ?? badDag('an encrypted tree without a root')
-  return { root, size, endsMs, digests: placeIn(bytes, at) }
+  const root = accessIn(bytes, at) ?? badDag('an encrypted tree without a root')
+  return { root, size, endsMs, digests: accessIn(bytes, at) }
 }
 
-function placeIn(bytes: Uint8Array, at: { offset: number }): Place | undefined {
+function accessIn(bytes: Uint8Array, at: { offset: number }): BlockAccess | undefined {
   const length = bytes[at.offset++] as number
   if (length === 0) return undefined
   const end = at.offset + length
-  const place = {
+  const block = {
     cid: CID.decode(bytes.slice(at.offset, end)),
     access: bytes.slice(end, end + ACCESS_BYTES)
   }
   at.offset = end + ACCESS_BYTES
-  return place
+  return block
 }
 
 /** @param set the root of the block set */

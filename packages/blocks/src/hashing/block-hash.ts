@@ -20,7 +20,7 @@ export type HashName = BlockJob['name']
 /**
  * Blocks of at least this size are hashed in a worker: 160 µs on a slow core, far above the hand-off cost.
  */
-export const ASIDE_BYTES_MIN = 64 * 1024
+export const OFF_THREAD_BYTES_MIN = 64 * 1024
 
 /** One thread would leave half of two cores unused. A third would compete with the event loop. */
 const THREADS_MAX = 2
@@ -62,7 +62,7 @@ let broken = false
  * @param isRead a reader is waiting, so do not queue behind puts and repairs
  * @throws CairnError BUSY
  */
-export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
+export function hashOffThread(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
   if (broken || bytes.length > BLOCK_BYTES_MAX) return Promise.resolve(hash(name, bytes))
   pools ??= createPools()
   const pool = isRead && pools.reads.waiting.length < READS_WAITING_MAX ? pools.reads : pools.others
@@ -82,7 +82,9 @@ export function hashAside(name: HashName, bytes: Uint8Array, isRead = false): Pr
  * settles. @throws CairnError BUSY
  */
 export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<string> {
-  return bytes.length < ASIDE_BYTES_MIN ? hash('sha256', bytes) : await hashAside('sha256', bytes, isRead)
+  return bytes.length < OFF_THREAD_BYTES_MIN
+    ? hash('sha256', bytes)
+    : await hashOffThread('sha256', bytes, isRead)
 }
 
 /** The batch size of a thread, or 1 before the pools exist. */
@@ -104,7 +106,7 @@ function dispatch(pool: Pool): void {
   const { threads, waiting } = pool
   while (waiting.isDue) {
     // A partial batch costs as much as a full one, and may fill up while a thread is busy.
-    if (!waiting.isWhole && threads.isBusy) return
+    if (!waiting.isComplete && threads.isBusy) return
     const thread = threads.leastBusy()
     if (thread.pending === BATCHES_A_THREAD) return
     void runBatch(pool, thread, waiting.take())

@@ -2,7 +2,7 @@
  * The process-wide pool of block buffers. They are page-aligned shared memory, so a block is received, hashed
  * in a worker, written with O_DIRECT and sent without a copy.
  */
-import { noteGarbage } from '#young'
+import { recordGarbage } from '#young'
 import { createBuffers } from '../memory/buffer-pool.ts'
 
 /** Smaller blocks get ordinary, unshared memory. */
@@ -20,7 +20,7 @@ export const blockBuffers = createBuffers({
 
 /** Allocates page-aligned shared memory. Only growable buffers are guaranteed to be aligned. */
 export function paged(length: number): Buffer {
-  noteGarbage(length) // V8 does not count shared memory as GC pressure, so it would pile up
+  recordGarbage(length) // V8 does not count shared memory as GC pressure, so it would pile up
   return Buffer.from(new SharedArrayBuffer(length, { maxByteLength: length }), 0, length)
 }
 

@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import zlib from 'node:zlib'
-import { ASIDE_BYTES_MIN } from './block-hash.ts'
+import { OFF_THREAD_BYTES_MIN } from './block-hash.ts'
 import { CRC32, CRC32C, CRC64NVME, type CrcProgram, crcBy, crcProgram } from './crc.ts'
 import { HashPool } from './pool.ts'
 import type { HashWorker } from './worker.ts'
@@ -46,7 +46,7 @@ export function openSum(name: SumName = 'md5'): RunningSum {
   return {
     async add(bytes) {
       if (isOver) return // the upload was abandoned while more data arrived
-      if (thread === undefined && bytes.length < ASIDE_BYTES_MIN) inline ??= createSum(name)
+      if (thread === undefined && bytes.length < OFF_THREAD_BYTES_MIN) inline ??= createSum(name)
       if (inline !== undefined) return inline.update(bytes)
       const algorithms = thread === undefined ? [{ name, program: programOf(name) }] : undefined
       thread ??= threads.thread(name === 'md5' ? 0 : 1)

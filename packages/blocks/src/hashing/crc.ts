@@ -37,13 +37,13 @@ export function crcProgram(kind: CrcKind): CrcProgram {
 export function crcBy({ module, tables, pieces }: CrcProgram): (crc: bigint, bytes: Uint8Array) => bigint {
   const { exports } = new WebAssembly.Instance(module)
   const { memory, run } = exports as { memory: WebAssembly.Memory; run(crc: bigint, end: number): bigint }
-  const room = new Uint8Array(memory.buffer)
+  const heap = new Uint8Array(memory.buffer)
   new BigUint64Array(memory.buffer).set(tables)
   return (before, bytes) => {
     let crc = before
     for (let at = 0; at < bytes.length; at += pieces.bytes) {
       const piece = bytes.subarray(at, at + pieces.bytes)
-      room.set(piece, pieces.at)
+      heap.set(piece, pieces.at)
       crc = run(crc, pieces.at + piece.length)
     }
     return BigInt.asUintN(64, crc)
@@ -55,7 +55,7 @@ const [I32, I64] = [0x7f, 0x7e]
 const [CRC, END, AT, LOW, HIGH, WORD] = [0, 1, 2, 3, 4, 5]
 const get = (local: number): Code => [0x20, local]
 const set = (local: number): Code => [0x21, local]
-const keep = (local: number): Code => [0x22, local]
+const tee = (local: number): Code => [0x22, local]
 const [SUBTRACT, ADD, AND, LEFT, RIGHT, XOR] = [0x6b, 0x6a, 0x71, 0x74, 0x76, 0x73]
 const [IS_LESS, IS_NOT_LESS] = [0x49, 0x4f]
 const [LONG_XOR, LONG_RIGHT, LOW_HALF] = [0x85, 0x88, 0xa7]
@@ -80,7 +80,7 @@ function lookUp(byte: number): Code {
 /** `run(crc, end)`: updates the CRC with the input up to `end`. */
 function assemble(): Uint8Array<ArrayBuffer> {
   const eight = [
-    ...[...get(AT), ...load(0), ...get(CRC), LONG_XOR, ...keep(WORD), LOW_HALF, ...set(LOW)],
+    ...[...get(AT), ...load(0), ...get(CRC), LONG_XOR, ...tee(WORD), LOW_HALF, ...set(LOW)],
     ...[...get(WORD), ...long(32), LONG_RIGHT, LOW_HALF, ...set(HIGH), ...lookUp(0)],
     ...[1, 2, 3, 4, 5, 6, 7].flatMap((byte) => [...lookUp(byte), LONG_XOR]),
     ...[...set(CRC), ...goOn(8)]

@@ -21,7 +21,7 @@ export class HashPool {
   /** The thread at this index, which is below the pool's size. */
   thread(index: number): HashWorker {
     const known = this.#threads[index]
-    this.#threads[index] = known === undefined || known.hasEnded ? new HashWorker(this.#options) : known
+    this.#threads[index] = known === undefined || known.hasExited ? new HashWorker(this.#options) : known
     return this.#threads[index]
   }
 

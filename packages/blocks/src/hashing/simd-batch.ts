@@ -28,13 +28,13 @@ export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
     return this.#waiting.length
   }
 
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return this.length >= this.#width
   }
 
   /** Whether a batch is ready to run. */
   get isDue(): boolean {
-    return this.isWhole || (this.length > 0 && this.#timer === undefined)
+    return this.isComplete || (this.length > 0 && this.#timer === undefined)
   }
 
   add(one: T): void {
@@ -46,7 +46,7 @@ export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
   }
 
   take(): T[] {
-    if (this.#impatient > 0) this.#impatient = this.isWhole ? 0 : this.#impatient - 1
+    if (this.#impatient > 0) this.#impatient = this.isComplete ? 0 : this.#impatient - 1
     return this.#waiting.splice(0, this.#width)
   }
 

@@ -21,7 +21,7 @@ export interface MemoryLayout {
 }
 
 /** Lane buffers are offset by an extra cache line, to avoid cache set conflicts. */
-export const PLACES: MemoryLayout = {
+export const LAYOUT: MemoryLayout = {
   constants: 0,
   state: 4_096,
   pieces: 8_192,
@@ -33,7 +33,7 @@ const SCHEDULE_AT = 2_048
 const WORKING_AT = 4_352
 const MEMORY_PAGES = 3
 /** Rounds per loop iteration, after which a … h are back in their own locals. More are no faster. */
-const ROUNDS_A_TURN = 8
+const ROUNDS_PER_ITERATION = 8
 
 const times = (n: number, make: (i: number) => Code): Code =>
   Array.from({ length: n }, (_, i) => make(i)).flat()
@@ -53,14 +53,14 @@ const [I32, V128] = [0x7f, 0x7b]
 
 // Locals. Integers: the end offset, the offset in the input, the offset in W, and the read address. Vectors:
 // a … h of the first four lanes and of the other four, then temporaries.
-const [UNTIL, PLACE, WORD, READ] = [0, 1, 2, 3]
+const [UNTIL, OFFSET, WORD, READ] = [0, 1, 2, 3]
 const STATE = 4
-const SPARE = STATE + 16
-const SPARES = 8
+const SCRATCH = STATE + 16
+const SCRATCH_LOCALS = 8
 
 const get = (local: number): Code => [0x20, local]
 const set = (local: number): Code => [0x21, local]
-const keep = (local: number): Code => [0x22, local]
+const tee = (local: number): Code => [0x22, local]
 const START = constant(0)
 const load = (from: Code, at: number): Code => [...from, ...vector(0x00, [0], unsigned(at))]
 const store = (from: Code, at: number, value: Code): Code => [
@@ -75,7 +75,7 @@ const sum = (first: Code, ...others: Code[]): Code => [...first, ...others.flatM
 /** Runs the body with the local at 0, at `step`, and so on while it is below `until`. */
 const loop = (local: number, step: number, until: Code, body: Code): Code => [
   ...[...START, ...set(local), ...LOOP, ...body],
-  ...[...get(local), ...constant(step), ADD_NUMBERS, ...keep(local), ...until, IS_LESS, ...REPEAT_IF, END]
+  ...[...get(local), ...constant(step), ADD_NUMBERS, ...tee(local), ...until, IS_LESS, ...REPEAT_IF, END]
 ]
 
 /** The large sigmas end with a third rotation, the small ones with a shift. */
@@ -98,7 +98,7 @@ const eachOfState = (width: Width, make: (local: number, at: number) => Code): C
 
 /** Reads 64 bytes of each lane and transposes them into the first 16 words of W. */
 function readWords(width: Width): Code {
-  const [a, b, c, d] = [SPARE + 4, SPARE + 5, SPARE + 6, SPARE + 7]
+  const [a, b, c, d] = [SCRATCH + 4, SCRATCH + 5, SCRATCH + 6, SCRATCH + 7]
   // as a swizzle, since V8 makes five instructions of this shuffle
   const bigEndian = [
     ...vector(
@@ -109,18 +109,22 @@ function readWords(width: Width): Code {
   ]
   const quarter = (i: number): Code => [
     ...[a, b, c, d].flatMap((to, lane) => [
-      ...load(get(READ), PLACES.pieces + lane * PLACES.apart + 16 * i),
+      ...load(get(READ), LAYOUT.pieces + lane * LAYOUT.apart + 16 * i),
       ...[...bigEndian, ...set(to)]
     ]),
-    ...[...mixed(a, b, [0, 4, 1, 5]), ...set(SPARE), ...mixed(a, b, [2, 6, 3, 7]), ...set(SPARE + 1)],
-    ...[...mixed(c, d, [0, 4, 1, 5]), ...set(SPARE + 2), ...mixed(c, d, [2, 6, 3, 7]), ...set(SPARE + 3)],
+    ...[...mixed(a, b, [0, 4, 1, 5]), ...set(SCRATCH), ...mixed(a, b, [2, 6, 3, 7]), ...set(SCRATCH + 1)],
+    ...[...mixed(c, d, [0, 4, 1, 5]), ...set(SCRATCH + 2), ...mixed(c, d, [2, 6, 3, 7]), ...set(SCRATCH + 3)],
     ...times(4, (n) => {
-      const word = mixed(SPARE + (n >> 1), SPARE + 2 + (n >> 1), n % 2 === 0 ? [0, 1, 4, 5] : [2, 3, 6, 7])
+      const word = mixed(
+        SCRATCH + (n >> 1),
+        SCRATCH + 2 + (n >> 1),
+        n % 2 === 0 ? [0, 1, 4, 5] : [2, 3, 6, 7]
+      )
       return store(get(WORD), SCHEDULE_AT + wordAt(width, 4 * i + n), word)
     })
   ]
   // One iteration per four lanes. WORD advances by one 16-byte vector, READ by four input areas.
-  const first = [...get(WORD), ...constant(PLACES.apart / 4), MULTIPLY_NUMBERS, ...get(PLACE), ADD_NUMBERS]
+  const first = [...get(WORD), ...constant(LAYOUT.apart / 4), MULTIPLY_NUMBERS, ...get(OFFSET), ADD_NUMBERS]
   return loop(WORD, 16, constant(4 * width), [...first, ...set(READ), ...times(4, quarter)])
 }
 
@@ -129,11 +133,11 @@ function nextWord(width: Width): Code {
   const at = (n: number, half: number): number => SCHEDULE_AT + wordAt(width, n, half)
   const made = (half: number): Code => {
     const w = (n: number): Code => load(get(WORD), at(n, half))
-    const [x, y] = [SPARE, SPARE + 1]
+    const [x, y] = [SCRATCH, SCRATCH + 1]
     const word = sum(w(0), sigma(x, [7, 18, 3], right), w(9), sigma(y, [17, 19, 10], right))
-    return [...w(1), ...set(x), ...w(14), ...set(y), ...word, ...set(SPARE + 2 + half)]
+    return [...w(1), ...set(x), ...w(14), ...set(y), ...word, ...set(SCRATCH + 2 + half)]
   }
-  const stored = (half: number): Code => store(get(WORD), at(16, half), get(SPARE + 2 + half))
+  const stored = (half: number): Code => store(get(WORD), at(16, half), get(SCRATCH + 2 + half))
   return [...eachHalf(width, made), ...eachHalf(width, stored)]
 }
 
@@ -146,10 +150,10 @@ function round(width: Width, i: number, half: number): Code {
   const word = (at: number): Code => load(get(WORD), at + wordAt(width, i, half))
   const choice = [...get(f), ...get(g), ...XOR, ...get(e), ...AND, ...get(g), ...XOR]
   const majority = [...get(a), ...get(b), ...XOR, ...get(b), ...get(c), ...XOR, ...AND, ...get(b), ...XOR]
-  const first = sum(get(h), sum(word(SCHEDULE_AT), word(PLACES.constants)), choice, sigma(e, [6, 11, 25]))
+  const first = sum(get(h), sum(word(SCHEDULE_AT), word(LAYOUT.constants)), choice, sigma(e, [6, 11, 25]))
   return [
-    ...[...first, ...keep(SPARE), ...get(d), ...ADD, ...set(d)],
-    ...[...sum(get(SPARE), majority, sigma(a, [2, 13, 22])), ...set(h)]
+    ...[...first, ...tee(SCRATCH), ...get(d), ...ADD, ...set(d)],
+    ...[...sum(get(SCRATCH), majority, sigma(a, [2, 13, 22])), ...set(h)]
   ]
 }
 
@@ -159,19 +163,19 @@ function compress(width: Width): Code {
     loop(WORD, wordAt(width, step), constant(wordAt(width, count)), body)
   const rounds = [
     ...eachOfState(width, (local, at) => [...load(START, WORKING_AT + at), ...set(local)]),
-    ...times(ROUNDS_A_TURN, (i) => eachHalf(width, (half) => round(width, i, half))),
+    ...times(ROUNDS_PER_ITERATION, (i) => eachHalf(width, (half) => round(width, i, half))),
     ...eachOfState(width, (local, at) => store(START, WORKING_AT + at, get(local)))
   ]
   return [
-    ...eachOfState(width, (_, at) => store(START, WORKING_AT + at, load(START, PLACES.state + at))),
+    ...eachOfState(width, (_, at) => store(START, WORKING_AT + at, load(START, LAYOUT.state + at))),
     ...readWords(width),
     ...words(1, 48, nextWord(width)),
-    ...words(ROUNDS_A_TURN, 64, rounds),
+    ...words(ROUNDS_PER_ITERATION, 64, rounds),
     ...eachOfState(width, (_, at) => {
       return store(
         START,
-        PLACES.state + at,
-        sum(load(START, PLACES.state + at), load(START, WORKING_AT + at))
+        LAYOUT.state + at,
+        sum(load(START, LAYOUT.state + at), load(START, WORKING_AT + at))
       )
     })
   ]
@@ -181,8 +185,8 @@ function compress(width: Width): Code {
 export function lanesProgram(width: Width): Uint8Array<ArrayBuffer> {
   const locals = list([
     [STATE - 1, I32],
-    [16 + SPARES, V128]
+    [16 + SCRATCH_LOCALS, V128]
   ])
-  const body = [...locals, ...loop(PLACE, 64, get(UNTIL), compress(width)), END]
+  const body = [...locals, ...loop(OFFSET, 64, get(UNTIL), compress(width)), END]
   return program({ pages: MEMORY_PAGES, takes: [I32], gives: [], body })
 }

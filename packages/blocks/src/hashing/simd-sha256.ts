@@ -5,7 +5,7 @@
 import { hash, randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
 import { isV8TuningEnabled } from '../memory/v8-opt-in.ts'
-import { lanesProgram, type MemoryLayout, PLACES, type Width } from './simd-program.ts'
+import { LAYOUT, lanesProgram, type MemoryLayout, type Width } from './simd-program.ts'
 
 /** Threshold in MiB/s. CPUs without SHA instructions reach half of it, others twice as much. */
 const SHA_INSTRUCTIONS_RATE = 800
@@ -56,7 +56,7 @@ export function createLanes(width: Width): Lanes {
     width,
     constants: parts(primes.map(Math.cbrt)),
     start: parts(primes.slice(0, 8).map(Math.sqrt)),
-    places: PLACES
+    places: LAYOUT
   }
 }
 

@@ -4,7 +4,7 @@
  */
 import { Worker } from 'node:worker_threads'
 import { CairnError } from '@cairn/core'
-import { keepYoung } from '#young'
+import { limitYoungGeneration } from '#young'
 import { crcBy } from './crc.ts'
 import { type Chosen, hashBeside } from './simd-sha256.ts'
 import { type Job, jobRunner, sumFactory } from './worker-main.ts'
@@ -26,7 +26,7 @@ export class HashWorker {
       execArgv: [],
       workerData: options.simd?.lanes
     })
-    worker.once('online', keepYoung)
+    worker.once('online', limitYoungGeneration)
     worker.on('message', (digests: string[]) => {
       if (this.#failure !== undefined) return // stay referenced until `close` has finished
       this.#jobs.shift()?.resolve(digests)
@@ -43,7 +43,7 @@ export class HashWorker {
     return this.#jobs.length
   }
 
-  get hasEnded(): boolean {
+  get hasExited(): boolean {
     return this.#failure !== undefined
   }
 

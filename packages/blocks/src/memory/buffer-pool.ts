@@ -50,7 +50,7 @@ function uncollected({ dropped }: FreeList, size: number): Uint8Array | undefine
 export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOptions): Buffers {
   const shelves = new Map<number, FreeList>(sizes.map((size) => [size, { free: [], dropped: [], least: 0 }]))
   /** Reference counts. They keep a double release from lending one buffer to two blocks. */
-  const lent = new WeakMap<ArrayBufferLike, number>()
+  const borrowed = new WeakMap<ArrayBufferLike, number>()
   let kept = 0
   let watched = false
 
@@ -76,15 +76,15 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
       const known = shelf.free.pop()
       if (known !== undefined) kept -= size
       shelf.least = Math.min(shelf.least, shelf.free.length)
-      const whole = known ?? uncollected(shelf, size) ?? make(size)
-      lent.set(whole.buffer, 1)
-      return whole.subarray(0, length)
+      const buffer = known ?? uncollected(shelf, size) ?? make(size)
+      borrowed.set(buffer.buffer, 1)
+      return buffer.subarray(0, length)
     },
     give({ buffer }) {
-      const others = (lent.get(buffer) ?? 0) - 1
-      if (others > 0) lent.set(buffer, others)
+      const others = (borrowed.get(buffer) ?? 0) - 1
+      if (others > 0) borrowed.set(buffer, others)
       if (others !== 0) return
-      lent.delete(buffer)
+      borrowed.delete(buffer)
       const size = buffer.byteLength
       if (kept + size > keptBytesMax) return void shelves.get(size)?.dropped.push(new WeakRef(buffer))
       shelves.get(size)?.free.push(new Uint8Array(buffer, 0, size))
@@ -92,9 +92,9 @@ export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOp
       watch()
     },
     share({ buffer }) {
-      const users = lent.get(buffer)
-      if (users !== undefined) lent.set(buffer, users + 1)
+      const users = borrowed.get(buffer)
+      if (users !== undefined) borrowed.set(buffer, users + 1)
     },
-    has: ({ buffer }) => lent.has(buffer)
+    has: ({ buffer }) => borrowed.has(buffer)
   }
 }

@@ -21,7 +21,7 @@ let wanted = 0
 /**
  * Accounts for short-lived off-heap bytes, and forces a minor collection as they add up. Only after opt-in.
  */
-export function noteGarbage(length: number): void {
+export function recordGarbage(length: number): void {
   if (!isV8TuningEnabled()) return
   bytes += length
   if (bytes < BETWEEN_BYTES) return
@@ -82,7 +82,7 @@ function grow(): void {
   }
   // Give up if V8 does not follow, because these collections would trigger the next attempt.
   if (isTooSmall()) wanted = 0
-  keepYoung()
+  limitYoungGeneration()
 }
 
 /** A GC performance entry. Node's types omit `detail`. */
@@ -105,7 +105,7 @@ function watchCollections(): void {
 }
 
 /** Call when a new worker thread is online: starting one resets V8's growth factor for all threads. */
-export function keepYoung(): void {
+export function limitYoungGeneration(): void {
   if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
 

@@ -14,7 +14,7 @@ import {
   type LostRange,
   RANGES_PREFIX
 } from '../bucket/lost-ranges.ts'
-import { NO_ETAG, type ObjectFacts, type StoredObject } from '../bucket/object.ts'
+import { NO_ETAG, type ObjectAttributes, type StoredObject } from '../bucket/object.ts'
 import { refMarksOf } from '../bucket/protection.ts'
 import { contains } from '../bucket/range.ts'
 import { findObject, lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
@@ -220,7 +220,7 @@ async function* lostLatest(
   }
 }
 
-const isPlaceholder = ({ lost, etag }: ObjectFacts): boolean => lost === true && etag === NO_ETAG
+const isPlaceholder = ({ lost, etag }: ObjectAttributes): boolean => lost === true && etag === NO_ETAG
 
 /** A bucket without counters gets them when they are first needed, unless its rules rely on them. */
 async function recount(state: Salvage): Promise<void> {

@@ -13,8 +13,8 @@ const CHAR_BYTES_MAX = 4
 
 /** The text that stands for a name or a path of any bytes. */
 export function textOfName(bytes: Uint8Array): string {
-  const whole = fromUtf8(bytes)
-  if (whole !== undefined && !RAW.test(whole)) return whole
+  const decoded = fromUtf8(bytes)
+  if (decoded !== undefined && !RAW.test(decoded)) return decoded
   let text = ''
   for (let at = 0; at < bytes.length; ) {
     const char = charAt(bytes, at)

@@ -5,7 +5,7 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
-import { encodeFacts, type StoredObject } from '../bucket/object.ts'
+import { encodeObjectAttributes, type StoredObject } from '../bucket/object.ts'
 import type { Condition } from '../bucket/preconditions.ts'
 import { pageOf } from '../bucket/read.ts'
 import { stepChange } from '../bucket/step.ts'
@@ -66,7 +66,7 @@ export async function commitBatch<Planned extends Batch>(
 export function batchLimit(): (object: StoredObject, to?: string) => boolean {
   let [objects, bytes] = [0, 0]
   return (object, to = '') => {
-    bytes += CHANGE_BYTES + 3 * (object.key.length + to.length) + encodeFacts(object).length
+    bytes += CHANGE_BYTES + 3 * (object.key.length + to.length) + encodeObjectAttributes(object).length
     return ++objects >= BATCH_OBJECTS || bytes >= BATCH_BYTES
   }
 }

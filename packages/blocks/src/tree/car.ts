@@ -112,7 +112,7 @@ async function* sections(
   verify: (cid: CID, bytes: Uint8Array) => void
 ): AsyncGenerator<Block, void> {
   try {
-    while (!(await input.ended())) {
+    while (!(await input.isAtEnd())) {
       const block = input.blockHere() ?? (await nextBlock(input))
       if (block.cid.multihash.code !== HASHES['sha2-256']) await loadHashOf(block.cid)
       verify(block.cid, block.bytes)
@@ -203,7 +203,7 @@ class Input {
     return true
   }
 
-  async ended(): Promise<boolean> {
+  async isAtEnd(): Promise<boolean> {
     if (this.left === 0) return true
     if (await this.#more()) return false
     return this.left === Number.POSITIVE_INFINITY || badCar('it is truncated')
@@ -260,14 +260,14 @@ class Input {
     return (length < GATHER_BYTES ? undefined : this.#memory?.(length)) ?? new Uint8Array(length)
   }
 
-  async #into(whole: Uint8Array, from = 0): Promise<Uint8Array> {
-    for (let at = from; at < whole.length; ) {
+  async #into(target: Uint8Array, from = 0): Promise<Uint8Array> {
+    for (let at = from; at < target.length; ) {
       if (!(await this.#more())) badCar('it is truncated')
-      const part = this.#cut(Math.min(whole.length - at, this.#piece.length))
-      copyInto(whole, part, at)
+      const part = this.#cut(Math.min(target.length - at, this.#piece.length))
+      copyInto(target, part, at)
       at += part.length
     }
-    return whole
+    return target
   }
 
   #cut(length: number): Uint8Array {

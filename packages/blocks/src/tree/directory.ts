@@ -139,8 +139,8 @@ function smallFile(
   entry: Leaf,
   { hash = 'sha2-256', chunkBytes = CHUNK_BYTES }: TreeOptions
 ): { blocks: readonly Block[]; root: Root | undefined } | undefined {
-  const isWhole = entry.type === 'file' && entry.known === undefined && chunkBytes >= CHUNK_BYTES
-  if (!isWhole || !('readSmall' in entry.content)) return undefined
+  const isSingleBlock = entry.type === 'file' && entry.known === undefined && chunkBytes >= CHUNK_BYTES
+  if (!isSingleBlock || !('readSmall' in entry.content)) return undefined
   let bytes: Uint8Array | undefined
   try {
     bytes = entry.content.readSmall()
@@ -160,17 +160,17 @@ function smallFile(
 async function* unlessSkipped(entry: Leaf, options: TreeOptions): AsyncGenerator<Block, Root | undefined> {
   const blocks = leafBlocks(entry, options)
   if (entry.type !== 'file' || entry.skip === undefined) return yield* blocks
-  let given = false
+  let consumed = false
   try {
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
-      given = true
+      consumed = true
       yield next.value
     }
     return next.value
   } catch (cause) {
     if (!entry.skip(cause)) throw cause
-    if (given) options.onLoose?.()
+    if (consumed) options.onLoose?.()
     return undefined
   } finally {
     await blocks.return(undefined as never) // closes the file when the consumer leaves early

@@ -75,8 +75,8 @@ export function chunks(bytes: number, memory?: Memory): (source: ByteSource) => 
     let part: Uint8Array = new Uint8Array(0) // a copy, since the piece may be overwritten
     let have = 0
     let none = true
-    for await (const given of source) {
-      let piece = pieceBytes(given)
+    for await (const chunk of source) {
+      let piece = pieceBytes(chunk)
       while (have + piece.length >= bytes) {
         const cut = piece.subarray(0, bytes - have)
         yield have === 0 && memory === undefined ? cut : filled({ part, have }, cut, { bytes, memory })
@@ -100,13 +100,13 @@ function filled(
   more: Uint8Array,
   { bytes, memory = (length) => new Uint8Array(length) }: { bytes: number; memory: Memory | undefined }
 ): Uint8Array {
-  let whole = part
+  let chunk = part
   if (have === 0 || part.length < bytes) {
-    whole = memory(bytes)
-    whole.set(part.subarray(0, have))
+    chunk = memory(bytes)
+    chunk.set(part.subarray(0, have))
   }
-  copyInto(whole, more, have)
-  return whole
+  copyInto(chunk, more, have)
+  return chunk
 }
 
 export function leaves(hash: HashName): (source: AsyncIterable<Uint8Array>) => AsyncGenerator<Block> {

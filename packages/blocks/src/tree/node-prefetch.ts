@@ -8,7 +8,7 @@ import { CODECS, type GetBlock, isInlined, keyOf } from '../dag/cid.ts'
 import { cidOfLink, readNode } from '../dag/unixfs.ts'
 
 /** Maximum fetches in flight. Refilled when half have arrived, so that they share requests. */
-export const ASKED_MAX = 64
+export const IN_FLIGHT_MAX = 64
 /** Prefetching pauses while this many nodes or bytes await the walk. */
 export const HELD_MAX = 1_024
 const HELD_BYTES_MAX = 8 * 1024 * 1024
@@ -35,7 +35,7 @@ export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
   /** The nodes not yet fetched, nearest first. */
   const known: Ahead[] = []
   const held = { count: 0, bytes: 0 }
-  let asked = 0
+  let inFlight = 0
   let isOver = false
 
   const ask = async ({ cid, way }: Pick<Ahead, 'cid' | 'way'>): Promise<Uint8Array> => {
@@ -53,21 +53,21 @@ export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
     return bytes
   }
   const askEarly = async (one: Ahead): Promise<Uint8Array> => {
-    asked++
+    inFlight++
     held.count++
     try {
       const bytes = await ask(one)
       held.bytes += bytes.length
       return bytes
     } finally {
-      asked--
+      inFlight--
       askMore()
     }
   }
   const askMore = (): void => {
-    const room = Math.min(ASKED_MAX - asked, HELD_MAX - held.count)
-    if (isOver || 2 * room < ASKED_MAX || held.bytes > HELD_BYTES_MAX) return
-    for (let left = room; left > 0 && known.length > 0; ) {
+    const available = Math.min(IN_FLIGHT_MAX - inFlight, HELD_MAX - held.count)
+    if (isOver || 2 * available < IN_FLIGHT_MAX || held.bytes > HELD_BYTES_MAX) return
+    for (let left = available; left > 0 && known.length > 0; ) {
       const one = known.shift() as Ahead
       if (ahead.get(one.key) !== one) continue
       left--

@@ -82,7 +82,7 @@ export async function* walk(
   checkReadable(cid)
   const ahead = prefetchNodes(getBlock)
   const steps = depthFirst<Step, Uint8Array | CairnError | undefined>(
-    { path: [], part: { cid, depth: 0, bits: undefined, places: [] }, dagSize: undefined },
+    { path: [], part: { cid, depth: 0, bits: undefined, slotPath: [] }, dagSize: undefined },
     {
       fetch: ({ path, part, dagSize }) =>
         part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined
@@ -200,7 +200,7 @@ function stepsBelow({ path, part }: Step, node: UnixfsNode, onLeftOut: LeaveOut)
   return [
     ...entries.map(({ name, cid, dagSize }) => ({
       path: [...path, name],
-      part: { cid, depth: 0, bits: undefined, places: [] },
+      part: { cid, depth: 0, bits: undefined, slotPath: [] },
       dagSize
     })),
     ...shards.map((shard) => ({ path, part: shard, dagSize: undefined }))

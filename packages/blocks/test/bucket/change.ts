@@ -111,9 +111,9 @@ bucket('behaves like a map, and the same objects give the same tree', async () =
       for (const drawn of steps) await both.change(changesOf(drawn))
       const all = both.sorted()
       const hidden = all.filter(({ key }) => key.startsWith('\0'))
-      const told = all.filter(({ key }) => !key.startsWith('\0'))
+      const reported = all.filter(({ key }) => !key.startsWith('\0'))
       const { get } = both.blocks
-      assert.equal(plain(await listed(walkObjects(both.root, get))), plain(told))
+      assert.equal(plain(await listed(walkObjects(both.root, get))), plain(reported))
       assert.equal(plain(await listed(walkObjects(both.root, get, { prefix: '\0' }))), plain(hidden))
       for (const object of all.slice(0, 20)) {
         const found = await getObject(both.root, object.key, get)
@@ -152,18 +152,22 @@ bucket('pages match a reference listing for any prefix, delimiter, start and lim
     },
     { requiredKeys: ['prefix', 'limit'] }
   )
-  const asked = fc.array(options, { minLength: 10, maxLength: 30 })
+  const requested = fc.array(options, { minLength: 10, maxLength: 30 })
   await fc.assert(
-    fc.asyncProperty(fc.array(change, { size: 'max', maxLength: 600 }), asked, async (drawn, asked) => {
-      const both = new Both()
-      await both.change(changesOf(drawn))
-      const all = both.sorted()
-      for (const options of asked) {
-        const { entries, more } = await pageOf(both.root, both.blocks.get, options)
-        const names = entries.map((entry) => ('key' in entry ? entry.key : entry.prefix))
-        assert.equal({ names, more }, pageByHand(all, options), JSON.stringify(options))
+    fc.asyncProperty(
+      fc.array(change, { size: 'max', maxLength: 600 }),
+      requested,
+      async (drawn, requested) => {
+        const both = new Both()
+        await both.change(changesOf(drawn))
+        const all = both.sorted()
+        for (const options of requested) {
+          const { entries, more } = await pageOf(both.root, both.blocks.get, options)
+          const names = entries.map((entry) => ('key' in entry ? entry.key : entry.prefix))
+          assert.equal({ names, more }, pageByHand(all, options), JSON.stringify(options))
+        }
       }
-    }),
+    ),
     { seed: 7, numRuns: 30 }
   )
 })
@@ -176,9 +180,9 @@ bucket('with 100,000 objects, a put, a get and a page read only the nodes that t
   const all = Array.from({ length: MANY }, (_, i) => ({ key: keyOfMany(i), object: objectOf(i) }))
   await both.change(all)
   const readBy = async (work: () => Promise<unknown>): Promise<number> => {
-    const before = both.blocks.asked.length
+    const before = both.blocks.requested.length
     await work()
-    return both.blocks.asked.length - before
+    return both.blocks.requested.length - before
   }
   const { get } = both.blocks
   assert.ok((await readBy(() => getObject(both.root, keyOfMany(77_777), get))) <= 4)

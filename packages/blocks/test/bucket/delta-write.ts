@@ -42,8 +42,11 @@ class Modelled {
     this.limits = limits
   }
 
-  async write(changes: readonly ObjectChange[], pace: WriteOptions['pace']) {
-    const written = await writeBucket(this.root, changes, this.blocks.get, { pace, limits: this.limits })
+  async write(changes: readonly ObjectChange[], limiter: WriteOptions['pace']) {
+    const written = await writeBucket(this.root, changes, this.blocks.get, {
+      pace: limiter,
+      limits: this.limits
+    })
     for (const block of written.blocks) this.blocks.add(block)
     this.root = written.root
     for (const change of changes) {
@@ -165,11 +168,11 @@ deltas(
     assert.ok(counts.reduce((sum, count) => sum + count) < 320, `${counts}`)
     const { manifest } = await openLayers(await bucket.top(), bucket.blocks.get)
     assert.ok(manifest !== undefined && manifest.entries.length < 8)
-    bucket.blocks.asked.length = 0
+    bucket.blocks.requested.length = 0
     for (let n = 0; n < 100; n++) await getObject(bucket.root, `${keyAt(n)} absent`, bucket.blocks.get)
     const read = await listed(dagBlocks(bucket.root, bucket.blocks.get, { unread: true }))
     const leaves = read.filter((one) => isDeltaBlock(one) && decodeDelta(one.cid, one.bytes).kind === 'leaf')
-    const lookups = bucket.blocks.asked.slice(0, -read.filter(({ bytes }) => bytes.length > 0).length)
+    const lookups = bucket.blocks.requested.slice(0, -read.filter(({ bytes }) => bytes.length > 0).length)
     assert.ok(leaves.length > 10)
     assert.ok(lookups.filter((cid) => leaves.some((leaf) => leaf.cid.equals(cid))).length < 5)
   }

@@ -46,8 +46,8 @@ folders('directories are listed, paths resolve to files, and each file is visite
   assert.is(`${file}`, `${await resolvePath(root, ['2024', 'b', 'c.jpg'], blocks.get)}`)
   assert.is(Buffer.from(await blocks.get(file)).toString(), '2024/b/c.jpg')
   await rejects(() => resolvePath(root, '2024/b/d', blocks.get), 'NOT_FOUND')
-  const told = ({ type, path }: WalkEntry) => `${type} ${path.join('/')}`
-  assert.equal((await listed(walk(root, blocks.get))).map(told), [
+  const reported = ({ type, path }: WalkEntry) => `${type} ${path.join('/')}`
+  assert.equal((await listed(walk(root, blocks.get))).map(reported), [
     'directory ',
     'file 2024-list',
     'directory 2024',
@@ -57,7 +57,7 @@ folders('directories are listed, paths resolve to files, and each file is visite
     'directory empty',
     'file z.txt'
   ])
-  assert.equal((await listed(walk(folder, blocks.get))).map(told), [
+  assert.equal((await listed(walk(folder, blocks.get))).map(reported), [
     'directory ',
     'file a.jpg',
     'directory b',

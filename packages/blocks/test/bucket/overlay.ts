@@ -45,15 +45,15 @@ const TREE: TreeEntry[] = [
 
 async function over(
   tree: readonly TreeEntry[],
-  about: { name?: string; md5s?: Readonly<Record<string, string>> } = {}
+  options: { name?: string; md5s?: Readonly<Record<string, string>> } = {}
 ): Promise<{ root: CID; top: CID; blocks: Blocks }> {
   const { root, blocks } = await collect(treeBlocks(tree))
-  const told = Object.entries(about.md5s ?? {}).map(([path, md5]) => {
+  const reported = Object.entries(options.md5s ?? {}).map(([path, md5]) => {
     return encodeDigested({ path, cid: cidOf(noise(5)), size: 5, digests: { md5 } })
   })
-  const record = new TextEncoder().encode(RECORD_HEADER + told.join(''))
+  const record = new TextEncoder().encode(RECORD_HEADER + reported.join(''))
   const digests = blocks.add({ cid: cidOf(record), bytes: record })
-  const base = { cid: root.cid, name: about.name ?? 'photos', modifiedMs: 1_000, digests }
+  const base = { cid: root.cid, name: options.name ?? 'photos', modifiedMs: 1_000, digests }
   const bucket = bucketOver(base, await blocks.get(root.cid))
   return { root: root.cid, top: blocks.add(bucket), blocks }
 }
@@ -83,11 +83,11 @@ bases('files, symlinks and empty folders become objects, and the tree is unchang
   for (const object of objects) assert.equal(await getObject(top, object.key, blocks.get), object)
   for (const key of ['a', 'a/', 'a/b', 'a.txt/', 'a/b.txt/c', 'full/', 'bare', '/', '..', 'a//b.txt'])
     assert.is(await getObject(top, key, blocks.get), undefined, key)
-  const told = async (cid: CID) =>
+  const reported = async (cid: CID) =>
     (await listed(walk(cid, blocks.get)))
       .map(({ type, path, cid }) => [path.join('/'), type, type === 'directory' ? '' : `${cid}`])
       .sort()
-  assert.equal(await told(top), await told(root))
+  assert.equal(await reported(top), await reported(root))
   const below = await listed(dagBlocks(top, blocks.get))
   assert.ok(below.some(({ cid }) => cid.equals(root)))
 })
@@ -187,13 +187,13 @@ const shown = ({ entries, more }: Page) => ({
 
 bases('a change reads and writes little, however large the directory is', async () => {
   const { top, blocks } = await over(manyFiles(seeded(3)))
-  blocks.asked.length = 0
+  blocks.requested.length = 0
   const object = { cid: cidOf(noise(9)), size: 9, etag: '1'.repeat(32), modifiedMs: 1 }
   const { blocks: made } = await applyChanges(top, [{ key: 'new', object }, { key: 'a' }], blocks.get)
   assert.is(made.length, 1)
-  assert.ok(blocks.asked.every((cid) => cid.equals(top)))
+  assert.ok(blocks.requested.every((cid) => cid.equals(top)))
   assert.is(await getObject(top, `shards/7-${'x'.repeat(250)}`, blocks.get).then((one) => one?.size), 5)
-  assert.ok(blocks.asked.length < 12, `${blocks.asked.length} blocks were read`)
+  assert.ok(blocks.requested.length < 12, `${blocks.requested.length} blocks were read`)
 })
 
 bases.run()

@@ -74,13 +74,13 @@ async function openBucket(settings?: BucketSettings) {
     root = changed.root
   }
   const commit = async (callers: RequestedChange[][], nowMs = 0) => {
-    const carried = new Set(callers.flat().flatMap(({ object, bytes }) => (bytes ? [`${object?.cid}`] : [])))
+    const inlined = new Set(callers.flat().flatMap(({ object, bytes }) => (bytes ? [`${object?.cid}`] : [])))
     const { changes, added, outcomes, marks } = await transact(snapshot, callers, nowMs)
     await store(changes)
     for (const { object, bytes } of added) if (object && bytes) blocks.set(`${object.cid}`, bytes)
     for (const { key, object } of changes)
       assert.ok(
-        !object?.size || !carried.has(`${object.cid}`) || blocks.has(`${object.cid}`),
+        !object?.size || !inlined.has(`${object.cid}`) || blocks.has(`${object.cid}`),
         `the inlined file of ${key} is lost`
       )
     return { kinds: outcomes.map(kindOf), marks, added }

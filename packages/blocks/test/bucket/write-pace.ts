@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Activity, FOLD_KEY, type PacedCommit, paceCommit } from '../../src/bucket/write-pace.ts'
+import { type Activity, type CommitActivity, FOLD_KEY, paceCommit } from '../../src/bucket/write-pace.ts'
 
 const pacing = suite('choice between delta and tree')
 
@@ -8,7 +8,7 @@ const pacing = suite('choice between delta and tree')
 function bucket() {
   let known: Activity | undefined
   let nowMs = 0
-  return (count: number, apartMs: number, commit: Partial<PacedCommit> = {}) => {
+  return (count: number, apartMs: number, commit: Partial<CommitActivity> = {}) => {
     let last = ''
     for (let i = 0; i < count; i++) {
       nowMs += apartMs

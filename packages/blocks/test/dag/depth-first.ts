@@ -20,9 +20,9 @@ walk('items are yielded depth first, regardless of the order of responses', asyn
 })
 
 walk('read-ahead stays bounded while the consumer is paused', async () => {
-  let asked = 0
+  let requested = 0
   const fetch = async (n: number) => {
-    asked++
+    requested++
     return n
   }
   const steps = depthFirst(0, {
@@ -30,7 +30,7 @@ walk('read-ahead stays bounded while the consumer is paused', async () => {
     expand: (n) => (n === 0 ? Array.from({ length: 500 }, (_, i) => i + 1) : [])
   })
   await steps.next()
-  assert.is(asked, 1 + READ_AHEAD_BLOCKS)
+  assert.is(requested, 1 + READ_AHEAD_BLOCKS)
   await steps.return()
 })
 

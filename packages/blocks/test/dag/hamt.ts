@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { hashName, labelOf, levelsOf, placeOf } from '../../src/dag/hamt.ts'
+import { hashName, labelOf, levelsOf, slotIndexOf } from '../../src/dag/hamt.ts'
 
 const hamt = suite('hamt')
 const hex = (name: string) => Buffer.from(hashName(name)).toString('hex')
@@ -49,12 +49,12 @@ hamt('any name hashes as in a BigInt reference implementation', () => {
 
 hamt('slot indexes start at the most significant bit of the hash', () => {
   const hash = Uint8Array.of(0b10110011, 0b01010101, 0, 0, 0, 0, 0, 0b11)
-  assert.is(placeOf(hash, 8, 0), 0b10110011)
-  assert.is(placeOf(hash, 8, 1), 0b01010101)
-  assert.is(placeOf(hash, 3, 0), 0b101)
-  assert.is(placeOf(hash, 3, 2), 0b110)
-  assert.is(placeOf(hash, 1, 63), 1)
-  assert.is(placeOf(hash, 10, 0), 0b1011001101)
+  assert.is(slotIndexOf(hash, 8, 0), 0b10110011)
+  assert.is(slotIndexOf(hash, 8, 1), 0b01010101)
+  assert.is(slotIndexOf(hash, 3, 0), 0b101)
+  assert.is(slotIndexOf(hash, 3, 2), 0b110)
+  assert.is(slotIndexOf(hash, 1, 63), 1)
+  assert.is(slotIndexOf(hash, 10, 0), 0b1011001101)
 })
 
 hamt('labels are as wide as the highest slot index', () => {

@@ -26,20 +26,20 @@ const { value } = fc.letrec((tie) => ({
   )
 }))
 
-function cidsIn(whole: unknown): string[] {
-  const cid = CID.asCID(whole)
+function cidsIn(full: unknown): string[] {
+  const cid = CID.asCID(full)
   if (cid !== null) return [`${cid}`]
-  if (typeof whole !== 'object' || whole === null || ArrayBuffer.isView(whole)) return []
-  return Object.values(whole).flatMap(cidsIn)
+  if (typeof full !== 'object' || full === null || ArrayBuffer.isView(full)) return []
+  return Object.values(full).flatMap(cidsIn)
 }
 
 links('exactly the links of any DAG-CBOR or DAG-JSON value are found', () => {
   fc.assert(
-    fc.property(value, (whole) => {
+    fc.property(value, (full) => {
       for (const [codec, cid] of [[dagCbor, ofCodec(0x71)] as const, [dagJson, ofCodec(0x0129)] as const]) {
         let bytes: Uint8Array
         try {
-          bytes = codec.encode(whole)
+          bytes = codec.encode(full)
         } catch {
           continue // {"/": …} is reserved in DAG-JSON
         }

@@ -43,12 +43,12 @@ async function all(source: Iterable<Uint8Array>) {
 const plain = (each: Digested) => ({ ...each, cid: each.cid.toString() })
 
 record('round-trips with any chunking', async () => {
-  const given = await files()
-  const bytes = toUtf8(RECORD_HEADER + given.map(encodeDigested).join(''))
+  const supplied = await files()
+  const bytes = toUtf8(RECORD_HEADER + supplied.map(encodeDigested).join(''))
   for (const step of [1, 7, 1000, bytes.length]) {
     const cut: Uint8Array[] = []
     for (let at = 0; at < bytes.length; at += step) cut.push(bytes.subarray(at, at + step))
-    assert.equal((await all(cut)).map(plain), given.map(plain))
+    assert.equal((await all(cut)).map(plain), supplied.map(plain))
   }
 })
 

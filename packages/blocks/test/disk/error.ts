@@ -27,9 +27,9 @@ disk('full, read-only and out of descriptors are distinguished; other errors are
     EMFILE: 'TOO_MANY_FILES',
     EIO: 'DISK_FAILED'
   }
-  for (const [said, ours] of Object.entries(codes)) {
-    const error = diskError(failed(said), 'x')
-    assert.ok(CairnError.is(error) && error.code === ours, said)
+  for (const [output, ours] of Object.entries(codes)) {
+    const error = diskError(failed(output), 'x')
+    assert.ok(CairnError.is(error) && error.code === ours, output)
   }
 })
 

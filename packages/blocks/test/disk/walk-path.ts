@@ -112,16 +112,17 @@ walk('synchronous reads of small files give the same blocks and callbacks', () =
     await symlink(join(dir.path, '1'), join(dir.path, 'link'))
     for (const { chunkBytes = CHUNK_BYTES, preserve } of [{}, { preserve: true }, { chunkBytes: 1_000 }]) {
       const read = async (atOnce: boolean) => {
-        const told: string[] = []
-        const onRead = (path: readonly string[], { size }: { size: bigint }) => told.push(`${path} ${size}`)
-        const onFile = (path: readonly string[], { cid }: { cid: CID }) => told.push(`${path} is ${cid}`)
+        const reported: string[] = []
+        const onRead = (path: readonly string[], { size }: { size: bigint }) =>
+          reported.push(`${path} ${size}`)
+        const onFile = (path: readonly string[], { cid }: { cid: CID }) => reported.push(`${path} is ${cid}`)
         const how = { atOnce, reuse: true, onRead, ...(preserve === undefined ? {} : { preserve }) }
         const { order } = await collect(treeBlocks(walkPath(dir.path, how), { chunkBytes, onFile }))
-        return { cids: order.map(String), told: new Set(told) }
+        return { cids: order.map(String), reported: new Set(reported) }
       }
       const found = await read(true)
       assert.equal(found, await read(false))
-      assert.is(found.told.size, 2 * sizes.length)
+      assert.is(found.reported.size, 2 * sizes.length)
     }
     await rejects(() => listed(walkPath(join(dir.path, 'none'), { atOnce: true })), 'NOT_FOUND', /none/)
   })
@@ -311,13 +312,13 @@ walk('ignored entries are skipped with their contents', () =>
   inScratch(async (dir) => {
     await mkdir(join(dir.path, 'build/deep'), { recursive: true })
     for (const name of ['build/x', 'build/deep/y', 'keep', 'b']) await writeFile(join(dir.path, name), name)
-    const asked: string[] = []
+    const requested: string[] = []
     const ignores = async (path: readonly string[]) => {
-      asked.push(path.join('/'))
+      requested.push(path.join('/'))
       return (name: string, isDirectory: boolean) => isDirectory && name === 'build'
     }
     const found = (await listed(walkPath(dir.path, { ignores }))).map(({ path }) => path.join('/'))
-    assert.equal([found, asked], [['', 'b', 'keep'], ['']])
+    assert.equal([found, requested], [['', 'b', 'keep'], ['']])
   })
 )
 

@@ -100,10 +100,10 @@ bothWays('a second run keeps everything and fetches no leaf', (writeTree) =>
   inScratch(async (dir) => {
     const { root, blocks } = await made()
     await writeTree(root.cid, blocks.get, dir.path)
-    blocks.asked.length = 0
+    blocks.requested.length = 0
     const written = await writeTree(root.cid, blocks.get, dir.path)
     assert.equal(written, { files: 3, directories: 3, symlinks: 2, bytes: 2_035, kept: 2_035 })
-    assert.ok(blocks.asked.every(({ code }) => code === 0x70))
+    assert.ok(blocks.requested.every(({ code }) => code === 0x70))
   })
 )
 
@@ -120,13 +120,13 @@ bothWays('after a failure a second run fetches only what is missing', (writeTree
     assert.match(part as string, /^\.cairn-[0-9a-f]{32}\.part$/)
     assert.is(others.length, 0)
     blocks.all.set(missing, bytes)
-    blocks.asked.length = 0
+    blocks.requested.length = 0
     const progress: WriteProgress[] = []
     const written = await writeTree(root.cid, blocks.get, dir.path, {
       onProgress: (step) => progress.push(step)
     })
     assert.is(written.kept, 600)
-    assert.is(blocks.asked.filter(({ code }) => code === 0x55).length, 40)
+    assert.is(blocks.requested.filter(({ code }) => code === 0x55).length, 40)
     assert.equal(await readdir(dir.path), ['f'])
     assert.equal(await readFile(join(dir.path, 'f')), Buffer.from(noise(1_000)))
     assert.is(
@@ -172,10 +172,10 @@ bothWays('a partial download with holes, garbage and excess bytes is repaired', 
     const bytes = await readFile(part)
     bytes.fill(0, 300, 320)
     await writeFile(part, Buffer.concat([bytes, noise(5_000)]))
-    blocks.asked.length = 0
+    blocks.requested.length = 0
     await writeTree(root.cid, blocks.get, dir.path)
     assert.equal(await readFile(join(dir.path, 'f')), Buffer.from(noise(1_000)))
-    assert.is(blocks.asked.filter(({ code }) => code === 0x55).length, 3)
+    assert.is(blocks.requested.filter(({ code }) => code === 0x55).length, 3)
   })
 )
 
@@ -329,7 +329,7 @@ bothWays('a thousand random hostile trees write nothing outside the target', (wr
       const links = Array.from({ length: 1 + pick(random, 3) }, () => link(name(), grow(blocks, depth - 1)))
       return blocks.add(node(encodeDirectory(links)))
     }
-    let whole = 0
+    let full = 0
     for (let i = 0; i < 1_000; i++) {
       const blocks = new Blocks()
       const cid = grow(blocks, 4)
@@ -338,14 +338,14 @@ bothWays('a thousand random hostile trees write nothing outside the target', (wr
       await mkdir(target, { recursive: true })
       try {
         await writeTree(cid, blocks.get, join(target, 't'), { overwrite: i % 2 === 0 })
-        whole++
+        full++
       } catch (error) {
         if (!CairnError.is(error)) throw error
       }
       assert.ok((await readdir(target)).every((name) => name === 't' || name.endsWith('.part')))
     }
     assert.equal(await readdir(dir.path), ['in'])
-    assert.ok(whole > 100, `${whole} were written whole`)
+    assert.ok(full > 100, `${full} were written whole`)
   })
 )
 

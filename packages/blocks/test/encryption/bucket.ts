@@ -7,12 +7,12 @@ import {
   cidOf,
   createOpener,
   dagBlocks,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   fileBlocks,
   type GetBlock,
   getObject,
   isEncrypted,
-  joinSealed,
+  joinEncrypted,
   keptAs,
   keyOf,
   type ObjectChange,
@@ -34,15 +34,15 @@ interface Bucket {
   root: CID
 }
 
-function keep(kept: Blocks, blocks: Iterable<Block>): void {
+function retain(kept: Blocks, blocks: Iterable<Block>): void {
   for (const block of blocks) kept.add(block)
 }
 
 const textBytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
 async function emptyBucketIn(kept: Blocks, secret = SECRET): Promise<Bucket> {
-  const { root, blocks } = await emptySealedBucket(secret)
-  keep(kept, blocks)
+  const { root, blocks } = await emptyEncryptedBucket(secret)
+  retain(kept, blocks)
   return { kept, root, get: createOpener((cid: CID) => kept.get(cid), [secret], memory).fetch }
 }
 
@@ -54,7 +54,7 @@ async function fileIn({ kept }: Bucket, bytes: Uint8Array): Promise<Omit<StoredO
 
 async function change(bucket: Bucket, changes: readonly ObjectChange[]): Promise<Bucket> {
   const { root, blocks } = await sealBucket(SECRET, await applyChanges(bucket.root, changes, bucket.get))
-  keep(bucket.kept, blocks)
+  retain(bucket.kept, blocks)
   return { ...bucket, root }
 }
 
@@ -68,18 +68,18 @@ test('an encrypted bucket is read and changed like a plain one, and is determini
   const keys = Array.from({ length: 400 }, (_, i) => `folder ${i % 7}/${i}`)
   const object = await fileIn(bucket, textBytes('a few words'))
   const changes = keys.map((key) => ({ key, object }))
-  const whole = await change(bucket, changes)
-  assert.equal(await keysOf(whole), [...keys].sort())
+  const full = await change(bucket, changes)
+  assert.equal(await keysOf(full), [...keys].sort())
   assert.equal(
-    await keysOf(whole, { delimiter: '/' }),
+    await keysOf(full, { delimiter: '/' }),
     [0, 1, 2, 3, 4, 5, 6].map((i) => `folder ${i}/`)
   )
   let parts = bucket
   for (const part of [changes.slice(200).reverse(), changes.slice(0, 200)]) parts = await change(parts, part)
-  assert.is(`${parts.root}`, `${whole.root}`)
-  assert.is(`${(await change(whole, [{ key: 'none' }])).root}`, `${whole.root}`)
+  assert.is(`${parts.root}`, `${full.root}`)
+  assert.is(`${(await change(full, [{ key: 'none' }])).root}`, `${full.root}`)
   const emptied = await change(
-    whole,
+    full,
     keys.map((key) => ({ key }))
   )
   assert.is(`${emptied.root}`, `${bucket.root}`)
@@ -89,20 +89,20 @@ test('files are read by ranges, and joined without being read', async () => {
   const bucket = await emptyBucketIn(new Blocks())
   const [one, two] = [noise(2 * MIB + 77), noise(MIB + 5)]
   const [first, second] = [await fileIn(bucket, one), await fileIn(bucket, two)]
-  const { root, blocks } = await joinSealed(SECRET, [first, second])
-  keep(bucket.kept, blocks)
+  const { root, blocks } = await joinEncrypted(SECRET, [first, second])
+  retain(bucket.kept, blocks)
   const file = { ...first, cid: root.cid, size: root.size }
   const then = await change(await change(bucket, [{ key: 'joined', object: file }]), [
     { key: 'b', object: first }
   ])
   const found = (await getObject(then.root, 'joined', then.get)) as StoredObject
-  const whole = Buffer.concat([one, two])
-  assert.is(found.size, whole.length)
+  const full = Buffer.concat([one, two])
+  assert.is(found.size, full.length)
   assert.ok(isEncrypted(found.cid))
-  assert.ok((await bytesOf(readFile(found.cid, then.get))).every((byte, i) => byte === whole[i]))
+  assert.ok((await bytesOf(readFile(found.cid, then.get))).every((byte, i) => byte === full[i]))
   const [offset, length] = [2 * MIB, MIB]
   const range = await bytesOf(readFile(found.cid, then.get, { offset, length }))
-  assert.ok(Buffer.from(range).equals(whole.subarray(offset, offset + length)))
+  assert.ok(Buffer.from(range).equals(full.subarray(offset, offset + length)))
 })
 
 test('nodes reach every block without the secret, and see no object key, content or exact size', async () => {

@@ -12,14 +12,14 @@ import {
   carOf,
   cidOf,
   dagBlocks,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   hideName,
   keyFor,
   sealLabel,
   type TreeEntry
 } from '../../src/index.ts'
 import { inScratch, listed, noise } from '../support/dag.ts'
-import { putSealed } from '../support/encrypted.ts'
+import { putEncrypted } from '../support/encrypted.ts'
 
 const PAGE = fileURLToPath(new URL('../../../../docs/encrypted-format.md', import.meta.url))
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)
@@ -30,13 +30,13 @@ const inLines = (hex: string): string => (hex.match(/.{1,128}/g) ?? []).join('\n
 test('the output matches the test vectors in the format page', async () => {
   const bytes = new TextEncoder().encode('Hello, world!\n')
   const text = {
-    about: [cidOf(bytes).bytes],
+    keyInfo: [cidOf(bytes).bytes],
     bytes,
     below: new Uint8Array(0),
     length: paddedLength(bytes.length)
   }
   const { block, access } = await sealBlock(keyFor(SECRET, 'blocks'), text, newScratch())
-  const { root } = await putSealed([{ type: 'file', path: ['hello.txt'], content: [bytes] }], SECRET)
+  const { root } = await putEncrypted([{ type: 'file', path: ['hello.txt'], content: [bytes] }], SECRET)
   const vectors = [
     `secret                         ${toHex(SECRET)}`,
     `key(blocks)                    ${toHex(keyFor(SECRET, 'blocks'))}`,
@@ -45,7 +45,7 @@ test('the output matches the test vectors in the format page', async () => {
     `its block, encrypted\n    ${inLines(toHex(block.bytes))}`,
     `root of hello.txt with it      ${root.cid}`,
     `its label "hello.txt"\n    ${inLines(await sealLabel(SECRET, root.cid, 'hello.txt'))}`,
-    `root of an empty bucket        ${(await emptySealedBucket(SECRET)).root}`,
+    `root of an empty bucket        ${(await emptyEncryptedBucket(SECRET)).root}`,
     `the name "photos"\n    ${await hideName(SECRET, 'photos')}`
   ].join('\n    ')
   assert.ok((await readFile(PAGE, 'utf8')).includes(`\n    ${vectors}\n`), `not in the page:\n    ${vectors}`)
@@ -64,7 +64,7 @@ test('a Python program written from the format page alone reads a tree', async (
       return { type: 'file', path: ['many', `a file with a long name, ${i}`], content: [Buffer.from(`${i}`)] }
     })
     const tree: TreeEntry[] = [{ type: 'file', path: ['a', 'b', 'é'], content: [large] }, ...many]
-    const { root, blocks } = await putSealed(tree, SECRET)
+    const { root, blocks } = await putEncrypted(tree, SECRET)
     const car = carOf([root.cid], dagBlocks(root.cid, blocks.get))
     await writeFile(join(path, 'tree.car'), Buffer.concat(await listed(car)))
     await writeFile(join(path, 'read.py'), program)

@@ -22,7 +22,7 @@ import {
   walk
 } from '../../src/index.ts'
 import { Blocks, bytesOf, collect, listed, noise, rejects } from '../support/dag.ts'
-import { putSealed } from '../support/encrypted.ts'
+import { putEncrypted } from '../support/encrypted.ts'
 
 const MIB = 1024 * 1024
 const SECRET = new Uint8Array(32).fill(7)
@@ -33,7 +33,7 @@ function file(path: string, bytes: Uint8Array): TreeEntry {
   return { type: 'file', path: path.split('/').filter((name) => name !== ''), content: [bytes] }
 }
 
-const put = (tree: TreeEntry[], secret = SECRET) => putSealed(tree, secret)
+const put = (tree: TreeEntry[], secret = SECRET) => putEncrypted(tree, secret)
 const opened = (blocks: Blocks, secret = SECRET): GetBlock =>
   createOpener((cid: CID) => blocks.get(cid), [secret], memory).fetch
 
@@ -77,10 +77,10 @@ test('a range reads only the blocks that it overlaps', async () => {
   const { root, blocks } = await put([file('film', bytes)])
   const get = opened(blocks)
   const cid = await resolvePath(root.cid, ['film'], get)
-  blocks.asked.length = 0
+  blocks.requested.length = 0
   const part = await bytesOf(readFile(cid, get, { offset: 3 * MIB + 5, length: 10 }))
   assert.equal(Buffer.from(part), Buffer.from(bytes.subarray(3 * MIB + 5, 3 * MIB + 15)))
-  assert.is(blocks.asked.length, 2, 'the node of the file, and a leaf')
+  assert.is(blocks.requested.length, 2, 'the node of the file, and a leaf')
 })
 
 test('a missing or wrong secret gives an error that says the tree is encrypted', async () => {
@@ -150,14 +150,14 @@ test('a link opens only until it expires, and only with its own secret', async (
   const sealAs = async (endsMs: number) => {
     const sealer = createSealer(SECRET, { headSecret: OTHER, endsMs })
     const blocks = new Blocks()
-    const keep = (block: Block) => blocks.add({ cid: block.cid, bytes: block.bytes.slice() })
+    const retain = (block: Block) => blocks.add({ cid: block.cid, bytes: block.bytes.slice() })
     const plain = await collect(treeBlocks([file('', noise(5))]))
-    for await (const block of sealer.seal({ cid: plain.root.cid, bytes: noise(5) })) keep(block)
+    for await (const block of sealer.seal({ cid: plain.root.cid, bytes: noise(5) })) retain(block)
     const rest = sealer.end(plain.root)
     for (;;) {
       const next = await rest.next()
       if (next.done) return { cid: next.value.cid, blocks }
-      keep(next.value)
+      retain(next.value)
     }
   }
   const open = await sealAs(Date.now() + 3_600_000)

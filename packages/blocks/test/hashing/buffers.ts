@@ -20,9 +20,9 @@ buffers('small buffers use ordinary memory', () => {
 })
 
 buffers('unshared memory is freed at once', () => {
-  const whole = Buffer.allocUnsafeSlow(65_536)
-  freeNow(whole)
-  assert.is(whole.buffer.byteLength, 0)
+  const full = Buffer.allocUnsafeSlow(65_536)
+  freeNow(full)
+  assert.is(full.buffer.byteLength, 0)
   const part = Buffer.alloc(65_536, 1).subarray(1)
   const threads = blockBuffers.take(MIB).fill(1)
   for (const bytes of [part, threads]) {

@@ -38,10 +38,10 @@ sums('concurrent files get their own checksums, in any kind of memory', async ()
   )
   const expected = files.flatMap((chunks) =>
     NAMES.map((name) => {
-      const whole = Buffer.concat(chunks)
-      if (name === 'md5' || name === 'sha1' || name === 'sha256') return hash(name, whole)
+      const full = Buffer.concat(chunks)
+      if (name === 'md5' || name === 'sha1' || name === 'sha256') return hash(name, full)
       const sum = createSum(name)
-      sum.update(whole)
+      sum.update(full)
       return sum.digest()
     })
   )
@@ -67,11 +67,11 @@ sums('CRCs match their definitions with any chunking', () => {
 
 sums('data arriving for an abandoned file affects no other', async () => {
   const chunk = randomBytes(100_000)
-  const [lost, whole] = [openSum('sha256'), openSum('sha256')]
-  await Promise.all([lost.add(chunk), whole.add(chunk)])
+  const [lost, full] = [openSum('sha256'), openSum('sha256')]
+  await Promise.all([lost.add(chunk), full.add(chunk)])
   await lost.end()
   await lost.add(chunk)
-  assert.is(await whole.end(), hash('sha256', chunk))
+  assert.is(await full.end(), hash('sha256', chunk))
 })
 
 sums.run()

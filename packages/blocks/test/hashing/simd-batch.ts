@@ -11,45 +11,45 @@ function open(width: number) {
   const add = (count: number): void => {
     for (let i = 0; i < count; i++) waiting.add(LONG)
   }
-  const givenUp = () =>
+  const abandoned = () =>
     new Promise<void>((resolve) => {
       wake = resolve
     })
-  return { waiting, add, givenUp }
+  return { waiting, add, abandoned }
 }
 
 gathering('a full batch is due at once, and a partial one after the wait', async () => {
-  const { waiting, add, givenUp } = open(8)
+  const { waiting, add, abandoned } = open(8)
   add(7)
   assert.not(waiting.isDue)
   add(6)
   assert.is(waiting.isDue && waiting.take().length, 8)
   assert.not(waiting.isDue)
-  await givenUp()
+  await abandoned()
   assert.is(waiting.isDue && waiting.take().length, 5)
 })
 
 gathering('a sequential caller is delayed once, and again only after many batches', async () => {
-  const { waiting, add, givenUp } = open(8)
+  const { waiting, add, abandoned } = open(8)
   add(1)
-  await givenUp()
+  await abandoned()
   for (let i = 0; i < IMPATIENT_BATCHES; i++) {
     assert.is(waiting.isDue && waiting.take().length, 1)
     add(1)
   }
   assert.not(waiting.isDue)
-  await givenUp()
+  await abandoned()
 })
 
 gathering('a full batch enables waiting again', async () => {
-  const { waiting, add, givenUp } = open(8)
+  const { waiting, add, abandoned } = open(8)
   add(1)
-  await givenUp()
+  await abandoned()
   add(7)
   waiting.take()
   add(1)
   assert.not(waiting.isDue)
-  await givenUp()
+  await abandoned()
 })
 
 gathering('a short block ends the wait, and a width of one never waits', () => {

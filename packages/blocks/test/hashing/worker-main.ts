@@ -29,7 +29,7 @@ worker('a thread that fails rejects its pending and later jobs', async () => {
     all.map(({ status }) => status),
     ['rejected', 'rejected', 'rejected']
   )
-  assert.ok(thread.hasEnded)
+  assert.ok(thread.hasExited)
 })
 
 worker('multi-buffer hashing is used for the longest SHA-256 blocks, if there are enough', () => {

@@ -4,9 +4,9 @@ import { getHeapSpaceStatistics } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { enableV8Tuning, noteGarbage, setYoung } from '../../src/index.ts'
+import { enableV8Tuning, recordGarbage, setYoung } from '../../src/index.ts'
 import { growthPercent } from '../../src/memory/v8-tuning.node.ts'
-import { noteGarbage as noteOnWeb } from '../../src/memory/v8-tuning.web.ts'
+import { recordGarbage as recordOnWeb } from '../../src/memory/v8-tuning.web.ts'
 
 const MIB = 1024 * 1024
 const young = suite('young')
@@ -36,9 +36,9 @@ async function forcedBy(act: () => void): Promise<number> {
 
 young('a minor collection is forced every 4 MiB, however small the pieces', async () => {
   enableV8Tuning()
-  noteGarbage(4 * MIB) // after module loading, V8 may turn the first one into a full collection
+  recordGarbage(4 * MIB) // after module loading, V8 may turn the first one into a full collection
   const forced = await forcedBy(() => {
-    for (let i = 0; i < 128; i++) noteGarbage(MIB / 16)
+    for (let i = 0; i < 128; i++) recordGarbage(MIB / 16)
   })
   assert.is(forced, 2)
 })
@@ -91,7 +91,7 @@ young('the old generation at most doubles, and grows less as the live heap grows
 })
 
 young('the browser variant does nothing', async () => {
-  assert.is(await forcedBy(() => noteOnWeb(100 * MIB)), 0)
+  assert.is(await forcedBy(() => recordOnWeb(100 * MIB)), 0)
 })
 
 young.run()

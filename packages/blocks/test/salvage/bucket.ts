@@ -19,7 +19,7 @@ import {
   decodeSettings,
   EMPTY_FILE,
   emptyBucket,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   encodeSettings,
   fileBlocks,
   findObject,
@@ -79,7 +79,7 @@ class Bucket {
     const bucket = new Bucket()
     if (encrypted) {
       bucket.secret = SECRET
-      bucket.commit(await emptySealedBucket(SECRET))
+      bucket.commit(await emptyEncryptedBucket(SECRET))
     } else await bucket.write([countersChange({ usage: NO_USAGE }, EMPTY_FILE)])
     await bucket.request(await bucket.puts(keys))
     return bucket
@@ -108,11 +108,11 @@ class Bucket {
     return changes
   }
 
-  async write(changes: readonly ObjectChange[], pace: 'defer' | 'fold' = 'fold'): Promise<void> {
+  async write(changes: readonly ObjectChange[], limiter: 'defer' | 'fold' = 'fold'): Promise<void> {
     const { secret, root, get } = this
     this.commit(
       secret === undefined
-        ? await writeBucket(root, changes, get, { pace, limits: LIMITS })
+        ? await writeBucket(root, changes, get, { pace: limiter, limits: LIMITS })
         : await sealBucket(secret, await applyChanges(root, changes.map(linked), get))
     )
   }
@@ -127,9 +127,9 @@ class Bucket {
   }
 
   /** Writes through the rules. Returns the code of a refusal. */
-  async request(requested: readonly RequestedChange[], pace?: 'defer'): Promise<string | undefined> {
+  async request(requested: readonly RequestedChange[], limiter?: 'defer'): Promise<string | undefined> {
     const { changes, outcomes } = await transact(this.snapshot(), [requested], 1_000)
-    await this.write(changes, pace)
+    await this.write(changes, limiter)
     return CairnError.is(outcomes[0]) ? outcomes[0].code : undefined
   }
 
@@ -178,7 +178,7 @@ class Bucket {
   /** The node of a plain tree at this level that has the key. */
   async nodeOf(key: string, wanted: number): Promise<CID> {
     await getObject(this.root, key, this.get)
-    const read = this.blocks.asked.toReversed()
+    const read = this.blocks.requested.toReversed()
     return read.find(
       (cid) => decodeTreeNode(cid, this.blocks.all.get(keyOf(cid)) as Uint8Array).level === wanted
     ) as CID

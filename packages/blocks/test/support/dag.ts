@@ -14,7 +14,7 @@ import { type Block, type GetBlock, keyOf, type Root, verifyBlock } from '../../
 /** Blocks by key, and how often each was asked for. */
 export class Blocks {
   readonly all = new Map<string, Uint8Array>()
-  readonly asked: CID[] = []
+  readonly requested: CID[] = []
 
   add({ cid, bytes }: Block): CID {
     this.all.set(keyOf(cid), bytes)
@@ -22,7 +22,7 @@ export class Blocks {
   }
 
   readonly get: GetBlock = async (cid) => {
-    this.asked.push(cid)
+    this.requested.push(cid)
     const bytes = this.all.get(keyOf(cid))
     if (bytes === undefined) throw new CairnError('NO_PROVIDER', `nobody has ${cid}`)
     return bytes

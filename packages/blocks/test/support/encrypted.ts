@@ -2,11 +2,14 @@
 import { type Block, createSealer, type Root, type TreeEntry, treeBlocks } from '../../src/index.ts'
 import { collect } from './dag.ts'
 
-export function putSealed(tree: readonly TreeEntry[], secret: Uint8Array): ReturnType<typeof collect> {
-  return collect(sealed(treeBlocks(tree), secret))
+export function putEncrypted(tree: readonly TreeEntry[], secret: Uint8Array): ReturnType<typeof collect> {
+  return collect(encrypted(treeBlocks(tree), secret))
 }
 
-async function* sealed(blocks: AsyncGenerator<Block, Root>, secret: Uint8Array): AsyncGenerator<Block, Root> {
+async function* encrypted(
+  blocks: AsyncGenerator<Block, Root>,
+  secret: Uint8Array
+): AsyncGenerator<Block, Root> {
   const sealer = createSealer(secret)
   let next = await blocks.next()
   for (; next.done !== true; next = await blocks.next()) yield* copied(sealer.seal(next.value))

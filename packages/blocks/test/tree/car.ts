@@ -97,9 +97,9 @@ car('blocks of every hash round-trip with any chunking', async () => {
   const blocks = Object.keys(HASHES).flatMap((hash) =>
     [3, 300, 66_000].map((n) => blockOf(noise(n), hash as HashName))
   )
-  const whole = await bytesOf(carOf([], blocks))
-  for (const most of [1, 2, 7, 100, 5_000, 100_000, whole.length])
-    same(await read(cut(whole, most, most)), blocks)
+  const full = await bytesOf(carOf([], blocks))
+  for (const most of [1, 2, 7, 100, 5_000, 100_000, full.length])
+    same(await read(cut(full, most, most)), blocks)
 })
 
 car('small blocks are coalesced, and large ones are not copied', async () => {
@@ -112,42 +112,42 @@ car('small blocks are coalesced, and large ones are not copied', async () => {
 
 car('only large sections use the supplied allocator', async () => {
   const blocks = [blockOf(noise(300)), blockOf(noise(66_000)), blockOf(noise(200_000))]
-  const whole = await bytesOf(carOf([], blocks))
-  for (const most of [7, 5_000, whole.length]) {
-    const given: Uint8Array[] = []
+  const full = await bytesOf(carOf([], blocks))
+  for (const most of [7, 5_000, full.length]) {
+    const supplied: Uint8Array[] = []
     const memory = (length: number): Uint8Array => {
-      given.push(new Uint8Array(length).fill(1))
-      return given.at(-1) as Uint8Array
+      supplied.push(new Uint8Array(length).fill(1))
+      return supplied.at(-1) as Uint8Array
     }
-    const found = await listed((await readCar(cut(whole, most, most), { memory })).blocks)
+    const found = await listed((await readCar(cut(full, most, most), { memory })).blocks)
     same(found, blocks)
-    assert.is(given.length, 2, 'none for the small one')
-    assert.is(found[1]?.bytes.buffer, given[0]?.buffer)
-    assert.is(found[2]?.bytes.buffer, given[1]?.buffer)
+    assert.is(supplied.length, 2, 'none for the small one')
+    assert.is(found[1]?.bytes.buffer, supplied[0]?.buffer)
+    assert.is(found[2]?.bytes.buffer, supplied[1]?.buffer)
   }
 })
 
 car('a CID does not retain the buffer that it was parsed from', async () => {
   for (const size of [10, 100_000]) {
     const { cid, bytes } = blockOf(noise(size))
-    const whole = await bytesOf(carOf([], [{ cid, bytes }]))
-    const { blocks } = await readCar([whole], { memory: (length) => new Uint8Array(length) })
+    const full = await bytesOf(carOf([], [{ cid, bytes }]))
+    const { blocks } = await readCar([full], { memory: (length) => new Uint8Array(length) })
     const [found] = await listed(blocks)
     assert.is(Buffer.compare(found?.bytes ?? new Uint8Array(0), bytes), 0)
     const kept = found?.cid.multihash.digest.buffer.byteLength ?? 0
-    assert.ok(kept <= 128, `${kept} bytes of a piece of ${whole.length}`)
+    assert.ok(kept <= 128, `${kept} bytes of a piece of ${full.length}`)
   }
 })
 
 car('blocks are copied from a source that reuses its buffers', async () => {
   const blocks = [blockOf(noise(300)), blockOf(noise(66_000)), blockOf(noise(200_000))]
-  const whole = await bytesOf(carOf([], blocks))
+  const full = await bytesOf(carOf([], blocks))
   const piece = new Uint8Array(100_000)
   async function* overwriting(): AsyncGenerator<Uint8Array> {
-    for (let at = 0; at < whole.length; at += piece.length) {
+    for (let at = 0; at < full.length; at += piece.length) {
       piece.fill(0)
-      piece.set(whole.subarray(at, at + piece.length))
-      yield piece.subarray(0, whole.length - at)
+      piece.set(full.subarray(at, at + piece.length))
+      yield piece.subarray(0, full.length - at)
     }
   }
   same(await listed((await readCar(overwriting(), { reused: true })).blocks), blocks)
@@ -175,31 +175,31 @@ car('a version 2 header with an invalid data offset is refused', async () => {
 
 car('a file truncated anywhere except between two blocks is refused', async () => {
   const blocks = [blockOf(noise(3)), blockOf(noise(40))]
-  const whole = await bytesOf(carOf(roots, blocks))
+  const full = await bytesOf(carOf(roots, blocks))
   const ends = new Set<number>()
   for (const upTo of [0, 1, 2]) ends.add((await bytesOf(carOf(roots, blocks.slice(0, upTo)))).length)
-  for (let length = 0; length < whole.length; length++) {
+  for (let length = 0; length < full.length; length++) {
     if (ends.has(length))
-      same(await read([whole.subarray(0, length)]), blocks.slice(0, [...ends].indexOf(length)))
-    else await rejects(() => read([whole.subarray(0, length)]), 'BAD_CAR')
+      same(await read([full.subarray(0, length)]), blocks.slice(0, [...ends].indexOf(length)))
+    else await rejects(() => read([full.subarray(0, length)]), 'BAD_CAR')
   }
 })
 
 car('a flipped bit is detected after the preceding blocks were yielded', async () => {
-  const whole = await bytesOf(carOf([], some))
-  whole[whole.length - 1] = (whole.at(-1) as number) ^ 4
+  const full = await bytesOf(carOf([], some))
+  full[full.length - 1] = (full.at(-1) as number) ^ 4
   const found: Block[] = []
   await rejects(async () => {
-    for await (const block of (await readCar([whole])).blocks) found.push(block)
+    for await (const block of (await readCar([full])).blocks) found.push(block)
   }, 'BLOCK_CORRUPT')
   same(found, some.slice(0, -1))
 })
 
 car('a custom verifier sees every block and can reject it', async () => {
-  const whole = await bytesOf(carOf([], some))
-  whole[whole.length - 1] = (whole.at(-1) as number) ^ 4
+  const full = await bytesOf(carOf([], some))
+  full[full.length - 1] = (full.at(-1) as number) ^ 4
   const shown: string[] = []
-  const { blocks } = await readCar([whole], { verify: (cid) => shown.push(cid.toString()) })
+  const { blocks } = await readCar([full], { verify: (cid) => shown.push(cid.toString()) })
   assert.is((await listed(blocks)).length, some.length)
   assert.equal(
     shown,
@@ -208,7 +208,7 @@ car('a custom verifier sees every block and can reject it', async () => {
   const verify = (): never => {
     throw new CairnError('BLOCK_CORRUPT', 'no')
   }
-  const refused = await readCar([whole], { verify })
+  const refused = await readCar([full], { verify })
   await rejects(() => listed(refused.blocks), 'BLOCK_CORRUPT')
 })
 
@@ -229,7 +229,7 @@ car('oversized lengths are refused before their data is read', async () => {
 })
 
 car('the source is closed when the reader stops early or fails', async () => {
-  const whole = await bytesOf(carOf(roots, some))
+  const full = await bytesOf(carOf(roots, some))
   let closed = 0
   async function* source(bytes: Uint8Array) {
     try {
@@ -238,7 +238,7 @@ car('the source is closed when the reader stops early or fails', async () => {
       closed++
     }
   }
-  for await (const block of (await readCar(source(whole))).blocks) {
+  for await (const block of (await readCar(source(full))).blocks) {
     assert.ok(block)
     break
   }
@@ -301,18 +301,18 @@ car('256 MiB stream through in bounded memory', async () => {
 })
 
 car('blocks that span contiguous pieces are not copied', async () => {
-  const whole = await bytesOf(carOf(roots, some))
-  const pieces = Array.from({ length: whole.length / 40_000 + 1 }, (_, i) =>
-    whole.subarray(i * 40_000, (i + 1) * 40_000)
+  const full = await bytesOf(carOf(roots, some))
+  const pieces = Array.from({ length: full.length / 40_000 + 1 }, (_, i) =>
+    full.subarray(i * 40_000, (i + 1) * 40_000)
   )
   const found = await read(pieces)
   same(found, some)
-  assert.ok(found.every(({ bytes }) => bytes.length === 0 || bytes.buffer === whole.buffer))
+  assert.ok(found.every(({ bytes }) => bytes.length === 0 || bytes.buffer === full.buffer))
 })
 
 car('the length can be computed in advance', async () => {
-  const about = some.map(({ cid, bytes }) => ({ cid, size: bytes.length }))
-  assert.is(carLength(roots, about), (await bytesOf(carOf(roots, some))).length)
+  const options = some.map(({ cid, bytes }) => ({ cid, size: bytes.length }))
+  assert.is(carLength(roots, options), (await bytesOf(carOf(roots, some))).length)
 })
 
 car.run()

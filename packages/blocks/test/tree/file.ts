@@ -71,11 +71,11 @@ file('chunks do not depend on the piece sizes of the source', async () => {
       async (sizes, size) => {
         const random = seeded(sizes.length)
         const pieces = sizes.map((length) => randomBytes(random, length))
-        const whole = Buffer.concat(pieces)
+        const full = Buffer.concat(pieces)
         const cut = await listed(chunks(size)(pieces))
-        assert.equal(Buffer.concat(cut), whole)
+        assert.equal(Buffer.concat(cut), full)
         assert.ok(cut.slice(0, -1).every(({ length }) => length === size))
-        assert.is(cut.length, Math.max(1, Math.ceil(whole.length / size)))
+        assert.is(cut.length, Math.max(1, Math.ceil(full.length / size)))
       }
     )
   )
@@ -87,16 +87,16 @@ file('a whole chunk is not copied', async () => {
 })
 
 file('with an allocator, every full chunk is copied into its memory', async () => {
-  const whole = noise(70)
-  const given: Uint8Array[] = []
+  const full = noise(70)
+  const supplied: Uint8Array[] = []
   const memory = (length: number): Uint8Array => {
-    given.push(Buffer.alloc(length, 0xff))
-    return given.at(-1) as Uint8Array
+    supplied.push(Buffer.alloc(length, 0xff))
+    return supplied.at(-1) as Uint8Array
   }
   for (const cut of [7, 16, 70]) {
-    const found = await listed(chunks(16, memory)(await listed(chunks(cut)([whole]))))
-    assert.equal(Buffer.concat(found), Buffer.from(whole))
-    for (const chunk of found.slice(0, -1)) assert.ok(given.some(({ buffer }) => buffer === chunk.buffer))
+    const found = await listed(chunks(16, memory)(await listed(chunks(cut)([full]))))
+    assert.equal(Buffer.concat(found), Buffer.from(full))
+    for (const chunk of found.slice(0, -1)) assert.ok(supplied.some(({ buffer }) => buffer === chunk.buffer))
   }
 })
 

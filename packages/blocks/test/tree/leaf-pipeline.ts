@@ -12,7 +12,7 @@ async function* cut(bytes: Uint8Array, length: number): AsyncGenerator<Uint8Arra
   for (let at = 0; at < bytes.length; at += length) yield bytes.subarray(at, at + length)
 }
 
-async function told(blocks: ReturnType<typeof fileBlocks>): Promise<string[]> {
+async function reported(blocks: ReturnType<typeof fileBlocks>): Promise<string[]> {
   const all: string[] = []
   for (;;) {
     const { done, value } = await blocks.next()
@@ -24,11 +24,15 @@ async function told(blocks: ReturnType<typeof fileBlocks>): Promise<string[]> {
 ahead('a file has the same blocks in the same order, with or without buffer reuse', async () => {
   for (const length of LENGTHS) {
     const bytes = randomBytes(length)
-    const expected = await told(fileBlocks([bytes]))
+    const expected = await reported(fileBlocks([bytes]))
     for (const reuse of [true, false]) {
       const leaves = (source: Parameters<typeof fileBlocks>[0]) =>
         leavesAhead(source, { sha256: sha256Soon, reuse })
-      assert.equal(await told(fileBlocks(cut(bytes, 300_000), { leaves })), expected, `${length} ${reuse}`)
+      assert.equal(
+        await reported(fileBlocks(cut(bytes, 300_000), { leaves })),
+        expected,
+        `${length} ${reuse}`
+      )
     }
   }
 })
@@ -38,7 +42,7 @@ ahead('an error of the source is thrown before blocks that are not hashed yet', 
     yield randomBytes(2 * CHUNK_BYTES)
     throw new Error('unplugged')
   }
-  const error = await told(
+  const error = await reported(
     fileBlocks(broken(), { leaves: (source) => leavesAhead(source, { sha256: sha256Soon }) })
   ).catch((cause: Error) => cause.message)
   assert.is(error, 'unplugged')

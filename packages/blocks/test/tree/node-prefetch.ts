@@ -1,8 +1,8 @@
-import { setImmediate as turn } from 'node:timers/promises'
+import { setImmediate as round } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type GetBlock, type TreeEntry, treeBlocks, walk } from '../../src/index.ts'
-import { ASKED_MAX, HELD_MAX } from '../../src/tree/node-prefetch.ts'
+import { HELD_MAX, IN_FLIGHT_MAX } from '../../src/tree/node-prefetch.ts'
 import { collect, listed } from '../support/dag.ts'
 
 const ahead = suite('node prefetch')
@@ -17,11 +17,11 @@ function* nested(counts: readonly number[], path: readonly string[] = []): Gener
 
 /** A high-latency source: it answers all pending requests once the walk is blocked. */
 function far(get: GetBlock) {
-  const seen = { roundTrips: 0, asked: [] as string[] }
+  const seen = { roundTrips: 0, requested: [] as string[] }
   let trip: Promise<void> | undefined
   const getBlock: GetBlock = async (cid) => {
-    seen.asked.push(`${cid}`)
-    trip ??= turn().then(() => {
+    seen.requested.push(`${cid}`)
+    trip ??= round().then(() => {
       trip = undefined
       seen.roundTrips++
     })
@@ -40,23 +40,23 @@ ahead('nested directories share round trips, and each is fetched once', async ()
     found.map(({ path }) => path),
     tree.map(({ path }) => path)
   )
-  assert.is(seen.asked.length, tree.length / 2)
+  assert.is(seen.requested.length, tree.length / 2)
   assert.ok(seen.roundTrips < 100, `${seen.roundTrips} for 781 directories with others in them`)
 })
 
 ahead('a paused walk buffers a bounded number of nodes, and an ended one fetches no more', async () => {
   const { root, blocks } = await collect(treeBlocks(nested([60, 60])))
-  const askedAfter = async (isLeft: boolean): Promise<number> => {
+  const requestedAfter = async (isLeft: boolean): Promise<number> => {
     const { getBlock, seen } = far(blocks.get)
     const entries = walk(root.cid, getBlock)
     await entries.next()
     if (isLeft) await entries.return()
-    for (let trips = -1; trips < seen.roundTrips; await turn(), await turn()) trips = seen.roundTrips
-    return seen.asked.length
+    for (let trips = -1; trips < seen.roundTrips; await round(), await round()) trips = seen.roundTrips
+    return seen.requested.length
   }
-  const standing = await askedAfter(false)
-  assert.ok(standing > HELD_MAX / 2 && standing <= HELD_MAX + ASKED_MAX, `${standing}`)
-  assert.ok((await askedAfter(true)) <= 1 + ASKED_MAX)
+  const standing = await requestedAfter(false)
+  assert.ok(standing > HELD_MAX / 2 && standing <= HELD_MAX + IN_FLIGHT_MAX, `${standing}`)
+  assert.ok((await requestedAfter(true)) <= 1 + IN_FLIGHT_MAX)
 })
 
 ahead('a missing directory fails the walk only when it is reached', async () => {
@@ -67,12 +67,12 @@ ahead('a missing directory fails the walk only when it is reached', async () => 
     if (cid.equals(all[at]?.cid)) throw new Error('lost')
     return await blocks.get(cid)
   }
-  let given = 0
+  let supplied = 0
   const walked = async () => {
-    for await (const _ of walk(root.cid, getBlock)) given++
+    for await (const _ of walk(root.cid, getBlock)) supplied++
   }
   assert.is(await walked().catch(({ message }) => message), 'lost')
-  assert.is(given, at)
+  assert.is(supplied, at)
 })
 
 ahead.run()

@@ -18,7 +18,7 @@ nodes('every leaf is reported with its parent, and only interior nodes are fetch
   assert.is(leaves.length, files.length, 'a leaf comes for each link')
   const keys = new Set([...found.map(({ cid }) => cid), ...leaves].map(keyOf))
   assert.equal([...keys].sort(), [...blocks.all.keys()].sort())
-  assert.ok(blocks.asked.every(({ code }) => code === 0x70))
+  assert.ok(blocks.requested.every(({ code }) => code === 0x70))
   assert.is(`${found[0]?.cid}`, `${root.cid}`)
 })
 

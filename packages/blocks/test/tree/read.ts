@@ -28,10 +28,10 @@ read('any range of a file is correct, and no leaf outside it is fetched', async 
   const { root, blocks } = await collect(fileBlocks([content], { chunkBytes: 10, linksPerNode: 3 }))
   await fc.assert(
     fc.asyncProperty(fc.nat(1_100), fc.nat(1_100), async (offset, length) => {
-      blocks.asked.length = 0
+      blocks.requested.length = 0
       const bytes = await bytesOf(readFile(root.cid, blocks.get, { offset, length }))
       assert.equal(bytes, Buffer.from(content.subarray(offset, offset + length)))
-      const leaves = blocks.asked.filter(({ code }) => code === 0x55).length
+      const leaves = blocks.requested.filter(({ code }) => code === 0x55).length
       const first = Math.floor(offset / 10)
       const last = Math.ceil(Math.min(1_000, offset + length) / 10)
       assert.is(leaves, bytes.length === 0 ? 0 : last - first)
@@ -80,10 +80,13 @@ read('a slow reader fetches no more than the read-ahead', async () => {
   let delivered = 0
   for await (const piece of readFile(root.cid, blocks.get, { readAhead: 16 })) {
     delivered++
-    assert.ok(blocks.asked.length <= 1 + delivered + 16, `${blocks.asked.length} asked for at ${delivered}`)
+    assert.ok(
+      blocks.requested.length <= 1 + delivered + 16,
+      `${blocks.requested.length} asked for at ${delivered}`
+    )
     assert.is(piece.length, 10)
   }
-  assert.is(blocks.asked.length, 301)
+  assert.is(blocks.requested.length, 301)
 })
 
 read('blocks are prefetched, and delivered in order regardless of arrival', async () => {
@@ -160,9 +163,9 @@ read('a file of more than 64 levels is refused; empty parts are never fetched', 
       )
     )
   }
-  blocks.asked.length = 0
+  blocks.requested.length = 0
   assert.is((await bytesOf(readFile(bomb, blocks.get))).length, 0)
-  assert.is(blocks.asked.length, 1)
+  assert.is(blocks.requested.length, 1)
 })
 
 read('buffer reuse corrupts nothing, for files of any writer', async () => {
@@ -200,7 +203,7 @@ read('a file of 10^15 bytes made of a few blocks gives its last bytes at once', 
   assert.is((await stat(cid, blocks.get)).size, 1e15)
   const bytes = await bytesOf(readFile(cid, blocks.get, { offset: 1e15 - 1_500 }))
   assert.equal(bytes, Buffer.concat([noise(1_000).subarray(500), noise(1_000)]))
-  assert.ok(blocks.asked.length < 10)
+  assert.ok(blocks.requested.length < 10)
 })
 
 read('directories, symlinks and other codecs are not files', async () => {
@@ -257,14 +260,14 @@ read('paths resolve through plain and sharded directories, and errors name the m
 read('a name in the wrong shard is refused', async () => {
   const blocks = new Blocks()
   const file = leaf(noise(3))
-  const place = hashName('right')[0] as number
+  const position = hashName('right')[0] as number
   const label = (at: number) => at.toString(16).toUpperCase().padStart(2, '0')
   const shard = (at: number, name: string, cid: CID) =>
     blocks.add(node(encodeShard([{ name: label(at) + name, cid: cid.bytes, size: 3 }], [at], 256)))
-  assert.is((await listed(readDirectory(shard(place, 'right', file.cid), blocks.get)))[0]?.name, 'right')
-  const wrong = shard(place ^ 1, 'right', file.cid)
+  assert.is((await listed(readDirectory(shard(position, 'right', file.cid), blocks.get)))[0]?.name, 'right')
+  const wrong = shard(position ^ 1, 'right', file.cid)
   await rejects(() => listed(readDirectory(wrong, blocks.get)), 'BAD_DAG', /wrong shard/)
-  const under = shard(place, '', shard((hashName('right')[1] as number) ^ 1, 'right', file.cid))
+  const under = shard(position, '', shard((hashName('right')[1] as number) ^ 1, 'right', file.cid))
   await rejects(() => listed(readDirectory(under, blocks.get)), 'BAD_DAG', /wrong shard/)
 })
 

@@ -57,7 +57,7 @@ walks('every file, directory and symlink is yielded with its path, in pre-order'
 walks('no leaf is fetched', async () => {
   const { root, blocks } = await collect(treeBlocks(TREE, { chunkBytes: 10 }))
   await listed(walk(root.cid, blocks.get))
-  assert.ok(blocks.asked.every(({ code }) => code === 0x70))
+  assert.ok(blocks.requested.every(({ code }) => code === 0x70))
 })
 
 walks('the root may be a file or a symlink', async () => {
@@ -149,10 +149,10 @@ walks('unread leaves are yielded without fetching, and nodes are fetched in batc
     content: [noise(5, i)]
   }))
   const { root, blocks } = await collect(treeBlocks(files))
-  let turns = 0
+  let rounds = 0
   let isAsking = false
   const getBlock = async (cid: Block['cid']) => {
-    if (!isAsking) turns++
+    if (!isAsking) rounds++
     isAsking = true
     await new Promise((resolve) => setImmediate(resolve))
     isAsking = false
@@ -160,8 +160,8 @@ walks('unread leaves are yielded without fetching, and nodes are fetched in batc
   }
   const found = await listed(dagBlocks(root.cid, getBlock, { unread: true, readAhead: 64 }))
   assert.equal(found.map(({ cid }) => keyOf(cid)).toSorted(), [...blocks.all.keys()].toSorted())
-  assert.ok(blocks.asked.every(({ code }) => code === 0x70))
-  assert.ok(turns < 15, `${turns} turns for 201 directories`)
+  assert.ok(blocks.requested.every(({ code }) => code === 0x70))
+  assert.ok(rounds < 15, `${rounds} turns for 201 directories`)
 })
 
 walks('a repeated block is yielded at its first occurrence', async () => {
@@ -184,7 +184,7 @@ walks('a DAG bomb yields only its few distinct blocks', async () => {
     cid = blocks.add(node(encodeDirectory(links)))
   }
   assert.is((await listed(dagBlocks(cid, blocks.get))).length, 61)
-  assert.ok(blocks.asked.length < 130, `${blocks.asked.length} asked for`)
+  assert.ok(blocks.requested.length < 130, `${blocks.requested.length} asked for`)
 })
 
 walks('a slow consumer fetches no more than twice the read-ahead', async () => {
@@ -204,15 +204,15 @@ walks('a slow consumer fetches no more than twice the read-ahead', async () => {
     most = Math.max(most, ++held)
     return blocks.get(cid)
   }
-  let given = 0
+  let supplied = 0
   for await (const block of dagBlocks(root.cid, getBlock, { readAhead: 16 })) {
     assert.ok(block)
-    given++
+    supplied++
     held--
   }
-  assert.is(given, blocks.all.size)
-  assert.ok(most <= 2 * 16 + 1 + (blocks.asked.length - given), `${most} held`)
-  assert.ok(blocks.asked.length < 1.3 * given, `${blocks.asked.length} asked for ${given}`)
+  assert.is(supplied, blocks.all.size)
+  assert.ok(most <= 2 * 16 + 1 + (blocks.requested.length - supplied), `${most} held`)
+  assert.ok(blocks.requested.length < 1.3 * supplied, `${blocks.requested.length} asked for ${supplied}`)
 })
 
 walks('a cycle from an unverified block source ends in a CairnError', async () => {

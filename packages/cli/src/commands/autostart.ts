@@ -55,12 +55,12 @@ function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
   }
   const { args } = ownCommand()
   const { username, uid, homedir } = userInfo()
-  const words = [nodeFor(home).path, ...args, 'start', '--home', home]
+  const argv = [nodeFor(home).path, ...args, 'start', '--home', home]
   const user = { name: username, id: uid, home: homedir }
-  const found = autostartPlan({ platform: process.platform, name, command: words, user })
+  const found = autostartPlan({ platform: process.platform, name, command: argv, user })
   if (found !== undefined) return found
   throw new CairnError('BAD_REQUEST', `cairn service does not support ${process.platform}`, {
-    hint: `configure your system to run this at boot: ${words.join(' ')}`
+    hint: `configure your system to run this at boot: ${argv.join(' ')}`
   })
 }
 
@@ -68,7 +68,7 @@ async function install(session: Session, command: Command): Promise<void> {
   const { out, home } = session
   const flags = command.opts<Flags>()
   const boot = bootOf(session, flags)
-  const steps = boot.install.map((words) => words.join(' '))
+  const steps = boot.install.map((argv) => argv.join(' '))
   if (flags.dryRun === true) {
     out.result({ path: boot.path, text: boot.text, run: steps }, () =>
       [`# ${boot.path}`, boot.text, '# then', ...steps].join('\n')
@@ -93,7 +93,7 @@ async function install(session: Session, command: Command): Promise<void> {
   }
   if ((await readRunning(home)) !== undefined) {
     const ofHome = await findTargets(home, []) // ignores CAIRN_NODE
-    out.note(`stopped ${await stopNode(session, ofHome)}; the service will restart it`)
+    out.info(`stopped ${await stopNode(session, ofHome)}; the service will restart it`)
   }
   const node = nodeFor(home)
   if (node.copyFrom !== undefined) {
@@ -105,7 +105,7 @@ async function install(session: Session, command: Command): Promise<void> {
   await writeFile(boot.path, boot.text, boot.encoding)
   if (boot.before !== undefined) await ask(boot.before).catch(() => {})
   try {
-    for (const words of boot.install) await ask(words)
+    for (const argv of boot.install) await ask(argv)
   } catch (error) {
     // Roll back: a half-installed service could be neither installed nor removed.
     if (earlier === undefined) await rm(boot.path)
@@ -113,14 +113,14 @@ async function install(session: Session, command: Command): Promise<void> {
     throw error
   }
   out.result({ installed: boot.path }, () => `installed: ${boot.path}`)
-  if (boot.note !== undefined) out.note(boot.note)
+  if (boot.manualStep !== undefined) out.info(boot.manualStep)
 }
 
 async function remove(session: Session, command: Command): Promise<void> {
   const boot = bootOf(session, command.opts<Flags>())
   if (!(await exists(boot.path))) throw notInstalled(boot)
   // Stopping fails if the system no longer knows the service. Remove its file anyway.
-  for (const words of boot.remove) await ask(words).catch(({ message }: Error) => session.out.note(message))
+  for (const argv of boot.remove) await ask(argv).catch(({ message }: Error) => session.out.info(message))
   await rm(boot.path)
   session.out.result({ removed: boot.path }, () => `removed: ${boot.path}; the node's data stays`)
 }
@@ -135,8 +135,8 @@ async function status(session: Session, command: Command): Promise<number> {
   )
   // launchctl and schtasks also succeed for a job that is merely registered.
   const runs = isActive && (process.platform === 'linux' || (await readRunning(session.home)) !== undefined)
-  const said = runs ? 'runs' : 'does not run'
-  session.out.result({ path: boot.path, runs }, () => `installed, and ${said}: ${boot.path}`)
+  const verb = runs ? 'runs' : 'does not run'
+  session.out.result({ path: boot.path, runs }, () => `installed, and ${verb}: ${boot.path}`)
   return runs ? EXIT.ok : EXIT.failure
 }
 

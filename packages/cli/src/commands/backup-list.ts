@@ -8,7 +8,7 @@ import { isInFuture, shrunkFrom } from '../local/retention.ts'
 import { hiddenText, incompleteText, shrunkText } from '../output/backups.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../trees/backup-record.ts'
@@ -40,7 +40,7 @@ async function detailsOf(home: string, name: string, states: readonly BackupStat
 function printDetails({ out }: Session, name: string, details: Awaited<ReturnType<typeof detailsOf>>): void {
   const { warnings, skipped } = details
   for (const warning of warnings) out.warn(warning)
-  if (skipped !== undefined && skipped.hidden.count > 0) out.note(hiddenText(name, skipped.hidden))
+  if (skipped !== undefined && skipped.hidden.count > 0) out.info(hiddenText(name, skipped.hidden))
 }
 
 export async function listBackups(session: Session): Promise<void> {
@@ -86,7 +86,7 @@ export async function listBackups(session: Session): Promise<void> {
     if (schedule?.error !== undefined) out.warn(`${safe(name)}: ${safe(schedule.error)}`)
     printDetails(session, name, details)
   }
-  if (backups.length === 0) out.note('No backups yet. Create one: cairn backup PATH --name NAME')
+  if (backups.length === 0) out.info('No backups yet. Create one: cairn backup PATH --name NAME')
 }
 
 export async function listStates(session: Session, name: string): Promise<number> {
@@ -111,13 +111,13 @@ export async function listStates(session: Session, name: string): Promise<number
   })
   const latest = latestState(states, Date.now()) ?? states[0]
   if (latest === undefined) {
-    out.note(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)
+    out.info(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)
     return EXIT.notFound
   }
   const details = await detailsOf(home, name, states, ref)
   printDetails(session, name, details)
-  if (settingsText(details.settings) !== '') out.note(`Settings: ${settingsText(details.settings)}`)
-  out.note(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${latest.name}/FILE`)}`)
+  if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
+  out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${latest.name}/FILE`)}`)
   return EXIT.ok
 }
 
@@ -171,5 +171,5 @@ export async function removeBackup({ out, signal, ...session }: Session, name: s
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
-  out.note(GC_DELAY_NOTE)
+  out.info(GC_DELAY_NOTICE)
 }

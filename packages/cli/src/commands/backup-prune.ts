@@ -42,7 +42,7 @@ export async function prune(session: Session, pruning: Pruning): Promise<void> {
   }
   const client = await session.client()
   const { expired, held } = applyRetention(states, { ...retention, allowShrink })
-  if (held.length > 0) out.note(`Keeping ${plural(held.length, 'extra state')} until then.`)
+  if (held.length > 0) out.info(`Keeping ${plural(held.length, 'extra state')} until then.`)
   for (const { root, name: title } of expired) {
     await client.pins.rm(root, { name: title })
     out.result({ pruned: title, root, retention }, () => prunedText(title, settingsText({ retention })))
@@ -93,7 +93,7 @@ export async function redate(session: Session, name: string, command: Command): 
     })
   }
   const misdated = states.filter(({ atMs }) => isMisdated(atMs, nowMs))
-  if (misdated.length === 0) return out.note(`Every state of ${safe(name)} has a plausible date.`)
+  if (misdated.length === 0) return out.info(`Every state of ${safe(name)} has a plausible date.`)
   const cost = `${plural(misdated.length, 'state')} will be redated, assuming it is ${minuteText(nowMs)} UTC.`
   if (command.opts().yes !== true) await confirm(session, cost)
   const titles = new Set(states.map((state) => state.name))

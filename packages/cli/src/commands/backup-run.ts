@@ -4,7 +4,7 @@
  */
 import { walkPath } from '@cairn/blocks/fs'
 import type { Ref } from '@cairn/client'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { readRecord, writeRecord } from '../local/backup-schedule.ts'
 import {
@@ -28,7 +28,7 @@ import { type Pruning, prune } from './backup-prune.ts'
 import { type PutFlags, putPath } from './put.ts'
 
 /** States kept when no retention option was ever given: a month of daily backups. */
-export const KEEP_DEFAULT = 30
+export const RETAINED_DEFAULT = 30
 
 export interface BackupFlags extends SettingFlags {
   name: string
@@ -88,7 +88,7 @@ async function planRun(session: Session, path: string, flags: BackupFlags): Prom
   const changes = { ...scheduled, ...settingsOf(flags) }
   const settings = { ...remembered, ...changes }
   const { retention: _, scheduleMs: __, ...selection } = settings
-  const put = { preserve: true, ...selection, ...given({ encrypt, replicas }), ack: 'all' } as const
+  const put = { preserve: true, ...selection, ...omitUndefined({ encrypt, replicas }), ack: 'all' } as const
   return { path, flags, ref, settings, changes, put }
 }
 
@@ -123,7 +123,7 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   let added: BackupState | undefined
   if (latest?.root.equals(root) === true) {
     if (out.json) out.result({ latest: latest.name, skipped }, () => '')
-    out.note(`nothing has changed since ${safe(latest.name)}`)
+    out.info(`nothing has changed since ${safe(latest.name)}`)
   } else {
     const atMs = nextStateMs(states, Date.now())
     const title = titleAt(name, atMs)
@@ -163,11 +163,11 @@ function putWithRecord(session: Session, plan: Plan): ReturnType<typeof putPath>
 async function defaultRetention(session: Session, plan: Plan): Promise<BackupSettings['retention']> {
   if (plan.settings.retention !== undefined) return undefined
   const states = await statesOf(await session.client(), plan.flags.name, session.signal)
-  return states.length <= KEEP_DEFAULT ? { last: KEEP_DEFAULT } : undefined
+  return states.length <= RETAINED_DEFAULT ? { last: RETAINED_DEFAULT } : undefined
 }
 
 function reportSettings({ out }: Session, plan: Plan, stored: BackupSettings): void {
-  if (settingsText(stored) !== '') out.note(`Later backups also use: ${settingsText(stored)}`)
+  if (settingsText(stored) !== '') out.info(`Later backups also use: ${settingsText(stored)}`)
   if ((plan.settings.exclude?.length ?? 0) > 0 && stored.exclude === undefined) {
     out.warn('the --exclude patterns are too long to be remembered; move them to a .cairnignore file')
   }
@@ -182,10 +182,10 @@ async function saveWithoutName(session: Session, plan: Plan): Promise<number> {
   const latest = latestState(states, Date.now()) ?? states[0]
   // The name may be unreadable without a quorum, so an encrypted latest state decides too.
   const wasEncrypted = latest !== undefined && (await client.isEncrypted(latest.root, { signal }))
-  const asked = plan.flags.encrypt ?? (wasEncrypted || undefined)
+  const requestedEncryption = plan.flags.encrypt ?? (wasEncrypted || undefined)
   const { encrypt } = await encryptionFor(session, {
-    name: asked === undefined ? name : undefined,
-    encrypt: asked
+    name: requestedEncryption === undefined ? name : undefined,
+    encrypt: requestedEncryption
   })
   const title = titleAt(name, nextStateMs(states, Date.now()))
   const { exit, result, selection } = await putPath(session, plan.path, { ...plan.put, encrypt, title })

@@ -22,7 +22,7 @@ import { type BackupFlags, flagsOf } from './backup-run.ts'
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
 const PREVIEW_ENTRIES_MAX = 10_000
 
-export async function schedule(session: Session, given: string, command: Command): Promise<void> {
+export async function schedule(session: Session, input: string, command: Command): Promise<void> {
   const { home, out } = session
   const { every: everyMs = 0, ...flags } = flagsOf(command)
   if (!(await hasNode(home))) {
@@ -30,7 +30,7 @@ export async function schedule(session: Session, given: string, command: Command
       hint: "start one with cairn start, or give a node's data directory with --home"
     })
   }
-  const path = resolve(given)
+  const path = resolve(input)
   await stat(path)
   // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
@@ -50,12 +50,12 @@ export async function schedule(session: Session, given: string, command: Command
     { name, path, everyMs, hidden },
     () => `scheduled ${safe(name)}: ${safe(path)} every ${duration(everyMs)}`
   )
-  if (settingsText(settings) !== '') out.note(`It uses: ${settingsText(settings)}`)
+  if (settingsText(settings) !== '') out.info(`It uses: ${settingsText(settings)}`)
   if (settings.hidden !== true) {
     const examples = hidden.length === 0 ? '' : `, such as ${hidden.map(safe).join(', ')}`
-    out[hidden.length === 0 ? 'note' : 'warn'](`hidden files are left out${examples}; --hidden includes them`)
+    out[hidden.length === 0 ? 'info' : 'warn'](`hidden files are left out${examples}; --hidden includes them`)
   }
-  out.note(
+  out.info(
     `The first backup begins ${isRunning ? 'now' : 'when the node starts'}; see cairn backup ls.\n` +
       'Backups run only while the node does. To start it at boot: cairn service install'
   )

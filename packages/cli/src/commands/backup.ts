@@ -11,12 +11,12 @@ import { collect, parseCount, parseDuration, parseName } from '../session/parse.
 import { act, type Program, type Session } from '../session/session.ts'
 import { listBackups, listStates, listVersions, removeBackup } from './backup-list.ts'
 import { redate } from './backup-prune.ts'
-import { backUp, flagsOf, KEEP_DEFAULT } from './backup-run.ts'
+import { backUp, flagsOf, RETAINED_DEFAULT } from './backup-run.ts'
 import { publish, schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
 
 /** The most states per retention rule. Each is one row in `cairn ls` and a claim on every block. */
-const KEEP_MAX = 1_000
+const RETAINED_MAX = 1_000
 const EVERY_MIN_MS = 1_000
 /** The interval between checks for a due backup, ms. A machine that slept catches up within this time. */
 const POLL_MS = 60_000
@@ -97,12 +97,12 @@ export function addBackup(root: Command, program: Program): void {
 }
 
 function backupFlags(command: Command): Command {
-  const count = (text: string) => parseCount(text, 'a number of states', { least: 1, most: KEEP_MAX })
+  const count = (text: string) => parseCount(text, 'a number of states', { least: 1, most: RETAINED_MAX })
   return command
     .requiredOption('--name <NAME>', 'name of the backup (required)', parseName)
     .option(
       '--keep <N>',
-      `keep the last N states (default: ${KEEP_DEFAULT}, if the backup has no rule)`,
+      `keep the last N states (default: ${RETAINED_DEFAULT}, if the backup has no rule)`,
       count
     )
     .option('--keep-last <N>', 'same as --keep', count)
@@ -144,7 +144,7 @@ async function run(session: Session, path: string, command: Command): Promise<nu
     failures = SAVED.includes(await backUp(session.renewed(), path, flags)) ? 0 : failures + 1
     const since = failures === 0 ? started : now()
     const nextMs = delayAfter(failures, every)
-    out.note(`${failures === 0 ? 'next backup' : 'retrying'} in ${duration(leftOf(nextMs, since, now()))}`)
+    out.info(`${failures === 0 ? 'next backup' : 'retrying'} in ${duration(leftOf(nextMs, since, now()))}`)
     for (let leftMs = 1; leftMs > 0; ) {
       leftMs = leftOf(nextMs, since, now())
       await wait(Math.min(leftMs, POLL_MS), undefined, { signal })

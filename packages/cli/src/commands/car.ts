@@ -29,7 +29,7 @@ export function addCar(root: Command, program: Program): void {
 async function exportCar(session: Session, what: string, command: Command): Promise<void> {
   const { out, signal } = session
   const { output = '-' } = command.opts<{ output?: string }>()
-  if (output === '-' && out.room !== undefined) {
+  if (output === '-' && out.columns !== undefined) {
     throw new CairnError('BAD_REQUEST', 'refusing to write a CAR file to a terminal', {
       hint: 'write it to a file: -o FILE'
     })

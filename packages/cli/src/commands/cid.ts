@@ -39,5 +39,5 @@ async function cid({ out, signal }: Session, path: string, command: Command): Pr
   }
   const root = next.value
   out.result({ cid: root.cid, size: root.size, blocks: count }, () => root.cid.toString())
-  out.note(out.prose('dim', `${size(root.size)} in ${plural(count, 'block')}`))
+  out.info(out.prose('dim', `${size(root.size)} in ${plural(count, 'block')}`))
 }

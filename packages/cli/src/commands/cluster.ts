@@ -1,5 +1,5 @@
 /** `cairn cluster`: a local test cluster of real nodes. */
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import {
   addNode,
@@ -84,7 +84,7 @@ async function start(session: Session, count: string, command: Command): Promise
   const { detach, port, s3, s3Port } = command.opts<StartOptions>()
   const serving = sharedServing(servingFlagsOf(command))
   servingPlan(serving) // refuses half a certificate before any node starts
-  const options = { ...clusterOptions(session, command), serving, ...given({ port, s3, s3Port }) }
+  const options = { ...clusterOptions(session, command), serving, ...omitUndefined({ port, s3, s3Port }) }
   const back = await during(out.live, 'starting nodes', () => returnNodes(options))
   if (back !== undefined) {
     const value = { event: 'ready', home, nodes: back.map(withoutToken) }
@@ -96,7 +96,7 @@ async function start(session: Session, count: string, command: Command): Promise
   let troubles = 0
   const nodes = await startCluster(n, {
     ...options,
-    ...given({ whilePid: detach === true ? undefined : process.pid }),
+    ...omitUndefined({ whilePid: detach === true ? undefined : process.pid }),
     onReady: () => {
       ready++
       out.live.show(() => `starting ${ready}/${n} nodes`)
@@ -111,9 +111,9 @@ async function start(session: Session, count: string, command: Command): Promise
   const exit = troubles === 0 ? EXIT.ok : EXIT.failure
   if (detach === true) return exit
   await untilStopped(home, signal)
-  out.note('stopping the cluster')
+  out.info('stopping the cluster')
   await stopCluster(home)
-  out.note('stopped. Restart with cairn cluster start, or delete the data with cairn cluster stop --wipe')
+  out.info('stopped. Restart with cairn cluster start, or delete the data with cairn cluster stop --wipe')
   return exit
 }
 
@@ -123,7 +123,7 @@ function clusterOptions(session: Session, command: Command): ClusterOptions {
   return {
     home: session.home,
     signal: session.signal,
-    ...given({ replicas, repairDelayMs })
+    ...omitUndefined({ replicas, repairDelayMs })
   }
 }
 
@@ -148,10 +148,10 @@ async function reportStart(
   out.result(value, () => tableOf(nodes))
   const ready = `${plural(nodes.length, 'node')}, replication ${network.replicas}, data in ${home}/cluster`
   const stop = detached ? 'cairn cluster stop' : 'Ctrl-C, or cairn cluster stop'
-  out.note(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
-  out.note(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
-  for (const { k, tls } of nodes) if (tls) out.note(`  n${k} SHA-256 ${tls.fingerprint}`)
-  if (nodes[0]?.s3 !== undefined) out.note('  S3 credentials: cairn s3 keys')
+  out.info(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
+  out.info(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
+  for (const { k, tls } of nodes) if (tls) out.info(`  n${k} SHA-256 ${tls.fingerprint}`)
+  if (nodes[0]?.s3 !== undefined) out.info('  S3 credentials: cairn s3 keys')
 }
 
 function withoutToken({ token: _token, ...node }: ClusterNode): Omit<ClusterNode, 'token'> {
@@ -176,14 +176,14 @@ async function stop({ out, home }: Session, command: Command): Promise<void> {
   out.result({ stopped: nodes, killed, wiped }, () =>
     nodes === 0 ? 'no cluster was running' : `stopped ${plural(nodes, 'node')}`
   )
-  if (wiped) out.note(nodes === 0 ? 'deleted the data of an earlier cluster' : 'deleted their data')
+  if (wiped) out.info(nodes === 0 ? 'deleted the data of an earlier cluster' : 'deleted their data')
 }
 
 async function kill({ out, home }: Session, text: string): Promise<void> {
   const k = parseCount(text.replace(/^n/, ''), 'a node of the cluster', { least: 1, most: 10_000 })
   const { name, pid } = await killNode(home, k)
   out.result({ killed: k, name, pid }, () => `killed n${k} ${safe(name)} (process ${pid})`)
-  out.note('Watch it heal: cairn status      Bring it back: cairn cluster start')
+  out.info('Watch it heal: cairn status      Bring it back: cairn cluster start')
 }
 
 async function add(session: Session, command: Command): Promise<void> {

@@ -1,12 +1,12 @@
 /** `cairn config init|show`: write a sample `cairn.toml`; show each effective setting and its source. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { parse } from 'smol-toml'
 import { safe, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
-import type { FilesAddress, LendingLimits } from '../session/parse.ts'
+import type { EgressLimits, FilesAddress } from '../session/parse.ts'
 import { readServing } from '../session/serving.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { keyOf, SETTINGS_FILE, type Settings } from '../session/settings.ts'
@@ -46,14 +46,14 @@ async function show({ home, out }: Session): Promise<void> {
   const rows = Object.entries(SETTINGS).map(([field, { without }]) => {
     const key = keyOf(field)
     const variable = BY_VARIABLE.test(key) ? variableOf(key) : undefined
-    const places: [Source, unknown][] = [
+    const sources: [Source, unknown][] = [
       ['environment', variable === undefined ? undefined : process.env[variable]],
       ['cairn.toml', written[key]],
       ['an earlier start', kept[field as keyof Settings]]
     ]
     // An existing network keeps its replication factor, whatever the settings say.
-    if (field === 'replicas') places.reverse()
-    const [from, value] = places.find(([, one]) => one !== undefined) ?? (['default', without] as const)
+    if (field === 'replicas') sources.reverse()
+    const [from, value] = sources.find(([, one]) => one !== undefined) ?? (['default', without] as const)
     return { key, value, from, variable: from === 'environment' ? variable : undefined }
   })
   await out.list(rows, ['KEY', 'VALUE', 'FROM'], ({ key, value, from, variable }) => {
@@ -65,7 +65,7 @@ function textOf(key: string, value: unknown): string {
   if (key === 'capacity' && typeof value === 'number') return size(value)
   if (key === 'files' && typeof value === 'object') return filesText(value as FilesAddress)
   if (Array.isArray(value)) return value.join(', ')
-  return typeof value === 'object' ? lendingText(value as LendingLimits) : String(value)
+  return typeof value === 'object' ? egressText(value as EgressLimits) : String(value)
 }
 
 function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
@@ -73,7 +73,7 @@ function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
 }
 
 /** Formats limits in the syntax of `--lend`. */
-function lendingText({ hourBytes, dayBytes }: LendingLimits): string {
+function egressText({ hourBytes, dayBytes }: EgressLimits): string {
   const texts = [hourBytes && `${size(hourBytes)}/hour`, dayBytes && `${size(dayBytes)}/day`]
   return texts.filter(Boolean).join(', ')
 }
@@ -97,8 +97,8 @@ async function keptIn(home: string): Promise<{ [Key in keyof Settings]?: unknown
     .map(({ path, capacity }) => `${path}:${size(capacity)}`)
   return {
     ...((await readServing(home)) as Settings),
-    ...given({ disk, indexDir: indexes?.path }),
-    ...given({ listen, advertise, seed: seeds, capacity, lend, zone, name, replicas })
+    ...omitUndefined({ disk, indexDir: indexes?.path }),
+    ...omitUndefined({ listen, advertise, seed: seeds, capacity, lend, zone, name, replicas })
   }
 }
 

@@ -29,13 +29,13 @@ export async function detach({ home, out, signal }: Session, stdin?: string): Pr
   } = await during(out.live, 'starting the node', start)
   for (const warning of warnings) out.warn(warning)
   out.result({ pid, url, s3, tls, log, notes }, () => `running as process ${pid}, at ${url}`)
-  for (const note of notes) out.note(`Note: ${safe(note)}`)
-  if (s3 !== undefined) out.note(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
-  if (tls !== undefined) out.note(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
-  out.note(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)
+  for (const notice of notes) out.info(`Note: ${safe(notice)}`)
+  if (s3 !== undefined) out.info(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
+  if (tls !== undefined) out.info(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
+  out.info(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)
   if (files !== undefined) {
-    out.note(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
+    out.info(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
   }
-  for (const line of offer ?? []) out.note(line)
+  for (const line of offer ?? []) out.info(line)
   return EXIT.ok
 }

@@ -69,7 +69,7 @@ async function add(session: Session, text: string): Promise<void> {
   const disk = await (await session.firstClient()).disks.add(fullPath(path), { capacity, signal })
   out.result(disk, () => `${safe(disk.path)} is a disk of this node, with ${size(disk.capacity)}`)
   if (disk.problem !== undefined) out.warn(safe(disk.problem))
-  out.note('Its share of the blocks moves to it in the background. Watch: cairn disk ls')
+  out.info('Its share of the blocks moves to it in the background. Watch: cairn disk ls')
 }
 
 async function drain(session: Session, text: string, command: Command): Promise<void> {

@@ -43,7 +43,7 @@ async function expel(session: Session, node: string, command: Command): Promise<
     ].join('\n')
   )
   warnOfUnconfirmed(session, done, 'the expelled node and old invites')
-  out.note('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')
+  out.info('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')
 }
 
 /** Replaces the secret. If the node refuses for lack of a majority, the operator decides. */

@@ -108,7 +108,7 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   const fetched = bytes - kept
   const before = kept === 0 ? [] : [`${size(kept)} already present and correct`]
   const speed = `${size(fetched)} verified in ${duration(tookMs)}, ${rate((1_000 * fetched) / tookMs)}`
-  out.note(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
+  out.info(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
 }
 
 /** Lists what cannot be read as it is found, so that the rest is restored before the command fails. */

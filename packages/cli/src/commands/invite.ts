@@ -1,5 +1,5 @@
 /** `cairn invite`: print the string with which another machine joins, or revoke all earlier ones. */
-import { given, LIFETIME_MAX_MS } from '@cairn/core'
+import { LIFETIME_MAX_MS, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { parseDuration } from '../session/parse.ts'
@@ -36,7 +36,7 @@ async function invite(session: Session, command: Command): Promise<void> {
   const { out, signal } = session
   const { expires, once } = command.opts<{ expires?: number; once?: boolean }>()
   const client = await session.client()
-  const invite = await client.invite({ ...given({ lifetimeMs: expires, once }), signal })
+  const invite = await client.invite({ ...omitUndefined({ lifetimeMs: expires, once }), signal })
   out.result({ invite }, () => invite)
   if (isLoopbackOnly((await client.node()).addresses)) {
     out.warn(
@@ -45,7 +45,7 @@ async function invite(session: Session, command: Command): Promise<void> {
     )
     return
   }
-  out.note(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
+  out.info(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
 }
 
 async function revoke(session: Session, command: Command): Promise<void> {

@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { isDetached } from '../local/background.ts'
-import { findJoining, placesOf } from '../local/find-network.ts'
+import { findJoining, searchLocationsOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
@@ -27,19 +27,19 @@ export function addJoin(root: Command, program: Program): void {
         'With no argument, search the local network (mDNS).'
     )
   nodeFlags(command).action(
-    act(program, async (session, given: string | undefined, command: Command) => {
-      if (shouldDetach(command)) return detach(session, given === '-' ? await readInvite(session) : undefined)
-      if (process.env.npm_command === 'exec' && !isDetached() && given?.includes('/p2p/') === true) {
+    act(program, async (session, input: string | undefined, command: Command) => {
+      if (shouldDetach(command)) return detach(session, input === '-' ? await readInvite(session) : undefined)
+      if (process.env.npm_command === 'exec' && !isDetached() && input?.includes('/p2p/') === true) {
         session.out.warn('npx shows the invite in the process list while it runs; use join - or add -d')
       }
       const plan = await nodePlan(session, command)
-      if (given === undefined) {
-        session.out.note('searching the local network for a node')
+      if (input === undefined) {
+        session.out.info('searching the local network for a node')
         return runNode({ ...plan, mdns: true }, session)
       }
-      const text = given === '-' ? parseJoin(await readInvite(session)) : given
+      const text = input === '-' ? parseJoin(await readInvite(session)) : input
       need(text === '' ? undefined : text, 'no invite on stdin', 'cairn invite | ssh HOST cairn join -')
-      return runNode({ ...plan, ...(await findJoining(text, placesOf(session))) }, session)
+      return runNode({ ...plan, ...(await findJoining(text, searchLocationsOf(session))) }, session)
     })
   )
 }
@@ -49,7 +49,7 @@ async function readInvite({ out, signal }: Session): Promise<string> {
   const { stdin, stderr } = out.streams
   if (stdin.isTTY !== true) return decodeText(await buffer(stdin), { what: 'stdin' })
   const { parseInvite } = await import('@cairn/node')
-  const isWhole = (text: string): boolean => {
+  const isComplete = (text: string): boolean => {
     try {
       return parseInvite(parseJoin(text)).network !== undefined
     } catch {
@@ -61,7 +61,7 @@ async function readInvite({ out, signal }: Session): Promise<string> {
   let text = ''
   for await (const line of lines) {
     text += `${line}\n`
-    if (line.trim() === '' || isWhole(text)) break
+    if (line.trim() === '' || isComplete(text)) break
   }
   signal.throwIfAborted()
   return text

@@ -65,7 +65,7 @@ export async function renewAfterRecovery(session: Session): Promise<number> {
   if (renewal === 'failed') return EXIT.failure
   if (renewal === undefined) return EXIT.ok
   const none = 'No names or pins of another node with this key were found.'
-  session.out.note(renewedText(renewal, 'renewed') || none)
+  session.out.info(renewedText(renewal, 'renewed') || none)
   warnOfOrphans(session, renewal)
   return await warnOfFailures(session, renewal)
 }
@@ -79,7 +79,7 @@ export async function renewKey(session: Session, id: string): Promise<void> {
   )
   if (typeof renewal !== 'object') return
   const text = renewedText({ owners: renewal.owners.filter((owner) => owner.id === id) }, 'renewed')
-  if (text !== '') session.out.note(text)
+  if (text !== '') session.out.info(text)
   await warnOfFailures(session, { failed: renewal.failed.filter(({ owner }) => owner === id) })
 }
 
@@ -91,13 +91,13 @@ export async function depositKey(session: Session): Promise<void> {
 /** Undefined unless a node of a public network is running. A failure is only a warning. */
 async function renewIfPublic(
   session: Session,
-  asked: LeaseRenewalRequest,
+  request: LeaseRenewalRequest,
   consequence: string
 ): Promise<LeaseRenewal | 'failed' | undefined> {
   const { out, signal } = session
   const client = await publicClient(session)
   try {
-    return await client?.renewLeases({ ...asked, signal })
+    return await client?.renewLeases({ ...request, signal })
   } catch (error) {
     if (!CairnError.is(error)) throw error
     out.warn(`${consequence}: ${error.message}\n  Try again with: cairn key renew`)

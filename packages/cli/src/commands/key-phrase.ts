@@ -45,7 +45,7 @@ async function showPhrase(session: Session): Promise<void> {
     words.slice(i * WORDS_IN_LINE, (i + 1) * WORDS_IN_LINE).join(' ')
   )
   out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => lines.join('\n'))
-  out.note('Write these words down in order. Anyone who has them can read your encrypted data.')
+  out.info('Write these words down in order. Anyone who has them can read your encrypted data.')
   await depositKey(session)
   const others = await keysBeside(home, secret)
   if (others.length > 0) {
@@ -70,16 +70,16 @@ async function recover(session: Session, from: string): Promise<number> {
   const { secretOf } = await import('@cairn/client')
   await writeSecret(home, secretOf(from === '-' ? await typed(out) : await readText(from)))
   out.result({ recovered: true }, () => 'Key restored.')
-  out.note('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
+  out.info('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
   return await renewAfterRecovery(session)
 }
 
 /** Reads a phrase. At a terminal it stops after 24 words, so the user need not send end-of-file. */
-async function typed({ streams, note }: Session['out']): Promise<string> {
+async function typed({ streams, info }: Session['out']): Promise<string> {
   const { stdin } = streams
   if ((stdin as Partial<NodeJS.ReadStream>).isTTY !== true)
     return decodeText(await buffer(stdin), { what: 'stdin' })
-  note(`Type the ${WORDS} words, on one line or several.`)
+  info(`Type the ${WORDS} words, on one line or several.`)
   const lines = createInterface({ input: stdin })
   let phrase = ''
   for await (const line of lines) {

@@ -41,7 +41,7 @@ async function newKey(session: Session, name: string): Promise<void> {
   await writeSeed(home, name, seed)
   const id = await idOf(seed)
   out.result({ name, id }, () => id)
-  out.note(`Use it with --key ${name}. The recovery phrase restores it: cairn key phrase`)
+  out.info(`Use it with --key ${name}. The recovery phrase restores it: cairn key phrase`)
   await renewKey(session, id)
 }
 
@@ -51,7 +51,7 @@ async function listKeys({ home, out }: Session): Promise<void> {
     names.map(async (name) => ({ name, id: await idOf(await readSeed(home, name)) }))
   )
   await out.list(keys, ['NAME', 'ID'], ({ name, id }) => [name, id])
-  if (keys.length === 0) out.note('No keys; the node signs with its own. Create one: cairn key new NAME')
+  if (keys.length === 0) out.info('No keys; the node signs with its own. Create one: cairn key new NAME')
 }
 
 async function exportOne({ home, out }: Session, name: string): Promise<void> {

@@ -11,14 +11,14 @@ export function addLent(root: Command, program: Program): void {
       "Show this node's disk usage and its uploads to other nodes in this hour and the last 24 hours. " +
         'Set limits with: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
     )
-    .action(act(program, lent))
+    .action(act(program, showEgress))
 }
 
-async function lent({ out, signal, ...session }: Session): Promise<void> {
-  const told = await (await session.firstClient()).lending({ signal })
-  const { diskBytes, capacity, sentInHour, sentInDay, hourBytes, dayBytes } = told
+async function showEgress({ out, signal, ...session }: Session): Promise<void> {
+  const usage = await (await session.firstClient()).lending({ signal })
+  const { diskBytes, capacity, sentInHour, sentInDay, hourBytes, dayBytes } = usage
   const of = (most: number | undefined) => (most === undefined ? '' : ` of ${size(most)}`)
-  out.result(told, () =>
+  out.result(usage, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,
       `upload ${size(sentInHour)}${of(hourBytes)} this hour, ${size(sentInDay)}${of(dayBytes)} in 24 hours`

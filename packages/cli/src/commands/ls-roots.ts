@@ -22,7 +22,7 @@ const SIZE_MS = 3_000
 export async function listKept({ out, signal, ...session }: Session): Promise<void> {
   const client = await session.client()
   const kept: Kept[] = []
-  const tell = (one: Kept, all: object): void => {
+  const report = (one: Kept, all: object): void => {
     // JSON lines are streamed; a table needs all rows to compute its widths.
     if (out.json) out.result({ ...all, ...one }, () => '')
     else kept.push(one)
@@ -31,33 +31,33 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   const refs = (await client.refs.list({ all: true, signal })).filter(
     ({ root, name }) => root !== undefined && !isTrashName(name)
   )
-  const isMeant = meaning(refs, owners)
+  const isResolved = meaning(refs, owners)
   const shared = (await client.node()).network.owner
   const sizes = await bucketSizes(
     client,
-    refs.filter((ref) => (shared ? ref.owner === shared : owners.includes(ref.owner) && isMeant(ref))),
+    refs.filter((ref) => (shared ? ref.owner === shared : owners.includes(ref.owner) && isResolved(ref))),
     signal
   )
   for (const ref of refs) {
     const { root, replicas, lifetimeMs, owner, sequence } = ref
     if (root === undefined) continue
-    const facts = putFacts(ref)
-    const name = isMeant(ref) ? ref.name : `${owner}/${ref.name}`
-    const about = {
+    const putInfo = putFacts(ref)
+    const name = isResolved(ref) ? ref.name : `${owner}/${ref.name}`
+    const details = {
       root,
-      bytes: facts?.bytes ?? sizes.get(ref),
+      bytes: putInfo?.bytes ?? sizes.get(ref),
       replicas,
       lifetimeMs,
-      createdMs: facts?.putMs ?? (lastEdit(ref).timeMs || undefined)
+      createdMs: putInfo?.putMs ?? (lastEdit(ref).timeMs || undefined)
     }
-    tell({ kind: 'name', name, ...about }, { owner, sequence })
+    report({ kind: 'name', name, ...details }, { owner, sequence })
   }
-  for await (const pin of client.pins.list({ signal })) tell({ kind: 'pin', ...pin, name: pin.name }, pin)
+  for await (const pin of client.pins.list({ signal })) report({ kind: 'pin', ...pin, name: pin.name }, pin)
   if (out.json) return
-  out.result({}, () => keptText(kept, out.room))
-  if (kept.length === 0) out.note('Nothing is stored yet. Add data: cairn put PATH')
+  out.result({}, () => keptText(kept, out.columns))
+  if (kept.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
   else if ((await client.status()).verdict !== 'healthy') {
-    out.note('COPIES is the target; some copies are missing now. See cairn status.')
+    out.info('COPIES is the target; some copies are missing now. See cairn status.')
   }
 }
 
@@ -104,7 +104,7 @@ function meaning(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) =>
 const isSame = ({ root }: Kept, _: number, [first]: readonly Kept[]): boolean =>
   `${root}` === `${first?.root}`
 
-export function keptText(kept: readonly Kept[], room: number | undefined): string {
+export function keptText(kept: readonly Kept[], capacity: number | undefined): string {
   const sorted = kept
     .filter(({ name }) => name !== KEYS_BUCKET)
     .sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''))
@@ -120,5 +120,8 @@ export function keptText(kept: readonly Kept[], room: number | undefined): strin
   ])
   const columns = ['NAME', '>SIZE', '>COPIES', '>SINCE', '>KEPT FOR', 'CID']
   // If a name is missing or ambiguous, the CID stays however narrow the terminal is.
-  return fitted(columns, rows, { room, spare: isNamed ? ['CID', '>COPIES'] : ['>COPIES', '>SINCE'] })
+  return fitted(columns, rows, {
+    room: capacity,
+    spare: isNamed ? ['CID', '>COPIES'] : ['>COPIES', '>SINCE']
+  })
 }

@@ -19,7 +19,7 @@ export function addLs(root: Command, program: Program): void {
 /** Entries whose blocks are fetched concurrently. An estimate: one client batch. */
 const STATS_AT_ONCE = 16
 
-const LEFT_OUT_TOLD_MAX = 10
+const LEFT_OUT_SHOWN_MAX = 10
 
 interface Line {
   name: string
@@ -36,14 +36,14 @@ async function ls(session: Session, text: string | undefined): Promise<void> {
   const getBlock = blocksOf(client, signal)
   const { cid, root, name } = await find(what, client, signal)
   const leftOut: string[] = []
-  const about = {
+  const details = {
     name: name === `${root}` ? '' : name, // the CID has a column of its own
     onLeftOut: (name: string, why: string) => void leftOut.push(`${safe(name)} (${why})`)
   }
-  await out.list(linesOf(cid, getBlock, about), ['NAME', '>SIZE', 'CID'], cells, ['CID'])
+  await out.list(linesOf(cid, getBlock, details), ['NAME', '>SIZE', 'CID'], cells, ['CID'])
   if (leftOut.length > 0) {
-    const more = leftOut.length > LEFT_OUT_TOLD_MAX ? ', …' : ''
-    out.warn(`not listed: ${leftOut.slice(0, LEFT_OUT_TOLD_MAX).join(', ')}${more}`)
+    const more = leftOut.length > LEFT_OUT_SHOWN_MAX ? ', …' : ''
+    out.warn(`not listed: ${leftOut.slice(0, LEFT_OUT_SHOWN_MAX).join(', ')}${more}`)
   }
 }
 
@@ -57,9 +57,9 @@ async function* linesOf(
   getBlock: GetBlock,
   { name, onLeftOut }: { name: string; onLeftOut: (name: string, why: string) => void }
 ): AsyncGenerator<Line> {
-  const about = await stat(cid, getBlock)
-  if (about.type !== 'directory') {
-    yield { name, type: about.type, size: about.size, cid: cidText(cid) }
+  const details = await stat(cid, getBlock)
+  if (details.type !== 'directory') {
+    yield { name, type: details.type, size: details.size, cid: cidText(cid) }
     return
   }
   let entries: Entry[] = []
@@ -76,9 +76,9 @@ async function* linesOf(
 async function lineOf(entry: Entry, getBlock: GetBlock): Promise<Line> {
   const { name, cid, dagSize, type } = entry
   if (type !== undefined) return { name, type, size: dagSize, cid: cidText(cid) }
-  const about = await stat(cid, getBlock).catch((error: unknown) => {
+  const details = await stat(cid, getBlock).catch((error: unknown) => {
     if (CairnError.is(error, 'BAD_DAG')) return { type: 'other', size: undefined }
     throw error
   })
-  return { name, type: about.type, size: about.size, cid: cidText(cid) }
+  return { name, type: details.type, size: details.size, cid: cidText(cid) }
 }

@@ -1,7 +1,7 @@
 /** `cairn mirror`: read replicas of names on one node. */
 import { resolve } from 'node:path'
 import type { Mirror, Promoted } from '@cairn/client'
-import { BUCKET_CREATED, CairnError, given } from '@cairn/core'
+import { BUCKET_CREATED, CairnError, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/mirror-split.ts'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
@@ -62,25 +62,25 @@ interface PromoteFlags {
   capacity?: number
 }
 
-async function promote(whole: Session, ref: string, command: Command): Promise<void> {
-  const { out, signal, ...session } = whole
+async function promote(fullSession: Session, ref: string, command: Command): Promise<void> {
+  const { out, signal, ...session } = fullSession
   const { name, network, to, capacity } = command.opts<PromoteFlags>()
   if ((network === undefined) !== (to === undefined)) {
     throw new CairnError('BAD_REQUEST', '--network new and --to HOME must be used together', {
       hint: 'a new network needs an empty data directory: --network new --to HOME'
     })
   }
-  if (to !== undefined) return promoteToNewNetwork(whole, { ref, name, home: resolve(to), capacity })
+  if (to !== undefined) return promoteToNewNetwork(fullSession, { ref, name, home: resolve(to), capacity })
   const { mirrors } = await session.client()
   const made = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
   out.result({ ref: made.ref, from: made.from }, () => refLine(made.ref))
   const { owner, name: old, sequence, behind } = made.from
-  out.note(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
-  for (const line of lagText(behind)) out.note(line)
-  out.note(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
+  out.info(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
+  for (const line of lagText(behind)) out.info(line)
+  out.info(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
   if (BUCKET_CREATED in made.ref.metadata) {
-    out.note("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
-    out.note(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${made.ref.root}`)
+    out.info("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
+    out.info(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${made.ref.root}`)
   }
 }
 
@@ -96,32 +96,32 @@ async function promoteToNewNetwork(
   const from = await session.client()
   const mirror = await from.mirrors.get(ref, { signal })
   const onProgress = (bytes: number): void => out.live.show(() => `copying: ${size(bytes)}`)
-  const about = { home, name: name ?? mirror.name, ...given({ capacity }) }
-  const made = await splitOff({ from, mirror, ...about, signal, onProgress })
+  const options = { home, name: name ?? mirror.name, ...omitUndefined({ capacity }) }
+  const made = await splitOff({ from, mirror, ...options, signal, onProgress })
   const { lag, owner, name: old, whole } = mirror
   const cairn = `cairn --home ${home}`
   const lineage = { owner, name: old, sequence: whole?.sequence, behind: lag }
   out.result({ network: made.network, home, ref: made.ref, from: lineage }, () => refLine(made.ref))
-  out.note(
+  out.info(
     `network ${made.network.slice(0, 8)}…: ${plural(made.blocks, 'block')} (${size(made.bytes)}) in ${home}`
   )
-  out.note(`from ${safe(old)} of ${owner}, at ${whole?.sequence}`)
-  for (const line of lagText({ ...lag, updates: lag.updates ?? 0, beyond: [], begun: 0 })) out.note(line)
-  out.note(`start it: ${cairn} start --listen ADDRESS`)
-  out.note(`others join it with: cairn --home THEIRS join "$(${cairn} invite)"`)
+  out.info(`from ${safe(old)} of ${owner}, at ${whole?.sequence}`)
+  for (const line of lagText({ ...lag, updates: lag.updates ?? 0, beyond: [], begun: 0 })) out.info(line)
+  out.info(`start it: ${cairn} start --listen ADDRESS`)
+  out.info(`others join it with: cairn --home THEIRS join "$(${cairn} invite)"`)
 }
 
 /** Describes the primary's known updates that the mirror lacks, and how recent that knowledge is. */
 function lagText({ updates, ms, heardMs, beyond: roots, begun }: Promoted['behind']): string[] {
-  const heard =
+  const lastReply =
     heardMs === undefined
       ? 'no contact with its voters since this node started: there may be more updates'
       : `last contact with its voters was ${duration(heardMs)} ago: later updates are unknown`
-  if (updates === 0 && begun === 0) return ['no known update is missing', heard]
+  if (updates === 0 && begun === 0) return ['no known update is missing', lastReply]
   const lines = [`missing: ${plural(updates, 'update')}, the first seen ${duration(ms)} ago`]
   for (const { sequence, root } of roots) lines.push(`  ${sequence}  ${root?.toString() ?? '(removed)'}`)
   if (begun > 0) lines.push(`  and ${plural(begun, 'proposal')} not known to have reached a quorum`)
-  return [...lines, heard]
+  return [...lines, lastReply]
 }
 
 interface AddOptions {
@@ -136,19 +136,19 @@ async function add({ out, signal, ...session }: Session, ref: string, command: C
   const { auto = false, wait } = opts
   if (lease !== undefined && !auto) throw new CairnError('BAD_REQUEST', '--lease requires --auto')
   const { mirrors } = await session.client()
-  let mirror = await mirrors.add(ref, { signal, auto, ...given({ lagMs: lag, leaseMs: lease }) })
+  let mirror = await mirrors.add(ref, { signal, auto, ...omitUndefined({ lagMs: lag, leaseMs: lease }) })
   if (wait === true) {
     const onProgress = (now: Mirror): void => out.live.show(() => `${safe(now.name)}  ${phaseText(now)}`)
     mirror = await mirrors.waitFor(mirror, { signal, onProgress })
   }
   out.result(mirror, () => `${safe(mirror.name)}  ${contentText(mirror)}`)
   if (wait !== true && mirror.whole === undefined && !auto)
-    out.note('check its progress with cairn mirror ls')
+    out.info('check its progress with cairn mirror ls')
 }
 
 async function list({ out, signal, ...session }: Session): Promise<void> {
   const mirrors = await (await session.client()).mirrors.list({ signal })
-  if (mirrors.length === 0) return out.note('No mirrors on this node. Add one: cairn mirror add NAME')
+  if (mirrors.length === 0) return out.info('No mirrors on this node. Add one: cairn mirror add NAME')
   const columns = ['NAME', '>SEQ', '>PRIMARY', '>LAG', '>UPDATES', '>BLOCKS', '>SIZE', 'STATE']
   await out.list(mirrors, columns, (one) => [
     safe(one.name),
@@ -177,11 +177,11 @@ function isIdle({ lease, whole, phase }: Mirror): boolean {
 
 function phaseText(mirror: Mirror): string {
   const { phase, reason, fetching, lag, lease } = mirror
-  const heard =
+  const lastReply =
     lag.heardMs === undefined
       ? ', no contact with its voters yet'
       : `, no contact with its voters for ${duration(lag.heardMs)}`
-  const quiet = lag.heardMs === undefined || lag.heardMs > QUIET_MS ? heard : ''
+  const quiet = lag.heardMs === undefined || lag.heardMs > QUIET_MS ? lastReply : ''
   if (isIdle(mirror)) return 'waiting for read demand'
   if (phase === 'resting') return `waiting to try again: ${safe(reason ?? '')}`
   if (phase === 'fetching' && fetching !== undefined) {

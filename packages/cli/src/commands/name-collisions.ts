@@ -12,6 +12,6 @@ export async function warnOfNameCollisions(
   const all = await client.refs.list({ all: true, name })
   for (const other of all) {
     if (other.owner === owner) continue
-    out.note(`created a new ${safe(name)}; another owner has one too: ${other.owner}/${safe(name)}`)
+    out.info(`created a new ${safe(name)}; another owner has one too: ${other.owner}/${safe(name)}`)
   }
 }

@@ -88,7 +88,7 @@ async function set(session: Session, key: string, text: string, command: Command
     return `${plural(replicas, 'copy', 'copies')} of every block; ${plural(changed, 'name')} changed`
   })
   for (const name of others) out.warn(`${safe(name)} was not changed: it is signed with its owner's key`)
-  out.note('Copies are adjusted in the background; see cairn status.')
+  out.info('Copies are adjusted in the background; see cairn status.')
 }
 
 /** Describes the change in disk usage and fault tolerance. */
@@ -96,11 +96,11 @@ async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: 
   const [{ network }, { bytes }, peers] = await Promise.all([client.node(), client.status(), client.peers()])
   const alive = peers.filter(({ state }) => state === 'alive')
   const more = replicas - network.replicas
-  const room = alive.reduce((sum, { capacity }) => sum + capacity, 0)
+  const available = alive.reduce((sum, { capacity }) => sum + capacity, 0)
   const lines = [
     `${plural(replicas, 'copy', 'copies')} of every block instead of ${network.replicas}.`,
     more >= 0
-      ? `This uses about ${size(more * bytes)} more, of a total capacity of ${size(room)}.`
+      ? `This uses about ${size(more * bytes)} more, of a total capacity of ${size(available)}.`
       : `This frees about ${size(-more * bytes)}, and ${lossText(replicas)}.`
   ]
   if (alive.length < replicas) {

@@ -21,7 +21,7 @@ async function open(session: Session, command: Command): Promise<void> {
   const url = publicLink(await (await session.firstClient()).page(), await session.targets())
   out.result({ url }, () => url)
   if (command.opts<{ browser: boolean }>().browser && !(await startBrowser(url)))
-    out.note('Could not start a browser. Open the link above in one.')
+    out.info('Could not start a browser. Open the link above in one.')
 }
 
 /** Each platform's command for opening a URL in the default browser. */

@@ -1,20 +1,20 @@
 /** Options shared by several commands, and their conversion to a `NodePlan`. */
 
 import { resolve } from 'node:path'
-import { given, LIFETIME_MAX_MS } from '@cairn/core'
+import { LIFETIME_MAX_MS, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import type { NodePlan } from '../local/run-node.ts'
 import { type DiskSpec, parseDisk, withHome } from '../session/disk-spec.ts'
 import {
   collect,
-  type LendingLimits,
+  type EgressLimits,
   parseAdvertise,
   parseCount,
   parseDuration,
+  parseEgressLimits,
   parseFilesAddress,
   parseHost,
   parseHostname,
-  parseLending,
   parseListen,
   parsePort,
   parseRate,
@@ -62,9 +62,13 @@ export function treeFlags(command: Command): Command {
 }
 
 /** An option that can also be set by its `CAIRN_…` environment variable. */
-export function settable(flags: string, about: string, parse: (text: string) => unknown = String): Option {
+export function settable(
+  flags: string,
+  description: string,
+  parse: (text: string) => unknown = String
+): Option {
   const name = /^--([\w-]+)/.exec(flags)?.[1] ?? ''
-  return new Option(flags, about).env(variableOf(name)).argParser((text) => parse(text))
+  return new Option(flags, description).env(variableOf(name)).argParser((text) => parse(text))
 }
 
 export function replicasOption(): Option {
@@ -111,7 +115,7 @@ export function nodeFlags(command: Command): Command {
     .option(
       '--lend <SIZE/TIME>',
       'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable; default: no limit)',
-      (text, before) => ({ ...(before as unknown as LendingLimits | undefined), ...parseLending([text]) })
+      (text, before) => ({ ...(before as unknown as EgressLimits | undefined), ...parseEgressLimits([text]) })
     )
     .addOption(settable('--zone <ZONE>', 'failure domain, e.g. a building or rack'))
     .addOption(settable('--name <NAME>', 'node name (default: two generated words)'))
@@ -215,12 +219,12 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   plan.repairDelayMs = setting(session, command, 'repairDelay')
   plan.repairBytesPerSecond = setting(session, command, 'repairRate')
   const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
-  const notify = given({ url, command: notifyCommand, mail })
+  const notify = omitUndefined({ url, command: notifyCommand, mail })
   if (Object.keys(notify).length > 0) plan.notify = notify
   const { home, settings } = session
   const sources = [servingIn(command.opts(), '.'), servingIn(settings, home), await readServing(home)]
   const serving = { ...servingPlan(mergeServing(...sources)), remember: servingFlagsOf(command) }
-  return { ...given(plan), ...diskPlan(session, command), ...serving } as unknown as NodePlan
+  return { ...omitUndefined(plan), ...diskPlan(session, command), ...serving } as unknown as NodePlan
 }
 
 /** Paths in `cairn.toml` are relative to the data directory. A flag overrides the file's size. */
@@ -228,7 +232,7 @@ function diskPlan({ home, settings }: Session, command: Command): Pick<NodePlan,
   const { disk = [], indexDir } = command.opts<StartOptions>()
   const listed = (settings.disk ?? []).map((one) => ({ ...one, path: resolve(home, one.path) }))
   const disks = [...listed, ...disk]
-  return given({
+  return omitUndefined({
     disks: disks.length === 0 ? undefined : disks,
     indexDir: indexDir ?? (settings.indexDir && resolve(home, settings.indexDir))
   })
@@ -238,21 +242,23 @@ export async function creation(session: Session, command: Command): Promise<Pick
   const flags = command.opts<StartOptions>()
   const replicas = setting(session, command, 'replicas')
   const rules = rulesOf(flags)
-  return { create: { open: flags.open === true || rules !== undefined, ...given({ replicas, rules }) } }
+  return {
+    create: { open: flags.open === true || rules !== undefined, ...omitUndefined({ replicas, rules }) }
+  }
 }
 
-export const KEEP_MAX = 16
+export const RETAINED_MAX = 16
 
 const OF_NAMES = 'expire this long after the last update, e.g. 30d; 0 for never'
 
-export function lifetimeOption(about = OF_NAMES): Option {
-  return new Option('--lifetime <TIME>', about).argParser((text) =>
+export function lifetimeOption(description = OF_NAMES): Option {
+  return new Option('--lifetime <TIME>', description).argParser((text) =>
     text === '0' ? 0 : parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
   )
 }
 
 export function keepOption(): Option {
   return new Option('--keep <K>', 'number of earlier states to keep (default: 1)').argParser((text) =>
-    parseCount(text, 'a number of states', { least: 0, most: KEEP_MAX })
+    parseCount(text, 'a number of states', { least: 0, most: RETAINED_MAX })
   )
 }

@@ -28,14 +28,14 @@ async function addOne(session: Session, text: string): Promise<void> {
   const origin = await client.origins.add(text, { signal })
   out.result({ origin }, () => origin)
   const { name } = await client.node()
-  out.note(`Its pages may now call ${safe(name)}. Other nodes are unchanged.`)
+  out.info(`Its pages may now call ${safe(name)}. Other nodes are unchanged.`)
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const origins = await (await session.firstClient()).origins.list({ signal })
   for (const origin of origins) out.result({ origin }, () => origin)
-  if (origins.length === 0) out.note('No origins. Add one: cairn origin add https://app.example')
+  if (origins.length === 0) out.info('No origins. Add one: cairn origin add https://app.example')
 }
 
 async function remove(session: Session, origin: string): Promise<void> {

@@ -1,8 +1,8 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
-import { CairnError, given, isRefName } from '@cairn/core'
+import { CairnError, isRefName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { lifetimeOption } from './options.ts'
@@ -43,7 +43,7 @@ async function addOne(session: Session, what: string, command: Command): Promise
   const client = await session.client()
   const pin = await client.pins.add(what, {
     signal: session.signal,
-    ...given({ replicas, lifetimeMs: lifetime, name: title })
+    ...omitUndefined({ replicas, lifetimeMs: lifetime, name: title })
   })
   session.out.result(pin, () => {
     const until = pin.lifetimeMs === 0 ? '' : `  for ${duration(pin.lifetimeMs)}`
@@ -63,7 +63,7 @@ export async function listPins(session: Session): Promise<void> {
     `${duration(Math.max(0, Date.now() - pin.createdMs))} ago`,
     pin.root.toString()
   ])
-  if (listed === 0) out.note('Nothing is pinned yet. Add data: cairn put PATH')
+  if (listed === 0) out.info('Nothing is pinned yet. Add data: cairn put PATH')
 }
 
 async function removePin(session: Session, what: string, command: Command): Promise<void> {
@@ -71,7 +71,7 @@ async function removePin(session: Session, what: string, command: Command): Prom
   const client = await session.client()
   const cid = await client.locate(what, { signal: session.signal })
   try {
-    await client.pins.rm(cid, { ...given({ name: title }), all: all === true })
+    await client.pins.rm(cid, { ...omitUndefined({ name: title }), all: all === true })
   } catch (error) {
     // A name is not a pin: point the user to the command that removes names.
     if (!CairnError.is(error, 'NOT_FOUND') || !isRefName(what) || what === `${cid}`) throw error
@@ -80,5 +80,5 @@ async function removePin(session: Session, what: string, command: Command): Prom
     })
   }
   session.out.result({ removed: cid.toString() }, () => `no longer pinned: ${cid}`)
-  session.out.note(GC_DELAY_NOTE)
+  session.out.info(GC_DELAY_NOTICE)
 }

@@ -5,7 +5,7 @@ import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import type { Client, Put, PutResult, Ref, RefUpdate, RefWithReceipts } from '@cairn/client'
-import { EXCLUDED_MARK, given } from '@cairn/core'
+import { EXCLUDED_MARK, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
@@ -102,11 +102,11 @@ async function put(session: Session, path: string, command: Command): Promise<nu
 export async function putPath(
   session: Session,
   path: string,
-  asked: PutFlags
+  putFlags: PutFlags
 ): Promise<{ exit: number; result: PutResult; selection: FileSelection }> {
   const { out } = session
-  const flags = { ...given({ replicas: session.settings.replicas }), ...asked }
-  const { encrypt, turnsOn } = await encryptionFor(session, flags)
+  const flags = { ...omitUndefined({ replicas: session.settings.replicas }), ...putFlags }
+  const { encrypt, isNewlyEncrypted } = await encryptionFor(session, flags)
   const client = await session.client()
   const startedMs = performance.now()
   const taken = selectFiles(flags, path)
@@ -129,11 +129,11 @@ export async function putPath(
   await following
   await cache?.save()
   out.live.clear()
-  taken.tell(out)
+  taken.report(out)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
   const tookMs = performance.now() - startedMs
   const exit = report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
-  if (turnsOn && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
+  if (isNewlyEncrypted && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
   return { exit, result, selection: taken }
 }
 
@@ -162,7 +162,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   const hook = flags.amend
   const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, taken))
   const noCache = flags.cache === false
-  const about = {
+  const options = {
     ack,
     signal,
     encrypt,
@@ -172,11 +172,11 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     ...(receipts === undefined ? {} : { onReceipt: receipts.add }),
     ...(refName === undefined
       ? {}
-      : { ref: { name: refName, ...given({ replicas, keep, lifetimeMs: lifetime, amend }) } }),
+      : { ref: { name: refName, ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, amend }) } }),
     ...(replicas === undefined ? {} : { replicas })
   }
   if (path === '-') {
-    const named = refName === undefined ? about : { ...about, name: refName }
+    const named = refName === undefined ? options : { ...options, name: refName }
     return { name: refName, upload: client.put(out.streams.stdin, named), total: Promise.resolve(undefined) }
   }
   const isDirectory = (await stat(path)).isDirectory()
@@ -184,7 +184,7 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   const cache = await cacheFor(session, flags, path)
   const kept = refName === undefined || noCache ? undefined : await client.kept(refName, { signal })
   const files = kept?.encrypted
-  const known = about.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
+  const known = options.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
   const walk = walkPath(path, {
     ...taken.how,
     reuse: true,
@@ -196,13 +196,13 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
   const tree = wantsMetadata(flags) ? withMetadata(walk, path, flags, session.out.warn) : walk
-  const update = given({ onFile: cache?.onFile, kept })
+  const update = omitUndefined({ onFile: cache?.onFile, kept })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.
   const total = session.out.live.isSeen
     ? measure(path, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
     : Promise.resolve(undefined)
-  return { name, upload: client.putDir(tree, { ...about, ...update, name }), total, cache }
+  return { name, upload: client.putDir(tree, { ...options, ...update, name }), total, cache }
 }
 
 /**
@@ -235,9 +235,9 @@ async function follow(upload: Put, { out, total, wanted }: Follow): Promise<void
     else sent = progress.bytes
     replicas = progress.replicas
     speed.add(sent, performance.now())
-    const whole = known ?? progress.total
+    const total = known ?? progress.total
     out.live.show(() =>
-      putLine({ hashed, sent, total: whole, replicas, wanted, perSecond: speed.perSecond() })
+      putLine({ hashed, sent, total: total, replicas, wanted, perSecond: speed.perSecond() })
     )
   }
 }
@@ -253,9 +253,9 @@ interface Report {
   taken: FileSelection
 }
 
-function report(out: Output, flags: PutFlags, about: Report): number {
+function report(out: Output, flags: PutFlags, options: Report): number {
   const { ack, onlyCid, lifetime, keep } = flags
-  const { path, name, result, tookMs, named, cache, taken } = about
+  const { path, name, result, tookMs, named, cache, taken } = options
   const cid = result.cid.toString()
   const { replicas, wanted, holders, blocks, size: bytes, short, replaced } = result
   const value = {
@@ -276,20 +276,20 @@ function report(out: Output, flags: PutFlags, about: Report): number {
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
   if (named !== undefined && replaced !== undefined) out.warn(replacedText(named.name, replaced))
-  if (named === undefined) warnOfNames(out, cid, given({ lifetime, keep }))
+  if (named === undefined) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
   const isShort = replicas < wanted
   if (isShort) out.warn(shortText(result, ack))
   if (onlyCid !== true) {
     const same = cache?.unchanged ?? { files: 0, bytes: 0 }
     const perSecond = (1_000 * (bytes - same.bytes)) / tookMs
-    const pace = `${plural(blocks, 'block')} in ${duration(tookMs)}, ${rate(perSecond)}`
-    if (blocks > 0) out.note(out.prose('dim', pace))
-    if (same.files > 0) out.note(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
-    if (named !== undefined) out.note(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
+    const rateText = `${plural(blocks, 'block')} in ${duration(tookMs)}, ${rate(perSecond)}`
+    if (blocks > 0) out.info(out.prose('dim', rateText))
+    if (same.files > 0) out.info(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
+    if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
     // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
     const what = named === undefined || name === undefined || /^-|\p{Cc}/u.test(name) ? cid : quoted(name)
     const how = path === '-' ? `cat ${what}` : `get ${what} -o ${quoted(basename(resolve(path)))}`
-    out.note(`Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`)
+    out.info(`Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`)
   }
   if (taken.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.

@@ -46,7 +46,7 @@ async function check({ out }: Session, file: string, cid: string | undefined): P
   for (const { line, reason } of bad.slice(0, BAD_NAMED_MAX))
     out.warn(`line ${line} is invalid: ${safe(reason)}`)
   if (bad.length > BAD_NAMED_MAX) out.warn(`and ${plural(bad.length - BAD_NAMED_MAX, 'line')} more`)
-  if (holders.length > 0) out.note("Times are from each holder's own clock.")
+  if (holders.length > 0) out.info("Times are from each holder's own clock.")
   return bad.length > 0 ? EXIT.integrity : EXIT.ok
 }
 

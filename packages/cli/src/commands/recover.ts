@@ -81,7 +81,7 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
   await printRows(job, rows)
   if (yes) return conclude(job, rows)
-  if (rows.length === 0) return out.note('Nothing to recover. To search for lost blocks, add --yes.')
+  if (rows.length === 0) return out.info('Nothing to recover. To search for lost blocks, add --yes.')
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
   throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
     hint: `start ${safe(offline)}; if they are lost for good, run cairn recover --yes`
@@ -195,7 +195,7 @@ function conclude({ out }: Recovery, rows: readonly Row[]): void {
   const directory = recovered.some(({ name }) => name === DIRECTORY_NAME) ? ' and the directory of names' : ''
   const failed = rows.filter(({ error }) => error !== undefined)
   const cause = failed[0]?.error
-  if (recovered.length > 0) out.note(`Recovered ${names}${directory}.`)
+  if (recovered.length > 0) out.info(`Recovered ${names}${directory}.`)
   if (cause !== undefined) {
     throw new CairnError(cause.code, `the recovery is not complete for ${failed.map(labelOf).join(', ')}`, {
       hint: cause.shellHint ?? 'run the command again',
@@ -208,7 +208,7 @@ function conclude({ out }: Recovery, rows: readonly Row[]): void {
       damaged.map(labelOf),
       damaged.flatMap(({ damage }) => damage ?? [])
     )
-  if (recovered.length === 0) out.note(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
+  if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }
 
 export async function recoverRef(
@@ -240,7 +240,7 @@ export async function recoverRef(
     out.warn(`not checked for lost blocks: ${safe(error.message)}`)
   } finally {
     out.result({ ...found, damage }, () => refLine(found) + (damage ? `\n${damageText(name, damage)}` : ''))
-    out.note(acknowledgedBy(found.receipts))
+    out.info(acknowledgedBy(found.receipts))
     out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
   }
   if (damage?.isNew) throw dataLost([safe(name)], [damage])

@@ -1,6 +1,6 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 import { type Client, type RefState, rootsKept, type TrashEntry } from '@cairn/client'
-import { CairnError, DEDUP_KEY, isSpared, lastEdit } from '@cairn/core'
+import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand, plural, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
@@ -32,23 +32,24 @@ async function log({ out, signal, ...session }: Session, name: string): Promise<
   const client = await session.client()
   const found = await client.refs.get(name, { signal })
   const kept = new Set(rootsKept(found).map(String))
-  const spared = new Map<string, string>()
+  const retainedVersions = new Map<string, string>()
   for await (const pin of client.pins.list({ signal }))
     if (parseTitle(pin.name)?.name === found.name)
-      spared.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
-    else if (isSpared(pin, found.name)) spared.set(`${pin.root}`, `kept until ${untilText(pin)}`)
-  const told = (one: { sequence: number; root: unknown }, what: string) => ({
+      retainedVersions.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
+    else if (isReplacedVersion(pin, found.name))
+      retainedVersions.set(`${pin.root}`, `kept until ${untilText(pin)}`)
+  const rowOf = (one: { sequence: number; root: unknown }, what: string) => ({
     name,
     sequence: one.sequence,
     root: one.root === undefined ? undefined : String(one.root),
     what
   })
   const entries = [
-    ...found.rivals.map((one) => told(one, 'proposed, no quorum')),
-    told(found, 'now'),
-    ...found.forks.map((one) => told(one, 'fork, also acknowledged')),
+    ...found.rivals.map((one) => rowOf(one, 'proposed, no quorum')),
+    rowOf(found, 'now'),
+    ...found.forks.map((one) => rowOf(one, 'fork, also acknowledged')),
     ...found.history.map((past) =>
-      told(past, spared.get(`${past.root}`) ?? (kept.has(`${past.root}`) ? 'kept' : 'not kept'))
+      rowOf(past, retainedVersions.get(`${past.root}`) ?? (kept.has(`${past.root}`) ? 'kept' : 'not kept'))
     )
   ]
   await out.list(entries, ['>SEQ', 'CID', ''], ({ sequence, root = '(removed)', what }) => {
@@ -70,16 +71,16 @@ async function diff(
   const to = await resolveState(second ?? name, client, signal)
   const [old, now] = [await tree(client, from, signal), await tree(client, to, signal)]
   let changes = 0
-  const tell = (path: string, what: string): void => {
+  const report = (path: string, what: string): void => {
     changes++
     out.result({ path, what }, () => `${what.padEnd(8)} ${safe(path === '' ? '.' : path)}`)
   }
   for (const [path, cid] of now) {
-    if (!old.has(path)) tell(path, 'added')
-    else if (old.get(path) !== cid) tell(path, 'changed')
+    if (!old.has(path)) report(path, 'added')
+    else if (old.get(path) !== cid) report(path, 'changed')
   }
-  for (const path of old.keys()) if (!now.has(path)) tell(path, 'removed')
-  out.note(plural(changes, 'change'))
+  for (const path of old.keys()) if (!now.has(path)) report(path, 'removed')
+  out.info(plural(changes, 'change'))
 }
 
 /** The state before the last edit. Background work and changes of voters or terms are updates, not edits. */
@@ -158,5 +159,5 @@ async function rollback(
   }
   const set = await refs.set(name, to.root, { ifSequence: now.sequence, ...digestsFor(now, to.root), signal })
   out.result(set, () => refLine(set))
-  out.note(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
+  out.info(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
 }

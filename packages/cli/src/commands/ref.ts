@@ -1,7 +1,7 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
-import { CairnError, given, isTrashName, resolvingForks } from '@cairn/core'
+import { CairnError, isTrashName, omitUndefined, resolvingForks } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -97,12 +97,12 @@ async function setRef(
   const root = await client.locate(what, { signal })
   const options: RefSetOptions = {
     signal,
-    ...given({ replicas, lifetimeMs: lifetime, keep, ifSequence: ifSeq, ifMatch, settle })
+    ...omitUndefined({ replicas, lifetimeMs: lifetime, keep, ifSequence: ifSeq, ifMatch, settle })
   }
   const set = await client.refs.set(name, root, options)
   out.result(set, () => refLine(set))
   if (set.replaced !== undefined) out.warn(replacedText(set.name, set.replaced))
-  out.note(acknowledgedBy(set.receipts))
+  out.info(acknowledgedBy(set.receipts))
   await warnOfNameCollisions(client, set, out)
 }
 
@@ -115,8 +115,8 @@ function printRef(out: Session['out'], found: RefState): void {
   const { rivals, forks } = found
   out.result(found, () => refLine(found))
   if (!out.json) {
-    out.note(acknowledgedBy(found.receipts))
-    if (found.replicas > 0) out.note(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
+    out.info(acknowledgedBy(found.receipts))
+    if (found.replicas > 0) out.info(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
   }
   for (const rival of rivals) out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
   for (const fork of forks) out.warn(`the name has forked; this was also acknowledged: ${refLine(fork)}`)
@@ -135,7 +135,7 @@ async function listRefs({ out, signal, ...session }: Session, command: Command):
     ...(all ? [ref.owner] : []),
     ref.root?.toString() ?? ''
   ])
-  if (refs.length === 0) out.note('No names yet. Create one: cairn ref set NAME CID')
+  if (refs.length === 0) out.info('No names yet. Create one: cairn ref set NAME CID')
 }
 
 async function removeRef({ out, signal, ...session }: Session, name: string): Promise<void> {
@@ -149,7 +149,7 @@ async function removeRef({ out, signal, ...session }: Session, name: string): Pr
   }
   const removed = await client.refs.rm(name, { signal })
   out.result(removed, () => refLine(removed))
-  out.note(acknowledgedBy(removed.receipts))
+  out.info(acknowledgedBy(removed.receipts))
 }
 
 async function watchRef({ out, signal, ...session }: Session, name: string): Promise<void> {
@@ -160,7 +160,7 @@ async function watchRef({ out, signal, ...session }: Session, name: string): Pro
 async function shareRef({ out, signal, ...session }: Session, name: string): Promise<void> {
   const found = await (await session.client()).refs.set(name, 'same', { share: true, signal })
   out.result(found, () => refLine(found))
-  out.note(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
+  out.info(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
 }
 
 async function resolveForks({ out, signal, ...session }: Session, name: string): Promise<void> {
@@ -172,5 +172,5 @@ async function resolveForks({ out, signal, ...session }: Session, name: string):
   const options = { metadata: resolvingForks(metadata, forks), ifSequence: sequence, signal }
   const resolved = await (root === undefined ? refs.rm(name, options) : refs.set(name, 'same', options))
   out.result(resolved, () => refLine(resolved))
-  for (const fork of forks) out.note(`discarded: ${refLine(fork)}`)
+  for (const fork of forks) out.info(`discarded: ${refLine(fork)}`)
 }

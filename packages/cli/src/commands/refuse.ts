@@ -23,18 +23,18 @@ export function addRefuse(root: Command, program: Program): void {
     .action(act(program, refuse))
 }
 
-async function refuse(session: Session, asked: string[], command: Command): Promise<void> {
+async function refuse(session: Session, targets: string[], command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.firstClient()
   const { all, undo } = command.opts<{ all?: boolean; undo?: boolean }>()
-  if (asked.length === 0) {
+  if (targets.length === 0) {
     const refused = await client.refused.list({ signal })
     for (const cid of refused) out.result({ cid: `${cid}` }, () => `${cid}`)
-    if (refused.length === 0) out.note('No CIDs are refused. Add one: cairn refuse CID')
+    if (refused.length === 0) out.info('No CIDs are refused. Add one: cairn refuse CID')
     return
   }
   const cids: string[] = []
-  for (const one of asked) cids.push(...(await blocksOf(client, one, { all: all === true, signal })))
+  for (const one of targets) cids.push(...(await blocksOf(client, one, { all: all === true, signal })))
   for (let at = 0; at < cids.length; at += BATCH)
     await client.refused[undo === true ? 'rm' : 'add'](cids.slice(at, at + BATCH), { signal })
   const what = plural(cids.length, 'block')

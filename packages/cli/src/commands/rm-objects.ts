@@ -2,13 +2,13 @@
 import type { Bucket, Client, Meant } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { momentText, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'
 
-export type MeantByName = Meant & { ref: NonNullable<Meant['ref']> }
+export type ResolvedName = Meant & { ref: NonNullable<Meant['ref']> }
 
 export interface ExistingPath {
-  ref: MeantByName['ref']
+  ref: ResolvedName['ref']
   /** An object's key, or a folder's prefix. */
   path: string
   /** The key is in a lost range, so there is nothing to put in the trash. */
@@ -23,7 +23,7 @@ export interface TrashFlags {
 /** @param what the argument as typed @throws CairnError NOT_FOUND, BAD_REQUEST */
 export async function existingPath(
   client: Client,
-  { what, ref, path, key: typed }: { what: string } & MeantByName,
+  { what, ref, path, key: typed }: { what: string } & ResolvedName,
   signal: AbortSignal
 ): Promise<ExistingPath> {
   const called = what
@@ -79,7 +79,7 @@ export async function removeObjects(
   const options = { permanent, onProgress, signal, ...(lifetime && { lifetimeMs: lifetime }) }
   const { objects, entry } = await client.trash.delete(hiddenAs, paths, options).catch((cause) => {
     if (CairnError.is(cause, 'NOT_FOUND')) throw notOfNetwork(name, cause)
-    if (!permanent) out.note('Any files that were already removed are in the trash: cairn trash ls')
+    if (!permanent) out.info('Any files that were already removed are in the trash: cairn trash ls')
     throw cause
   })
   const removed = paths.join(', ')
@@ -88,9 +88,9 @@ export async function removeObjects(
     { removed, name, objects, trash },
     () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`
   )
-  if (entry === undefined) return out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
-  out.note(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
-  out.note(`To undo: cairn trash restore ${entry.id}    To free the space: cairn trash purge ${entry.id}`)
+  if (entry === undefined) return out.info(`Earlier states and versions keep their data.\n${GC_DELAY_NOTICE}`)
+  out.info(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
+  out.info(`To undo: cairn trash restore ${entry.id}    To free the space: cairn trash purge ${entry.id}`)
 }
 
 /** The name was just read, so a node that finds no such bucket looks among the network's own names. */

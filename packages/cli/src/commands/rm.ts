@@ -3,7 +3,7 @@ import type { Client, Meant, Pin } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
-import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -12,7 +12,7 @@ import { type RemovalFlags, removalFlags } from './pin.ts'
 import {
   type ExistingPath,
   existingPath,
-  type MeantByName,
+  type ResolvedName,
   removeObjects,
   type TrashFlags
 } from './rm-objects.ts'
@@ -46,15 +46,15 @@ async function remove(session: Session, args: string[], command: Command): Promi
   const others: Removal[] = []
   let pins: Promise<Pin[]> | undefined
   for (const what of new Set(args)) {
-    const meant = await client.meant(what, { signal })
-    if (isPart(meant, flags)) {
+    const resolved = await client.meant(what, { signal })
+    if (isPart(resolved, flags)) {
       pins ??= Promise.resolve(client.pins.list({ signal }))
-      if (!(await isPinned(client, meant, await pins, signal))) {
-        paths.push(await existingPath(client, { what, ...meant }, signal))
+      if (!(await isPinned(client, resolved, await pins, signal))) {
+        paths.push(await existingPath(client, { what, ...resolved }, signal))
         continue
       }
     }
-    others.push({ what, meant, flags, session })
+    others.push({ what, resolved, flags, session })
   }
   for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
     await removeObjects(session, client, group, flags)
@@ -62,25 +62,25 @@ async function remove(session: Session, args: string[], command: Command): Promi
 }
 
 async function removeNameOrPin(client: Client, removal: Removal): Promise<void> {
-  const { what, meant, flags } = removal
+  const { what, resolved, flags } = removal
   const { out, signal } = removal.session
-  const told = await removeResolved(client, removal)
-  const name = told.name === undefined ? '' : `${safe(told.name)}  `
-  out.result(told, () => `no longer kept: ${name}${told.removed}`)
-  const states = meant.ref === undefined ? [] : await statesOf(client, meant.ref.name, signal)
-  if (told.name === meant.ref?.name && states.length > 0) {
+  const exitCode = await removeResolved(client, removal)
+  const name = exitCode.name === undefined ? '' : `${safe(exitCode.name)}  `
+  out.result(exitCode, () => `no longer kept: ${name}${exitCode.removed}`)
+  const states = resolved.ref === undefined ? [] : await statesOf(client, resolved.ref.name, signal)
+  if (exitCode.name === resolved.ref?.name && states.length > 0) {
     const still = `still kept of its backups: ${plural(states.length, 'state')}`
-    out.note(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
+    out.info(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
   }
-  if (isPart(meant, flags)) {
-    out.note(`removed its pin only; repeat the command to remove it from ${safe(meant.ref.name)}`)
+  if (isPart(resolved, flags)) {
+    out.info(`removed its pin only; repeat the command to remove it from ${safe(resolved.ref.name)}`)
   }
-  out.note(GC_DELAY_NOTE)
+  out.info(GC_DELAY_NOTICE)
 }
 
 /** True if the argument is a path within a name and no option selects a pin. */
-function isPart(meant: Meant, { title, all = false }: RemovalFlags): meant is MeantByName {
-  return meant.ref !== undefined && meant.path.length > 0 && title === undefined && !all
+function isPart(resolved: Meant, { title, all = false }: RemovalFlags): resolved is ResolvedName {
+  return resolved.ref !== undefined && resolved.path.length > 0 && title === undefined && !all
 }
 
 /** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */
@@ -100,17 +100,17 @@ async function isPinned(
 
 interface Removal {
   what: string
-  meant: Meant
+  resolved: Meant
   flags: RemovalFlags & { yes?: boolean }
   session: Session
 }
 
 async function removeResolved(
   client: Client,
-  { what, meant, flags: { title, all = false, yes = false }, session }: Removal
+  { what, resolved, flags: { title, all = false, yes = false }, session }: Removal
 ): Promise<{ removed: string; name?: string }> {
   const { signal } = session
-  const { root, path, ref, pin } = meant
+  const { root, path, ref, pin } = resolved
   const sequence = ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
   if (ref !== undefined && path.length === 0 && sequence === undefined && title === undefined && !all) {
     const { owner, metadata } = await client.refs.get(ref.name, { signal })
@@ -125,16 +125,16 @@ async function removeResolved(
     return { removed: `${root}`, name: ref.name }
   }
   const cid = path.length === 0 ? root : await client.locate([root, ...path].join('/'), { signal })
-  const spared = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
-  const label = path.length === 0 ? (title ?? pin?.name ?? spared) : title
+  const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
+  const label = path.length === 0 ? (title ?? pin?.name ?? retainedAs) : title
   try {
     await client.pins.rm(cid, { ...(label === undefined || all ? {} : { name: label }), all })
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    const keeps = ref?.name ?? (await nameOf(client, `${cid}`, signal))
-    if (keeps === undefined) throw error
-    throw new CairnError('NOT_FOUND', `${what} has no pin of its own: it is part of ${keeps}`, {
-      hint: `to remove the whole name: cairn rm ${quoted(keeps)}`
+    const retainedBy = ref?.name ?? (await nameOf(client, `${cid}`, signal))
+    if (retainedBy === undefined) throw error
+    throw new CairnError('NOT_FOUND', `${what} has no pin of its own: it is part of ${retainedBy}`, {
+      hint: `to remove the whole name: cairn rm ${quoted(retainedBy)}`
     })
   }
   return { removed: `${cid}`, ...(label === undefined ? {} : { name: label }) }

@@ -1,6 +1,6 @@
 /** `cairn s3 keys`: create, import, list and revoke S3 access keys. */
 import type { S3Key } from '@cairn/client'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { readHidden } from '../session/hidden-input.ts'
@@ -55,10 +55,15 @@ async function storeKey(
   const { out, signal } = session
   const flags = command.opts<LimitFlags>()
   const { bucket: buckets, prefix, readOnly = false } = flags
-  const limits = given({ buckets, prefix, noDelete: flags.delete ? undefined : true, private: flags.private })
+  const limits = omitUndefined({
+    buckets,
+    prefix,
+    noDelete: flags.delete ? undefined : true,
+    private: flags.private
+  })
   const key = await (await session.client()).s3Keys.add({ readOnly, ...limits, ...existing, signal })
   if (key.private)
-    out.note('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
+    out.info('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
   if (prefix !== undefined && !prefix.endsWith('/'))
     out.warn(`the prefix has no final slash, so it also covers ${safe(prefix)}-other/`)
   return key
@@ -83,15 +88,15 @@ async function importKey(session: Session, id: string, command: Command): Promis
 async function makePrivate(session: Session, id: string): Promise<void> {
   const { out, signal } = session
   out.result(await (await session.client()).s3Keys.add({ makePrivate: id, signal }), () => id)
-  out.note('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
-  out.note('Other nodes could read its secret until now. If you do not trust them, replace the key.')
+  out.info('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
+  out.info('Other nodes could read its secret until now. If you do not trust them, replace the key.')
 }
 
 async function listKeys(session: Session): Promise<void> {
   const { out, signal } = session
   const keys = await (await session.client()).s3Keys.list({ signal })
   await out.list(keys, ['KEY', 'SECRET', 'MAY'], (key) => [key.id, safe(key.secret), mayOf(key)])
-  if (keys.length === 0) out.note('no keys yet; create one with: cairn s3 keys add')
+  if (keys.length === 0) out.info('no keys yet; create one with: cairn s3 keys add')
 }
 
 function mayOf({ readOnly, noDelete, prefix, buckets }: S3Key): string {
@@ -104,5 +109,5 @@ async function removeKey(session: Session, id: string): Promise<void> {
   const { out, signal } = session
   await (await session.client()).s3Keys.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
-  out.note('Other nodes may accept the key for up to ten more seconds.')
+  out.info('Other nodes may accept the key for up to ten more seconds.')
 }

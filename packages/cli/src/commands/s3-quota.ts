@@ -1,6 +1,6 @@
 /** `cairn s3 quota`: a bucket's usage and its quota. */
 import { quotaUsage } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { size, table } from '../output/format.ts'
 import { parseCount, parseSize } from '../session/parse.ts'
@@ -45,9 +45,12 @@ async function quota(session: Session, name: string, command: Command): Promise<
     const next = (flag: Limit | undefined, now: number | undefined) =>
       flag === 'none' ? undefined : (flag ?? now)
     const { bytes, objects } = usage.quota
-    await bucket.setQuota(given({ bytes: next(flags.size, bytes), objects: next(flags.objects, objects) }), {
-      signal
-    })
+    await bucket.setQuota(
+      omitUndefined({ bytes: next(flags.size, bytes), objects: next(flags.objects, objects) }),
+      {
+        signal
+      }
+    )
     usage = await bucket.usage({ signal })
   }
   const total = quotaUsage(usage)

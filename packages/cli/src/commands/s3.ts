@@ -79,7 +79,7 @@ async function temporary({ out, signal }: Session, command: Command): Promise<vo
           `export AWS_SECRET_ACCESS_KEY=${secret}`
         ].join('\n')
       )
-      out.note('Running until Ctrl-C or until the parent process exits. All data is then deleted.')
+      out.info('Running until Ctrl-C or until the parent process exits. All data is then deleted.')
       await Promise.race(parents.map((pid) => untilOrphan(pid, signal)))
     } finally {
       await s3.close()

@@ -61,9 +61,9 @@ export function resultText({ blocks, bytes, damaged, refetched, besides }: Scrub
   const found = `${plural(damaged, 'damaged copy', 'damaged copies')} quarantined`
   const missing = damaged - refetched - besides
   if (missing === 0 && besides === 0) return `${read}, ${found} and replaced from other nodes`
-  const spare = besides === 0 ? '' : `, ${count(besides)} not needed: other nodes hold enough`
+  const surplus = besides === 0 ? '' : `, ${count(besides)} not needed: other nodes hold enough`
   const late = missing === 0 ? '' : `; ${count(missing)} not yet replaced: see cairn status`
-  return `${read}, ${found}, ${count(refetched)} replaced${spare}${late}`
+  return `${read}, ${found}, ${count(refetched)} replaced${surplus}${late}`
 }
 
 /** A table of each node's results, then the total. */

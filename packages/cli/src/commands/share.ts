@@ -40,19 +40,19 @@ async function share(session: Session, what: string, command: Command): Promise<
   if (!(await client.isEncrypted(root, { signal }))) return sharePlain(session, what, { at, expires })
   const path = what.split('/').filter((name) => name !== '')
   const label = `link to ${path.join('/')}`
-  const about = { name: label, signal, ...(expires === undefined ? {} : { lifetimeMs: expires }) }
-  const { cid, secret, endsMs } = await client.share(what, about)
+  const options = { name: label, signal, ...(expires === undefined ? {} : { lifetimeMs: expires }) }
+  const { cid, secret, endsMs } = await client.share(what, options)
   const files = at ?? (await readRunning(home))?.files
   const server = reachable(new URL(files ?? FILES_URL).origin)
   const { linkText } = await import('@cairn/client')
   const link = linkText({ server, cid: `${cid}`, secret, path: path.slice(-1) })
   out.result({ link, cid, endsMs, name: label }, () => link)
-  out.note(`Expires on ${momentText(endsMs)}. To revoke it: cairn rm ${cid}`)
-  out.note('Revoking does not affect copies that were already downloaded.')
+  out.info(`Expires on ${momentText(endsMs)}. To revoke it: cairn rm ${cid}`)
+  out.info('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
     out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')
   else if (LOOPBACK.test(server))
-    out.note(
+    out.info(
       'Only this machine can open it. For others, set files = "0.0.0.0:7490" in cairn.toml and restart.\n' +
         'That also lets anyone who reaches the port read all unencrypted data.'
     )
@@ -69,8 +69,8 @@ async function sharePlain(session: Session, what: string, flags: ShareFlags): Pr
   const { url, untilMs: endsMs } = await (await session.client()).link(what, { signal })
   const link = publicLink(url, await session.targets())
   out.result({ link, endsMs }, () => link)
-  out.note(`Expires on ${momentText(endsMs)}.`)
-  if (LOOPBACK.test(link)) out.note('Only this machine can open it. For others: cairn start --host 0.0.0.0')
+  out.info(`Expires on ${momentText(endsMs)}.`)
+  if (LOOPBACK.test(link)) out.info('Only this machine can open it. For others: cairn start --host 0.0.0.0')
 }
 
 /** Replaces a wildcard host with an external address of this machine. */

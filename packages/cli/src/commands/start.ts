@@ -75,7 +75,7 @@ async function networkPlan(
   if (inviteFile === undefined) return creation(session, command)
   const { out, signal } = session
   const isFounder = founder !== undefined && founder === name
-  const start = await bootstrap({ home, inviteFile, isFounder, seeds, waiting: out.note, signal })
+  const start = await bootstrap({ home, inviteFile, isFounder, seeds, waiting: out.info, signal })
   if (start.type === 'join') return { join: await inviteIn(start.invite) }
   return start.type === 'create' ? creation(session, command) : {}
 }

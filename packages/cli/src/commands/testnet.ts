@@ -111,12 +111,12 @@ async function run(session: Session, text: string, command: Command): Promise<nu
       out.warn(
         `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite}`
       )
-    else out.note('Add a node of your own: cairn join testnet --home DIR')
+    else out.info('Add a node of your own: cairn join testnet --home DIR')
     const late = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
-    const tellCost = measureCost(session, testnet, count)
+    const reportCost = measureCost(session, testnet, count)
     const onAway = (away: number) => reportChurn(session, away)
     await Promise.race([churn(testnet, { everyMs, signal: late, onAway }), first])
-    await tellCost()
+    await reportCost()
   } finally {
     withdraw?.()
     await testnet?.close()
@@ -126,8 +126,8 @@ async function run(session: Session, text: string, command: Command): Promise<nu
 }
 
 async function inviteOf({ home, signal }: Session): Promise<string> {
-  const look = async () => ((await runningNodes(home)).length > 0 ? true : undefined)
-  if ((await until(look, { limitMs: FIRST_MS, signal })) !== true) throw noCluster(home)
+  const check = async () => ((await runningNodes(home)).length > 0 ? true : undefined)
+  if ((await until(check, { limitMs: FIRST_MS, signal })) !== true) throw noCluster(home)
   return await (await clientOf(targetsOf(await runningNodes(home)))).invite()
 }
 
@@ -144,12 +144,12 @@ async function startAll({ out, home, signal }: Session, testnet: Testnet, nodes:
   const upMs = performance.now() - startedMs
   const client = await clientOf(targetsOf(await runningNodes(home)))
   const all = testnet.up.size + 1
-  const look = async () => {
+  const check = async () => {
     const alive = (await client.peers()).filter(({ state }) => state === 'alive').length
     out.live.show(() => `${alive}/${all} nodes connected`)
     return alive >= all ? true : undefined
   }
-  const met = await until(look, { limitMs: FIRST_MS * Math.max(1, all / 50), everyMs: 500, signal })
+  const met = await until(check, { limitMs: FIRST_MS * Math.max(1, all / 50), everyMs: 500, signal })
   out.live.clear()
   const metMs = performance.now() - startedMs
   const value = {

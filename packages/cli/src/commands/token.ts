@@ -44,14 +44,14 @@ async function addOne(session: Session, command: Command): Promise<void> {
   const made = await client.tokens.add({ may, ...(expires && { lifetimeMs: expires }), signal })
   out.result(made, () => made.token)
   const { name } = await client.node()
-  out.note(`Allows ${rightsText(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
+  out.info(`Allows ${rightsText(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const tokens = await (await session.firstClient()).tokens.list({ signal })
   await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, rightsText(token), untilOf(token)])
-  if (tokens.length === 0) out.note('No tokens yet. Create one: cairn token add --may read')
+  if (tokens.length === 0) out.info('No tokens yet. Create one: cairn token add --may read')
 }
 
 function rightsText({ may }: Token): string {

@@ -4,7 +4,7 @@ import type { Client, TrashEntry } from '@cairn/client'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, momentText, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTE } from '../output/refs.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
@@ -42,7 +42,7 @@ const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name)
 async function list({ out, signal, ...session }: Session, name: string | undefined): Promise<void> {
   const all = await (await session.client()).trash.list({ signal })
   const entries = all.filter((entry) => name === undefined || isOf(entry, name))
-  if (entries.length === 0) return out.note(`The trash has nothing${name ? ` of ${safe(name)}` : ''}.`)
+  if (entries.length === 0) return out.info(`The trash has nothing${name ? ` of ${safe(name)}` : ''}.`)
   await out.list(entries, ['ID', 'NAME', 'WHAT', '>FILES', '>SIZE', 'UNTIL'], (entry) => [
     entry.id,
     safe(entry.name),
@@ -87,9 +87,9 @@ export async function restoreFromTrash(
   const result = await client.trash.restore(entry, { into, onProgress, signal })
   const { restored, present, skipped, skippedKeys } = result
   out.result({ id, name, ...result }, () => `restored in ${safe(name)}: ${plural(restored, 'file')}`)
-  if (present > 0) out.note(`${plural(present, 'file')} existed already, unchanged.`)
+  if (present > 0) out.info(`${plural(present, 'file')} existed already, unchanged.`)
   if (skipped === 0) {
-    if (present > 0) out.note(`The entry stays in the trash. To remove it: cairn trash purge ${id}`)
+    if (present > 0) out.info(`The entry stays in the trash. To remove it: cairn trash purge ${id}`)
     return
   }
   const why = action === 'move' ? 'changed since the move' : 'a newer file has the same path'
@@ -113,7 +113,7 @@ async function purge(session: Session, which: string | undefined, command: Comma
   const client = await session.client()
   const listed = await client.trash.list({ signal })
   const entries = which === undefined ? listed : select(listed, which)
-  if (entries.length === 0) return out.note('The trash has nothing.')
+  if (entries.length === 0) return out.info('The trash has nothing.')
   if (entries.length > 1 && !yes) {
     const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0)
     await confirm(session, `${count(entries.length)} entries (${size(bytes)}) will be deleted for good.`)
@@ -123,5 +123,5 @@ async function purge(session: Session, which: string | undefined, command: Comma
     const text = () => `purged ${id} of ${safe(name)}: ${plural(objects, 'file')}, ${size(bytes)}`
     out.result({ purged: id, name, objects, bytes }, text)
   }
-  out.note(`Earlier states and versions keep their data.\n${GC_DELAY_NOTE}`)
+  out.info(`Earlier states and versions keep their data.\n${GC_DELAY_NOTICE}`)
 }

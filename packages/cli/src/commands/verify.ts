@@ -28,9 +28,9 @@ export function addVerify(root: Command, program: Program): void {
     .action(act(program, verify))
 }
 
-async function verify(session: Session, words: string[], command: Command): Promise<number> {
+async function verify(session: Session, args: string[], command: Command): Promise<number> {
   const remote = command.opts<{ remote?: boolean }>().remote === true
-  if (words.length !== (remote ? 1 : 2)) {
+  if (args.length !== (remote ? 1 : 2)) {
     throw new CairnError(
       'BAD_REQUEST',
       remote ? '--remote takes one CID' : 'give a PATH and the CID to compare it with',
@@ -39,7 +39,7 @@ async function verify(session: Session, words: string[], command: Command): Prom
       }
     )
   }
-  return remote ? await verifyRemote(session, words[0] as string) : await verifyPath(session, command, words)
+  return remote ? await verifyRemote(session, args[0] as string) : await verifyPath(session, command, args)
 }
 
 async function verifyPath(
@@ -69,7 +69,7 @@ async function verifyPath(
     )
     return EXIT.ok
   }
-  out.note(`${plural(differ, 'difference')}; ${plural(same, 'file')} identical`)
+  out.info(`${plural(differ, 'difference')}; ${plural(same, 'file')} identical`)
   return EXIT.integrity
 }
 
@@ -94,11 +94,11 @@ function proofText({ blocks, bytes, unread, wanted, byProofs, holders }: ProofRe
     ...[asked, proven, absent, wrong, silent].map(count)
   ])
   const short = byProofs.slice(0, wanted).reduce((sum, some) => sum + some, 0)
-  const whole = `${plural(blocks, 'block')} (${size(bytes)})`
+  const total = `${plural(blocks, 'block')} (${size(bytes)})`
   const verdict =
     short === 0
-      ? `${whole}: ${plural(wanted, 'holder')} proved each of them`
-      : `${whole}: ${count(short)} with fewer than ${plural(wanted, 'proof')}`
+      ? `${total}: ${plural(wanted, 'holder')} proved each of them`
+      : `${total}: ${count(short)} with fewer than ${plural(wanted, 'proof')}`
   const lost = unread === 0 ? [] : [`${plural(unread, 'block')} could not be read from any node`]
   return [table(columns, rows), verdict, ...lost].join('\n')
 }

@@ -18,7 +18,7 @@ const VERDICTS = {
 } as const
 
 /** Nodes and zones checked without `--lose`. Each takes one network-wide survey. */
-const ASKED_MAX = 64
+const CASES_MAX = 64
 
 export function addWhatif(root: Command, program: Program): void {
   root
@@ -35,16 +35,16 @@ export function addWhatif(root: Command, program: Program): void {
 
 async function whatif(session: Session, command: Command): Promise<number> {
   const { out, signal } = session
-  const { lose: asked } = command.opts<{ lose?: string }>()
+  const { lose: requested } = command.opts<{ lose?: string }>()
   const client = await session.client()
   const peers = await client.peers()
-  if (asked === undefined) return checkSingleLosses(session, peers)
-  const lose = losses(asked, peers)
+  if (requested === undefined) return checkSingleLosses(session, peers)
+  const lose = losses(requested, peers)
   const onProgress = ({ done, total }: { done: number; total: number }): void =>
     out.live.show(() => `looking at ${plural(total, 'pin or name', 'pins and names')}: ${count(done)}`)
-  const told = await client.whatIf(lose, { signal, onProgress })
-  out.result(plain(told), () => whatIfText(told))
-  return exitOf(told)
+  const result = await client.whatIf(lose, { signal, onProgress })
+  out.result(plain(result), () => whatIfText(result))
+  return exitOf(result)
 }
 
 /**
@@ -79,7 +79,7 @@ async function checkSingleLosses(
   peers: readonly PeerInfo[]
 ): Promise<number> {
   const alone = singleLosses(peers)
-  if (alone.length > ASKED_MAX) {
+  if (alone.length > CASES_MAX) {
     throw new CairnError(
       'BAD_REQUEST',
       `too many nodes and zones to check one by one: ${count(alone.length)}`,
@@ -105,8 +105,8 @@ async function checkSingleLosses(
   await out.list(supposed(), columns, ({ lose, ...safety }) => {
     return [safe(lose), leftText(safety, 0), leftText(safety, 1), resultText(safety)]
   })
-  for (const line of conclusions(results, peers)) out.note(line)
-  out.note('To test several losses and list the affected files: cairn whatif --lose NAME,NAME')
+  for (const line of conclusions(results, peers)) out.info(line)
+  out.info('To test several losses and list the affected files: cairn whatif --lose NAME,NAME')
   return worst
 }
 

@@ -30,15 +30,15 @@ export function deliveries(
   { url, command, mail }: Receivers,
   mailers = SENDMAIL,
   limitMs = LIMIT_MS
-): ((told: AddressedNotice) => Promise<void>)[] {
+): ((notice: AddressedNotice) => Promise<void>)[] {
   return [
-    ...(url === undefined ? [] : [(told: AddressedNotice) => post(url, told)]),
-    ...(command === undefined ? [] : [(told: AddressedNotice) => give(command, told, limitMs)]),
-    ...(mail === undefined ? [] : [(told: AddressedNotice) => send(mail, told, mailers)])
+    ...(url === undefined ? [] : [(notice: AddressedNotice) => post(url, notice)]),
+    ...(command === undefined ? [] : [(notice: AddressedNotice) => give(command, notice, limitMs)]),
+    ...(mail === undefined ? [] : [(notice: AddressedNotice) => send(mail, notice, mailers)])
   ]
 }
 
-async function post(url: string, told: AddressedNotice): Promise<void> {
+async function post(url: string, notice: AddressedNotice): Promise<void> {
   // `fetch` refuses a URL with credentials, and would repeat the password in its error.
   const target = new URL(url)
   const credentials = Buffer.from(percentDecode(`${target.username}:${target.password}`))
@@ -47,7 +47,7 @@ async function post(url: string, told: AddressedNotice): Promise<void> {
   const response = await fetch(target, {
     method: 'POST',
     headers: { 'content-type': 'application/json', ...auth },
-    body: JSON.stringify(told),
+    body: JSON.stringify(notice),
     redirect: 'error',
     signal: AbortSignal.timeout(LIMIT_MS)
   })
@@ -70,9 +70,9 @@ async function give(
   await run(command, [], `${text}\n`, { limitMs, shell: true, env: { ...process.env, ...env } })
 }
 
-async function send(mail: string, told: AddressedNotice, mailers: readonly string[]): Promise<void> {
+async function send(mail: string, notice: AddressedNotice, mailers: readonly string[]): Promise<void> {
   const program = mailers.find((path) => existsSync(path)) ?? 'sendmail'
-  await run(program, ['-i', '--', mail], mailText(mail, told))
+  await run(program, ['-i', '--', mail], mailText(mail, notice))
 }
 
 /** RFC 5322, its subject and text encoded so that names of any language arrive (RFC 2047). */

@@ -25,13 +25,13 @@ export interface WatchOptions {
 }
 
 interface DeliveryQueue {
-  deliver(told: AddressedNotice): Promise<void>
+  deliver(notice: AddressedNotice): Promise<void>
   waiting: AddressedNotice[]
 }
 
 async function sendAll({ deliver, waiting }: DeliveryQueue): Promise<void> {
-  for (let told = waiting[0]; told !== undefined; told = waiting[0]) {
-    await deliver(told)
+  for (let notice = waiting[0]; notice !== undefined; notice = waiting[0]) {
+    await deliver(notice)
     waiting.shift()
   }
 }

@@ -13,7 +13,7 @@ const NAMES_LAST_MS = 2 * 60_000
 const AWAY_MS = 24 * 3_600_000
 /** Share of the capacity at which the disk alert fires. It clears below the lower share (hysteresis). */
 const FULL_SHARE = 0.9
-const ROOM_SHARE = 0.85
+const DISK_FULL_SHARE = 0.85
 /** Time for an overdue backup to catch up after a reboot or sleep before it is reported, ms. */
 const OVERDUE_LASTS_MS = 10 * 60_000
 
@@ -59,11 +59,11 @@ export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number
     known.told = true
     due.push({ about, isOver: false, text })
   }
-  for (const [about, { told, who }] of Object.entries(troubles)) {
-    if (now.some((one) => one.about === about)) continue
-    delete troubles[about]
-    const isWorse = about === 'data' && status.verdict === 'lost'
-    if (told && !isWorse) due.push({ about, isOver: true, text: overText(about, who, seen) })
+  for (const [subject, { told, who }] of Object.entries(troubles)) {
+    if (now.some((one) => one.about === subject)) continue
+    delete troubles[subject]
+    const isWorse = subject === 'data' && status.verdict === 'lost'
+    if (told && !isWorse) due.push({ about: subject, isOver: true, text: overText(subject, who, seen) })
   }
   return due
 }
@@ -85,7 +85,7 @@ function troublesIn(
     found.push({ about: 'data', lastsMs: RISK_LASTS_MS, text: `data is at risk: ${reason}` })
   }
   const { diskBytes, capacity, full, readOnly } = usage
-  const share = known.disk === undefined ? FULL_SHARE : ROOM_SHARE
+  const share = known.disk === undefined ? FULL_SHARE : DISK_FULL_SHARE
   if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk no longer accepts writes' })
   const disks = (status.disks ?? []).filter(({ state }) => state !== 'drained')
   for (const { path, state, problem } of disks) {
@@ -94,9 +94,9 @@ function troublesIn(
     if (problem !== undefined && isOwn)
       found.push({ about: `disk at ${path}`, lastsMs: 0, text: problem, who: path })
   }
-  const room = Math.min(capacity, diskBytes + freeBytes)
-  if (full || diskBytes >= share * room) {
-    const text = `the disk is nearly full: ${size(diskBytes)} of ${size(room)}`
+  const available = Math.min(capacity, diskBytes + freeBytes)
+  if (full || diskBytes >= share * available) {
+    const text = `the disk is nearly full: ${size(diskBytes)} of ${size(available)}`
     found.push({ about: 'disk', lastsMs: 0, text })
   }
   for (const { id, name, state, self } of peers) {
@@ -119,16 +119,16 @@ function troublesIn(
   return found
 }
 
-function overText(about: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
-  if (about.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
-  if (about === 'names no-quorum') return 'all names and buckets have a quorum again'
-  if (about === 'names fork') return 'all forks are resolved'
-  if (about.startsWith('backup ')) return `the backup ${who} is no longer overdue`
-  if (about.startsWith('incomplete ')) return `the backup ${who} is no longer incomplete`
-  if (about.startsWith('disk at ')) return `the problem with the disk ${who} is over`
-  if (about === 'disk fails') return 'the disk accepts writes again'
-  if (about === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
-  const isBack = peers.some(({ id, state }) => about === `member ${id}` && state === 'alive')
+function overText(subject: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
+  if (subject.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
+  if (subject === 'names no-quorum') return 'all names and buckets have a quorum again'
+  if (subject === 'names fork') return 'all forks are resolved'
+  if (subject.startsWith('backup ')) return `the backup ${who} is no longer overdue`
+  if (subject.startsWith('incomplete ')) return `the backup ${who} is no longer incomplete`
+  if (subject.startsWith('disk at ')) return `the problem with the disk ${who} is over`
+  if (subject === 'disk fails') return 'the disk accepts writes again'
+  if (subject === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
+  const isBack = peers.some(({ id, state }) => subject === `member ${id}` && state === 'alive')
   const alive = plural(peers.filter(({ state }) => state === 'alive').length, 'member')
   return `${who} ${isBack ? 'is back' : 'is no longer a member'}; ${alive} alive`
 }

@@ -23,7 +23,7 @@ export interface AutostartPlan {
   /** A path that exists only if this init system is running. */
   needs?: string
   /** A manual step that remains for the user. */
-  note?: string
+  manualStep?: string
 }
 
 export interface AutostartRequest {
@@ -36,10 +36,10 @@ export interface AutostartRequest {
 }
 
 /** Undefined on unsupported platforms. */
-export function autostartPlan(asked: AutostartRequest): AutostartPlan | undefined {
-  if (asked.platform === 'linux') return systemd(asked)
-  if (asked.platform === 'darwin') return launchd(asked)
-  return asked.platform === 'win32' ? taskScheduler(asked) : undefined
+export function autostartPlan(request: AutostartRequest): AutostartPlan | undefined {
+  if (request.platform === 'linux') return systemd(request)
+  if (request.platform === 'darwin') return launchd(request)
+  return request.platform === 'win32' ? taskScheduler(request) : undefined
 }
 
 /**
@@ -51,14 +51,14 @@ function systemd({ name, command, user }: AutostartRequest): AutostartPlan {
   const folder = isRoot ? '/etc/systemd/system' : posix.join(user.home, '.config/systemd/user')
   const systemctl = ['systemctl', ...(isRoot ? [] : ['--user'])]
   const unit = `${name}.service`
-  const ofHome = command.slice(-2).map(unitWord).join(' ')
+  const ofHome = command.slice(-2).map(quoteForUnit).join(' ')
   const text = `[Unit]
 Description=Cairn node
 Wants=network-online.target
 After=network-online.target
 
 [Service]
-ExecStart=${command.map(unitWord).join(' ')}
+ExecStart=${command.map(quoteForUnit).join(' ')}
 Restart=on-failure
 RestartSec=5
 TimeoutStopSec=30
@@ -80,13 +80,13 @@ WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}
     ],
     remove: [[...systemctl, 'disable', '--now', unit]],
     status: [...systemctl, 'is-active', '--quiet', unit],
-    ...(isRoot ? {} : { note: `To keep it running after logout: loginctl enable-linger ${user.name}` })
+    ...(isRoot ? {} : { manualStep: `To keep it running after logout: loginctl enable-linger ${user.name}` })
   }
 }
 
 /** Quotes a word per systemd.service(5), "Command lines", and escapes specifiers and variables. */
-function unitWord(word: string): string {
-  const text = word
+function quoteForUnit(argument: string): string {
+  const text = argument
     .replaceAll('\\', '\\\\')
     .replaceAll('"', '\\"')
     .replaceAll('%', '%%')
@@ -101,7 +101,7 @@ function launchd({ name, command, user }: AutostartRequest): AutostartPlan {
   const folder = isRoot ? '/Library/LaunchDaemons' : posix.join(user.home, 'Library/LaunchAgents')
   const path = posix.join(folder, `${label}.plist`)
   const domain = isRoot ? 'system' : `gui/${user.id}`
-  const words = command.map((word) => `    <string>${escaped(word)}</string>`)
+  const argv = command.map((argument) => `    <string>${escaped(argument)}</string>`)
   const text = `<?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">
 <plist version="1.0">
@@ -110,7 +110,7 @@ function launchd({ name, command, user }: AutostartRequest): AutostartPlan {
   <string>${escaped(label)}</string>
   <key>ProgramArguments</key>
   <array>
-${words.join('\n')}
+${argv.join('\n')}
   </array>
   <key>RunAtLoad</key>
   <true/>
@@ -126,13 +126,15 @@ ${words.join('\n')}
     path,
     command,
     text,
-    isSameHome: (other) => other.includes(words.slice(-2).join('\n')),
+    isSameHome: (other) => other.includes(argv.slice(-2).join('\n')),
     encoding: 'utf8',
     before: ['launchctl', 'bootout', `${domain}/${label}`],
     install: [['launchctl', 'bootstrap', domain, path]],
     remove: [['launchctl', 'bootout', `${domain}/${label}`]],
     status: ['launchctl', 'print', `${domain}/${label}`],
-    ...(isRoot ? {} : { note: 'The node starts when you log in. Install with sudo to start it at boot.' })
+    ...(isRoot
+      ? {}
+      : { manualStep: 'The node starts when you log in. Install with sudo to start it at boot.' })
   }
 }
 
@@ -140,7 +142,9 @@ ${words.join('\n')}
 function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan {
   const [program = '', ...rest] = command
   const path = win32.join(user.home, 'AppData', 'Local', 'cairn', `${name}.xml`)
-  const words = rest.map((word) => escaped(`"${word.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`))
+  const argv = rest.map((argument) =>
+    escaped(`"${argument.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`)
+  )
   const text = `\uFEFF<?xml version="1.0" encoding="UTF-16"?>
 <Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
   <Triggers><BootTrigger /></Triggers>
@@ -155,7 +159,7 @@ function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan
     <Priority>5</Priority>
   </Settings>
   <Actions Context="Author">
-    <Exec><Command>${escaped(program)}</Command><Arguments>${words.join(' ')}</Arguments></Exec>
+    <Exec><Command>${escaped(program)}</Command><Arguments>${argv.join(' ')}</Arguments></Exec>
   </Actions>
 </Task>
 `
@@ -163,7 +167,7 @@ function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan
     path,
     command,
     text,
-    isSameHome: (other) => other.includes(words.slice(-2).join(' ')),
+    isSameHome: (other) => other.includes(argv.slice(-2).join(' ')),
     encoding: 'utf16le',
     install: [
       ['schtasks', '/Create', '/F', '/TN', name, '/XML', path],
@@ -174,7 +178,7 @@ function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan
       ['schtasks', '/Delete', '/F', '/TN', name]
     ],
     status: ['schtasks', '/Query', '/TN', name],
-    note: 'Creating a boot-time task requires an administrator prompt.'
+    manualStep: 'Creating a boot-time task requires an administrator prompt.'
   }
 }
 

@@ -76,8 +76,8 @@ export async function startDetached(
   })
   child.unref()
   if (seen === 'ended') {
-    const said = (await readFile(path, 'utf8')).trim().split('\n').slice(-TAIL_LINES).join('\n')
-    throw new CairnError(codeOfNode(child.exitCode), `the node did not start:\n${said || end}`, {
+    const tail = (await readFile(path, 'utf8')).trim().split('\n').slice(-TAIL_LINES).join('\n')
+    throw new CairnError(codeOfNode(child.exitCode), `the node did not start:\n${tail || end}`, {
       hint: `fix the cause and run the command again; the full log is in ${path}`
     })
   }

@@ -32,7 +32,7 @@ interface OutputLine {
 export interface SchedulerOptions {
   home: string
   url: string
-  out: Pick<Output, 'note' | 'warn'>
+  out: Pick<Output, 'info' | 'warn'>
   signal: AbortSignal
 }
 
@@ -68,7 +68,7 @@ async function runDue(options: SchedulerOptions): Promise<void> {
     const { exit, error } = await runCommand(options, name, ['backup', 'run', ...args, '--', schedule.path])
     if (SAVED.includes(exit) && error === undefined) {
       await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
-      out.note(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
+      out.info(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
     } else {
       const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
       await writeRecord(home, 'runs', {
@@ -85,8 +85,8 @@ async function runDue(options: SchedulerOptions): Promise<void> {
 function log({ out }: SchedulerOptions, name: string, line: OutputLine): void {
   const { warning, skipped, pruned, retention = {} } = line
   if (warning !== undefined) out.warn(`backup ${safe(name)}: ${safeProse(warning)}`)
-  if (skipped !== undefined && skipped.hidden.count > 0) out.note(`  ${hiddenText(name, skipped.hidden)}`)
-  if (pruned !== undefined) out.note(`  ${prunedText(pruned, settingsText({ retention }))}`)
+  if (skipped !== undefined && skipped.hidden.count > 0) out.info(`  ${hiddenText(name, skipped.hidden)}`)
+  if (pruned !== undefined) out.info(`  ${prunedText(pruned, settingsText({ retention }))}`)
 }
 
 /** Returns true if there was a pending state. */

@@ -2,7 +2,7 @@
  * The settings that belong to a backup rather than to one run: retention and file selection. Flags and
  * schedules only change them. The retention flags replace the whole policy, and `--exclude` the whole list.
  */
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { quoted, safe } from '../output/format.ts'
 import type { RetentionRules } from './retention.ts'
 
@@ -53,10 +53,10 @@ export const isSettingArg = (arg: string): boolean => SETTING_ARG.test(arg)
 export function settingsOf(flags: SettingFlags): BackupSettings {
   const { hidden, preserve, hardLinks, owners, xattrs } = flags
   const { keepDaily: daily, keepWeekly: weekly, keepMonthly: monthly, keepYearly: yearly } = flags
-  const rules = given({ last: flags.keepLast ?? flags.keep, daily, weekly, monthly, yearly })
+  const rules = omitUndefined({ last: flags.keepLast ?? flags.keep, daily, weekly, monthly, yearly })
   const retention = Object.keys(rules).length > 0 ? rules : undefined
   const exclude = flags.exclude === false ? [] : flags.exclude
-  return given({ retention, hidden, exclude, preserve, hardLinks, owners, xattrs })
+  return omitUndefined({ retention, hidden, exclude, preserve, hardLinks, owners, xattrs })
 }
 
 /** The settings that a schedule's arguments change. */

@@ -16,7 +16,7 @@ import type { CertificateFiles } from '../session/serving.ts'
 /** Interval at which the files are read again, ms. Polling also sees a replaced symlink or folder. */
 const RELOAD_MS = 5_000
 
-type Log = Pick<Output, 'note' | 'warn'>
+type Log = Pick<Output, 'info' | 'warn'>
 
 export interface Certificate extends TlsCertificate {
   fingerprint: string
@@ -75,13 +75,13 @@ export function watchCertificate(
 ): () => Certificate {
   let current = first
   let lastProblem: string | undefined
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     let problem: string | undefined
     try {
       const found = await readCertificate(files)
       if (found.cert !== current.cert) {
         current = found
-        log.note(`TLS certificate reloaded: ${found.fingerprint}`)
+        log.info(`TLS certificate reloaded: ${found.fingerprint}`)
       }
       if (found.expiresMs < Date.now()) problem = `the TLS certificate in ${files.certFile} has expired`
     } catch (error) {
@@ -89,9 +89,9 @@ export function watchCertificate(
     }
     if (problem !== undefined && problem !== lastProblem) log.warn(problem)
     lastProblem = problem
-    if (!signal.aborted) setTimeout(look, everyMs).unref()
+    if (!signal.aborted) setTimeout(check, everyMs).unref()
   }
-  void look()
+  void check()
   return () => current
 }
 

@@ -4,7 +4,7 @@ import { mkdir, open, readFile, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { codeOfNode, type Failure } from '../output/failure.ts'
 import { JSON_VERSION } from '../output/output.ts'
 import { CLUSTER_FOLDER, type Running, readRunning, readToken } from '../session/home.ts'
@@ -73,7 +73,7 @@ export async function readNode(k: number, home: string): Promise<ClusterNode | u
     home,
     pid: running.pid,
     url: running.url,
-    ...given({ localUrl: running.localUrl, tls: running.tls, s3: running.s3 }),
+    ...omitUndefined({ localUrl: running.localUrl, tls: running.tls, s3: running.s3 }),
     token
   }
 }
@@ -190,14 +190,14 @@ async function untilReady(
   child: ChildProcess,
   limits: Limits
 ): Promise<ClusterNode> {
-  const ended = new Promise<string>((resolve) => {
+  const exited = new Promise<string>((resolve) => {
     child.once('error', (error) => resolve(error.message))
     child.once('exit', (code, by) =>
       resolve(by === null ? `it exited with code ${code}` : `it exited on ${by}`)
     )
   })
   let end: string | undefined
-  ended.then((why) => {
+  exited.then((why) => {
     end = why
   })
   const node = await until<ClusterNode | 'ended'>(async () => {
@@ -210,14 +210,14 @@ async function untilReady(
   })
   if (node !== undefined && node !== 'ended') return node
   child.kill('SIGKILL')
-  const said = end === undefined ? undefined : await lastFailure(home)
-  const why = said?.message ?? end ?? `it did not respond within ${Math.round(limits.limitMs / 1_000)} s`
-  const code = said === undefined ? 'INTERNAL' : CairnError.from(said).code
+  const failure = end === undefined ? undefined : await lastFailure(home)
+  const why = failure?.message ?? end ?? `it did not respond within ${Math.round(limits.limitMs / 1_000)} s`
+  const code = failure === undefined ? 'INTERNAL' : CairnError.from(failure).code
   // A system error has no Cairn error code, but the exit code classifies it.
   throw new CairnError(
     code === 'INTERNAL' ? codeOfNode(child.exitCode) : code,
     `node ${k} did not start: ${why}`,
-    { hint: [said?.hint, `see ${logPath(home)}`].filter(Boolean).join(' · ') }
+    { hint: [failure?.hint, `see ${logPath(home)}`].filter(Boolean).join(' · ') }
   )
 }
 

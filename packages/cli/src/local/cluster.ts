@@ -8,7 +8,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { CLUSTER_FOLDER, clusterHomes, localTarget, makeHome, type Target } from '../session/home.ts'
 import { mergeServing, readServing, type ServingSettings } from '../session/serving.ts'
 import { clientOf } from '../session/session.ts'
@@ -29,7 +29,7 @@ export const CLUSTER_NODES_MAX = 50
 /** Concurrent starts. Each takes one CPU second and waits briefly for the disk and other nodes. */
 const STARTING_MAX = availableParallelism() + 2
 /** Poll interval while nodes connect, ms. They are busy enough without faster polling. */
-const MEET_LOOK_MS = 200
+const MEET_POLL_MS = 200
 /** Time for a clean shutdown before a node is killed, ms. */
 const STOP_LIMIT_MS = 20_000
 
@@ -100,13 +100,13 @@ async function untilMet(nodes: ClusterNode[], options: ClusterOptions): Promise<
   const client = await clientOf(targetsOf(nodes.slice(0, 1)))
   const limitMs = readyLimitMs(nodes.length)
   let alive = 0
-  const look = async (): Promise<true | undefined> => {
+  const check = async (): Promise<true | undefined> => {
     // Ask only the first node, which all others know: its list is local, whereas status asks everybody.
     alive = (await client.peers()).filter(({ state }) => state === 'alive').length
     onMet?.(alive)
     return alive >= nodes.length ? true : undefined
   }
-  if ((await until(look, { limitMs, everyMs: MEET_LOOK_MS, signal })) === true) return
+  if ((await until(check, { limitMs, everyMs: MEET_POLL_MS, signal })) === true) return
   const seconds = Math.round(limitMs / 1_000)
   const message = `only ${alive} of ${nodes.length} nodes connected within ${seconds} s`
   const trouble = new CairnError('TIMEOUT', message, {
@@ -142,13 +142,13 @@ async function likeOthers(running: readonly ClusterNode[], options: ClusterOptio
   const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
   const { whilePid, port, s3Port } = await startedWith(running)
   const serving = sharedServing(options.serving ?? {}, await readServing((running[0] as ClusterNode).home))
-  return { ...given({ port, s3Port }), ...options, s3, serving, ...given({ whilePid }) }
+  return { ...omitUndefined({ port, s3Port }), ...options, s3, serving, ...omitUndefined({ whilePid }) }
 }
 
 /** The settings that all nodes of a cluster have in common. Earlier sources win. */
 export function sharedServing(...sources: readonly ServingSettings[]): ServingSettings {
   const { host, hostname, s3Domain, tls, tlsCert, tlsKey } = mergeServing(...sources)
-  return given({ host, hostname, s3Domain, tls, tlsCert, tlsKey })
+  return omitUndefined({ host, hostname, s3Domain, tls, tlsCert, tlsKey })
 }
 
 type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>

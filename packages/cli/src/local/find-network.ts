@@ -37,14 +37,14 @@ export interface Named {
 
 type Txt = Pick<Resolver, 'resolveTxt'>
 
-export interface Places {
+export interface SearchLocations {
   /** Folders searched for NAME.toml. */
   folders: readonly string[]
   dns?: Txt
 }
 
 /** Peers files are searched in the current directory and the data directory. */
-export const placesOf = ({ home }: { home: string }): Places => ({ folders: ['.', home] })
+export const searchLocationsOf = ({ home }: { home: string }): SearchLocations => ({ folders: ['.', home] })
 
 export interface Joining {
   join: string | string[]
@@ -53,10 +53,10 @@ export interface Joining {
 }
 
 /** Like `findNetwork`, but also finds the testnet on this machine. */
-export async function findJoining(given: string, places: Places): Promise<Joining> {
-  const isTestnet = given.trim() === TESTNET && (await fileOf(TESTNET, places.folders)) === undefined
+export async function findJoining(input: string, locations: SearchLocations): Promise<Joining> {
+  const isTestnet = input.trim() === TESTNET && (await fileOf(TESTNET, locations.folders)) === undefined
   const invite = isTestnet ? await findTestnet(testnetName()) : undefined
-  return invite === undefined ? { join: await findNetwork(given, places) } : { join: invite, local: true }
+  return invite === undefined ? { join: await findNetwork(input, locations) } : { join: invite, local: true }
 }
 
 /**
@@ -64,14 +64,14 @@ export async function findJoining(given: string, places: Places): Promise<Joinin
  * a DNS outage or a stopped testnet must not keep it from starting.
  */
 export async function findRejoining(
-  given: string,
+  input: string,
   { home }: { home: string },
   warn: (text: string) => void
 ): Promise<Partial<Joining>> {
   try {
-    return await findJoining(given, placesOf({ home }))
+    return await findJoining(input, searchLocationsOf({ home }))
   } catch (error) {
-    const name = given.trim()
+    const name = input.trim()
     const isLookup =
       CairnError.is(error, 'BAD_INVITE') && (name === TESTNET || (isDomain(name) && !isPath(name)))
     if (!isLookup || (await ifThere(readText(join(home, 'network.json')))) === undefined) throw error
@@ -81,10 +81,10 @@ export async function findRejoining(
 }
 
 /** @throws CairnError BAD_INVITE if nothing matches, WRONG_NETWORK if sources disagree, BAD_CONFIG */
-export async function findNetwork(given: string, places: Places): Promise<string | string[]> {
-  if (/\/(p2p|ip4|ip6|dns[46]?)\//.test(given)) return inviteIn(given)
+export async function findNetwork(input: string, locations: SearchLocations): Promise<string | string[]> {
+  if (/\/(p2p|ip4|ip6|dns[46]?)\//.test(input)) return inviteIn(input)
   const { inviteText } = await import('@cairn/node')
-  const sources = await sourcesOf(given.trim(), places)
+  const sources = await sourcesOf(input.trim(), locations)
   const named = sources.filter(({ peers }) => peers.network !== undefined)
   const [first] = named
   const other = named.find(({ peers }) => peers.network !== first?.peers.network)
@@ -119,14 +119,14 @@ export async function inviteIn(text: string): Promise<string> {
   return joined
 }
 
-async function sourcesOf(name: string, { folders, dns = resolver() }: Places): Promise<Named[]> {
+async function sourcesOf(name: string, { folders, dns = resolver() }: SearchLocations): Promise<Named[]> {
   const file = await fileOf(name, folders)
   const domain = file === undefined ? (isDomain(name) ? name : undefined) : file.peers.dns
   if (file === undefined && domain === undefined) throw nowhere(name)
   if (domain === undefined) return [file as Named]
   try {
-    const told = await askDns(domain, dns)
-    return file === undefined ? [told] : [file, told]
+    const records = await askDns(domain, dns)
+    return file === undefined ? [records] : [file, records]
   } catch (error) {
     if (file === undefined || file.peers.members.length === 0) throw error
     return [file] // one source suffices

@@ -38,8 +38,8 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
   }
   const [{ createNode }, { serveNode }] = await Promise.all([import('@cairn/node'), import('@cairn/gateway')])
   try {
-    const room = capacity === undefined ? {} : { capacity }
-    const node = await createNode({ home, create: { open: false }, mdns: false, ...room })
+    const available = capacity === undefined ? {} : { capacity }
+    const node = await createNode({ home, create: { open: false }, mdns: false, ...available })
     try {
       const served = await serveNode(node, { port: 0, onStop: () => {} })
       try {
@@ -68,11 +68,11 @@ async function refuseUsed(home: string): Promise<void> {
 async function copy(
   to: Client,
   { from, mirror, name, signal, onProgress }: Omit<SplitPlan, 'home'>,
-  whole: NonNullable<Mirror['whole']>
+  complete: NonNullable<Mirror['whole']>
 ): Promise<Omit<Split, 'network'>> {
   // The digest records are pinned until the name references them.
   const digests: string[] = []
-  for (const record of whole.digests) {
+  for (const record of complete.digests) {
     try {
       await to.car.import(await from.car.export(record, { signal }), { ack: 'one', signal })
       digests.push(`${record}`)
@@ -85,25 +85,28 @@ async function copy(
   const marks = Object.fromEntries(Object.entries(original).filter(([key]) => key.startsWith('bucket.')))
   const metadata = {
     ...marks,
-    ...lineage(mirror, whole),
+    ...lineage(mirror, complete),
     ...(digests.length > 0 && { digests: digests.join(' ') })
   }
   const ref = { name, ifSequence: 0, metadata }
-  const put = to.car.import(await from.car.export(whole.root, { signal }), { ack: 'one', ref, signal })
+  const put = to.car.import(await from.car.export(complete.root, { signal }), { ack: 'one', ref, signal })
   for await (const { bytes } of put.progress()) onProgress(bytes)
   const { ref: made } = await put
   if (made === undefined) throw new TypeError('a put with a ref returned no ref')
   for (const record of digests) await to.pins.rm(record)
-  return { ref: made, blocks: whole.blocks, bytes: whole.bytes }
+  return { ref: made, blocks: complete.blocks, bytes: complete.bytes }
 }
 
 /** Lineage metadata, as a promotion within the network records it, but without the keys about voters. */
-function lineage({ owner, name, lag }: Mirror, whole: NonNullable<Mirror['whole']>): Record<string, string> {
+function lineage(
+  { owner, name, lag }: Mirror,
+  complete: NonNullable<Mirror['whole']>
+): Record<string, string> {
   const { updates = 0, ms, heardMs } = lag
   return {
     'split.owner': owner,
     'split.name': name,
-    'split.at': `${whole.epoch}.${whole.sequence}`,
+    'split.at': `${complete.epoch}.${complete.sequence}`,
     'split.behind': JSON.stringify({ updates, ms, heardMs })
   }
 }

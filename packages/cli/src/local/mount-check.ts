@@ -12,7 +12,7 @@ import { CairnError } from '@cairn/core'
 const HOMES_MAX = 100
 
 /** The mount point and node name of each data directory. */
-type Notes = Record<string, { mount: string; name: string }>
+type MountRecords = Record<string, { mount: string; name: string }>
 
 /** The mount point of a path, which need not exist. */
 export async function mountOf(path: string): Promise<string> {
@@ -33,7 +33,7 @@ async function deviceOf(path: string): Promise<number | undefined> {
 /** @throws CairnError BAD_CONFIG if the disk of this data directory is not mounted */
 export async function refuseUnmounted(home: string, mounted = mountOf): Promise<void> {
   if ((await deviceOf(join(home, 'identity.key'))) !== undefined) return
-  const known = (await readNotes())[home]
+  const known = (await readMounts())[home]
   if (known === undefined || (await mounted(home)) === known.mount) return
   throw new CairnError(
     'BAD_CONFIG',
@@ -43,15 +43,15 @@ export async function refuseUnmounted(home: string, mounted = mountOf): Promise<
 }
 
 /** Records the mount point of a running node's data directory. */
-export async function noteMount(home: string, name: string, mounted = mountOf): Promise<void> {
-  const notes = await readNotes()
+export async function recordMount(home: string, name: string, mounted = mountOf): Promise<void> {
+  const mounts = await readMounts()
   const mount = await mounted(home)
-  if (notes[home]?.mount === mount && notes[home]?.name === name) return
-  const isKnown = notes[home] !== undefined
-  delete notes[home]
+  if (mounts[home]?.mount === mount && mounts[home]?.name === name) return
+  const isKnown = mounts[home] !== undefined
+  delete mounts[home]
   const isOwn = mount === (await mounted(fileOf()))
   if (isOwn && !isKnown) return
-  const entries = Object.entries(isOwn ? notes : { ...notes, [home]: { mount, name } })
+  const entries = Object.entries(isOwn ? mounts : { ...mounts, [home]: { mount, name } })
   await mkdir(dirname(fileOf()), { recursive: true, mode: 0o700 })
   const beside = `${fileOf()}.${process.pid}`
   await writeFile(beside, JSON.stringify(Object.fromEntries(entries.slice(-HOMES_MAX))), { mode: 0o600 })
@@ -63,9 +63,9 @@ function fileOf(): string {
 }
 
 /** Empty if the file is unreadable. The data directory is then treated as new. */
-async function readNotes(): Promise<Notes> {
+async function readMounts(): Promise<MountRecords> {
   try {
-    return JSON.parse(await readFile(fileOf(), 'utf8')) as Notes
+    return JSON.parse(await readFile(fileOf(), 'utf8')) as MountRecords
   } catch {
     return {}
   }

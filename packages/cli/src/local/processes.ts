@@ -3,7 +3,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { isAlive } from '../session/home.ts'
 
 /** Default poll interval, ms. Suits checks that cost almost nothing. */
-const LOOK_MS = 50
+const POLL_MS = 50
 
 export interface Limits {
   limitMs: number
@@ -12,15 +12,15 @@ export interface Limits {
   signal?: AbortSignal | undefined
 }
 
-/** Polls until `look` returns a value. Undefined on timeout. */
+/** Polls until `probe` returns a value. Undefined on timeout. */
 export async function until<T>(
-  look: () => Promise<T | undefined> | T | undefined,
-  { limitMs, everyMs = LOOK_MS, signal }: Limits
+  probe: () => Promise<T | undefined> | T | undefined,
+  { limitMs, everyMs = POLL_MS, signal }: Limits
 ): Promise<T | undefined> {
   const endMs = performance.now() + limitMs
   for (;;) {
     signal?.throwIfAborted()
-    const seen = await look()
+    const seen = await probe()
     if (seen !== undefined) return seen
     if (performance.now() >= endMs) return undefined
     await wait(everyMs)

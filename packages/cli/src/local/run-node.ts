@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
@@ -17,7 +17,7 @@ import { secretsOf } from '../session/secret.ts'
 import { rememberServing, type ServingSettings } from '../session/serving.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { runScheduler } from './backup-scheduler.ts'
-import { noteMount, refuseUnmounted } from './mount-check.ts'
+import { recordMount, refuseUnmounted } from './mount-check.ts'
 import { reportS3 } from './run-s3.ts'
 import { runServers, type Servers, type ServersPlan } from './run-servers.ts'
 
@@ -66,7 +66,7 @@ const YOUNG_BYTES = 4 * 1024 * 1024
 const STOP_LIMIT_MS = 15_000
 
 /** Time after the node ends within which a stop request still counts as the cause, ms. */
-const ASKED_LATEST_MS = 1_000
+const STOP_GRACE_MS = 1_000
 
 export interface RunOptions {
   out: Output
@@ -80,10 +80,10 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   const { createNode } = await import('./node-imports.ts')
   if (plan.anew !== true) await refuseUnmounted(plan.home)
   const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
-  const ended = Promise.withResolvers<string>()
+  const stopped = Promise.withResolvers<string>()
   let endLog = async (): Promise<void> => undefined
   try {
-    const servers = await runServers(node, plan, { out, onStop: () => ended.resolve('asked to stop') })
+    const servers = await runServers(node, plan, { out, onStop: () => stopped.resolve('asked to stop') })
     const { api, files, s3, tls } = servers
     try {
       await rememberServing(plan.home, plan.remember ?? {})
@@ -96,10 +96,10 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         offer: offered(node),
         notes: node.notes,
         ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
-        ...given({ files: files?.url, s3: s3?.url, tls })
+        ...omitUndefined({ files: files?.url, s3: s3?.url, tls })
       })
-      await noteMount(plan.home, node.name).catch((error: Error) => {
-        out.note(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
+      await recordMount(plan.home, node.name).catch((error: Error) => {
+        out.info(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
       })
       report(node, servers, { startedMs, out })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
@@ -112,8 +112,8 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
       const scheduler = runScheduler({ home, url: api.localUrl, out, signal: over.signal })
       try {
-        const why = await untilEnd({ asked: ended.promise, own, plan, signal })
-        out.note(`stopping: ${why}`)
+        const why = await untilEnd({ stopRequested: stopped.promise, own, plan, signal })
+        out.info(`stopping: ${why}`)
       } finally {
         over.abort()
         await withinLimit(scheduler)
@@ -130,7 +130,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       throw error
     })
   }
-  out.note('stopped')
+  out.info('stopped')
   return EXIT.ok
 }
 
@@ -138,7 +138,7 @@ function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
   const { disks, indexDir } = plan
-  const own = given({
+  const own = omitUndefined({
     disks,
     indexDir,
     create,
@@ -152,18 +152,21 @@ function nodeOptions(plan: NodePlan): NodeOptions {
     zone,
     name
   })
-  const addressing = given({ advertise: plan.advertise, seeds: plan.seeds })
+  const addressing = omitUndefined({ advertise: plan.advertise, seeds: plan.seeds })
   return {
     home,
     ...own,
     ...addressing,
     secrets: secretsOf(home),
-    config: { ...plan.config, ...given({ repairDelayMs, repairBytesPerSecond: plan.repairBytesPerSecond }) }
+    config: {
+      ...plan.config,
+      ...omitUndefined({ repairDelayMs, repairBytesPerSecond: plan.repairBytesPerSecond })
+    }
   }
 }
 
 interface Ends {
-  asked: Promise<string>
+  stopRequested: Promise<string>
   /** Resolves when the node has ended, with the last error that it logged. */
   own: Promise<string | undefined>
   plan: NodePlan
@@ -171,22 +174,22 @@ interface Ends {
 }
 
 /** Resolves to the reason for stopping. @throws CairnError INTERNAL if the node ended unexpectedly */
-async function untilEnd({ asked, own, plan, signal }: Ends): Promise<string> {
+async function untilEnd({ stopRequested, own, plan, signal }: Ends): Promise<string> {
   const over = new AbortController()
   const signalled = new Promise<string>((resolve) => {
-    const told = () => resolve(signal.reason?.exit === EXIT.interrupted ? 'Ctrl-C' : 'termination signal')
-    if (signal.aborted) told()
-    signal.addEventListener('abort', told, { once: true })
+    const onAbort = () => resolve(signal.reason?.exit === EXIT.interrupted ? 'Ctrl-C' : 'termination signal')
+    if (signal.aborted) onAbort()
+    signal.addEventListener('abort', onAbort, { once: true })
   })
   const failed = own.then(async (complaint) => {
-    await wait(ASKED_LATEST_MS) // a leaving node ends just before its stop request arrives
+    await wait(STOP_GRACE_MS) // a leaving node ends just before its stop request arrives
     throw new CairnError('INTERNAL', `the node stopped unexpectedly: ${complaint ?? 'no error was logged'}`, {
       hint: 'no acknowledged data is lost; start it again'
     })
   })
   failed.catch(() => {}) // after a clean stop nobody awaits this
   try {
-    return await Promise.race([asked, signalled, failed, untilOrphan(plan.whilePid, over.signal)])
+    return await Promise.race([stopRequested, signalled, failed, untilOrphan(plan.whilePid, over.signal)])
   } finally {
     over.abort()
   }
@@ -242,7 +245,7 @@ function report(
   const { network } = node
   const { url } = served
   // Print the sign-in link only to a terminal: others might read a log while the link is valid.
-  const page = out.room === undefined ? 'cairn open' : `${served.signIn()}  (single-use sign-in link)`
+  const page = out.columns === undefined ? 'cairn open' : `${served.signIn()}  (single-use sign-in link)`
   const took = performance.now() - startedMs
   const name = out.prose('bold', safe(node.name))
   const copies = plural(network.replicas, 'copy', 'copies')
@@ -265,7 +268,7 @@ function report(
   }
   const isOnlyHere = network.rules === undefined && isLoopbackOnly(node.addresses())
   const inviting = isOnlyHere ? `cairn start ${LISTEN_HINT}` : 'cairn invite'
-  out.note(
+  out.info(
     [
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(took)}`,
       `  network    ${network.id.slice(0, 8)}… (${kind}), ${copies} of each block`,
@@ -276,7 +279,7 @@ function report(
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),
       ...(tls ? [`  TLS        ${tls.certFile}`, `  SHA-256    ${tls.fingerprint}`] : []),
       ...node.addresses().map((address) => `  listening  ${address}`),
-      ...node.notes.map((said) => `  note       ${safe(said)}`),
+      ...node.notes.map((notice) => `  note       ${safe(notice)}`),
       ...offered(node),
       ...(network.open && network.rules === undefined
         ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']

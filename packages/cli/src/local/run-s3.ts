@@ -57,10 +57,10 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
 /** Prints the address at once and the key when it is known. The secret goes only to a terminal. */
 export async function reportS3({ url, region, key }: RunningS3, out: Output): Promise<void> {
   if (out.json) out.result({ event: 's3', url, region }, () => '')
-  out.note(`  S3         ${url}   region ${region}`)
+  out.info(`  S3         ${url}   region ${region}`)
   const first = await key
   if (first === undefined) return
   const isSeen = out.streams.stderr.isTTY === true
   const secret = isSeen ? `secret ${first.secret}` : 'show the secret: cairn s3 keys'
-  out.note(`  S3 key     ${first.id}   ${safe(secret)}`)
+  out.info(`  S3 key     ${first.id}   ${safe(secret)}`)
 }

@@ -1,6 +1,6 @@
 /** The servers of a running node: HTTP API and web UI, file server and S3. They share one certificate. */
 import { isIP } from 'node:net'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
@@ -46,7 +46,7 @@ export async function runServers(
     over.abort()
     return Promise.all(started.map((server) => server.close()))
   }
-  const keep = <T extends (typeof started)[number]>(server: T): T => {
+  const track = <T extends (typeof started)[number]>(server: T): T => {
     started.push(server)
     return server
   }
@@ -56,8 +56,8 @@ export async function runServers(
     const common = { ...secure, hosts: [...own, ...names], origins }
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
-    const options = { ...common, onStop, ...given({ host, freeReads }) }
-    const api = keep(
+    const options = { ...common, onStop, ...omitUndefined({ host, freeReads }) }
+    const api = track(
       await serveNode(node, { ...options, port: port ?? HTTP_PORT }).catch((error: unknown) => {
         if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
         return serveNode(node, { ...options, port: 0 })
@@ -65,21 +65,26 @@ export async function runServers(
     )
     const files =
       plan.files &&
-      keep(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
+      track(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
     if (plan.s3 !== true) return { api, files, tls, close }
     const { encrypt = node.network.rules !== undefined, s3Domain = [], s3Port, accessLog } = plan
     if (encrypt) await needSecret(home, out)
     const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)
     const domains = [...s3Domain, ...hostname.filter((name) => isIP(name) === 0)]
-    const about = given({ host, port: s3Port, hostname: s3Domain[0] ?? common.hosts[0], onRequest: log?.add })
+    const details = omitUndefined({
+      host,
+      port: s3Port,
+      hostname: s3Domain[0] ?? common.hosts[0],
+      onRequest: log?.add
+    })
     const s3 = await runS3(node, {
       ...secure,
-      ...about,
+      ...details,
       encrypt,
       domains,
       staleReads: plan.s3StaleReads === true
     })
-    keep({ close: () => s3.close().then(log?.flush) })
+    track({ close: () => s3.close().then(log?.flush) })
     return { api, files, s3, tls, close }
   } catch (error) {
     await close()

@@ -42,10 +42,10 @@ export interface StatCache {
 
 /** @param how the options that affect a file's blocks and digests */
 export async function openStatCache(home: string, path: string, how: readonly string[]): Promise<StatCache> {
-  const about = JSON.stringify([VERSION, resolve(path), ...how])
+  const cacheKey = JSON.stringify([VERSION, resolve(path), ...how])
   const directory = join(home, 'cache')
-  const file = join(directory, `${sha256(about).slice(0, 32)}.stats`)
-  const before = await read(file, about)
+  const file = join(directory, `${sha256(cacheKey).slice(0, 32)}.stats`)
+  const before = await read(file, cacheKey)
   const now = new Map<string, Line>()
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
@@ -70,7 +70,7 @@ export async function openStatCache(home: string, path: string, how: readonly st
       now.set(key, { path: key, stats, cid: `${cid}`, size, dagSize, digests })
     },
     async save() {
-      const body = [about, ...[...now.values()].map((line) => JSON.stringify(line))].join('\n')
+      const body = [cacheKey, ...[...now.values()].map((line) => JSON.stringify(line))].join('\n')
       await mkdir(directory, { recursive: true, mode: 0o700 })
       const beside = `${file}.${process.pid}`
       await writeFile(beside, `${sha256(body)}\n${body}`, { mode: 0o600 })
@@ -98,13 +98,13 @@ function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {
 }
 
 /** Loads the cache. Empty if the file is unreadable or fails its checksum. */
-async function read(file: string, about: string): Promise<Map<string, Line>> {
+async function read(file: string, cacheKey: string): Promise<Map<string, Line>> {
   const text = await readFile(file, 'utf8').catch(() => '')
   const cut = text.indexOf('\n')
   const body = text.slice(cut + 1)
   if (cut < 0 || sha256(body) !== text.slice(0, cut)) return new Map()
   const [head, ...lines] = body.split('\n')
-  if (head !== about) return new Map()
+  if (head !== cacheKey) return new Map()
   return new Map(
     lines.map((line) => {
       const known = JSON.parse(line) as Line

@@ -46,22 +46,22 @@ export async function runWorker(
 ): Promise<void> {
   const { createNode } = await import('@cairn/node')
   const nodes = new Map<number, CairnNode>()
-  const say = (news: WorkerEvent): void => void stdout.write(`${JSON.stringify(news)}\n`)
+  const report = (news: WorkerEvent): void => void stdout.write(`${JSON.stringify(news)}\n`)
   const obey = async (order: Exclude<WorkerCommand, { tell: 'cost' }>): Promise<void> => {
     const k = 'start' in order ? order.start : order.stop
     try {
       if ('start' in order) {
         nodes.set(k, await createNode(order.options))
-        say({ up: k })
+        report({ up: k })
       } else {
         const node = nodes.get(k)
         nodes.delete(k)
         await node?.stop()
-        say({ down: k })
+        report({ down: k })
       }
     } catch (error) {
       if (!CairnError.is(error)) throw error
-      say({ failed: k, why: error.message })
+      report({ failed: k, why: error.message })
     }
   }
   const lines = createInterface({ input: stdin, signal })
@@ -70,7 +70,7 @@ export async function runWorker(
   let last = Promise.resolve()
   lines.on('line', (line) => {
     const order = JSON.parse(line) as WorkerCommand
-    if ('tell' in order) return say({ cost: ownCost() })
+    if ('tell' in order) return report({ cost: ownCost() })
     // Run commands serially: starts are CPU-bound and share one thread.
     last = last.then(async () => {
       if ('start' in order && !isOver) await prompt()

@@ -99,11 +99,11 @@ export function openTestnet(options: TestnetOptions): Testnet {
   const up = new Set<number>()
   const waiting = new Map<number, () => void>()
   const parts = Math.min(count, Math.max(availableParallelism(), Math.ceil(count / NODES_A_PART)))
-  let costs: { heard: Cost[]; done: (costs: Cost[]) => void } | undefined
-  const hear = (news: WorkerEvent): void => {
+  let costs: { received: Cost[]; done: (costs: Cost[]) => void } | undefined
+  const receive = (news: WorkerEvent): void => {
     if ('cost' in news) {
-      costs?.heard.push(news.cost)
-      if (costs?.heard.length === parts) costs.done(costs.heard)
+      costs?.received.push(news.cost)
+      if (costs?.received.length === parts) costs.done(costs.received)
       return
     }
     const k = 'up' in news ? news.up : 'down' in news ? news.down : news.failed
@@ -116,8 +116,9 @@ export function openTestnet(options: TestnetOptions): Testnet {
   }
   const broken = Promise.withResolvers<never>()
   broken.promise.catch(() => {}) // awaited by callers that wait for nodes
-  const children = Array.from({ length: parts }, () => openPart(hear))
-  for (const child of children) child.once('exit', (code, by) => broken.reject(ended(by ?? `code ${code}`)))
+  const children = Array.from({ length: parts }, () => openPart(receive))
+  for (const child of children)
+    child.once('exit', (code, by) => broken.reject(exitError(by ?? `code ${code}`)))
   const order = async (nodes: readonly number[], orderOf: (k: number) => WorkerCommand): Promise<void> => {
     const left = nodes.values()
     const one = async () => {
@@ -140,12 +141,12 @@ export function openTestnet(options: TestnetOptions): Testnet {
     start: (nodes) => order(nodes, (k) => ({ start: k, options: optionsOf(k) })),
     stop: (nodes) => order(nodes, (k) => ({ stop: k })),
     async cost() {
-      const told = new Promise<Cost[]>((done) => {
-        costs = { heard: [], done }
+      const replies = new Promise<Cost[]>((done) => {
+        costs = { received: [], done }
       })
       for (const child of children)
         child.stdin?.write(`${JSON.stringify({ tell: 'cost' } satisfies WorkerCommand)}\n`)
-      const all = [ownCost(), ...(await Promise.race([told, broken.promise]))]
+      const all = [ownCost(), ...(await Promise.race([replies, broken.promise]))]
       return { cpuS: sumOf(all, 'cpuS'), bytes: sumOf(all, 'bytes') }
     },
     async close() {
@@ -164,7 +165,7 @@ const YOUNG = '--max-semi-space-size=64'
 const sumOf = (costs: readonly Cost[], what: keyof Cost): number =>
   costs.reduce((sum, cost) => sum + cost[what], 0)
 
-function openPart(hear: (news: WorkerEvent) => void): ChildProcess {
+function openPart(receive: (news: WorkerEvent) => void): ChildProcess {
   const { command, args } = ownCommand()
   const child = spawn(command, [...args, 'testnet', 'part'], {
     env: { ...process.env, NODE_OPTIONS: [process.env.NODE_OPTIONS, YOUNG].filter(Boolean).join(' ') },
@@ -172,12 +173,13 @@ function openPart(hear: (news: WorkerEvent) => void): ChildProcess {
     detached: true
   })
   void (async () => {
-    for await (const line of createInterface({ input: child.stdout })) hear(JSON.parse(line) as WorkerEvent)
+    for await (const line of createInterface({ input: child.stdout }))
+      receive(JSON.parse(line) as WorkerEvent)
   })()
   return child
 }
 
-function ended(how: string): CairnError {
+function exitError(how: string): CairnError {
   return new CairnError('INTERNAL', `a worker process exited unexpectedly: ${how}`, {
     hint: 'it may have run out of memory; try fewer nodes'
   })

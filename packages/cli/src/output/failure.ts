@@ -2,7 +2,7 @@
  * Exit codes and error output: a message, a searchable code and a hint. Scripts should branch on the exit
  * code or `error.code`, never on the wording.
  */
-import { systemCode, systemWords } from '@cairn/blocks/fs'
+import { systemCode, systemErrorText } from '@cairn/blocks/fs'
 import { CairnError, type ErrorCode, isError } from '@cairn/core'
 import { safeProse } from './format.ts'
 import { JSON_VERSION, type Output } from './output.ts'
@@ -70,32 +70,32 @@ export interface Failure {
 }
 
 /** Messages and exit codes for system errors. Any other system error is a plain failure. */
-const SYSTEM: Record<string, { says: string; exit: number; hint?: string }> = {
-  ENOENT: { says: 'there is no such file or directory', exit: EXIT.notFound, hint: 'check the path' },
+const SYSTEM: Record<string, { message: string; exit: number; hint?: string }> = {
+  ENOENT: { message: 'there is no such file or directory', exit: EXIT.notFound, hint: 'check the path' },
   ENOTDIR: {
-    says: 'a component of the path is not a directory',
+    message: 'a component of the path is not a directory',
     exit: EXIT.notFound,
     hint: 'check the path'
   },
-  EISDIR: { says: 'expected a file, but this is a directory', exit: EXIT.failure },
-  EEXIST: { says: 'it already exists', exit: EXIT.failure },
-  EACCES: { says: 'permission denied', exit: EXIT.failure, hint: 'check its permissions' },
-  EPERM: { says: 'operation not permitted', exit: EXIT.failure, hint: 'check its permissions' },
-  EROFS: { says: 'read-only file system', exit: EXIT.failure },
+  EISDIR: { message: 'expected a file, but this is a directory', exit: EXIT.failure },
+  EEXIST: { message: 'it already exists', exit: EXIT.failure },
+  EACCES: { message: 'permission denied', exit: EXIT.failure, hint: 'check its permissions' },
+  EPERM: { message: 'operation not permitted', exit: EXIT.failure, hint: 'check its permissions' },
+  EROFS: { message: 'read-only file system', exit: EXIT.failure },
   EIO: {
-    says: 'input/output error',
+    message: 'input/output error',
     exit: EXIT.failure,
     hint: 'check the system log; the disk may be failing'
   },
-  ENAMETOOLONG: { says: 'the name is too long for this file system', exit: EXIT.failure },
-  EMFILE: { says: 'too many files are open', exit: EXIT.failure, hint: 'raise the limit: ulimit -n' },
+  ENAMETOOLONG: { message: 'the name is too long for this file system', exit: EXIT.failure },
+  EMFILE: { message: 'too many files are open', exit: EXIT.failure, hint: 'raise the limit: ulimit -n' },
   ENOSPC: {
-    says: 'the disk is full',
+    message: 'the disk is full',
     exit: EXIT.quota,
     hint: 'free some space, and run the same command again'
   },
   EDQUOT: {
-    says: 'your quota on that disk is used up',
+    message: 'your quota on that disk is used up',
     exit: EXIT.quota,
     hint: 'free some space, and run the same command again'
   }
@@ -128,7 +128,7 @@ export function describeFailure(error: unknown): Failure {
     const hint = known?.hint === undefined ? {} : { hint: known.hint }
     const { path } = error as NodeJS.ErrnoException
     const where = path === undefined ? '' : `${path === '' ? 'the empty path' : path}: `
-    const message = `${where}${known?.says ?? systemWords(error)}`
+    const message = `${where}${known?.message ?? systemErrorText(error)}`
     return { code, message, ...hint, retryable: false, exit: known?.exit ?? EXIT.failure }
   }
   return {

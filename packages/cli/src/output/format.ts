@@ -72,8 +72,8 @@ export function table(titles: readonly string[], rows: readonly (readonly string
     widths
       .map((widest, i) => {
         const cell = cells[i] ?? ''
-        const room = ' '.repeat(widest - width(cell))
-        return atRight[i] === true ? room + cell : cell + room
+        const padding = ' '.repeat(widest - width(cell))
+        return atRight[i] === true ? padding + cell : cell + padding
       })
       .join('  ')
       .trimEnd()

@@ -25,7 +25,7 @@ export interface Output {
   readonly streams: Streams
   readonly live: LiveLine
   /** The terminal's width. Undefined if stdout is not a terminal. */
-  readonly room: number | undefined
+  readonly columns: number | undefined
   /** Prints a result to stdout, as JSON or as text. */
   result(value: object, text: () => string): void
   /**
@@ -36,10 +36,10 @@ export interface Output {
     items: Iterable<T> | AsyncIterable<T>,
     titles: readonly string[],
     rowOf: (item: T) => readonly string[],
-    spare?: readonly string[]
+    optionalColumns?: readonly string[]
   ): Promise<number>
   /** An informational message on stderr. Suppressed by `--json` and `-q`. */
-  note(text: string): void
+  info(text: string): void
   /** A warning on stderr, shown even with `-q`. With `--json` it is a line `{"warning": …}`. */
   warn(text: string): void
   /** Writes raw content. Resolves when more may be written. */
@@ -66,7 +66,7 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
   const live = liveLine(stderr, stderr.isTTY === true && !json && !quiet && process.env.TERM !== 'dumb')
   const paint = (stream: NodeJS.WriteStream, style: Style, text: string): string =>
     color && wantsColour(stream) ? styleText(style, text, { validateStream: false }) : text
-  const room = stdout.isTTY === true && stdout.columns > 0 ? stdout.columns : undefined
+  const columns = stdout.isTTY === true && stdout.columns > 0 ? stdout.columns : undefined
   const log = createBackgroundLog()
   const logFiles = new Map<NodeJS.WriteStream, number>()
   const print = (stream: NodeJS.WriteStream, line: string): void => {
@@ -83,18 +83,18 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
     quiet,
     streams,
     live,
-    room,
+    columns,
     result,
-    async list(items, titles, rowOf, spare = []) {
+    async list(items, titles, rowOf, optionalColumns = []) {
       const rows: (readonly string[])[] = []
       for await (const item of items) {
         rows.push(json ? [] : rowOf(item))
         if (json) result(item, () => '')
       }
-      if (!json) result({}, () => fitted(titles, rows, { room, spare }))
+      if (!json) result({}, () => fitted(titles, rows, { room: columns, spare: optionalColumns }))
       return rows.length
     },
-    note(text) {
+    info(text) {
       if (json || quiet) return
       live.clear()
       print(stderr, text)

@@ -14,8 +14,8 @@ const DRAW_MIN_MS = 100
 const COLUMNS_UNKNOWN = 80
 
 /** `███████░░░`. */
-export function bar(part: number, whole: number): string {
-  const share = whole <= 0 ? 0 : Math.min(1, Math.max(0, part / whole))
+export function bar(part: number, total: number): string {
+  const share = total <= 0 ? 0 : Math.min(1, Math.max(0, part / total))
   const full = Math.floor(share * BAR_CELLS)
   return '█'.repeat(full) + '░'.repeat(BAR_CELLS - full)
 }
@@ -140,18 +140,18 @@ export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine
 }
 
 /** Redraw interval of the elapsed time, ms. */
-const TOLD_MS = 1_000
+const REDRAW_MS = 1_000
 
 /** Shows the elapsed time while `work` runs. */
 export async function during<T>(live: LiveLine, what: string, work: () => Promise<T>): Promise<T> {
   const sinceMs = performance.now()
-  const tell = (): void => live.show(() => `${what}: ${duration(performance.now() - sinceMs)}`)
-  tell()
-  const telling = setInterval(tell, TOLD_MS)
+  const redraw = (): void => live.show(() => `${what}: ${duration(performance.now() - sinceMs)}`)
+  redraw()
+  const timer = setInterval(redraw, REDRAW_MS)
   try {
     return await work()
   } finally {
-    clearInterval(telling)
+    clearInterval(timer)
     live.clear()
   }
 }

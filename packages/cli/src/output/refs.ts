@@ -4,7 +4,7 @@ import type { Pin, Ref, RefReceiptInfo, Replaced } from '@cairn/client'
 import { operand, safe, size } from './format.ts'
 
 /** Printed after a removal. */
-export const GC_DELAY_NOTE = 'Unreferenced data is deleted from every node in a few minutes (see cairn gc).'
+export const GC_DELAY_NOTICE = 'Unreferenced data is deleted from every node in a few minutes (see cairn gc).'
 
 /** `acknowledged by amber-fox 12:00:01.120, iron-owl 12:00:01.123`. */
 export function acknowledgedBy(receipts: readonly RefReceiptInfo[]): string {

@@ -13,8 +13,8 @@ export async function encrypts(session: Session, command: Command): Promise<bool
   return await withKey(session, setting(session, command, 'encrypt'))
 }
 
-async function withKey(session: Session, asked: boolean | undefined): Promise<boolean> {
-  const isNeeded = asked ?? (await (await session.client()).node()).network.rules !== undefined
+async function withKey(session: Session, requested: boolean | undefined): Promise<boolean> {
+  const isNeeded = requested ?? (await (await session.client()).node()).network.rules !== undefined
   if (isNeeded) await needSecret(session.home, session.out)
   return isNeeded
 }
@@ -22,7 +22,7 @@ async function withKey(session: Session, asked: boolean | undefined): Promise<bo
 export interface EncryptionChoice {
   encrypt: boolean
   /** True if this write is the first encrypted one under a name that has plain content. */
-  turnsOn: boolean
+  isNewlyEncrypted: boolean
 }
 
 /** @throws CairnError WRONG_SECRET if the name is encrypted and this data directory has no key */
@@ -33,9 +33,9 @@ export async function encryptionFor(
   const before = name === undefined || flag === false ? undefined : await isNameEncrypted(session, name, flag)
   if (before !== true || flag !== undefined) {
     const encrypt = await withKey(session, flag ?? session.settings.encrypt)
-    return { encrypt, turnsOn: encrypt && before === false }
+    return { encrypt, isNewlyEncrypted: encrypt && before === false }
   }
-  if ((await readSecret(session.home)) !== undefined) return { encrypt: true, turnsOn: false }
+  if ((await readSecret(session.home)) !== undefined) return { encrypt: true, isNewlyEncrypted: false }
   throw new CairnError('WRONG_SECRET', `${safe(name ?? '')} is encrypted, and this machine has no key`, {
     hint: 'restore the key with cairn key recover, or add --no-encrypt to store it unencrypted'
   })

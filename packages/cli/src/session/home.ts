@@ -43,13 +43,13 @@ export const CLUSTER_FOLDER = 'cluster'
 const RUNNING_FILE = 'running.json'
 
 /** @throws CairnError BAD_REQUEST for `--home ""`, which usually comes from an unset variable */
-export function homePath(given: string | undefined): string {
-  if (given === '') {
+export function homePath(input: string | undefined): string {
+  if (input === '') {
     throw new CairnError('BAD_REQUEST', '--home is empty', {
       hint: 'check for an unset variable; the default is ~/.cairn'
     })
   }
-  return resolve(given ?? (process.env.CAIRN_HOME || join(homeOfUser(), '.cairn')))
+  return resolve(input ?? (process.env.CAIRN_HOME || join(homeOfUser(), '.cairn')))
 }
 
 /** @throws CairnError BAD_REQUEST for a user unknown to the system, as in containers */

@@ -31,8 +31,8 @@ const SIZE = new RegExp(`^\\s*(${NUMBER})\\s*([a-z]*)\\s*$`, 'i')
 
 /** `200GB`, `1,5 TiB`, `4096`, `64Mi`, `10 gigabytes` -> bytes. */
 export function parseSize(text: string, what = 'a size'): number {
-  const [, number = '', word = ''] = SIZE.exec(text) ?? []
-  const short = word.toLowerCase().replace(/^(k|m|g|t|p)(?:ilo|ega|iga|era|eta)(?=byte)/, '$1')
+  const [, number = '', unit = ''] = SIZE.exec(text) ?? []
+  const short = unit.toLowerCase().replace(/^(k|m|g|t|p)(?:ilo|ega|iga|era|eta)(?=byte)/, '$1')
   const [, power, binary = ''] = /^([kmgtp]?)(i?)(?:b|bytes?|o|octets?)?$/.exec(short) ?? []
   const known = power !== undefined && (power !== '' || binary === '')
   const bytes = Math.round(numberIn(number) * (binary === '' ? 1e3 : 2 ** 10) ** POWERS.indexOf(power ?? ''))
@@ -56,14 +56,14 @@ export function parseRate(text: string): number {
 }
 
 /** Upload limits towards other nodes. */
-export interface LendingLimits {
+export interface EgressLimits {
   hourBytes?: number
   dayBytes?: number
 }
 
 /** `5GB/hour`, `50 GB / day`. */
-export function parseLending(texts: readonly string[]): LendingLimits {
-  const limits: LendingLimits = {}
+export function parseEgressLimits(texts: readonly string[]): EgressLimits {
+  const limits: EgressLimits = {}
   for (const text of texts) {
     const [, bytes, unit] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d)$/i.exec(text.trim()) ?? []
     if (bytes === undefined || unit === undefined)
@@ -91,13 +91,13 @@ const DURATION_MAX_MS = 2 ** 31 - 1
 export function parseDuration(text: string, what = 'a duration', mostMs = DURATION_MAX_MS): number {
   const trimmed = text.trim()
   const parts = [...trimmed.matchAll(PART)]
-  const isWhole = parts.length > 0 && parts.map(([part]) => part).join('') === trimmed
-  const each = parts.map(([, number = '', word = '']) => {
-    const unit = DURATIONS.find(([words]) => words.test(word.toLowerCase()))
+  const isComplete = parts.length > 0 && parts.map(([part]) => part).join('') === trimmed
+  const each = parts.map(([, number = '', text = '']) => {
+    const unit = DURATIONS.find(([pattern]) => pattern.test(text.toLowerCase()))
     return numberIn(number) * (unit?.[1] ?? Number.NaN)
   })
   const ms = Math.round(each.reduce((sum, part) => sum + part, 0))
-  if (!isWhole || !(ms >= 0 && ms <= mostMs)) {
+  if (!isComplete || !(ms >= 0 && ms <= mostMs)) {
     const most = Math.floor(mostMs / 864e5)
     throw refuse(what, text, `write it with its unit: 500ms, 30s, 5m, 1h30m, 2 days (${most}d at most)`)
   }
@@ -146,9 +146,9 @@ export function parseAck(text: string): (typeof ACKS)[number] {
 
 /** Normalises a name. Shell completion turns `photos` into `./photos/`. */
 export function parseName(text: string): string {
-  const words = text.split('/').filter((word) => word !== '' && word !== '.')
-  if (words.includes('..')) throw refuse('a name', text, 'write it as photos, or as photos/2024')
-  return words.length === 0 ? text : words.join('/')
+  const pattern = text.split('/').filter((unit) => unit !== '' && unit !== '.')
+  if (pattern.includes('..')) throw refuse('a name', text, 'write it as photos, or as photos/2024')
+  return pattern.length === 0 ? text : pattern.join('/')
 }
 
 const HASHES = ['sha2-256', 'sha2-512', 'blake3'] as const
@@ -187,8 +187,8 @@ export function parseSeed(text: string): string {
 /** A DNS name. Its last label starts with a letter, so a mistyped IP address is not taken for one. */
 const DNS_NAME = /^(?:\w[\w-]*\.)*[a-z][\w-]*\.?$/i
 
-function multiaddrOf(given: string, defaultPort?: string): string | undefined {
-  const text = given.trim()
+function multiaddrOf(input: string, defaultPort?: string): string | undefined {
+  const text = input.trim()
   if (text.startsWith('/')) return text
   const [, inBrackets, plain, port = defaultPort] = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? []
   const host = inBrackets ?? plain ?? text

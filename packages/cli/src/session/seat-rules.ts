@@ -28,11 +28,11 @@ const UNITS = [
 
 const unitOf = (key: Key) => UNITS.find(({ ending }) => ending.test(key)) as (typeof UNITS)[number]
 
-function wordOf(key: Key): string {
+function ruleNameOf(key: Key): string {
   return key.replace(unitOf(key).ending, '').replace(/[A-Z]/g, (char) => `-${char.toLowerCase()}`)
 }
 
-const KEYS = new Map((Object.keys(SEAT_RULES) as Key[]).map((key) => [wordOf(key), key]))
+const KEYS = new Map((Object.keys(SEAT_RULES) as Key[]).map((key) => [ruleNameOf(key), key]))
 
 export interface RuleFlags {
   public?: boolean
@@ -45,26 +45,26 @@ export function rulesOf({ public: isPublic, testnet, rule = [] }: RuleFlags): Se
   if (isPublic !== true && testnet !== true && rule.length === 0) return undefined
   const rules: Record<string, number> = { ...(testnet === true ? TESTNET_RULES : SEAT_RULES) }
   for (const text of rule) {
-    const [word = '', ...value] = text.split('=')
-    const key = KEYS.get(word.trim())
-    if (key === undefined || value.length !== 1) throw unknown(word.trim())
+    const [ruleName = '', ...value] = text.split('=')
+    const key = KEYS.get(ruleName.trim())
+    if (key === undefined || value.length !== 1) throw unknown(ruleName.trim())
     rules[key] = unitOf(key).read((value[0] as string).trim())
   }
   return checkSeatRules(rules as unknown as SeatRules)
 }
 
-function unknown(word: string): CairnError {
-  const meant = nearest(word, [...KEYS.keys()])
+function unknown(key: string): CairnError {
+  const suggestion = nearest(key, [...KEYS.keys()])
   const known = `write it as ageing=20m; known rules: ${[...KEYS.keys()].join(', ')}`
-  return new CairnError('BAD_REQUEST', `unknown network rule "${word}"`, {
-    hint: meant === undefined || meant === word ? known : `did you mean ${meant}=…?`
+  return new CairnError('BAD_REQUEST', `unknown network rule "${key}"`, {
+    hint: suggestion === undefined || suggestion === key ? known : `did you mean ${suggestion}=…?`
   })
 }
 
 /** `ageing=14d  round=1d  …`, as `--rule` takes them. */
 export function showRules(rules: Partial<SeatRules>): string[] {
-  return [...KEYS].flatMap(([word, key]) => {
+  return [...KEYS].flatMap(([ruleName, key]) => {
     const value = rules[key]
-    return value === undefined ? [] : [`${word}=${unitOf(key).show(value).replaceAll(' ', '')}`]
+    return value === undefined ? [] : [`${ruleName}=${unitOf(key).show(value).replaceAll(' ', '')}`]
   })
 }

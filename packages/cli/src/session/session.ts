@@ -74,11 +74,11 @@ export interface ActOptions {
  */
 export function act(
   program: Program,
-  run: (session: Session, ...given: never[]) => Promise<number | undefined> | Promise<void>,
+  run: (session: Session, ...args: never[]) => Promise<number | undefined> | Promise<void>,
   options: ActOptions = {}
-): (...given: unknown[]) => Promise<void> {
-  return async (...given) => {
-    const command = given.at(-1) as Command
+): (...args: unknown[]) => Promise<void> {
+  return async (...args) => {
+    const command = args.at(-1) as Command
     const globals = command.optsWithGlobals<GlobalOptions>()
     const out = outputOf(program.streams, globals)
     const stop = interruptible()
@@ -88,7 +88,7 @@ export function act(
       program.exit = typeof exit === 'number' ? exit : EXIT.ok
     } catch (error) {
       const { again } = options
-      if (again !== undefined && stop.signal.reason instanceof Interrupted) out.note(`stopped; ${again}`)
+      if (again !== undefined && stop.signal.reason instanceof Interrupted) out.info(`stopped; ${again}`)
       program.exit = endOf(error, stop.signal, () =>
         reportFailure(error, out, { stdoutIsContent: options.stdoutIsContent?.(command) === true })
       )

@@ -7,15 +7,15 @@ import { CairnError, nearest, REPLICAS_MAX } from '@cairn/core'
 import { parse, TomlError } from 'smol-toml'
 import { type DiskSpec, parseDisk, withHome } from './disk-spec.ts'
 import {
+  type EgressLimits,
   type FilesAddress,
-  type LendingLimits,
   parseAdvertise,
   parseCount,
   parseDuration,
+  parseEgressLimits,
   parseFilesAddress,
   parseHost,
   parseHostname,
-  parseLending,
   parseListen,
   parseRate,
   parseSeed,
@@ -51,7 +51,7 @@ export interface Settings {
   disk?: DiskSpec[]
   indexDir?: string
   /** Upload limits towards other nodes. */
-  lend?: LendingLimits
+  lend?: EgressLimits
   zone?: string
   name?: string
   mdns?: boolean
@@ -97,7 +97,7 @@ function texts(each: (value: string) => string = (value) => value): Kind<string[
   }
 }
 
-function whole(what: string, range: { least: number; most: number }): Kind<number> {
+function integer(what: string, range: { least: number; most: number }): Kind<number> {
   return {
     kind: 'a whole number',
     read: (value) => (typeof value === 'number' ? parseCount(String(value), what, range) : undefined)
@@ -113,12 +113,12 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   node: texts(),
   timeout: worded('a duration such as "30s"', parseDuration),
   trust: texts(),
-  replicas: whole('a number of replicas', { least: 1, most: REPLICAS_MAX }),
+  replicas: integer('a number of replicas', { least: 1, most: REPLICAS_MAX }),
   encrypt: flag,
   listen: texts(parseListen),
   advertise: texts(parseAdvertise),
   seed: texts(parseSeed),
-  port: whole('a port', { least: 0, most: 65_535 }),
+  port: integer('a port', { least: 0, most: 65_535 }),
   host: worded('an address such as "192.168.1.7"', parseHost),
   hostname: texts(parseHostname),
   tls: flag,
@@ -134,12 +134,12 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
     }
   },
   origin: texts(),
-  bulkPort: whole('a port', { least: 0, most: 65_535 }),
+  bulkPort: integer('a port', { least: 0, most: 65_535 }),
   lend: {
     kind: 'a size and a time such as "50GB/day", or a list of them',
     read: (value) => {
       const list = texts().read(value)
-      return list === undefined ? undefined : parseLending(list)
+      return list === undefined ? undefined : parseEgressLimits(list)
     }
   },
   capacity: worded('a size such as "200GB"', parseSize),
@@ -155,7 +155,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   s3Domain: texts(parseHostname),
   s3StaleReads: flag,
   accessLog: text,
-  s3Port: whole('a port', { least: 0, most: 65_535 }),
+  s3Port: integer('a port', { least: 0, most: 65_535 }),
   repairDelay: worded('a duration such as "15s"', parseDuration),
   repairRate: worded('a rate such as "20MB/s"', parseRate),
   notifyUrl: {
@@ -178,10 +178,12 @@ export function parseSettings(toml: string, file: string): Settings {
   for (const [key, value] of Object.entries(parseToml(toml, file))) {
     const field = FIELDS.get(key)
     if (field === undefined) {
-      const meant = nearest(key, [...FIELDS.keys()])
+      const suggestion = nearest(key, [...FIELDS.keys()])
       throw new CairnError('BAD_CONFIG', `unknown key "${key}" in ${file}`, {
         hint:
-          meant === undefined ? `known keys: ${[...FIELDS.keys()].join(', ')}` : `did you mean "${meant}"?`
+          suggestion === undefined
+            ? `known keys: ${[...FIELDS.keys()].join(', ')}`
+            : `did you mean "${suggestion}"?`
       })
     }
     settings[field] = readValue(field, value, file)

@@ -48,7 +48,7 @@ export async function checkFiles(
   if (count.unchecked > 0) {
     out.warn(`${plural(count.unchecked, 'file')} of ${all} had no stored digests; their CIDs match`)
   }
-  if (count.checked > 0) out.note(`${plural(count.checked, 'file')} read back: the digests match`)
+  if (count.checked > 0) out.info(`${plural(count.checked, 'file')} read back: the digests match`)
   return count
 }
 
@@ -71,11 +71,11 @@ function digesters() {
   let digester: Digester | undefined
   return {
     async of(path: string, wanted: Digests): Promise<Digests> {
-      const asked = DIGEST_NAMES.filter((name) => wanted[name] !== undefined)
-      if (digester === undefined || names !== asked.join()) {
+      const requested = DIGEST_NAMES.filter((name) => wanted[name] !== undefined)
+      if (digester === undefined || names !== requested.join()) {
         await digester?.close()
-        digester = createDigester(asked)
-        names = asked.join()
+        digester = createDigester(requested)
+        names = requested.join()
       }
       for await (const piece of createReadStream(diskPath(path), { highWaterMark: READ_BYTES }))
         await digester.update(piece)

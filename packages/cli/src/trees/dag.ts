@@ -31,17 +31,17 @@ export async function find(typed: string, client: Client, signal: AbortSignal): 
   const located = await client.place(where, { signal }).catch((error: unknown) => {
     throw (CairnError.is(error, 'NOT_FOUND') && timeSpellingError(where)) || error
   })
-  const place = `${located}`
-  const { cid: word, path } = parseDagPath(place)
-  const root = parseCid(word)
-  const name = path.findLast((one) => one !== '.') ?? (place === text ? `${root}` : nameOfRef(text))
+  const location = `${located}`
+  const { cid: rootText, path } = parseDagPath(location)
+  const root = parseCid(rootText)
+  const name = path.findLast((one) => one !== '.') ?? (location === text ? `${root}` : nameOfRef(text))
   if (path.length === 0) return { cid: root, root, path, name }
   try {
     // Use the text as typed: a bucket key need not be a valid path.
-    const below = place.slice(place.indexOf(word) + word.length + 1)
+    const below = location.slice(location.indexOf(rootText) + rootText.length + 1)
     return { cid: await resolvePath(root, below, getBlock), root, path, name }
   } catch (error) {
-    if (place === text || !CairnError.is(error, 'NOT_FOUND')) throw error
+    if (location === text || !CairnError.is(error, 'NOT_FOUND')) throw error
     // Report the name that the user typed, not its CID.
     const called = text.split('/').filter(Boolean).slice(0, -path.length).join('/')
     throw new CairnError('NOT_FOUND', `${called} does not contain ${path.join('/')}`, {

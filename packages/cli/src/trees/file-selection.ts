@@ -30,7 +30,7 @@ export interface FileSelection {
   /** The unreadable and the hidden entries so far, with paths relative to the root. */
   skipped(): Skipped
   /** Reports skipped and unreadable entries, and dropped modes. Call it after the walk. */
-  tell(out: Output): void
+  report(out: Output): void
 }
 
 /** The most entries listed by name. The rest are counted. */
@@ -82,27 +82,27 @@ export function selectFiles(
       })
       return { unread: summary(unread), hidden: summary(leftOut.filter(({ why }) => why === 'hidden')) }
     },
-    tell(out) {
+    report(out) {
       reportExcluded(out, leftOut)
       if (modes > 0 && !preserve) {
-        out.note(
+        out.info(
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
         )
       }
       if (preserve && specialBits > 0) {
-        out.note(
+        out.info(
           `setuid, setgid and sticky bits are not stored: ${plural(specialBits, 'file')} will lose them`
         )
       }
       if (preserve && hardLinks > 0 && recorded.hardLinks !== true) {
-        out.note(
+        out.info(
           `hard links are not stored: ${plural(hardLinks, 'file')} will be restored as separate copies`
         )
       }
       if (preserve && foreignOwners > 0 && recorded.owners !== true) {
-        out.note(`owners are not stored: ${plural(foreignOwners, 'file')} will belong to the restoring user`)
+        out.info(`owners are not stored: ${plural(foreignOwners, 'file')} will belong to the restoring user`)
       }
-      if (xattrs > 0) out.note(`extended attributes are not stored: ${plural(xattrs, 'file')} will lose them`)
+      if (xattrs > 0) out.info(`extended attributes are not stored: ${plural(xattrs, 'file')} will lose them`)
       if (unread.length > 0) out.warn(unreadText(unread))
     }
   }
@@ -119,7 +119,7 @@ function reportExcluded(out: Output, leftOut: readonly LeftOut[]): void {
   const named = leftOut.slice(0, LEFT_OUT_NAMED_MAX).map(({ path, why }) => `  ${safe(path)} (${why})`)
   const more = leftOut.length - named.length
   const advice = hidden ? '; --hidden includes hidden files' : ''
-  out.note(
+  out.info(
     [
       `left out ${plural(leftOut.length, 'entry', 'entries')}${advice}:`,
       ...named,

@@ -114,7 +114,7 @@ export interface MetadataRestore {
   /** The options for `writeTree`. */
   readonly options: WriteTreeOptions
   /** Call it once the tree is written. @throws CairnError NOT_FOUND if it lacks the requested metadata */
-  finish(out: Pick<Output, 'note' | 'warn'>): Promise<void>
+  finish(out: Pick<Output, 'info' | 'warn'>): Promise<void>
 }
 
 /** Uses only a metadata file of the tree that is being written, never one that an earlier restore left. */
@@ -132,7 +132,7 @@ export function metadataRestore(target: string, flags: MetadataFlags): MetadataR
     async finish(out) {
       if (!wantsMetadata(flags)) {
         if (isInTree)
-          out.note('This backup has more metadata. To restore it, add --hard-links, --owners or --xattrs.')
+          out.info('This backup has more metadata. To restore it, add --hard-links, --owners or --xattrs.')
         return
       }
       if (!isInTree) {

@@ -29,18 +29,19 @@ const notices = suite('notices')
 
 notices('each problem is reported once after its delay, and again when it is resolved', () => {
   const troubles: Troubles = {}
-  const told = (what: NodeSnapshot, atMs: number) => noticesDue(troubles, what, atMs).map(({ text }) => text)
+  const reported = (what: NodeSnapshot, atMs: number) =>
+    noticesDue(troubles, what, atMs).map(({ text }) => text)
   const risk = seen({ verdict: 'at-risk', reason: 'one copy is left' })
-  assert.equal(told(risk, 0), [], 'a repair may be under way')
-  assert.equal(told(seen(), 5 * MINUTE), [], 'and was')
-  assert.equal(told(risk, 6 * MINUTE), [])
-  assert.equal(told(risk, 16 * MINUTE), ['data is at risk: one copy is left'])
-  assert.equal(told(risk, 17 * MINUTE), [])
+  assert.equal(reported(risk, 0), [], 'a repair may be under way')
+  assert.equal(reported(seen(), 5 * MINUTE), [], 'and was')
+  assert.equal(reported(risk, 6 * MINUTE), [])
+  assert.equal(reported(risk, 16 * MINUTE), ['data is at risk: one copy is left'])
+  assert.equal(reported(risk, 17 * MINUTE), [])
   const lost = seen({ verdict: 'lost', reason: '2 blocks have no copy' })
-  assert.equal(told(lost, 18 * MINUTE), ['data is lost: 2 blocks have no copy'])
-  assert.equal(told(seen(), 19 * MINUTE), ['the data is healthy: all is there'])
+  assert.equal(reported(lost, 18 * MINUTE), ['data is lost: 2 blocks have no copy'])
+  assert.equal(reported(seen(), 19 * MINUTE), ['the data is healthy: all is there'])
 
-  assert.equal(told(seen({}, 'dead'), 0), [])
+  assert.equal(reported(seen({}, 'dead'), 0), [])
   const kept = JSON.parse(JSON.stringify(troubles)) as Troubles // a restart of the node
   assert.equal(noticesDue(kept, seen({}, 'dead'), 23 * HOUR), [])
   assert.match(
@@ -50,11 +51,11 @@ notices('each problem is reported once after its delay, and again when it is res
   assert.match(noticesDue(kept, seen(), 30 * HOUR)[0]?.text ?? '', 'cellar is back')
 
   troubles['member cellar'] = { sinceMs: 0, told: false }
-  assert.equal(told(seen({}, 'alive', 90), 0), ['the disk is nearly full: 90 B of 100 B'])
-  assert.equal(told(seen({}, 'alive', 86), 1), [], 'still')
-  assert.equal(told(seen({}, 'alive', 84), 2), ['the disk has free space again: 84 B are used'])
+  assert.equal(reported(seen({}, 'alive', 90), 0), ['the disk is nearly full: 90 B of 100 B'])
+  assert.equal(reported(seen({}, 'alive', 86), 1), [], 'still')
+  assert.equal(reported(seen({}, 'alive', 84), 2), ['the disk has free space again: 84 B are used'])
   const filled = { ...seen({}, 'alive', 50), freeBytes: 4 }
-  assert.equal(told(filled, 3), ['the disk is nearly full: 50 B of 54 B'], 'others filled it')
+  assert.equal(reported(filled, 3), ['the disk is nearly full: 50 B of 54 B'], 'others filled it')
 })
 
 notices('a problem recorded while the clock was ahead is reported on time', () => {
@@ -164,12 +165,13 @@ notices('a pipeline that hangs is stopped at the time limit', async () => {
 
 notices('an overdue backup is reported once with its error, and again when it has caught up', () => {
   const troubles: Troubles = {}
-  const told = (what: NodeSnapshot, atMs: number) => noticesDue(troubles, what, atMs).map(({ text }) => text)
+  const reported = (what: NodeSnapshot, atMs: number) =>
+    noticesDue(troubles, what, atMs).map(({ text }) => text)
   const late = { ...seen(), overdue: [{ name: 'photos', error: 'no files' }] }
-  assert.equal(told(late, 0), [])
-  assert.equal(told(late, 11 * MINUTE), ['the backup photos is overdue: no files'])
-  assert.equal(told(late, HOUR), [])
-  assert.equal(told(seen(), 2 * HOUR), ['the backup photos is no longer overdue'])
+  assert.equal(reported(late, 0), [])
+  assert.equal(reported(late, 11 * MINUTE), ['the backup photos is overdue: no files'])
+  assert.equal(reported(late, HOUR), [])
+  assert.equal(reported(seen(), 2 * HOUR), ['the backup photos is no longer overdue'])
 })
 
 notices.run()

@@ -19,7 +19,7 @@ import { inProcess } from '../support/scope.ts'
 const command = ['/opt/my apps/cairn', 'start', '--home', '/disks/50% "new" $HOME\\x & <co>']
 const ann = { name: 'ann', id: 1000, home: '/users/ann' }
 const root = { name: 'root', id: 0, home: '/root' }
-const asked = (platform: NodeJS.Platform, user = ann) => {
+const requested = (platform: NodeJS.Platform, user = ann) => {
   const found = autostartPlan({ platform, name: 'cairn', command, user })
   assert.ok(found)
   return found
@@ -28,9 +28,9 @@ const asked = (platform: NodeJS.Platform, user = ann) => {
 /** A stand-in node for `cairn stop`: a process, and a server whose response ends it. */
 async function standIn(home: string) {
   const child = spawn(process.execPath, ['-e', 'process.stdin.resume()', 'cairn'], { stdio: 'pipe' })
-  const asked: (string | undefined)[] = []
+  const requested: (string | undefined)[] = []
   const server = createServer((req, res) => {
-    asked.push(req.url)
+    requested.push(req.url)
     if (req.url === '/v1/stop') child.kill()
     res.setHeader('content-type', 'application/json').end('{"name":"nas"}')
   }).listen(0, '127.0.0.1')
@@ -43,31 +43,31 @@ async function standIn(home: string) {
     server.close()
     server.closeAllConnections()
   }
-  return { url, asked, close }
+  return { url, requested, close }
 }
 
 const boot = suite('autostart')
 
 boot('systemd: user and system units, with special characters escaped', async () => {
-  const unit = asked('linux')
+  const unit = requested('linux')
   assert.is(unit.path, '/users/ann/.config/systemd/user/cairn.service')
   assert.match(
     unit.text,
     'ExecStart="/opt/my apps/cairn" start --home "/disks/50%% \\"new\\" $$HOME\\\\x & <co>"\n'
   )
   assert.equal(unit.install.at(-1), ['systemctl', '--user', 'enable', '--now', 'cairn.service'])
-  assert.match(unit.note ?? '', 'loginctl enable-linger ann')
-  const whole = asked('linux', root)
-  assert.is(whole.path, '/etc/systemd/system/cairn.service')
-  assert.match(whole.text, 'WantedBy=multi-user.target')
-  assert.is(whole.note, undefined)
+  assert.match(unit.manualStep ?? '', 'loginctl enable-linger ann')
+  const full = requested('linux', root)
+  assert.is(full.path, '/etc/systemd/system/cairn.service')
+  assert.match(full.text, 'WantedBy=multi-user.target')
+  assert.is(full.manualStep, undefined)
   if (!existsSync('/usr/bin/systemd-analyze')) {
     console.log('SKIPPED: no systemd-analyze')
     return
   }
   await inTempFolder(async (folder) => {
     const path = join(folder, 'cairn.service')
-    await writeFile(path, whole.text.replace('/opt/my apps/cairn', process.execPath))
+    await writeFile(path, full.text.replace('/opt/my apps/cairn', process.execPath))
     const verify = ['verify', '--man=no', '--recursive-errors=no', path]
     const { stderr } = await promisify(execFile)('systemd-analyze', verify)
     assert.not.match(stderr, /cairn\.service/)
@@ -90,14 +90,14 @@ boot('without systemd, install prints the command to run and writes nothing', as
 })
 
 boot('launchd and Windows: arguments are escaped for each format', () => {
-  const plist = asked('darwin')
+  const plist = requested('darwin')
   assert.is(plist.path, '/users/ann/Library/LaunchAgents/store.cairn.cairn.plist')
   assert.match(plist.text, '<string>/disks/50% &quot;new&quot; $HOME\\x &amp; &lt;co&gt;</string>')
   assert.equal(plist.before, ['launchctl', 'bootout', 'gui/1000/store.cairn.cairn'])
   assert.equal(plist.install, [['launchctl', 'bootstrap', 'gui/1000', plist.path]])
-  assert.equal(asked('darwin', root).install[0]?.[2], 'system')
+  assert.equal(requested('darwin', root).install[0]?.[2], 'system')
 
-  const task = asked('win32', { ...ann, home: 'C:\\Users\\ann' })
+  const task = requested('win32', { ...ann, home: 'C:\\Users\\ann' })
   assert.is(task.path, 'C:\\Users\\ann\\AppData\\Local\\cairn\\cairn.xml')
   assert.match(task.text, '<Command>/opt/my apps/cairn</Command>')
   assert.match(task.text, '&quot;/disks/50% \\&quot;new\\&quot; $HOME\\x &amp; &lt;co&gt;&quot;</Arguments>')
@@ -150,7 +150,7 @@ boot('reinstalling restarts the service; a failed reinstall keeps the old one', 
       try {
         const { exit, stderr } = await install('one')
         assert.is(exit, 0, stderr)
-        assert.equal([node.asked.at(-1), elsewhere.asked], ['/v1/stop', []])
+        assert.equal([node.requested.at(-1), elsewhere.requested], ['/v1/stop', []])
       } finally {
         delete env.CAIRN_NODE
         node.close()

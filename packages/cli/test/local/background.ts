@@ -10,15 +10,15 @@ import { parseSettings } from '../../src/session/settings.ts'
 import { sampleSettings } from '../../src/session/settings-table.ts'
 import { cairn, inTempFolder, jsonLines } from '../support/run.ts'
 
-const living = suite('background node')
+const online = suite('background node')
 
-living('the sample lists every setting, and each example parses', () => {
+online('the sample lists every setting, and each example parses', () => {
   assert.equal(parseSettings(sampleSettings(), 'sample'), {})
   const set = sampleSettings().replace(/^# ([a-z0-9-]+ = )/gm, '$1')
   assert.is(Object.keys(parseSettings(set, 'sample')).length, (set.match(/^[a-z]/gm) ?? []).length)
 })
 
-living('start -d shows the notes of the node', async () => {
+online('start -d shows the notes of the node', async () => {
   await inTempFolder(async (folder) => {
     const env = { CAIRN_HOME: join(folder, 'home') }
     await mkdir(join(folder, 'disk'))
@@ -28,7 +28,7 @@ living('start -d shows the notes of the node', async () => {
   })
 })
 
-living('start -d returns once the node is up; config shows the source of each value', async () => {
+online('start -d returns once the node is up; config shows the source of each value', async () => {
   await inTempFolder(async (folder) => {
     const home = join(folder, 'home')
     const env = { CAIRN_HOME: home, CAIRN_ZONE: 'cellar' }
@@ -51,9 +51,9 @@ living('start -d returns once the node is up; config shows the source of each va
       assert.equal(from('replicas'), [2, 'an earlier start'])
       assert.is(from('mdns')[1], 'default')
 
-      const asked = await cairn(['network', 'set', 'replicas', '1'], { env })
-      assert.is(asked.exit, 2)
-      assert.match(asked.stderr, 'this must be confirmed: 1 copy of every block instead of 2.')
+      const requested = await cairn(['network', 'set', 'replicas', '1'], { env })
+      assert.is(requested.exit, 2)
+      assert.match(requested.stderr, 'this must be confirmed: 1 copy of every block instead of 2.')
       const changed = await cairn(['network', 'set', 'replicas', '1', '--yes'], { env })
       assert.is(changed.exit, 0, changed.stderr)
     } finally {
@@ -74,7 +74,7 @@ living('start -d returns once the node is up; config shows the source of each va
   })
 })
 
-living('start -d shows the warning that the certificate was replaced', async () => {
+online('start -d shows the warning that the certificate was replaced', async () => {
   await inTempFolder(async (folder) => {
     const env = { CAIRN_HOME: join(folder, 'home') }
     const start = async (name: string) => {
@@ -87,4 +87,4 @@ living('start -d shows the warning that the certificate was replaced', async () 
   })
 })
 
-living.run()
+online.run()

@@ -10,7 +10,7 @@ import { type Bootstrap, type BootstrapOptions, bootstrap } from '../../src/loca
 
 const first = suite('bootstrap')
 
-interface Scene {
+interface Context {
   home: string
   /** A seed that accepts connections until it is closed. */
   seed: Server
@@ -19,7 +19,7 @@ interface Scene {
   start(options?: Partial<BootstrapOptions>): { done: Promise<Bootstrap>; waiting: Promise<string> }
 }
 
-function inScene(test: (scene: Scene) => Promise<void>): () => Promise<void> {
+function inContext(test: (context: Context) => Promise<void>): () => Promise<void> {
   return async () => {
     const home = await mkdtemp(join(tmpdir(), 'cairn-bootstrap-'))
     const inviteFile = join(home, 'invite')
@@ -33,7 +33,7 @@ function inScene(test: (scene: Scene) => Promise<void>): () => Promise<void> {
         await writeFile(`${inviteFile}.new`, invite)
         await rename(`${inviteFile}.new`, inviteFile)
       }
-      const start: Scene['start'] = (options) => {
+      const start: Context['start'] = (options) => {
         const { promise, resolve: waiting } = Promise.withResolvers<string>()
         const defaults = { home, inviteFile, seeds, isFounder: true, againMs: 1, signal: over.signal }
         const done = bootstrap({ ...defaults, waiting, ...options })
@@ -50,7 +50,7 @@ function inScene(test: (scene: Scene) => Promise<void>): () => Promise<void> {
 
 first(
   'only the founder creates the network, and the others wait for its invite',
-  inScene(async ({ seed, publish, start }) => {
+  inContext(async ({ seed, publish, start }) => {
     seed.close()
     const other = start({ isFounder: false })
     assert.match(await other.waiting, /^waiting for an invite in /)
@@ -62,7 +62,7 @@ first(
 
 first(
   'a founder with an empty disk joins if there is an invite, even while no seed answers',
-  inScene(async ({ seed, publish, start }) => {
+  inContext(async ({ seed, publish, start }) => {
     seed.close()
     await publish('the invite')
     assert.equal(await start().done, { type: 'join', invite: 'the invite' })
@@ -71,7 +71,7 @@ first(
 
 first(
   'a founder creates no network if a seed has answered',
-  inScene(async ({ seed, publish, start }) => {
+  inContext(async ({ seed, publish, start }) => {
     const { done, waiting } = start()
     assert.match(await waiting, 'a node already runs at 127.0.3.1:')
     seed.close()
@@ -82,7 +82,7 @@ first(
 
 first(
   'an empty invite file is an error, and a node that has a network does not read it',
-  inScene(async ({ home, seed, publish, start }) => {
+  inContext(async ({ home, seed, publish, start }) => {
     seed.close()
     await publish('\n')
     assert.ok(CairnError.is(await start().done.catch((error) => error), 'BAD_INVITE'))
@@ -93,7 +93,7 @@ first(
 
 first(
   'a signal ends the wait',
-  inScene(async ({ start }) => {
+  inContext(async ({ start }) => {
     const stop = new AbortController()
     const { done, waiting } = start({ isFounder: false, signal: stop.signal })
     await waiting
@@ -104,7 +104,7 @@ first(
 
 first(
   'a node that has left waits instead of rejoining, although there is an invite',
-  inScene(async ({ home, publish, start }) => {
+  inContext(async ({ home, publish, start }) => {
     await publish('the invite')
     for (const name of ['network.json', 'left.json']) await writeFile(join(home, name), '{}')
     const { waiting, done } = start()

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { runningNodes } from '../../src/local/cluster.ts'
 import { until } from '../../src/local/processes.ts'
 import { isAlive } from '../../src/session/home.ts'
-import { COMMAND, cairn, cleanEnv, type Ended, inTempFolder, jsonLines } from '../support/run.ts'
+import { COMMAND, cairn, cleanEnv, type Exit, inTempFolder, jsonLines } from '../support/run.ts'
 
 const cluster = suite('cluster')
 
@@ -21,7 +21,7 @@ interface Node {
   s3?: string
 }
 
-type Run = (...args: string[]) => Promise<Ended>
+type Run = (...args: string[]) => Promise<Exit>
 
 /** Runs a test with a detached cluster, and always stops its processes. */
 async function withCluster(
@@ -52,9 +52,9 @@ async function withCluster(
   })
 }
 
-function ok(ended: Ended, exit = 0): Ended {
-  assert.is(ended.exit, exit, ended.stdout + ended.stderr)
-  return ended
+function ok(finished: Exit, exit = 0): Exit {
+  assert.is(finished.exit, exit, finished.stdout + finished.stderr)
+  return finished
 }
 
 async function makeTree(folder: string): Promise<string> {
@@ -154,7 +154,7 @@ cluster('a killed node is detected and repaired, and a new one joins', async () 
   })
 })
 
-async function cairnPut(run: Run): Promise<Ended> {
+async function cairnPut(run: Run): Promise<Exit> {
   return run('put', new URL('../../package.json', import.meta.url).pathname)
 }
 

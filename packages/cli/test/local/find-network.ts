@@ -55,9 +55,9 @@ find('a peers file is found by path and by name', async () => {
     await mkdir(join(folder, 'cairn'))
     for (const path of [join(folder, 'testnet.toml'), below])
       await writeFile(path, `\ufeff${formatPeers({ ...inA, members })}`)
-    for (const given of ['testnet', ' testnet ', join(folder, 'testnet.toml'), below]) {
-      const found = await findNetwork(given, { folders: ['/nowhere', folder] })
-      assert.equal(together(found), { networks: new Set([A]), members }, given)
+    for (const supplied of ['testnet', ' testnet ', join(folder, 'testnet.toml'), below]) {
+      const found = await findNetwork(supplied, { folders: ['/nowhere', folder] })
+      assert.equal(together(found), { networks: new Set([A]), members }, supplied)
     }
   })
 })
@@ -74,7 +74,7 @@ find('a DNS name supplies nodes and their network id', async () => {
   await withDns({ '_dnsaddr.net.example': ['v=spf1 -all', ...dnsRecords(inA)] }, async (dns) => {
     const found = await findNetwork('net.example', { folders: [], dns: dns.resolver })
     assert.equal(together(found), { networks: new Set([A]), members: inA.members })
-    assert.equal(dns.asked, ['_dnsaddr.net.example'])
+    assert.equal(dns.requested, ['_dnsaddr.net.example'])
   })
 })
 
@@ -86,13 +86,13 @@ find('sources are merged, one is enough, and conflicting networks are both repor
   await inTempFolder((folder) =>
     withDns(records, async ({ resolver: dns }) => {
       const file = join(folder, 'net.toml')
-      const places = { folders: [], dns }
+      const positions = { folders: [], dns }
       await writeFile(file, formatPeers({ ...inA, dns: 'same.example' }))
-      assert.equal(together(await findNetwork(file, places)).members, [at(1), at(2), at(3)])
+      assert.equal(together(await findNetwork(file, positions)).members, [at(1), at(2), at(3)])
       await writeFile(file, formatPeers({ ...inA, dns: 'gone.example' }))
-      assert.equal(together(await findNetwork(file, places)).members, inA.members)
+      assert.equal(together(await findNetwork(file, positions)).members, inA.members)
       await writeFile(file, formatPeers({ ...inA, dns: 'other.example' }))
-      const { code, message } = await failureOf(findNetwork(file, places))
+      const { code, message } = await failureOf(findNetwork(file, positions))
       assert.is(code, 'WRONG_NETWORK')
       assert.match(message, `net.toml names ${A}`)
       assert.match(message, `_dnsaddr.other.example names ${B}`)
@@ -101,15 +101,15 @@ find('sources are merged, one is enough, and conflicting networks are both repor
 })
 
 find('an unknown network is reported with the accepted forms', async () => {
-  await withDns({}, async ({ asked, resolver: dns }) => {
-    const places = { folders: [], dns }
-    const none = await failureOf(findNetwork('testnet', places))
+  await withDns({}, async ({ requested, resolver: dns }) => {
+    const positions = { folders: [], dns }
+    const none = await failureOf(findNetwork('testnet', positions))
     assert.is(none.code, 'BAD_INVITE')
     assert.match(none.message, 'no testnet is running on this machine')
     assert.match(none.shellHint ?? '', /cairn testnet 10\n.*DNS name.*\n.*cairn start --public --testnet/)
     for (const name of ['nowhere', 'nowhere.example', './gone.toml', 'constructor', '', '8.8.8.8:4001'])
-      assert.is((await failureOf(findNetwork(name, places))).code, 'BAD_INVITE', name)
-    assert.equal(asked, ['_dnsaddr.nowhere.example'], 'only a name is asked for')
+      assert.is((await failureOf(findNetwork(name, positions))).code, 'BAD_INVITE', name)
+    assert.equal(requested, ['_dnsaddr.nowhere.example'], 'only a name is asked for')
   })
 })
 

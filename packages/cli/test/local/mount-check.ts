@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { mountOf, noteMount, refuseUnmounted } from '../../src/local/mount-check.ts'
+import { mountOf, recordMount, refuseUnmounted } from '../../src/local/mount-check.ts'
 
 const mounted = suite('mounted')
 
@@ -35,7 +35,7 @@ async function withUser(
 mounted('an unmounted disk blocks a new node; a deleted data directory does not', () =>
   withUser(async ({ home, disk, at }) => {
     await refuseUnmounted(home, at)
-    await noteMount(home, 'amber-fox', at)
+    await recordMount(home, 'amber-fox', at)
     await refuseUnmounted(home, at) // mounted and empty: the user wants a new node
     disk.isThere = false
     const error = await refuseUnmounted(home, at).then(
@@ -52,9 +52,9 @@ mounted('an unmounted disk blocks a new node; a deleted data directory does not'
 
 mounted('a data directory on the disk of the user is not recorded, and its old record is removed', () =>
   withUser(async ({ home, disk, at }) => {
-    await noteMount(home, 'amber-fox', at)
+    await recordMount(home, 'amber-fox', at)
     disk.isThere = false
-    await noteMount(home, 'iron-owl', at) // started with --new
+    await recordMount(home, 'iron-owl', at) // started with --new
     await refuseUnmounted(home, at)
   })
 )

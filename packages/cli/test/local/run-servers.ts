@@ -27,7 +27,7 @@ const limits = { limitMs: 30_000 }
 
 function logOf(lines: string[]): Output {
   const add = (line: string): void => void lines.push(line)
-  return { note: add, warn: add } as Output
+  return { info: add, warn: add } as Output
 }
 
 function withNode(use: (node: CairnNode, home: string) => Promise<void>): Promise<void> {

@@ -11,7 +11,7 @@ import { COMMAND, cairn, cleanEnv, inTempFolder } from '../support/run.ts'
 
 const testnet = suite('testnet')
 
-interface Said {
+interface NodeOutput {
   event?: string
   seconds?: number
   each?: { cpuS: number; bytes: number }
@@ -23,7 +23,7 @@ async function joinTestnet(env: NodeJS.ProcessEnv): Promise<string | undefined> 
   await inTempFolder(async (home) => {
     const args = ['join', 'testnet', '--port', '0', '--capacity', '64MiB', '--json', '--home', home]
     const child = spawn(process.execPath, [COMMAND, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] })
-    const ended = once(child, 'exit')
+    const exitError = once(child, 'exit')
     try {
       for await (const line of createInterface({ input: child.stdout })) {
         id = (JSON.parse(line) as { network?: { id: string } }).network?.id
@@ -31,7 +31,7 @@ async function joinTestnet(env: NodeJS.ProcessEnv): Promise<string | undefined> 
       }
     } finally {
       child.kill('SIGTERM')
-      await ended
+      await exitError
     }
   })
   return id
@@ -72,14 +72,14 @@ testnet(
         env,
         stdio: ['ignore', 'pipe', 'ignore']
       })
-      const ended = once(child, 'exit')
+      const exitError = once(child, 'exit')
       try {
         const away: number[] = []
         for await (const line of createInterface({ input: child.stdout })) {
-          const said = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
-          if (said.event === 'ready' && said.nodes !== undefined)
-            assert.equal([said.nodes, said.met], [4, true])
-          if (said.event === 'churn') away.push(said.away ?? -1)
+          const output = JSON.parse(line) as { event?: string; nodes?: number; met?: boolean; away?: number }
+          if (output.event === 'ready' && output.nodes !== undefined)
+            assert.equal([output.nodes, output.met], [4, true])
+          if (output.event === 'churn') away.push(output.away ?? -1)
           if (away.length === 2) break
         }
         assert.equal(away, [1, 0])
@@ -89,7 +89,7 @@ testnet(
         assert.is(await joinTestnet(env), (JSON.parse(stdout) as { id: string }).id)
       } finally {
         child.kill('SIGTERM')
-        await ended
+        await exitError
       }
       assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')
     })
@@ -102,11 +102,11 @@ testnet('--for ends the testnet and reports the cost per node', async () => {
     const args = ['testnet', '3', '--for', '2s', '--capacity', '64MiB', '--json', '--home', folder]
     const { exit, stdout, stderr } = await cairn(args)
     assert.is(exit, 0, stderr)
-    const said = stdout
+    const output = stdout
       .trim()
       .split('\n')
-      .map((line) => JSON.parse(line) as Said)
-    const cost = said.find(({ event }) => event === 'cost')
+      .map((line) => JSON.parse(line) as NodeOutput)
+    const cost = output.find(({ event }) => event === 'cost')
     assert.ok(cost?.each !== undefined && cost.seconds !== undefined, stdout)
     assert.ok(cost.seconds >= 2 && cost.each.cpuS > 0 && cost.each.bytes > 1e6, stdout)
     assert.is((await cairn(['cluster', 'status', '--home', folder])).exit, 3, 'nothing runs any more')

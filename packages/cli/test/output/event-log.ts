@@ -3,11 +3,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventText } from '../../src/output/event-log.ts'
 
-const tell = suite('event log')
+const report = suite('event log')
 
 const member = { type: 'member', peer: 'p', name: 'iron-owl\u001b[1m', atMs: 0 } as const
 
-tell('nodes going online and offline are logged, suspicions are not', () => {
+report('nodes going online and offline are logged, suspicions are not', () => {
   const table: [string, string | undefined, string | undefined][] = [
     ['alive', undefined, 'iron-owl\\u{1b}[1m is online'],
     ['alive', 'dead', 'iron-owl\\u{1b}[1m is online'],
@@ -22,7 +22,7 @@ tell('nodes going online and offline are logged, suspicions are not', () => {
   }
 })
 
-tell('repairs are logged with their backlog; info events are JSON only', () => {
+report('repairs are logged with their backlog; info events are JSON only', () => {
   const repair = { type: 'repair', blocks: 18, bytes: 18_900_000, left: 1, atMs: 0 } as const
   assert.is(eventText(repair), 'fetched 18 blocks, 18.9 MB; 1 block to go')
   assert.is(eventText({ ...repair, blocks: 0 }), undefined)
@@ -30,4 +30,4 @@ tell('repairs are logged with their backlog; info events are JSON only', () => {
   assert.is(eventText({ type: 'log', level: 'warn', text: 'a\u0007', atMs: 0 }), 'a\\u{7}')
 })
 
-tell.run()
+report.run()

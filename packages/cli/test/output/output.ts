@@ -12,8 +12,8 @@ output('JSON has CIDs as strings and bytes as hexadecimal, at any depth', () => 
   const cid = cidOf(Uint8Array.of(1))
   const value = { root: cid, history: [{ root: cid }], record: Uint8Array.of(1, 255), none: undefined }
   createOutput(streams, { json: true, quiet: false, color: false }).result(value, () => '')
-  const told = JSON.parse(String(stdout.read()))
-  assert.equal(told, { v: 1, root: `${cid}`, history: [{ root: `${cid}` }], record: '01ff' })
+  const reported = JSON.parse(String(stdout.read()))
+  assert.equal(reported, { v: 1, root: `${cid}`, history: [{ root: `${cid}` }], record: '01ff' })
 })
 
 output.run()

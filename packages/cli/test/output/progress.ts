@@ -68,15 +68,19 @@ progress('a disabled line draws nothing, and a drawn one is erased', () => {
 })
 
 progress('elapsed time is shown at once and erased on success or failure', async () => {
-  const said: string[] = []
-  const live = { isSeen: true, show: (line: () => string) => said.push(line()), clear: () => said.push('') }
+  const output: string[] = []
+  const live = {
+    isSeen: true,
+    show: (line: () => string) => output.push(line()),
+    clear: () => output.push('')
+  }
   assert.is(await during(live, 'stopping', async () => 'done'), 'done')
-  assert.is(said.length, 2)
-  assert.match(said[0] ?? '', /^stopping: \d/)
-  assert.is(said[1], '')
+  assert.is(output.length, 2)
+  assert.match(output[0] ?? '', /^stopping: \d/)
+  assert.is(output[1], '')
   const failed = during(live, 'stopping', () => Promise.reject(new Error('no')))
   assert.is(await failed.catch(({ message }: Error) => message), 'no')
-  assert.is(said.at(-1), '')
+  assert.is(output.at(-1), '')
 })
 
 progress.run()

@@ -9,13 +9,13 @@ const TXT = 16
 /** Answers with these records, or that there is no such name (RFC 1035, section 4). */
 export async function withDns(
   records: Readonly<Record<string, readonly string[]>>,
-  use: (dns: { resolver: Resolver; asked: string[] }) => Promise<void>
+  use: (dns: { resolver: Resolver; requested: string[] }) => Promise<void>
 ): Promise<void> {
   const socket = createSocket('udp4')
-  const asked: string[] = []
+  const requested: string[] = []
   socket.on('message', (query, from) => {
     const { name, end } = nameIn(query)
-    asked.push(name)
+    requested.push(name)
     const texts = records[name] ?? []
     const header = Buffer.from(query.subarray(0, HEADER_BYTES))
     header.writeUInt16BE(texts.length > 0 ? 0x8180 : 0x8183, 2)
@@ -23,18 +23,18 @@ export async function withDns(
     header.writeUInt32BE(0, 8)
     const answers = texts.map((text) => {
       const data = Buffer.concat([Buffer.of(text.length), Buffer.from(text)])
-      const about = Buffer.from([0xc0, HEADER_BYTES, 0, TXT, 0, 1, 0, 0, 0, 60, 0, data.length])
-      return Buffer.concat([about, data])
+      const options = Buffer.from([0xc0, HEADER_BYTES, 0, TXT, 0, 1, 0, 0, 0, 60, 0, data.length])
+      return Buffer.concat([options, data])
     })
-    const question = query.subarray(HEADER_BYTES, end + 4)
-    socket.send(Buffer.concat([header, question, ...answers]), from.port, from.address)
+    const request = query.subarray(HEADER_BYTES, end + 4)
+    socket.send(Buffer.concat([header, request, ...answers]), from.port, from.address)
   })
   socket.bind(0, '127.0.0.1')
   await once(socket, 'listening')
   const resolver = new Resolver({ timeout: 5_000, tries: 1 })
   resolver.setServers([`127.0.0.1:${socket.address().port}`])
   try {
-    await use({ resolver, asked })
+    await use({ resolver, requested })
   } finally {
     socket.close()
   }

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 
 export const COMMAND = fileURLToPath(new URL('../../bin/cairn.mjs', import.meta.url))
 
-export interface Ended {
+export interface Exit {
   exit: number | null
   stdout: string
   stderr: string
@@ -31,7 +31,7 @@ export function cleanEnv(extra: Record<string, string> = {}): NodeJS.ProcessEnv 
 export function cairn(
   args: readonly string[],
   { env = {}, stdin, unprivileged }: RunOptions = {}
-): Promise<Ended> {
+): Promise<Exit> {
   const prefix = unprivileged === true && process.getuid?.() === 0 ? WITHOUT_ROOT : []
   const [program = '', ...rest] = [...prefix, process.execPath, COMMAND, ...args]
   const child = spawn(program, rest, { env: cleanEnv(env) })

@@ -10,7 +10,7 @@ import { EXIT } from '../../src/output/failure.ts'
 import { buildProgram } from '../../src/program.ts'
 import { secretsOf } from '../../src/session/secret.ts'
 import type { Program } from '../../src/session/session.ts'
-import type { Ended } from './run.ts'
+import type { Exit } from './run.ts'
 
 export const FILES: Record<string, Buffer> = {
   'a.txt': Buffer.from('a'),
@@ -26,13 +26,13 @@ export interface Scope {
   url: string
   /** A temporary folder that contains `tree`, with the files of FILES. */
   folder: string
-  cairn(...args: string[]): Promise<Ended>
+  cairn(...args: string[]): Promise<Exit>
   /** Runs `cairn put` and returns the printed CID. */
   put(...args: string[]): Promise<string>
 }
 
 /** @param token the node's API token */
-export async function inProcess(args: readonly string[], token = ''): Promise<Ended> {
+export async function inProcess(args: readonly string[], token = ''): Promise<Exit> {
   const [out, err] = [new PassThrough(), new PassThrough()]
   const texts = [out, err].map((stream) => stream.setEncoding('utf8').toArray())
   const streams = { stdin: process.stdin, stdout: out, stderr: err } as unknown as Program['streams']

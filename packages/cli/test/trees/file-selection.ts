@@ -70,12 +70,12 @@ taken('Ctrl-C during a put explains how to resume', async () => {
       env: cleanEnv({ CAIRN_TOKEN: node.token }),
       detached: true
     })
-    const [said, closed] = [child.stderr.toArray(), once(child, 'close')]
+    const [output, closed] = [child.stderr.toArray(), once(child, 'close')]
     // More than a pipe buffers, so the put has started once this write completes.
     await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
     process.kill(-(child.pid as number), 'SIGINT') // as a terminal does
     assert.equal(await closed, [130, null])
-    assert.match((await said).join(''), 'stopped; run the same command again to resume')
+    assert.match((await output).join(''), 'stopped; run the same command again to resume')
   })
 })
 

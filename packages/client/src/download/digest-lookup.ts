@@ -19,7 +19,7 @@ import type { FetchBlock } from './fetch-blocks.ts'
 import { READ_AHEAD_BLOCKS } from './get.ts'
 
 /** Files looked up in one pass over the records, at about 300 bytes each. */
-const LOOKED_FOR_MAX = 20_000
+const LOOKUPS_MAX = 20_000
 
 export interface Records {
   readonly fetchBlock: FetchBlock
@@ -125,7 +125,7 @@ export async function* withDigests(
   tree: AsyncIterable<WalkEntry>
 ): AsyncGenerator<WithDigests, void> {
   let batch: Extract<WalkEntry, { type: 'file' }>[] = []
-  const looked = async (): Promise<WithDigests[]> => {
+  const lookup = async (): Promise<WithDigests[]> => {
     const cids = batch.map(({ cid }) => cid)
     const found = cids.length === 0 ? new Map<string, Digests>() : await digestsByCid(records, cids, root)
     const all = batch.map(({ path, cid, size }) => ({ path, cid, size, digests: found.get(`${cid}`) ?? {} }))
@@ -135,7 +135,7 @@ export async function* withDigests(
   for await (const entry of tree) {
     if (entry.type !== 'file') continue
     batch.push(entry)
-    if (batch.length === LOOKED_FOR_MAX) yield* await looked()
+    if (batch.length === LOOKUPS_MAX) yield* await lookup()
   }
-  yield* await looked()
+  yield* await lookup()
 }

@@ -17,16 +17,16 @@ import {
 import type { CID } from 'multiformats/cid'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'
 import { AVOID_MS, type NodeAt, type Nodes } from '../nodes/nodes.ts'
-import { placedAmong } from '../nodes/placement.ts'
+import { placementMembers } from '../nodes/placement.ts'
 
 /** Blocks requested before holder discovery is worth its cost. */
 const WORTH_BLOCKS = 16
 /** Refresh interval of the member list, ms. */
-const LOOK_MS = 60_000
+const REFRESH_MS = 60_000
 /** How long blocks wait for the first discovery, ms. */
 const SOON_MS = 200
 /** Timeout for the member list and for identity checks, ms. */
-const LOOK_LIMIT_MS = 5_000
+const LOOKUP_TIMEOUT_MS = 5_000
 const CHECK_MS = 1_000
 /** Concurrent identity checks. */
 const CHECKS_MAX = 8
@@ -67,7 +67,7 @@ export interface Direct {
   /** Stall timeout for a holder, ms. */
   readonly lateMs: number
   /** Records the longest gap in a successful response. */
-  noteGap(ms: number): void
+  recordGap(ms: number): void
   /** Latency statistics and budget for hedged requests. */
   readonly hedge: Hedge
 }
@@ -90,8 +90,8 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
   const doubted = new Map<PeerId, number>()
   let view: View | undefined
   let wanted = 0
-  let lookAtMs = Number.NEGATIVE_INFINITY
-  let looking = false
+  let pollAtMs = Number.NEGATIVE_INFINITY
+  let isRefreshing = false
   let soonUntilMs = Number.NEGATIVE_INFINITY
   let soonTimer: ReturnType<typeof setTimeout> | undefined
   let checks = 0
@@ -99,19 +99,19 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
   const hedge = createHedge()
   let version = 0
 
-  const look = async (): Promise<void> => {
+  const refresh = async (): Promise<void> => {
     if (view === undefined) {
       soonUntilMs = performance.now() + SOON_MS
       soonTimer = setTimeout(onChange, SOON_MS)
     }
-    looking = true
+    isRefreshing = true
     view = (await viewOf(nodes.ranked()[0] as NodeAt, nodes)) ?? view
     for (const [id, { node }] of sources) {
       const url = view?.self === id ? view.by.url : view?.urls.get(id)
       if (url !== node.url) sources.delete(id) // it has left or moved
     }
     if (view !== undefined && !sources.has(view.self)) sources.set(view.self, newSource(view.by))
-    looking = false
+    isRefreshing = false
     version++
     if (view === undefined || view.urls.size === 0) clearTimeout(soonTimer)
     onChange()
@@ -120,19 +120,19 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
   const check = async (id: PeerId, url: string, { api }: View): Promise<void> => {
     doubted.set(id, Number.POSITIVE_INFINITY)
     checks++
-    const node = nodes.all.find((given) => given.url === url) ?? {
+    const node = nodes.all.find((known) => known.url === url) ?? {
       url,
       token: undefined,
       avoidUntilMs: 0,
       hasAnswered: false
     }
     const signal = AbortSignal.timeout(CHECK_MS)
-    const said = await nodes
+    const reply = await nodes
       .json(node, { path: '/v1/node', signal, unwatched: true })
       .then(toNodeInfo)
       .catch(() => undefined) // its blocks are then read from other nodes
     checks--
-    if (said?.id === id && said.api === api) {
+    if (reply?.id === id && reply.api === api) {
       doubted.delete(id)
       sources.set(id, newSource(node))
       version++
@@ -153,21 +153,21 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
       return sources.size
     },
     get soon() {
-      return (looking || checks > 0) && performance.now() < soonUntilMs
+      return (isRefreshing || checks > 0) && performance.now() < soonUntilMs
     },
     get lateMs() {
       return Math.max(LATE_MS, LATE_TIMES * gapMs)
     },
     hedge,
-    noteGap(ms) {
+    recordGap(ms) {
       recordFirstReply(hedge, ms)
       gapMs += (ms - gapMs) / 8
     },
     wanted() {
       const now = performance.now()
-      if (++wanted < WORTH_BLOCKS || now < lookAtMs + LOOK_MS) return
-      lookAtMs = now
-      void look()
+      if (++wanted < WORTH_BLOCKS || now < pollAtMs + REFRESH_MS) return
+      pollAtMs = now
+      void refresh()
     },
     get version() {
       return version
@@ -188,7 +188,7 @@ function newSource(node: NodeAt): Source {
 /** Undefined on failure; blocks then come through the configured nodes. */
 async function viewOf(by: NodeAt, nodes: Nodes): Promise<View | undefined> {
   try {
-    const signal = AbortSignal.timeout(LOOK_LIMIT_MS)
+    const signal = AbortSignal.timeout(LOOKUP_TIMEOUT_MS)
     const [info, peers] = await Promise.all([
       nodes.json(by, { path: '/v1/node', signal, unwatched: true }).then(toNodeInfo),
       nodes.json(by, { path: '/v1/peers', signal, unwatched: true }).then(toPeers)
@@ -197,7 +197,7 @@ async function viewOf(by: NodeAt, nodes: Nodes): Promise<View | undefined> {
     const placement = createPlacement({ depth: Math.max(DEPTH, copies) })
     const urls = new Map<PeerId, string>()
     const near = isLoopback(new URL(by.url))
-    for (const placed of placedAmong(peers)) placement.add(placed)
+    for (const member of placementMembers(peers)) placement.add(member)
     for (const { id, http } of peers) {
       const url = placement.has(id) ? urlOf(http, near) : undefined
       if (url !== undefined) urls.set(id, url)

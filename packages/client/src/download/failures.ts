@@ -10,7 +10,7 @@ const BUSY_RETRIES_MAX = 20
 
 /** The kind of failure: an error response, unreachable, stalled, truncated, or wrong content. */
 interface Failure {
-  readonly type: 'said' | 'unreachable' | 'stalled' | 'torn' | 'wrong'
+  readonly type: 'refused' | 'unreachable' | 'stalled' | 'torn' | 'wrong'
   readonly error: CairnError
 }
 
@@ -24,7 +24,7 @@ export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; st
   }
   if (!at.begun) {
     const ours = cause.code === 'UNREACHABLE' || cause.code === 'BAD_MESSAGE'
-    return { type: ours ? 'unreachable' : 'said', error: cause }
+    return { type: ours ? 'unreachable' : 'refused', error: cause }
   }
   const { code, message, hint } = cause
   return {
@@ -51,8 +51,8 @@ export function requeue(
   queue: Queue,
   { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: PendingBlock[] }
 ): void {
-  const ofOne = type === 'said' && OF_ONE_BLOCK.has(error.code)
-  if (type === 'said' && error.code === 'BUSY') source.restUntilMs = performance.now() + waitAfter(error)
+  const ofOne = type === 'refused' && OF_ONE_BLOCK.has(error.code)
+  if (type === 'refused' && error.code === 'BUSY') source.restUntilMs = performance.now() + waitAfter(error)
   else if (!ofOne) {
     source.restUntilMs = performance.now() + source.restMs
     source.restMs = Math.min(AVOID_MS, 2 * source.restMs)
@@ -68,12 +68,12 @@ export function blame(
 ): void {
   const { type, error } = failure
   const busy =
-    type === 'said' && error.code === 'BUSY' && left.every((wanted) => wanted.busy < BUSY_RETRIES_MAX)
+    type === 'refused' && error.code === 'BUSY' && left.every((wanted) => wanted.busy < BUSY_RETRIES_MAX)
   if (busy) {
     for (const wanted of left) wanted.busy++
     queue.restUntilMs.set(node, performance.now() + waitAfter(error))
   } else {
-    const ofOne = type === 'said' && OF_ONE_BLOCK.has(error.code)
+    const ofOne = type === 'refused' && OF_ONE_BLOCK.has(error.code)
     if (!ofOne) queue.nodes.avoid(node)
     for (const wanted of left.slice(0, blamedOf(type, ofOne, got))) {
       wanted.failures = new Map(wanted.failures).set(node, error)

@@ -22,7 +22,7 @@ const BLOCKS_PATH = '/v1/blocks'
 /** Stall timeout after which the next node is tried, ms. */
 export const STALL_MS = 5_000
 /** Timeout multiplier for the last remaining node, which may be searching for the block itself. */
-const LAST_NODE_PATIENCE = 6
+const LAST_NODE_TIMEOUT_FACTOR = 6
 
 export interface FetchOptions {
   signal?: AbortSignal | undefined
@@ -61,13 +61,13 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
 }
 
 /** Defers by an event loop turn where possible, since tree walks request blocks across many microtasks. */
-const afterTurn = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
+const defer = typeof setImmediate === 'function' ? setImmediate : queueMicrotask
 
 /** Defers sending until the end of the current turn, so that its blocks share requests. */
 function schedule(queue: Queue): void {
   if (queue.scheduled) return
   queue.scheduled = true
-  afterTurn(() => {
+  defer(() => {
     queue.scheduled = false
     pump(queue)
   })
@@ -109,9 +109,9 @@ function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): voi
 /** Runs one request to one node: delivers the blocks that arrive and requeues the rest. */
 async function request(queue: Queue, batch: Batch): Promise<void> {
   const { node, source, wanted, last, second } = batch
-  const patienceMs = last ? LAST_NODE_PATIENCE * queue.stallMs : queue.stallMs
-  const lateMs = Math.min(queue.direct?.lateMs ?? patienceMs, queue.stallMs)
-  const guard = guardProgress(node, source === undefined ? patienceMs : lateMs)
+  const timeoutMs = last ? LAST_NODE_TIMEOUT_FACTOR * queue.stallMs : queue.stallMs
+  const lateMs = Math.min(queue.direct?.lateMs ?? timeoutMs, queue.stallMs)
+  const guard = guardProgress(node, source === undefined ? timeoutMs : lateMs)
   let startedMs = performance.now()
   let got = 0
   let begun = false
@@ -146,7 +146,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
       if (source !== undefined) source.blocks--
     })
     if (got < wanted.length) throw new Error(`the response ended after ${got} of ${wanted.length} blocks`)
-    if (source !== undefined) queue.direct?.noteGap(guard.gapMs)
+    if (source !== undefined) queue.direct?.recordGap(guard.gapMs)
   } catch (cause) {
     const left = wanted.slice(got)
     if (left.length > 0 && left.every(({ settled }) => settled)) return
@@ -161,7 +161,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     over?.()
     guard.stop()
     if (source !== undefined)
-      noteEnd(source, { got, of: wanted.length, tookMs: performance.now() - startedMs })
+      recordEnd(source, { got, of: wanted.length, tookMs: performance.now() - startedMs })
   }
 }
 
@@ -196,7 +196,7 @@ function askAnother(queue: Queue, { source: late }: Batch, some: readonly Pendin
   return wanted.length
 }
 
-function noteEnd(source: Source, { got, of, tookMs }: { got: number; of: number; tookMs: number }): void {
+function recordEnd(source: Source, { got, of, tookMs }: { got: number; of: number; tookMs: number }): void {
   source.blocks -= of - got
   if (got === of) source.restMs = REST_MS
   if (got === 0) return

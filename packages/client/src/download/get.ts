@@ -79,7 +79,7 @@ export async function getFile(
   const cid = await locate(fetchBlock, where, signal)
   // for a small file, this is the whole content
   const root = await bytesAt(cid, () => fetchBlock(cid, { signal }))
-  const about = await stat(cid, async () => root)
+  const info = await stat(cid, async () => root)
   let isTaken = false
   const known: FetchBlock = async (of, how) => {
     // With `reuse`, a leaf's buffer is recycled after the first read, so later reads fetch it again.
@@ -87,8 +87,8 @@ export async function getFile(
     isTaken = true
     return of === cid && !isGone ? root : await fetchBlock(of, how)
   }
-  if (about.type !== 'file') await readRange(known, cid, options).next() // throws the appropriate error
-  return partOf(known, { cid, size: about.size ?? 0 }, options)
+  if (info.type !== 'file') await readRange(known, cid, options).next() // throws the appropriate error
+  return partOf(known, { cid, size: info.size ?? 0 }, options)
 }
 
 /** @throws RangeError */
@@ -188,8 +188,8 @@ export async function* treeFrom(
   const ahead: { entry: WalkEntry; block: Promise<Uint8Array> | undefined; bytes: number }[] = []
   let bytes = 0
   const end: { reached: boolean; error?: unknown } = { reached: false }
-  let looking: Promise<void> | undefined
-  const look = async (): Promise<void> => {
+  let readingAhead: Promise<void> | undefined
+  const readAhead = async (): Promise<void> => {
     const found: WalkEntry[] = []
     try {
       while (!end.reached && found.length < TOGETHER_ENTRIES && bytes < AHEAD_BYTES) {
@@ -209,17 +209,17 @@ export async function* treeFrom(
       block?.catch(() => {}) // the file's reader gets the error
       ahead.push({ entry, block, bytes: small })
     }
-    looking = undefined
+    readingAhead = undefined
   }
   try {
     for (;;) {
-      const hasRoom = ahead.length < AHEAD_ENTRIES && bytes < AHEAD_BYTES
-      if (!end.reached && hasRoom) looking ??= look()
+      const hasCapacity = ahead.length < AHEAD_ENTRIES && bytes < AHEAD_BYTES
+      if (!end.reached && hasCapacity) readingAhead ??= readAhead()
       const first = ahead.shift()
       if (first !== undefined) {
         bytes -= first.bytes
         yield treeEntry(first.entry, first.block, { fetchBlock, signal: own, reuse })
-      } else if (looking !== undefined) await looking
+      } else if (readingAhead !== undefined) await readingAhead
       else if ('error' in end) throw end.error
       else return
     }

@@ -5,7 +5,7 @@
 import { type Hedge, hedgeAfter, recordHedge } from '@cairn/core'
 
 /** Recheck interval while the hedging budget is exhausted, ms. */
-const LOOK_MS = 100
+const POLL_MS = 100
 /** Maximum blocks per hedged request. */
 const BLOCKS_MAX = 8
 
@@ -21,19 +21,19 @@ export interface HedgedRequest<T> {
 /** Watches a response until the returned function is called, and hedges it at most once. */
 export function hedgeWhenSlow<T>(hedge: Hedge, late: HedgedRequest<T>): () => void {
   let timer: ReturnType<typeof setTimeout>
-  const look = (): void => {
+  const check = (): void => {
     const left = late.left()
     if (left.length === 0) return
     const afterMs = hedgeAfter(hedge, 1)
     const waitMs = (afterMs ?? Number.POSITIVE_INFINITY) - late.quietMs()
     if (waitMs > 0) {
-      timer = setTimeout(look, Math.min(waitMs, LOOK_MS))
+      timer = setTimeout(check, Math.min(waitMs, POLL_MS))
       return
     }
     let most = 1
     while (most < BLOCKS_MAX && hedgeAfter(hedge, most + 1) !== undefined) most++
     recordHedge(hedge, late.ask(left.slice(0, most)))
   }
-  timer = setTimeout(look, hedgeAfter(hedge, 1) ?? LOOK_MS)
+  timer = setTimeout(check, hedgeAfter(hedge, 1) ?? POLL_MS)
   return () => clearTimeout(timer)
 }

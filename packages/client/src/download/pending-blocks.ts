@@ -92,7 +92,7 @@ function settle({ ending }: Queue, wanted: PendingBlock): void {
   wanted.settled = true
   const { signal, onSettled } = wanted
   wanted.onSettled = NONE
-  for (const tell of onSettled) tell()
+  for (const notify of onSettled) notify()
   const same = signal && ending.get(signal)
   if (signal === undefined || same === undefined) return
   same.wanted.delete(wanted)

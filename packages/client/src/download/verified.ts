@@ -22,7 +22,11 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
   const verify = (cid: CID, bytes: Uint8Array): void => {
     verdict = verifySoon(cid, bytes)
   }
-  const inTurn = async (block: Block, before: Promise<void> | undefined, own: Promise<void> | undefined) => {
+  const verifyInOrder = async (
+    block: Block,
+    before: Promise<void> | undefined,
+    own: Promise<void> | undefined
+  ) => {
     receiveBuffers.share(block.bytes) // the response may end first
     const ends = await Promise.allSettled([before, own])
     try {
@@ -32,18 +36,18 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
       receiveBuffers.give(block.bytes)
     }
   }
-  const turns: Promise<void>[] = []
+  const verifications: Promise<void>[] = []
   try {
     for await (const block of (await readCar(pieces, { reused: !lasts, verify })).blocks) {
-      if (verdict === undefined && turns.length === 0) take(block)
+      if (verdict === undefined && verifications.length === 0) take(block)
       else {
-        const turn = inTurn(block, turns.at(-1), verdict)
-        turn.catch(() => {}) // the error propagates to the last block in the chain
-        if (turns.push(turn) >= UNVERIFIED_MAX) await turns.shift()
+        const verification = verifyInOrder(block, verifications.at(-1), verdict)
+        verification.catch(() => {}) // the error propagates to the last block in the chain
+        if (verifications.push(verification) >= UNVERIFIED_MAX) await verifications.shift()
       }
     }
   } finally {
     // Deliver the blocks received before a truncation; a corrupt one among them is the first error.
-    await turns.at(-1)
+    await verifications.at(-1)
   }
 }

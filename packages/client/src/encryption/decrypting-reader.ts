@@ -87,8 +87,8 @@ async function withDigests(opener: Opener<FetchOptions>, pin: Pin, options?: Fet
 }
 
 function pinOf(root: CID, digests: CID | undefined): Pin {
-  const facts = { root, upload: '', replicas: 0, lifetimeMs: 0, blocks: 0, bytes: 0, createdMs: 0 }
-  return digests === undefined ? facts : { ...facts, digests }
+  const details = { root, upload: '', replicas: 0, lifetimeMs: 0, blocks: 0, bytes: 0, createdMs: 0 }
+  return digests === undefined ? details : { ...details, digests }
 }
 
 /** Whether nodes store a block under this CID. False for CIDs inside an encrypted tree. */

@@ -15,15 +15,15 @@ export interface Encryption {
 export type SecretOf = () => Promise<Uint8Array | undefined>
 
 /** @throws CairnError BAD_REQUEST if encryption is required but there is no secret */
-export function secretFor(encryption: Encryption, asked = encryption.byDefault): SecretOf {
+export function secretFor(encryption: Encryption, requested = encryption.byDefault): SecretOf {
   const [secret] = encryption.secrets
-  if (asked === false) return async () => undefined
-  if (asked === true && secret === undefined) {
+  if (requested === false) return async () => undefined
+  if (requested === true && secret === undefined) {
     throw new CairnError('BAD_REQUEST', 'there is no secret to encrypt with', {
       hint: 'pass one to createClient in `secrets`, and keep it safe: without it the data is lost'
     })
   }
-  if (asked === true) return async () => secret
+  if (requested === true) return async () => secret
   return async () => {
     if (!(await encryption.isAmongStrangers())) return undefined
     if (secret !== undefined) return secret

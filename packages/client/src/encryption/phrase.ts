@@ -9,7 +9,7 @@ import { wordlist } from '@scure/bip39/wordlists/english.js'
 
 const WORDS = 24
 /** The prefix length that identifies a word of the list. */
-const TELLING_LETTERS = 4
+const UNIQUE_PREFIX_LETTERS = 4
 
 /** Derives the seed of a named signing key (`refKey`), identically on every machine with the secret. */
 export const seedOf = (secret: Uint8Array, name: string): Uint8Array => keyFor(secret, `name ${name}`)
@@ -18,13 +18,13 @@ export const phraseOf = (secret: Uint8Array): string => entropyToMnemonic(secret
 
 /** Decodes a recovery phrase. @throws CairnError BAD_REQUEST, naming the wrong word */
 export function secretOf(phrase: string): Uint8Array {
-  const given =
+  const input =
     phrase
       .normalize('NFKD')
       .toLowerCase()
       .match(/[a-z]+/g) ?? []
-  if (given.length !== WORDS) throw bad(`a recovery phrase has ${WORDS} words, not ${given.length}`)
-  const words = given.map((word, i) => wordOf(word) ?? unknown(word, i))
+  if (input.length !== WORDS) throw bad(`a recovery phrase has ${WORDS} words, not ${input.length}`)
+  const words = input.map((word, i) => wordOf(word) ?? unknown(word, i))
   try {
     return mnemonicToEntropy(words.join(' '), wordlist)
   } catch (cause) {
@@ -32,17 +32,17 @@ export function secretOf(phrase: string): Uint8Array {
   }
 }
 
-function wordOf(given: string): string | undefined {
-  if (wordlist.includes(given)) return given
-  if (given.length !== TELLING_LETTERS) return undefined
-  return wordlist.find((word) => word.startsWith(given))
+function wordOf(input: string): string | undefined {
+  if (wordlist.includes(input)) return input
+  if (input.length !== UNIQUE_PREFIX_LETTERS) return undefined
+  return wordlist.find((word) => word.startsWith(input))
 }
 
 function unknown(word: string, i: number): never {
-  const start = word.slice(0, TELLING_LETTERS - 1)
+  const start = word.slice(0, UNIQUE_PREFIX_LETTERS - 1)
   const like = wordlist.filter((one) => one.startsWith(start)).slice(0, 8)
-  const meant = like.length === 0 ? '' : `; similar words: ${like.join(', ')}`
-  throw bad(`word ${i + 1}, ${JSON.stringify(word)}, is not in the recovery word list${meant}`)
+  const suggestion = like.length === 0 ? '' : `; similar words: ${like.join(', ')}`
+  throw bad(`word ${i + 1}, ${JSON.stringify(word)}, is not in the recovery word list${suggestion}`)
 }
 
 function bad(what: string, cause?: unknown): CairnError {

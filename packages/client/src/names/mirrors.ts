@@ -26,7 +26,7 @@ import type { Refs, RefWithReceipts } from './ref-types.ts'
 import { signBody } from './ref-write.ts'
 
 /** Polling interval of `waitFor`, ms. */
-const LOOK_MS = 250
+const POLL_MS = 250
 
 export interface MirrorOptions {
   signal?: AbortSignal | undefined
@@ -86,7 +86,7 @@ export function createMirrors(
     return mirrors.map(toMirror)
   }
   /** Decrypts and unescapes the mirror's name. */
-  const told = async (mirror: Mirror): Promise<Mirror> => {
+  const decorate = async (mirror: Mirror): Promise<Mirror> => {
     const { hiddenAs, ...named } = await shown<Mirror & Named>(mirror)
     return hiddenAs === undefined ? { ...named, name: fromRefName(named.name) } : named
   }
@@ -94,7 +94,8 @@ export function createMirrors(
     const { owner, name } = splitRef(ref)
     const found: Mirror[] = []
     for (const one of await listed(signal)) {
-      if (toRefName((await told(one)).name) === name && (owner ?? one.owner) === one.owner) found.push(one)
+      if (toRefName((await decorate(one)).name) === name && (owner ?? one.owner) === one.owner)
+        found.push(one)
     }
     if (found.length > 0) return only(ref, found)
     throw new CairnError('NOT_FOUND', `this node does not mirror ${ref}`, {
@@ -105,15 +106,15 @@ export function createMirrors(
     async add(ref, { lagMs, auto = false, leaseMs = MIRROR_LEASE_MS, signal } = {}) {
       const where = await ownerOf(refs, ref, signal)
       const body = JSON.stringify({ lagMs, leaseMs: auto ? leaseMs : undefined })
-      const asked = { method: 'POST', path: pathOf(where), type: 'application/json', body, signal } as const
-      return told(toMirror((await nodes.json(first, asked)) as Json))
+      const request = { method: 'POST', path: pathOf(where), type: 'application/json', body, signal } as const
+      return decorate(toMirror((await nodes.json(first, request)) as Json))
     },
-    list: ({ signal } = {}) => listOfAll(async () => Promise.all((await listed(signal)).map(told))),
-    get: async (ref, { signal } = {}) => told(await find(ref, signal)),
+    list: ({ signal } = {}) => listOfAll(async () => Promise.all((await listed(signal)).map(decorate))),
+    get: async (ref, { signal } = {}) => decorate(await find(ref, signal)),
     async rm(ref, { signal } = {}) {
       const found = await find(ref, signal)
       await nodes.json(first, { method: 'DELETE', path: pathOf(found), signal })
-      return told(found)
+      return decorate(found)
     },
     async promote(ref, { name, signal } = {}) {
       const old = await find(ref, signal)
@@ -122,11 +123,11 @@ export function createMirrors(
     async waitFor({ owner, name }, { signal, onProgress } = {}) {
       for (;;) {
         signal?.throwIfAborted()
-        const now = await told(await find(`${owner}/${name}`, signal))
+        const now = await decorate(await find(`${owner}/${name}`, signal))
         onProgress?.(now)
         if (now.lag.heardMs !== undefined && now.primary?.root === undefined) throw noRoot(now)
         if (now.whole !== undefined && now.lag.updates === 0 && now.lag.heardMs !== undefined) return now
-        await wait(LOOK_MS, signal)
+        await wait(POLL_MS, signal)
       }
     }
   }
@@ -148,17 +149,20 @@ async function promote(
   { name, signal }: { name: string | undefined; signal: AbortSignal | undefined }
 ): Promise<{ ref: RefWithReceipts; from: Promoted }> {
   const post = async (path: string, body: Json) => {
-    const asked = { method: 'POST', path, type: 'application/json', signal } as const
-    return (await nodes.json(node, { ...asked, body: JSON.stringify(body) })) as Json
+    const request = { method: 'POST', path, type: 'application/json', signal } as const
+    return (await nodes.json(node, { ...request, body: JSON.stringify(body) })) as Json
   }
-  const about = name === undefined ? {} : { name: toRefName(name) }
-  const json = await post(`${pathOf(old)}/promote`, key === undefined ? about : { ...about, owner: key.id })
+  const options = name === undefined ? {} : { name: toRefName(name) }
+  const json = await post(
+    `${pathOf(old)}/promote`,
+    key === undefined ? options : { ...options, owner: key.id }
+  )
   const from = toPromoted(json.from as Json)
   if (key === undefined) {
     const made = json.ref as Json
     return { ref: { ...toRef(made), receipts: toReceipts(made.receipts) }, from }
   }
-  const record = await signBody(key, checked(json, { owner: key.id, name: about.name ?? old.name, from }))
+  const record = await signBody(key, checked(json, { owner: key.id, name: options.name ?? old.name, from }))
   const refPath = `/v1/refs/${key.id}/${encodeURIComponent(record.name)}`
   const outcome = await post(`${refPath}/propose`, { record: toHex(record.bytes) })
   if (outcome.type !== 'acknowledged') {

@@ -65,18 +65,18 @@ export async function overlapOf(
   const open = async (cid: CID): Promise<Opened> => opened(cid, await fetchBlock(cid, { signal }))
   const [old, next] = await Promise.all([open(before), open(now)])
   const root = { cid: before, bytes: old.bytes, now }
-  const inPlace = await found(root, open, async (part) => {
+  const atSamePosition = await found(root, open, async (part) => {
     const { links } = part.now === undefined ? { links: [] } : await open(part.now)
     const known = new Set(links.map(({ cid }) => `${cid}`))
     const byName = new Map(links.map((link) => [link.name, link.cid]))
     // File chunks have no names, so they are matched by index: files usually grow at the end.
-    const place = (name: string, i: number) => (name === '' ? links[i]?.cid : byName.get(name))
-    return { has: (cid) => known.has(`${cid}`), place }
+    const counterpart = (name: string, i: number) => (name === '' ? links[i]?.cid : byName.get(name))
+    return { has: (cid) => known.has(`${cid}`), counterpart }
   })
   const newBytes = next.bytes - next.own
-  if (isHalf(inPlace)) return { ...inPlace, newBytes }
+  if (isHalf(atSamePosition)) return { ...atSamePosition, newBytes }
   const all = await cidsBelow(now, open)
-  const anywhere = { has: (cid: CID) => all.has(`${cid}`), place: () => undefined }
+  const anywhere = { has: (cid: CID) => all.has(`${cid}`), counterpart: () => undefined }
   return { ...(await found(root, open, async () => anywhere)), newBytes }
 }
 
@@ -100,7 +100,7 @@ function linksWithNames(cid: CID, block: Uint8Array): Opened['links'] {
 
 interface Counterpart {
   has(cid: CID): boolean
-  place(name: string, i: number): CID | undefined
+  counterpart(name: string, i: number): CID | undefined
 }
 
 /** Counts the old tree's bytes that the new one shares, breadth first and largest parts first. */
@@ -123,7 +123,7 @@ async function found(
       now.bytes -= own
       for (const [i, { cid, bytes, name }] of links.entries()) {
         if (other.has(cid)) now.stays += bytes
-        else if (cid.code !== CODECS.raw) deeper.push({ cid, bytes, now: other.place(name, i) })
+        else if (cid.code !== CODECS.raw) deeper.push({ cid, bytes, now: other.counterpart(name, i) })
       }
     }
   }

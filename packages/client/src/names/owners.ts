@@ -6,7 +6,7 @@
  */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
-import { firstId, list, networkFacts, read, type Scene } from './ref-read.ts'
+import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'
 
 interface ReadOptions {
@@ -15,11 +15,11 @@ interface ReadOptions {
 }
 
 /** The candidate owners in order of precedence: the first node's key, then the network's or its siblings'. */
-export async function ownersByName(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId[]> {
-  const { owner } = await networkFacts(scene, signal)
+export async function ownersByName(context: RefContext, signal: AbortSignal | undefined): Promise<PeerId[]> {
+  const { owner } = await networkInfo(context, signal)
   try {
-    const own = await firstId(scene, signal)
-    return owner === undefined ? [own, ...(scene.siblings ?? [])] : [own, owner]
+    const own = await firstId(context, signal)
+    return owner === undefined ? [own, ...(context.siblings ?? [])] : [own, owner]
   } catch (error) {
     // An offline node's own names are skipped; any other node serves those of the network.
     if (owner === undefined || !CairnError.is(error, 'UNREACHABLE')) throw error
@@ -28,20 +28,20 @@ export async function ownersByName(scene: Scene, signal: AbortSignal | undefined
 }
 
 /** @throws CairnError NOT_FOUND, which lists other owners of the name */
-export async function readByName(scene: Scene, name: string, options: ReadOptions): Promise<RefState> {
+export async function readByName(context: RefContext, name: string, options: ReadOptions): Promise<RefState> {
   let missing: unknown
   let removed: RefState | undefined
-  for (const owner of await ownersByName(scene, options.signal)) {
-    const found = await read(scene, { owner, name }, options).catch((error: unknown) => {
+  for (const owner of await ownersByName(context, options.signal)) {
+    const found = await read(context, { owner, name }, options).catch((error: unknown) => {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error
       missing = error
     })
     if (found?.root !== undefined) return found
     removed ??= found ?? undefined
   }
-  const others = await othersOf(scene, name, options.signal)
+  const others = await othersOf(context, name, options.signal)
   const [only, ...more] = others
-  if (only !== undefined && more.length === 0) return read(scene, { owner: only, name }, options)
+  if (only !== undefined && more.length === 0) return read(context, { owner: only, name }, options)
   if (only !== undefined) throw several(name, others)
   if (removed === undefined) throw missing
   return removed // the record shows the removal
@@ -49,18 +49,18 @@ export async function readByName(scene: Scene, name: string, options: ReadOption
 
 /** Reads a name of a given owner, and falls back to the network's name or to a sibling's. */
 export async function readOf(
-  scene: Scene,
+  context: RefContext,
   { owner, name }: { owner: PeerId; name: string },
   options: ReadOptions
 ): Promise<RefState> {
-  const { owner: shared } = await networkFacts(scene, options.signal)
-  const found = shared === undefined ? await readAmongSiblings(scene, { owner, name }, options) : undefined
+  const { owner: shared } = await networkInfo(context, options.signal)
+  const found = shared === undefined ? await readAmongSiblings(context, { owner, name }, options) : undefined
   if (found !== undefined) return found
   try {
-    return await read(scene, { owner, name }, options)
+    return await read(context, { owner, name }, options)
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND') || shared === undefined || shared === owner) throw error
-    return await read(scene, { owner: shared, name }, options).catch((second: unknown) => {
+    return await read(context, { owner: shared, name }, options).catch((second: unknown) => {
       throw CairnError.is(second, 'NOT_FOUND') ? error : second
     })
   }
@@ -68,14 +68,14 @@ export async function readOf(
 
 /** The name that the first node would update, if `owner` is that node and it has siblings. */
 async function readAmongSiblings(
-  scene: Scene,
+  context: RefContext,
   { owner, name }: { owner: PeerId; name: string },
   options: ReadOptions
 ): Promise<RefState | undefined> {
   // Whoever passes the first node's id has asked for it, and reads of other owners must not need that node.
-  if (!scene.siblings?.length || owner !== (await firstId(scene, options.signal))) return undefined
-  for (const one of [owner, ...scene.siblings]) {
-    const found = await undefinedIfNotFound(read(scene, { owner: one, name }, options))
+  if (!context.siblings?.length || owner !== (await firstId(context, options.signal))) return undefined
+  for (const one of [owner, ...context.siblings]) {
+    const found = await undefinedIfNotFound(read(context, { owner: one, name }, options))
     if (found?.root !== undefined) return found
   }
   return undefined
@@ -83,23 +83,27 @@ async function readAmongSiblings(
 
 /** The signer of an update. `self` is the first node. */
 export async function ownerToSet(
-  scene: Scene,
+  context: RefContext,
   name: string,
   signal: AbortSignal | undefined
 ): Promise<PeerId | 'self'> {
-  const { owner } = await networkFacts(scene, signal)
+  const { owner } = await networkInfo(context, signal)
   if (owner === undefined) return 'self'
-  const [own] = await ownersByName(scene, signal)
+  const [own] = await ownersByName(context, signal)
   if (own === undefined || own === owner) return owner
-  const found = await undefinedIfNotFound(read(scene, { owner: own, name }, { signal }))
+  const found = await undefinedIfNotFound(read(context, { owner: own, name }, { signal }))
   return found?.root === undefined ? owner : 'self'
 }
 
 /** Keys of other nodes that have a name like this. */
-async function othersOf(scene: Scene, name: string, signal: AbortSignal | undefined): Promise<PeerId[]> {
-  const asked = await ownersByName(scene, signal)
-  const refs = await list(scene, { name }, signal)
-  return refs.filter(({ owner }) => !asked.includes(owner)).map(({ owner }) => owner)
+async function othersOf(
+  context: RefContext,
+  name: string,
+  signal: AbortSignal | undefined
+): Promise<PeerId[]> {
+  const owners = await ownersByName(context, signal)
+  const refs = await list(context, { name }, signal)
+  return refs.filter(({ owner }) => !owners.includes(owner)).map(({ owner }) => owner)
 }
 
 function several(name: string, owners: readonly PeerId[]): CairnError {

@@ -59,15 +59,18 @@ export function createPins(
       listOf(async function* () {
         for await (const pin of listPins(nodes, signal)) yield await labels.opened(pin)
       }),
-    async add(where, { signal, hide, ...asked } = {}) {
+    async add(where, { signal, hide, ...options } = {}) {
       const root = await cidAt(where, signal)
       const path = `/v1/pins/${root}`
-      const { name = '' } = asked
+      const { name = '' } = options
       const isHidden = name !== '' && (hide ?? (await isEncrypted(root, signal)))
-      const sealed = isHidden ? await labels.sealed(root, name) : undefined
-      const body = JSON.stringify({ ...asked, ...(sealed === undefined ? {} : { name: sealed }) })
-      const told = await nodes.anyJson({ method: 'POST', path, type: 'application/json', body, signal })
-      return labels.opened(toPin(told))
+      const encryptedLabel = isHidden ? await labels.encrypt(root, name) : undefined
+      const body = JSON.stringify({
+        ...options,
+        ...(encryptedLabel === undefined ? {} : { name: encryptedLabel })
+      })
+      const reply = await nodes.anyJson({ method: 'POST', path, type: 'application/json', body, signal })
+      return labels.opened(toPin(reply))
     },
     rm: async (cid, { name, all = false } = {}) => {
       const root = parseCid(cid)
@@ -81,9 +84,9 @@ export function createPins(
       try {
         await remove(name)
       } catch (error) {
-        const sealed = name === undefined ? undefined : await labels.sealed(root, name)
-        if (sealed === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
-        await remove(sealed)
+        const encryptedLabel = name === undefined ? undefined : await labels.encrypt(root, name)
+        if (encryptedLabel === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
+        await remove(encryptedLabel)
       }
     }
   }
@@ -97,7 +100,7 @@ function labelsOf(secrets: readonly Uint8Array[]) {
       for (const secret of secrets) name &&= await openLabel(secret, pin.root, name)
       return name === pin.name || pin.name === undefined ? pin : { ...pin, name, hiddenAs: pin.name }
     },
-    async sealed(root: CID, name: string): Promise<string | undefined> {
+    async encrypt(root: CID, name: string): Promise<string | undefined> {
       const [secret] = secrets
       return secret && (await sealLabel(secret, root, name))
     }
@@ -108,19 +111,19 @@ export async function* listPins(nodes: Nodes, signal?: AbortSignal): AsyncGenera
   const seen = new Set<string>()
   const failures: unknown[] = []
   for (const node of nodes.ranked()) {
-    const told = await nodes.json(node, { path: '/v1/pins', signal }).catch((error) => {
+    const reply = await nodes.json(node, { path: '/v1/pins', signal }).catch((error) => {
       if (!CairnError.is(error, 'UNREACHABLE')) throw error
       nodes.avoid(node)
       failures.push(error)
       return { pins: [] }
     })
-    for (const pin of toPins(told)) {
+    for (const pin of toPins(reply)) {
       const key = `${pin.root} ${pin.upload} ${pin.name ?? ''}`
       if (seen.has(key)) continue
       seen.add(key)
       yield pin
     }
-    if ((told as { all?: boolean }).all === true) return
+    if ((reply as { all?: boolean }).all === true) return
   }
   if (failures.length === nodes.all.length) throw failures[0]
 }
@@ -133,8 +136,8 @@ export async function* keptBy(nodes: Nodes, refs: Refs, signal?: AbortSignal): A
     const records = recordsKept(ref)
     for (const [i, root] of rootsKept(ref).entries()) {
       const digests = records[i]
-      const facts = { root, upload: '', name, replicas, lifetimeMs, blocks: 0, bytes: 0, createdMs: 0 }
-      yield digests === undefined ? facts : { ...facts, digests }
+      const details = { root, upload: '', name, replicas, lifetimeMs, blocks: 0, bytes: 0, createdMs: 0 }
+      yield digests === undefined ? details : { ...details, digests }
     }
   }
 }

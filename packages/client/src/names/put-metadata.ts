@@ -12,7 +12,7 @@ export interface PutFacts {
 }
 
 /** Returns nothing if the metadata has no space for it. */
-export function factsOf(
+export function putMetadataOf(
   { cid, size }: { cid: CID; size: number },
   keys: readonly string[],
   writer: string | undefined

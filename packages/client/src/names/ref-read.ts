@@ -35,7 +35,7 @@ const READS_DELTAS = 'deltas=1'
 export type Json = Record<string, unknown>
 
 /** A client's state for refs. */
-export interface Scene {
+export interface RefContext {
   nodes: Nodes
   key: RefKey | undefined
   /** The highest record of each ref that was given to the caller. */
@@ -45,61 +45,64 @@ export interface Scene {
   /** The siblings that the first node reports, whose names it can update. Set with `firstId`. */
   siblings?: readonly PeerId[] | undefined
   /** Network metadata from the first node that answered. */
-  network: NetworkFacts | undefined
+  network: NetworkInfo | undefined
   /** Nodes that cannot create a name with inlined content. */
   olderNodes: Set<NodeAt>
 }
 
-export interface NetworkFacts {
+export interface NetworkInfo {
   id: string
   /** The shared key, whose names every node can update. Absent in an open network, and from older nodes. */
   owner?: PeerId
 }
 
 /** The first node's id. It is the default owner if there is neither a client key nor a shared key. */
-export async function firstId(scene: Scene, signal: AbortSignal | undefined): Promise<PeerId> {
-  scene.firstId ??= scene.nodes
-    .json(scene.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
+export async function firstId(context: RefContext, signal: AbortSignal | undefined): Promise<PeerId> {
+  context.firstId ??= context.nodes
+    .json(context.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
     .then((json) => {
       const { id, network } = json as NodeInfo
-      scene.siblings = network.siblings
+      context.siblings = network.siblings
       return id
     })
   try {
-    return await scene.firstId
+    return await context.firstId
   } catch (error) {
-    scene.firstId = undefined
+    context.firstId = undefined
     throw error
   }
 }
 
-export async function networkOf(scene: Scene, signal: AbortSignal | undefined): Promise<string> {
-  return (await networkFacts(scene, signal)).id
+export async function networkOf(context: RefContext, signal: AbortSignal | undefined): Promise<string> {
+  return (await networkInfo(context, signal)).id
 }
 
-export async function networkFacts(scene: Scene, signal: AbortSignal | undefined): Promise<NetworkFacts> {
-  if (scene.network === undefined) {
-    const told = await scene.nodes.anyJson({ path: '/v1/node', signal })
-    scene.network = (told as { network: NetworkFacts }).network
+export async function networkInfo(
+  context: RefContext,
+  signal: AbortSignal | undefined
+): Promise<NetworkInfo> {
+  if (context.network === undefined) {
+    const reply = await context.nodes.anyJson({ path: '/v1/node', signal })
+    context.network = (reply as { network: NetworkInfo }).network
   }
-  return scene.network
+  return context.network
 }
 
 export async function read(
-  scene: Scene,
+  context: RefContext,
   { owner, name }: { owner: PeerId; name: string },
   { latest = false, signal }: { latest?: boolean } & Signalled
 ): Promise<RefState> {
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}?${READS_DELTAS}`
-  const network = await networkOf(scene, signal)
+  const network = await networkOf(context, signal)
   const whose = { network, owner, name }
-  const seen = await seenOf(scene, whose)
+  const seen = await seenOf(context, whose)
   const isBehind = (found: Ref | undefined): boolean =>
     seen !== undefined && (found === undefined || compareRefs(found, seen) < 0)
   const ask = (strict: boolean) =>
-    askAny(scene.nodes, async (node) => {
-      const asked = { path: strict ? `${path}&latest=1` : path, signal }
-      const json = (await scene.nodes.json(node, asked)) as Json
+    askAny(context.nodes, async (node) => {
+      const request = { path: strict ? `${path}&latest=1` : path, signal }
+      const json = (await context.nodes.json(node, request)) as Json
       const known = json.ref as Json | undefined
       const found = known && (await understood(node, () => stateOf(known, whose)))
       if (strict && isBehind(found)) throw behind(node, name)
@@ -108,8 +111,8 @@ export async function read(
   const found = await ask(latest)
   // A node that is behind this client is asked for a quorum read; after that, other nodes are tried.
   const now = isBehind(found) ? await ask(true) : found
-  if (now === undefined) throw await noRef(scene, { owner, name }, signal)
-  await note(scene, { owner, name }, now)
+  if (now === undefined) throw await noRef(context, { owner, name }, signal)
+  await register(context, { owner, name }, now)
   return now
 }
 
@@ -119,22 +122,22 @@ type RefName = Pick<NetworkName, 'owner' | 'name'>
  * The highest record of a ref returned to this caller. For the caller's own key, this includes earlier
  * clients.
  */
-export async function seenOf(scene: Scene, { owner, name }: RefName): Promise<RefRank | undefined> {
-  const { seen, key } = scene
+export async function seenOf(context: RefContext, { owner, name }: RefName): Promise<RefRank | undefined> {
+  const { seen, key } = context
   const id = `${owner} ${name}`
   if (!seen.has(id) && owner === key?.id && key.memory !== undefined) {
-    const before = await key.memory.recall({ network: await networkOf(scene, undefined), owner, name })
+    const before = await key.memory.recall({ network: await networkOf(context, undefined), owner, name })
     if (before !== undefined) seen.set(id, before)
   }
   return seen.get(id)
 }
 
-export async function note(
-  scene: Scene,
+export async function register(
+  context: RefContext,
   { owner, name }: RefName,
   { epoch, sequence }: RefRank
 ): Promise<void> {
-  const { seen, key } = scene
+  const { seen, key } = context
   const id = `${owner} ${name}`
   const before = seen.get(id)
   seen.delete(id)
@@ -142,7 +145,7 @@ export async function note(
   evictOldest(seen, SEEN_MAX)
   if (before?.epoch === epoch && before.sequence === sequence) return
   if (owner === key?.id) {
-    const network = await networkOf(scene, undefined)
+    const network = await networkOf(context, undefined)
     await key.memory?.note({ network, owner, name }, { epoch, sequence })
   }
 }
@@ -201,9 +204,9 @@ export async function receiptsOf(
 
 async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
   const record = await recordOf(json.record, whose)
-  const told = (json.receipts ?? []) as Json[]
+  const reply = (json.receipts ?? []) as Json[]
   const receipts = await receiptsOf(
-    told.map((one) => one.receipt),
+    reply.map((one) => one.receipt),
     record,
     whose.network
   )
@@ -211,7 +214,7 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
     Promise.all(((value ?? []) as Json[]).map(async (one) => refOf(await recordOf(one.record, whose), one)))
   return {
     ...refOf(record, json),
-    receipts: receipts.map((vote) => receiptInfo(vote, told)),
+    receipts: receipts.map((vote) => receiptInfo(vote, reply)),
     rivals: await others(json.rivals),
     forks: await others(json.forks)
   }
@@ -219,11 +222,11 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
 
 /** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
-  scene: Scene,
+  context: RefContext,
   wanted: { owner?: PeerId | undefined; name?: string; metadataKey?: string | undefined },
   signal: AbortSignal | undefined
 ): Promise<Ref[]> {
-  const network = await networkOf(scene, signal)
+  const network = await networkOf(context, signal)
   const { owner, name, metadataKey } = wanted
   const query = new URLSearchParams(READS_DELTAS)
   if (owner !== undefined) query.set('owner', owner)
@@ -237,8 +240,8 @@ export async function list(
   const refOfOne = async (one: Json): Promise<Ref> => {
     return refOf(await signed((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
   }
-  const all = await askAny(scene.nodes, async (node) => {
-    const { refs } = (await scene.nodes.json(node, { path, signal })) as { refs: Json[] }
+  const all = await askAny(context.nodes, async (node) => {
+    const { refs } = (await context.nodes.json(node, { path, signal })) as { refs: Json[] }
     return understood(node, () => Promise.all(refs.map(refOfOne)))
   })
   return all.filter(isWanted)
@@ -256,26 +259,26 @@ export function behind(node: NodeAt, name: string): CairnError {
 
 /** The NOT_FOUND error. For a client with its own key, the hint shows how to address the node's name. */
 async function noRef(
-  scene: Scene,
+  context: RefContext,
   { owner, name }: { owner: PeerId; name: string },
   signal: AbortSignal | undefined
 ): Promise<CairnError> {
-  const isOwn = scene.key?.id === owner
-  const node = isOwn ? await firstId(scene, signal).catch(() => undefined) : undefined
-  const told =
+  const isOwn = context.key?.id === owner
+  const node = isOwn ? await firstId(context, signal).catch(() => undefined) : undefined
+  const reply =
     node === undefined || node === owner ? '' : `; under the key of the node it would be ${node}/${name}`
   const typed = fromRefName(name)
   const why = isOwn ? `there is no ref ${typed} of this key` : `nothing is called ${typed}`
   return new CairnError('NOT_FOUND', why, {
-    hint: `cairn ls lists the stored content and its names${told}`
+    hint: `cairn ls lists the stored content and its names${reply}`
   })
 }
 
 /** Builds a ref from its record. Node names come from the node's answer, unverified. */
-export function refOf(record: RefRecord, told: Json = {}): Ref {
+export function refOf(record: RefRecord, reply: Json = {}): Ref {
   const { root, electorate, history, metadata, bytes } = record
   const cid = (at: Uint8Array | undefined) => (at === undefined ? undefined : CID.decode(at))
-  const names = namesIn(told.electorate)
+  const names = namesIn(reply.electorate)
   const terms = termsOf(record)
   return {
     ...terms,
@@ -288,12 +291,12 @@ export function refOf(record: RefRecord, told: Json = {}): Ref {
   }
 }
 
-export function receiptInfo({ voter, timeMs, bytes }: RefReceipt, told: unknown): RefReceiptInfo {
-  return { peer: voter, name: namesIn(told).get(voter) ?? voter, timeMs, receipt: bytes }
+export function receiptInfo({ voter, timeMs, bytes }: RefReceipt, reply: unknown): RefReceiptInfo {
+  return { peer: voter, name: namesIn(reply).get(voter) ?? voter, timeMs, receipt: bytes }
 }
 
-function namesIn(told: unknown): Map<unknown, string> {
-  return new Map(((told ?? []) as Json[]).map(({ peer, name }) => [peer, String(name)]))
+function namesIn(reply: unknown): Map<unknown, string> {
+  return new Map(((reply ?? []) as Json[]).map(({ peer, name }) => [peer, String(name)]))
 }
 
 /** Converts a node's answer about its own ref. It is not verified, because the node holds the key. */

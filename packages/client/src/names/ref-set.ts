@@ -1,16 +1,16 @@
 /** Ref updates that a node signs: the first node with its own key, or any node with the network's. */
-import { CairnError, given, type PeerId, toHex } from '@cairn/core'
+import { CairnError, omitUndefined, type PeerId, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
 import { askAny, type Call, type NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
-import { type Json, note, read, type Scene, toReceipts, toRef } from './ref-read.ts'
+import { type Json, type RefContext, read, register, toReceipts, toRef } from './ref-read.ts'
 import type { Brought, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Updates a ref of the first node's key. Only that node can sign it. */
-export async function setByNode(scene: Scene, { name, root, options }: Own): Promise<RefWithReceipts> {
+export async function setByNode(context: RefContext, { name, root, options }: Own): Promise<RefWithReceipts> {
   const call = callOf('self', { name, root, options })
-  return await wasSet(scene, name, await scene.nodes.json(scene.nodes.all[0] as NodeAt, call))
+  return await wasSet(context, name, await context.nodes.json(context.nodes.all[0] as NodeAt, call))
 }
 
 /**
@@ -19,42 +19,46 @@ export async function setByNode(scene: Scene, { name, root, options }: Own): Pro
  * harm.
  */
 export async function createInline(
-  scene: Scene,
+  context: RefContext,
   owner: PeerId,
   { name, options, brought }: Omit<Own, 'root'> & { brought: Brought }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
-  const [node] = scene.nodes.ranked()
+  const [node] = context.nodes.ranked()
   // The first node's own names take precedence over the network's, and only that node knows them.
-  if (node === undefined || node !== scene.nodes.all[0] || scene.olderNodes.has(node)) return undefined
-  if (scene.seen.has(`${owner} ${name}`)) return undefined // the name already exists
+  if (node === undefined || node !== context.nodes.all[0] || context.olderNodes.has(node)) return undefined
+  if (context.seen.has(`${owner} ${name}`)) return undefined // the name already exists
   const call = callOf(owner, { name, root: brought.root, options })
-  const body = { ...JSON.parse(String(call.body)), car: toHex(brought.car), ...given({ ack: brought.ack }) }
+  const body = {
+    ...JSON.parse(String(call.body)),
+    car: toHex(brought.car),
+    ...omitUndefined({ ack: brought.ack })
+  }
   try {
-    const json = await scene.nodes.json(node, { ...call, body: JSON.stringify(body), repeatable: true })
-    return { ref: await wasSet(scene, name, json), stored: toOutcome((json as Json).stored) }
+    const json = await context.nodes.json(node, { ...call, body: JSON.stringify(body), repeatable: true })
+    return { ref: await wasSet(context, name, json), stored: toOutcome((json as Json).stored) }
   } catch (error) {
     options.signal?.throwIfAborted()
     if (!CairnError.is(error)) throw error
-    if (error.code === 'BAD_REQUEST') scene.olderNodes.add(node)
+    if (error.code === 'BAD_REQUEST') context.olderNodes.add(node)
     return undefined
   }
 }
 
 /** Updates a ref of the shared key. Any node can sign it. */
 export async function setByNetwork(
-  scene: Scene,
+  context: RefContext,
   owner: PeerId,
   { name, root, options }: Own
 ): Promise<RefWithReceipts> {
   const call = callOf(owner, { name, root, options })
   let isRepeated = false
-  const json = await askAny(scene.nodes, async (node) => {
+  const json = await askAny(context.nodes, async (node) => {
     try {
-      return await scene.nodes.json(node, call)
+      return await context.nodes.json(node, call)
     } catch (error) {
       // The failed node may have committed the update, which would then fail its own condition.
       if (isRepeated && CairnError.is(error, 'REF_STALE')) {
-        const now = await read(scene, { owner, name }, { latest: true, signal: options.signal })
+        const now = await read(context, { owner, name }, { latest: true, signal: options.signal })
         if (
           options.ifSequence !== undefined &&
           now.sequence === options.ifSequence + 1 &&
@@ -66,7 +70,7 @@ export async function setByNetwork(
       throw error
     }
   })
-  return isRead(json) ? json : await wasSet(scene, name, json)
+  return isRead(json) ? json : await wasSet(context, name, json)
 }
 
 const isRead = (json: unknown): json is RefWithReceipts => (json as { isRead?: true }).isRead === true
@@ -74,25 +78,25 @@ const isRead = (json: unknown): json is RefWithReceipts => (json as { isRead?: t
 const pointsTo = (ref: Ref, root: Own['root']): boolean =>
   root === 'same' || String(ref.root) === String(root)
 
-function callOf(owner: string, { name, root, options: { signal, ...asked } }: Own): Call {
+function callOf(owner: string, { name, root, options: { signal, ...options } }: Own): Call {
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
-  const body = JSON.stringify(askedOf(root, asked))
+  const body = JSON.stringify(requestOf(root, options))
   return { method: 'POST', path, type: 'application/json', body, signal }
 }
 
-async function wasSet(scene: Scene, name: string, json: unknown): Promise<RefWithReceipts> {
+async function wasSet(context: RefContext, name: string, json: unknown): Promise<RefWithReceipts> {
   const set = { ...toRef(json as Json), receipts: toReceipts((json as Json).receipts) }
-  await note(scene, { owner: set.owner, name }, set)
+  await register(context, { owner: set.owner, name }, set)
   return set
 }
 
-export function askedOf(
+export function requestOf(
   root: CID | string | undefined,
   { ifMatch, ...options }: Omit<RefSetOptions, 'signal'>
 ): Json {
-  const asked: Json = { ...options, root: root === undefined ? null : String(root) }
-  if (ifMatch !== undefined) asked.ifRoot = String(ifMatch)
-  return asked
+  const request: Json = { ...options, root: root === undefined ? null : String(root) }
+  if (ifMatch !== undefined) request.ifRoot = String(ifMatch)
+  return request
 }
 
 /** A requested update, with the name in its escaped record form. */

@@ -9,7 +9,7 @@ import {
   decodeRefBody,
   doubtOf,
   fromHex,
-  isPlaced,
+  hasExpectedVoters,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -36,18 +36,18 @@ import {
   behind,
   type Json,
   networkOf,
-  note,
+  type RefContext,
   receiptInfo,
   receiptsOf,
   recordOf,
   refOf,
-  type Scene,
+  register,
   seenOf,
   sha256,
   signed,
   understood
 } from './ref-read.ts'
-import { askedOf, type Own } from './ref-set.ts'
+import { type Own, requestOf } from './ref-set.ts'
 import type { RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Failovers to another node per update. */
@@ -61,31 +61,31 @@ const UNBORNE_MS = 5_000
  * record.
  */
 export async function setByKey(
-  scene: Scene,
+  context: RefContext,
   key: RefKey,
   { name, root, options }: Own
 ): Promise<RefWithReceipts> {
-  const { signal, ...asked } = options
-  const network = await networkOf(scene, signal)
-  const want = wantOf(key.id, name, root, asked)
+  const { signal, ...changes } = options
+  const network = await networkOf(context, signal)
+  const want = wantOf(key.id, name, root, changes)
   const { writer, step } = newRefWriter(want, Math.random)
-  const by: By = { scene, key, network, writer, signal, voters: [], failures: new Map(), tries: 0 }
+  const by: By = { context, key, network, writer, signal, voters: [], failures: new Map(), tries: 0 }
   let next: RefStep = step
   while (next.type !== 'end') {
     signal?.throwIfAborted()
-    next = await take(by, next, asked)
+    next = await take(by, next, changes)
   }
   if (next.result.type !== 'acknowledged') {
     throw refFailure(name, next.result, (bytes) => `${CID.decode(bytes)}`)
   }
   const { record, receipts } = next.result
   const ref = { ...refOf(record), receipts: receipts.map((one) => receiptInfo(one, by.voters)) }
-  await note(scene, record, ref)
+  await register(context, record, ref)
   return ref
 }
 
 interface By {
-  scene: Scene
+  context: RefContext
   key: RefKey
   network: string
   writer: RefWriter
@@ -102,17 +102,17 @@ interface By {
 async function take(
   by: By,
   step: Exclude<RefStep, { type: 'end' }>,
-  asked: Omit<RefSetOptions, 'signal'>
+  changes: Omit<RefSetOptions, 'signal'>
 ): Promise<RefStep> {
-  const { scene, key, writer, signal, network } = by
+  const { context, key, writer, signal, network } = by
   if (step.type === 'sign')
     return onRefWriter(writer, { type: 'signed', record: await signBody(key, step.body) })
-  const node = scene.nodes.ranked()[0] as NodeAt
+  const node = context.nodes.ranked()[0] as NodeAt
   const { owner, name } = writer.want
   const whose = { network, owner, name }
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
   const post = (to: string, body: Json) =>
-    scene.nodes.json(node, {
+    context.nodes.json(node, {
       method: 'POST',
       path: to,
       type: 'application/json',
@@ -124,27 +124,27 @@ async function take(
       if (step.afterMs > 0) await wait(step.afterMs, signal)
       const { root } = writer.want
       const text = root === 'same' ? root : root && `${CID.decode(root)}`
-      const body = { ...askedOf(text, asked), settle: step.want.settle === true }
+      const body = { ...requestOf(text, changes), settle: step.want.settle === true }
       const json = (await post(`${path}/draft`, body)) as Json
       const draft = await understood(node, () => toDraft(json, whose))
       if (draft.type === 'draft') await checkDraft(by, node, draft, step.want)
-      if (draft.type === 'finish') await checkBegun(scene, node, draft.record)
+      if (draft.type === 'finish') await checkBegun(context, node, draft.record)
       return onRefWriter(writer, { type: 'drafted', draft })
     }
     const json = (await post(`${path}/propose`, { record: toHex(step.record.bytes) })) as Json
     const outcome = await understood(node, () => toOutcome(json, step.record, network))
     by.voters = json.receipts
     // A refused draft may come from a dishonest or stale node, so another node makes the next.
-    if (outcome.type === 'refused') scene.nodes.avoid(node)
+    if (outcome.type === 'refused') context.nodes.avoid(node)
     return onRefWriter(writer, { type: 'updated', outcome })
   } catch (error) {
     signal?.throwIfAborted()
     if (!CairnError.is(error) || !elsewhere(error)) throw error
     by.failures.set(node, error)
     const isUnborne = by.unborneMs !== undefined && performance.now() < by.unborneMs + UNBORNE_MS
-    if (++by.tries >= Math.min(CHANGES_MAX, 2 * scene.nodes.all.length) && !isUnborne)
+    if (++by.tries >= Math.min(CHANGES_MAX, 2 * context.nodes.all.length) && !isUnborne)
       throw allFailed([...by.failures].map(([node, error]) => ({ node, error })))
-    scene.nodes.avoid(node)
+    context.nodes.avoid(node)
     // The first failover is immediate, because the previous node is probably down.
     if (by.tries > 1) await wait(CHANGE_MS, signal)
     // A failed draft proposed nothing, so nothing was committed and the same request is repeated.
@@ -219,23 +219,23 @@ async function checkDraft(
   { body, chain }: Draft & { type: 'draft' },
   want: RefWant
 ): Promise<void> {
-  const { scene, network, signal } = by
+  const { context, network, signal } = by
   const refused = (why: string): CairnError =>
     new CairnError('BAD_MESSAGE', `refused to sign the draft from ${from.url}: ${why}`, {
       hint: 'the node is faulty or dishonest: use another node'
     })
   const why = doubtOf(body, { want, chain, network, sha256 })
   if (why !== undefined) throw refused(why)
-  const seen = await seenOf(scene, want)
+  const seen = await seenOf(context, want)
   // The node may be honest, and have started while the nodes with later records were offline.
   if (seen !== undefined && compareRefs(body, seen) <= 0) throw behind(from, want.name)
   // Another node must confirm the next voters, and a first record's N.
-  const others = scene.nodes.ranked().filter((node) => node !== from)
+  const others = context.nodes.ranked().filter((node) => node !== from)
   const ask = <T>(path: string, read: (json: unknown) => T) =>
-    firstAnswer(others, async (node) => read(await scene.nodes.json(node, { path, signal })))
+    firstAnswer(others, async (node) => read(await context.nodes.json(node, { path, signal })))
   const voters = body.electorate.length
   const members = await ask('/v1/peers', (json) => votersAmong(toPeers(json), voters))
-  if (members !== undefined && !isPlaced(body, members, sha256)) {
+  if (members !== undefined && !hasExpectedVoters(body, members, sha256)) {
     // Either a lie, or one of the two nodes has just started and will soon know the same peers.
     by.unborneMs ??= performance.now()
     throw new CairnError('TOO_FEW_REPLICAS', `${from.url} proposed voters that no other node confirms`, {
@@ -252,8 +252,8 @@ async function checkDraft(
  * Rejects a pending proposal older than the highest record seen, which shows a stale node. Equal rank is
  * valid.
  */
-async function checkBegun(scene: Scene, from: NodeAt, record: RefRecord): Promise<void> {
-  const seen = await seenOf(scene, record)
+async function checkBegun(context: RefContext, from: NodeAt, record: RefRecord): Promise<void> {
+  const seen = await seenOf(context, record)
   if (seen !== undefined && compareRefs(record, seen) < 0) throw behind(from, record.name)
 }
 
@@ -263,8 +263,8 @@ async function firstAnswer<T>(
   ask: (node: NodeAt) => Promise<T>
 ): Promise<T | undefined> {
   for (const node of nodes) {
-    const told = await ask(node).catch(() => undefined)
-    if (told !== undefined) return told
+    const reply = await ask(node).catch(() => undefined)
+    if (reply !== undefined) return reply
   }
   return undefined
 }
@@ -276,8 +276,8 @@ async function toOutcome(
 ): Promise<UpdateOutcome | { type: 'failed'; reason: string }> {
   switch (json.type) {
     case 'acknowledged': {
-      const told = json.receipts as Json[]
-      const hexes = told.map((one) => one.receipt)
+      const reply = json.receipts as Json[]
+      const hexes = reply.map((one) => one.receipt)
       return { type: 'acknowledged', record, receipts: await receiptsOf(hexes, record, network) }
     }
     case 'refused':

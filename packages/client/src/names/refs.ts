@@ -10,7 +10,7 @@ import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf } from './owners.ts'
-import { firstId, list, networkFacts, read, type Scene } from './ref-read.ts'
+import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import { createInline, setByNetwork, setByNode } from './ref-set.ts'
 import type { BringingRefs, RefSetOptions, RefState, Refs, Resolved } from './ref-types.ts'
 
@@ -19,27 +19,28 @@ export type * from './ref-types.ts'
 /** Polling interval of `watch`, ms. */
 const WATCH_MS = 500
 /** Maximum slash-separated segments in a name. */
-const NAME_WORDS_MAX = 8
+const NAME_SEGMENTS_MAX = 8
 /** Matches text that looks like a CID, valid or not. */
 const LIKE_A_CID = /^(b[a-z2-7]{30,}|Qm\w{30,}|z\w{40,}|f01[0-9a-f]{30,})$/
 
 export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs {
   const none = { firstId: undefined, network: undefined }
-  const scene: Scene = { nodes, key, seen: new Map(), olderNodes: new Set(), ...none }
-  const owner = async (signal?: AbortSignal): Promise<PeerId> => key?.id ?? firstId(scene, signal)
+  const context: RefContext = { nodes, key, seen: new Map(), olderNodes: new Set(), ...none }
+  const owner = async (signal?: AbortSignal): Promise<PeerId> => key?.id ?? firstId(context, signal)
   const get: Refs['get'] = async (typed, options = {}) => {
     const name = toRefName(typed)
-    if (options.owner !== undefined) return readOf(scene, { owner: options.owner as PeerId, name }, options)
+    if (options.owner !== undefined) return readOf(context, { owner: options.owner as PeerId, name }, options)
     return key === undefined
-      ? readByName(scene, name, options)
-      : read(scene, { owner: key.id, name }, options)
+      ? readByName(context, name, options)
+      : read(context, { owner: key.id, name }, options)
   }
   const set = async (typed: string, root: CID | string | undefined, options: RefSetOptions = {}) => {
     const { hide: _, ...rest } = options
-    const asked = { name: toRefName(typed), root, options: rest }
-    if (key !== undefined) return (await import('./ref-write.ts')).setByKey(scene, key, asked) // rarely used
-    const whose = await ownerToSet(scene, asked.name, options.signal)
-    return whose === 'self' ? setByNode(scene, asked) : setByNetwork(scene, whose, asked)
+    const request = { name: toRefName(typed), root, options: rest }
+    // Rarely used.
+    if (key !== undefined) return (await import('./ref-write.ts')).setByKey(context, key, request)
+    const whose = await ownerToSet(context, request.name, options.signal)
+    return whose === 'self' ? setByNode(context, request) : setByNetwork(context, whose, request)
   }
 
   return {
@@ -47,20 +48,25 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
     set,
     rm: (name, options) => set(name, undefined, options),
     async bring(typed, brought, { hide: _, ...options }) {
-      const { owner } = key === undefined ? await networkFacts(scene, options.signal) : {}
-      return owner && createInline(scene, owner, { name: toRefName(typed), options, brought })
+      const { owner } = key === undefined ? await networkInfo(context, options.signal) : {}
+      return owner && createInline(context, owner, { name: toRefName(typed), options, brought })
     },
-    creator: async (signal) => key?.id ?? (await networkFacts(scene, signal)).owner ?? firstId(scene, signal),
-    list: ({ all = false, name, metadataKey, owner: given, signal } = {}) =>
+    creator: async (signal) =>
+      key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
+    list: ({ all = false, name, metadataKey, owner: requestedOwner, signal } = {}) =>
       listOfAll(async () => {
         const named = name === undefined ? {} : { name: toRefName(name) }
-        const whose = given ?? (all ? undefined : key?.id)
-        const refs = await list(scene, { owner: whose as PeerId | undefined, ...named, metadataKey }, signal)
-        const own = all || whose !== undefined ? undefined : await ownersByName(scene, signal)
+        const whose = requestedOwner ?? (all ? undefined : key?.id)
+        const refs = await list(
+          context,
+          { owner: whose as PeerId | undefined, ...named, metadataKey },
+          signal
+        )
+        const own = all || whose !== undefined ? undefined : await ownersByName(context, signal)
         return refs.filter((ref) => ref.metadata.pin !== '1' && own?.includes(ref.owner) !== false)
       }),
     ...readingBy(get),
-    owners: async (signal) => (key === undefined ? ownersByName(scene, signal) : [key.id]),
+    owners: async (signal) => (key === undefined ? ownersByName(context, signal) : [key.id]),
     owner
   }
 }
@@ -86,13 +92,14 @@ export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
  * CID.
  */
 export function isRefWhere(where: string): boolean {
-  const [first = ''] = wordsOf(where)
+  const [first = ''] = segmentsOf(where)
   if (LIKE_A_CID.test(first) || isCid(first) || /^(ipfs:|\/ipfs\/)/.test(where)) return false
   return canBeName(first.replace(/@\d+$/, '')) || canBeName(where)
 }
 
 /** Splits a path into segments. `./photos/`, as a shell completes it, gives `photos`. */
-const wordsOf = (where: string): string[] => where.split('/').filter((word) => word !== '' && word !== '.')
+const segmentsOf = (where: string): string[] =>
+  where.split('/').filter((segment) => segment !== '' && segment !== '.')
 
 /** Whether the text parses as a CID, even with an unsupported hash. */
 function isCid(text: string): boolean {
@@ -122,24 +129,24 @@ async function resolveWhere(
   signal: AbortSignal | undefined,
   get: Refs['get']
 ): Promise<Resolved> {
-  const [first = '', ...rest] = wordsOf(where)
+  const [first = '', ...rest] = segmentsOf(where)
   const isOwner = isLikePeerId(first) && rest.length > 0
-  const words = isOwner ? rest : [first, ...rest]
+  const segments = isOwner ? rest : [first, ...rest]
   const options = { ...(isOwner ? { owner: first } : {}), signal }
   const getOne = (name: string): Promise<RefState> => get(name, options)
   const written = isOwner ? where.slice(where.indexOf('/') + 1) : where
   let missing: unknown
-  if (written !== words.join('/') || words[0] === '..') {
+  if (written !== segments.join('/') || segments[0] === '..') {
     try {
       return await resolveName(written, [], getOne)
     } catch (error) {
-      if (!CairnError.is(error, 'NOT_FOUND') || words[0] === '..') throw error
+      if (!CairnError.is(error, 'NOT_FOUND') || segments[0] === '..') throw error
       missing = error
     }
   }
-  for (let length = 1; length <= Math.min(words.length, NAME_WORDS_MAX); length++) {
+  for (let length = 1; length <= Math.min(segments.length, NAME_SEGMENTS_MAX); length++) {
     try {
-      return await resolveName(words.slice(0, length).join('/'), words.slice(length), getOne)
+      return await resolveName(segments.slice(0, length).join('/'), segments.slice(length), getOne)
     } catch (error) {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error
       missing ??= error
@@ -149,18 +156,18 @@ async function resolveWhere(
 }
 
 async function resolveName(
-  word: string,
+  segment: string,
   path: string[],
   get: (name: string) => Promise<RefState>
 ): Promise<Resolved> {
-  const [, name = '', wanted] = /^(.*?)(?:@(\d+))?$/s.exec(word) ?? []
-  if (!canBeName(name)) throw new CairnError('BAD_CID', `neither a CID nor a name: ${word}`)
+  const [, name = '', wanted] = /^(.*?)(?:@(\d+))?$/s.exec(segment) ?? []
+  if (!canBeName(name)) throw new CairnError('BAD_CID', `neither a CID nor a name: ${segment}`)
   try {
     return await resolveState({ name, wanted }, path, get)
   } catch (error) {
     if (wanted === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
     // No such version: `dump@2024` may be the whole name.
-    return await resolveState({ name: word, wanted: undefined }, path, get).catch(() => {
+    return await resolveState({ name: segment, wanted: undefined }, path, get).catch(() => {
       throw error
     })
   }

@@ -2,7 +2,14 @@
  * Retention of replaced versions. When an update discards most of a name's content, the old root gets a
  * temporary pin labelled `name@sequence`, which nodes of every version honour.
  */
-import { CairnError, isToSpare, SPARED_MS, sparedLabel, sparedName, wantsNothingSpared } from '@cairn/core'
+import {
+  CairnError,
+  declinesRetention,
+  REPLACED_RETENTION_MS,
+  replacedVersionLabel,
+  replacedVersionName,
+  shouldRetainReplaced
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
@@ -14,11 +21,11 @@ export interface RetentionDependencies {
   fetchBlock: FetchBlock
   reading: Pick<Reading, 'fetchBlock' | 'inside'>
   pins: Pick<Pins, 'add'>
-  spared: SparedCounts
+  retainedVersions: ReplacedCounts
 }
 
 /** Approximate number of retained replaced versions per name. */
-export interface SparedCounts {
+export interface ReplacedCounts {
   of(name: string, signal: AbortSignal | undefined): Promise<number>
   /** Increments the name's count. */
   add(name: string): void
@@ -28,17 +35,20 @@ export interface SparedCounts {
  * Cache lifetime of the pin listing, ms, so that not every update lists all pins. Versions that other clients
  * pin meanwhile are not counted, and are retained in addition.
  */
-const LOOK_MS = 60_000
+const REFRESH_MS = 60_000
 /** The most states of other nodes retained per name: a month of daily puts from ten machines. */
 const FOREIGN_MAX = 300
 
-export function sparedCounts(list: Pins['list'], now: () => number = () => performance.now()): SparedCounts {
+export function replacedCounts(
+  list: Pins['list'],
+  now: () => number = () => performance.now()
+): ReplacedCounts {
   let counts: Promise<Map<string, number>> | undefined
   let untilMs = 0
-  const look = async (signal: AbortSignal | undefined): Promise<Map<string, number>> => {
+  const refresh = async (signal: AbortSignal | undefined): Promise<Map<string, number>> => {
     const found = new Map<string, number>()
     for await (const pin of list({ signal })) {
-      const name = sparedName(pin)
+      const name = replacedVersionName(pin)
       if (name !== undefined) found.set(name, (found.get(name) ?? 0) + 1)
     }
     return found
@@ -46,8 +56,8 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
   return {
     async of(name, signal) {
       if (counts === undefined || now() >= untilMs) {
-        untilMs = now() + LOOK_MS
-        counts = look(signal)
+        untilMs = now() + REFRESH_MS
+        counts = refresh(signal)
         counts.catch(() => {
           counts = undefined
         })
@@ -68,7 +78,7 @@ export function sparedCounts(list: Pins['list'], now: () => number = () => perfo
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
 export async function retainReplaced(
-  { pins, spared, ...means }: RetentionDependencies,
+  { pins, retainedVersions, ...means }: RetentionDependencies,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
   { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
 ): Promise<Replaced | undefined> {
@@ -80,17 +90,18 @@ export async function retainReplaced(
     const staying = await contentOverlap(means, { before: root, now }, signal)
     bytes = staying.bytes
     if (foreign !== true) {
-      if (!isToSpare({ ...staying, spared: 0 })) return undefined
-      if (!isToSpare({ ...staying, spared: await spared.of(name, signal) })) return undefined
-    } else if ((await spared.of(name, signal)) >= FOREIGN_MAX) {
+      if (!shouldRetainReplaced({ ...staying, retainedVersions: 0 })) return undefined
+      if (!shouldRetainReplaced({ ...staying, retainedVersions: await retainedVersions.of(name, signal) }))
+        return undefined
+    } else if ((await retainedVersions.of(name, signal)) >= FOREIGN_MAX) {
       throw new CairnError('FULL', `${FOREIGN_MAX} earlier states are already retained`)
     }
     // Content with a lifetime is not pinned for longer than that lifetime.
-    const forMs = lifetimeMs === 0 ? SPARED_MS : Math.min(lifetimeMs, SPARED_MS)
+    const forMs = lifetimeMs === 0 ? REPLACED_RETENTION_MS : Math.min(lifetimeMs, REPLACED_RETENTION_MS)
     const hide = hiddenAs !== undefined
-    const about = { name: sparedLabel(name, sequence), hide, replicas, lifetimeMs: forMs, signal }
-    const pin = await pins.add(root, about)
-    spared.add(name)
+    const options = { name: replacedVersionLabel(name, sequence), hide, replicas, lifetimeMs: forMs, signal }
+    const pin = await pins.add(root, options)
+    retainedVersions.add(name)
     return { root, sequence, bytes, pin, ...origin }
   } catch (error) {
     signal?.throwIfAborted()
@@ -115,7 +126,7 @@ export function retainingRefs(means: RetentionDependencies & { refs: BringingRef
       // A rollback to an earlier root is deliberate, and so is `keep: 0`.
       const isBack = earlier.some((past) => now !== undefined && past.root?.equals(now) === true)
       if (root === 'same' || now === undefined || last === undefined || isBack) return set
-      if (wantsNothingSpared(set, options.keep)) return set
+      if (declinesRetention(set, options.keep)) return set
       const { signal } = options
       const replaced = await retainReplaced(means, { ...set, ...last }, { now, signal })
       return replaced === undefined ? set : { ...set, replaced }
@@ -127,8 +138,8 @@ export function retainingRefs(means: RetentionDependencies & { refs: BringingRef
 export async function retainCurrent(
   means: RetentionDependencies & { refs: Pick<Refs, 'get'> },
   name: string,
-  about: { now: CID; signal: AbortSignal | undefined }
+  options: { now: CID; signal: AbortSignal | undefined }
 ): Promise<Replaced | undefined> {
-  const before = await undefinedIfNotFound(means.refs.get(name, { signal: about.signal }))
-  return before && retainReplaced(means, before, about)
+  const before = await undefinedIfNotFound(means.refs.get(name, { signal: options.signal }))
+  return before && retainReplaced(means, before, options)
 }

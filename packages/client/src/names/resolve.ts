@@ -21,7 +21,7 @@ export interface Meant {
 }
 
 /** Maximum pins listed in the error for an ambiguous title. */
-const TOLD_MAX = 5
+const SHOWN_MAX = 5
 
 /** @throws CairnError NOT_FOUND, BAD_REQUEST if the title is ambiguous */
 export async function resolveArgument(
@@ -42,29 +42,29 @@ export async function resolveArgument(
 /** The text after the name in `where`, if it has slashes or dots that `path` has lost. */
 export function keyAsTyped(where: string, path: readonly string[]): string | undefined {
   const parts = where.split('/')
-  const words = parts.flatMap((part, i) => (part === '' || part === '.' ? [] : [i]))
-  const nameEnds = words.at(-path.length - 1)
+  const segments = parts.flatMap((part, i) => (part === '' || part === '.' ? [] : [i]))
+  const nameEnds = segments.at(-path.length - 1)
   if (path.length === 0 || nameEnds === undefined) return undefined
-  const isSame = words.slice(-path.length).every((at, i) => parts[at] === path[i])
+  const isSame = segments.slice(-path.length).every((at, i) => parts[at] === path[i])
   const key = parts.slice(nameEnds + 1).join('/')
   return isSame && key !== path.join('/') ? key : undefined
 }
 
-const wordsOf = (text: string): string[] => text.split('/').filter((word) => word !== '')
+const segmentsOf = (text: string): string[] => text.split('/').filter((segment) => segment !== '')
 
 async function titledBy(
   pins: Pick<Pins, 'list'>,
   where: string,
   signal: AbortSignal | undefined
 ): Promise<Meant | undefined> {
-  const typed = wordsOf(where.normalize('NFC'))
+  const typed = segmentsOf(where.normalize('NFC'))
   // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
   for await (const pin of pins.list({ signal })) {
-    const title = wordsOf((pin.name ?? '').normalize('NFC'))
+    const title = segmentsOf((pin.name ?? '').normalize('NFC'))
     const rank = title.length === typed.length ? 0 : title.length
-    if (title.length === 0 || rank > best || title.some((word, i) => word !== typed[i])) continue
+    if (title.length === 0 || rank > best || title.some((segment, i) => segment !== typed[i])) continue
     if (rank < best) found = []
     best = rank
     found.push(pin)
@@ -73,16 +73,16 @@ async function titledBy(
   if (pin === undefined) return undefined
   const length = best === 0 ? typed.length : best
   if (found.some(({ root }) => !root.equals(pin.root))) throw several(typed.slice(0, length).join('/'), found)
-  return { root: pin.root, path: wordsOf(where).slice(length), pin }
+  return { root: pin.root, path: segmentsOf(where).slice(length), pin }
 }
 
 function several(title: string, pins: readonly Pin[]): CairnError {
   const latest = [...pins].sort((a, b) => b.createdMs - a.createdMs)
-  const told = latest.slice(0, TOLD_MAX).map(({ root, createdMs }) => {
+  const shown = latest.slice(0, SHOWN_MAX).map(({ root, createdMs }) => {
     return `${root}, put ${new Date(createdMs).toISOString().slice(0, 16).replace('T', ' ')}`
   })
-  const more = latest.length > TOLD_MAX ? [`and ${latest.length - TOLD_MAX} more: cairn ls`] : []
+  const more = latest.length > SHOWN_MAX ? [`and ${latest.length - SHOWN_MAX} more: cairn ls`] : []
   return new CairnError('BAD_REQUEST', `${pins.length} different things are called ${title}`, {
-    hint: ['choose one by its CID (newest first):', ...told, ...more].join('\n')
+    hint: ['choose one by its CID (newest first):', ...shown, ...more].join('\n')
   })
 }

@@ -43,8 +43,8 @@ export function createS3Keys(nodes: Nodes): S3Keys {
   return {
     list: ({ signal } = {}) =>
       listOfAll(async () => ((await nodes.anyJson({ path, signal })) as { keys: S3Key[] }).keys),
-    async add({ signal, ...asked } = {}) {
-      const body = JSON.stringify(asked)
+    async add({ signal, ...options } = {}) {
+      const body = JSON.stringify(options)
       return (await nodes.anyJson({ method: 'POST', path, type: 'application/json', body, signal })) as S3Key
     },
     async rm(id, { signal } = {}) {

@@ -66,7 +66,7 @@ function queryOf(lose: readonly string[]): string {
 /** Each retained root once, with the highest N among the pins and refs that retain it. */
 async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSignal): Promise<Root[]> {
   const roots = new Map<string, Root>()
-  const note = (root: CID, name: string, replicas: number, past = false): void => {
+  const register = (root: CID, name: string, replicas: number, past = false): void => {
     const known = roots.get(root.toString()) ?? { root, names: [], replicas: 0, past }
     known.past &&= past
     if (!known.names.includes(name)) known.names.push(name)
@@ -74,15 +74,15 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
     roots.set(root.toString(), known)
   }
   for await (const { root, name = '-', replicas, digests } of pins) {
-    note(root, `pin ${name}`, replicas)
-    if (digests !== undefined) note(digests, `digests of pin ${name}`, replicas)
+    register(root, `pin ${name}`, replicas)
+    if (digests !== undefined) register(digests, `digests of pin ${name}`, replicas)
   }
   for (const ref of await refs.list({ all: true, ...(signal ? { signal } : {}) })) {
     const { name, replicas } = ref
     const [root, ...past] = rootsKept(ref)
-    if (root !== undefined) note(root, `ref ${name}`, replicas)
-    for (const one of past) note(one, `earlier root of ref ${name}`, replicas, true)
-    for (const record of recordsKept(ref)) note(record, `digests of ref ${name}`, replicas)
+    if (root !== undefined) register(root, `ref ${name}`, replicas)
+    for (const one of past) register(one, `earlier root of ref ${name}`, replicas, true)
+    for (const record of recordsKept(ref)) register(record, `digests of ref ${name}`, replicas)
   }
   return [...roots.values()]
 }

@@ -15,7 +15,9 @@ export interface Token {
 
 export interface Tokens {
   /** Creates a token. Its text is returned only this once. @throws BAD_REQUEST */
-  add(asked: { may: readonly string[]; lifetimeMs?: number } & Signalled): Promise<Token & { token: string }>
+  add(
+    request: { may: readonly string[]; lifetimeMs?: number } & Signalled
+  ): Promise<Token & { token: string }>
   /** Oldest first. */
   list(options?: Signalled): List<Token>
   /** @throws NOT_FOUND */
@@ -34,7 +36,7 @@ export interface Origins {
 export function createTokens(nodes: Nodes): Tokens {
   const { add, list, rm } = listAt(nodes, '/v1/tokens')
   return {
-    add: async ({ signal, ...asked }) => (await add(asked, signal)) as Token & { token: string },
+    add: async ({ signal, ...request }) => (await add(request, signal)) as Token & { token: string },
     list: ({ signal } = {}) => listOfAll(async () => ((await list(signal)) as { tokens: Token[] }).tokens),
     rm: (id, { signal } = {}) => rm(id, signal)
   }
@@ -52,8 +54,8 @@ export function createOrigins(nodes: Nodes): Origins {
 function listAt(nodes: Nodes, path: string) {
   const first = nodes.all[0] as NodeAt
   return {
-    add: (asked: object, signal: AbortSignal | undefined): Promise<unknown> => {
-      const body = JSON.stringify(asked)
+    add: (request: object, signal: AbortSignal | undefined): Promise<unknown> => {
+      const body = JSON.stringify(request)
       return nodes.json(first, { method: 'POST', path, type: 'application/json', body, signal })
     },
     list: (signal: AbortSignal | undefined): Promise<unknown> => nodes.json(first, { path, signal }),

@@ -42,8 +42,8 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
     const body = JSON.stringify({ cids: cids.map(String), undo })
     await nodes.json(node, { method: 'POST', path: '/v1/refused', body, type: 'application/json', signal })
   }
-  const disk = async (path: string, asked: object, signal: Signalled['signal']) => {
-    const body = JSON.stringify(asked)
+  const disk = async (path: string, request: object, signal: Signalled['signal']) => {
+    const body = JSON.stringify(request)
     return (await nodes.json(node, {
       method: 'POST',
       path,
@@ -62,9 +62,9 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
     lending: async ({ signal } = {}) =>
       (await nodes.json(node, { path: '/v1/lending', signal })) as LendingStatus,
     outlook: async ({ signal } = {}) => (await nodes.json(node, { path: '/v1/outlook', signal })) as Outlook,
-    async renewLeases({ signal, ...asked } = {}) {
+    async renewLeases({ signal, ...request } = {}) {
       const call = { method: 'POST', path: '/v1/leases', type: 'application/json', signal } as const
-      return (await nodes.json(node, { ...call, body: JSON.stringify(asked) })) as LeaseRenewal
+      return (await nodes.json(node, { ...call, body: JSON.stringify(request) })) as LeaseRenewal
     },
     refused: {
       async list({ signal } = {}) {

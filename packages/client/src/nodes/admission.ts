@@ -44,10 +44,10 @@ export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: No
   return {
     async invite({ signal, lifetimeMs, once } = {}) {
       const isLimited = lifetimeMs !== undefined || once
-      const said = isLimited
+      const message = isLimited
         ? post('/v1/invites', { lifetimeMs, once }, signal)
         : nodes.anyJson({ path: '/v1/invite', signal })
-      return toText(await said, 'invite')
+      return toText(await message, 'invite')
     },
     revokeInvites: async ({ force, signal } = {}) =>
       (await nodes.json(first, {

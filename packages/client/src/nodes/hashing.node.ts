@@ -5,7 +5,13 @@
  */
 import { hash } from 'node:crypto'
 import { type Block, type ByteSource, HASHES, verifyBlock } from '@cairn/blocks'
-import { ASIDE_BYTES_MIN, hasShaInstructions, isShared, leavesAhead, sha256Soon } from '@cairn/blocks/hashing'
+import {
+  hasShaInstructions,
+  isShared,
+  leavesAhead,
+  OFF_THREAD_BYTES_MIN,
+  sha256Soon
+} from '@cairn/blocks/hashing'
 import { toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
@@ -16,7 +22,7 @@ let isQuick: boolean | undefined
 
 /** Whether a block of this length is hashed inline. */
 function isForNow(length: number): boolean {
-  if (length < ASIDE_BYTES_MIN) return true
+  if (length < OFF_THREAD_BYTES_MIN) return true
   if (atOnceBytes >= AT_ONCE_BYTES) return hashesQuickly()
   atOnceBytes += length
   return true
@@ -24,7 +30,7 @@ function isForNow(length: number): boolean {
 
 /** Bytes in shared memory are cheaper to hand off than to hash, even with SHA instructions. */
 function isForThreads({ buffer, length }: Uint8Array): boolean {
-  return length >= ASIDE_BYTES_MIN && isShared(buffer)
+  return length >= OFF_THREAD_BYTES_MIN && isShared(buffer)
 }
 
 /** Detected on first use. */
@@ -38,8 +44,8 @@ function hashesQuickly(): boolean {
  * promise settles. @throws as `verifyBlock`
  */
 export function verifySoon(cid: CID, bytes: Uint8Array): Promise<void> | undefined {
-  const isAside = isForThreads(bytes) || !isForNow(bytes.length)
-  if (cid.multihash.code === HASHES['sha2-256'] && isAside) return verifyInWorker(cid, bytes)
+  const usesWorker = isForThreads(bytes) || !isForNow(bytes.length)
+  if (cid.multihash.code === HASHES['sha2-256'] && usesWorker) return verifyInWorker(cid, bytes)
   verifyBlock(cid, bytes)
   return undefined
 }

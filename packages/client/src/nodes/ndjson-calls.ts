@@ -114,7 +114,7 @@ async function work<P>(
   })
 }
 
-interface Asked {
+interface CallOptions {
   path: string
   method: 'GET' | 'POST'
   signal: AbortSignal | undefined
@@ -123,10 +123,11 @@ interface Asked {
 async function openLines(
   nodes: Nodes,
   node: NodeAt,
-  asked: Asked
+  request: CallOptions
 ): Promise<{ node: NodeAt; lines: AsyncGenerator<unknown> }> {
   const silent = new AbortController()
-  const signal = asked.signal === undefined ? silent.signal : AbortSignal.any([asked.signal, silent.signal])
-  const response = await nodes.call(node, { ...asked, signal })
-  return { node, lines: readLines(response, { url: node.url, silent, caller: asked.signal }) }
+  const signal =
+    request.signal === undefined ? silent.signal : AbortSignal.any([request.signal, silent.signal])
+  const response = await nodes.call(node, { ...request, signal })
+  return { node, lines: readLines(response, { url: node.url, silent, caller: request.signal }) }
 }

@@ -26,7 +26,7 @@ export type Fetch = (input: string, init?: RequestInit) => Promise<Response>
  */
 export type Post = (
   url: string,
-  asked: {
+  request: {
     method?: 'GET' | 'POST'
     headers: Record<string, string>
     body: string | Uint8Array
@@ -61,7 +61,7 @@ export interface Call {
 }
 
 /** A JSON request whose caller detects stalls itself. */
-export interface Asked {
+export interface JsonRequest {
   path: string
   body: string
   signal: AbortSignal
@@ -75,7 +75,7 @@ export interface Nodes {
   /** The node's successful response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
   call(node: NodeAt, call: Call): Promise<Response>
   /** The body of a successful POST. */
-  pieces(node: NodeAt, asked: Asked): Promise<Pick<Posted, 'pieces' | 'lasts'>>
+  pieces(node: NodeAt, request: JsonRequest): Promise<Pick<Posted, 'pieces' | 'lasts'>>
   /** The JSON of a call to one node. */
   json(node: NodeAt, call: Call): Promise<unknown>
   /** The JSON of a call to the first node that can answer. */
@@ -129,27 +129,27 @@ export function createNodes(
 
   const watched = async <T>(
     node: NodeAt,
-    asked: Call,
+    request: Call,
     ask: (signal: AbortSignal) => Promise<T>
   ): Promise<T> => {
-    asked.signal?.throwIfAborted()
-    const watch = asked.unwatched === true ? undefined : watchLiveness(node, fetch)
-    const signals = [asked.signal, watch?.signal].filter((signal) => signal !== undefined)
+    request.signal?.throwIfAborted()
+    const watch = request.unwatched === true ? undefined : watchLiveness(node, fetch)
+    const signals = [request.signal, watch?.signal].filter((signal) => signal !== undefined)
     const signal = signals.length === 1 ? (signals[0] as AbortSignal) : AbortSignal.any(signals)
     try {
       const answer = await ask(signal)
       node.hasAnswered = true
       return answer
     } catch (cause) {
-      asked.signal?.throwIfAborted()
+      request.signal?.throwIfAborted()
       throw unreachable(node, watch?.signal.aborted === true ? watch.signal.reason : cause)
     } finally {
       watch?.stop()
     }
   }
-  const call = async (node: NodeAt, asked: Call): Promise<Response> => {
-    const response = await watched(node, asked, async (signal) => {
-      const answer = await fetch(node.url + asked.path, initOf(node, asked, signal))
+  const call = async (node: NodeAt, request: Call): Promise<Response> => {
+    const response = await watched(node, request, async (signal) => {
+      const answer = await fetch(node.url + request.path, initOf(node, request, signal))
       if (isRedirect(answer)) {
         await answer.body?.cancel()
         throw new Error('unexpected redirect')
@@ -161,30 +161,30 @@ export function createNodes(
     throw await errorOf(node.url, response)
   }
   /** Uses a raw socket where available. The request is repeated if a kept-alive socket has closed. */
-  const ownPost = async (node: NodeAt, asked: Call): Promise<Response | Posted> => {
-    if (post === undefined || !node.url.startsWith('http:')) return call(node, asked)
-    const posted = await watched(node, asked, (signal) => {
-      const { path, body = '' } = asked
-      const method = asked.method === 'POST' ? 'POST' : 'GET'
-      return post(node.url + path, { method, headers: headersOf(node, asked), body, signal })
+  const ownPost = async (node: NodeAt, request: Call): Promise<Response | Posted> => {
+    if (post === undefined || !node.url.startsWith('http:')) return call(node, request)
+    const posted = await watched(node, request, (signal) => {
+      const { path, body = '' } = request
+      const method = request.method === 'POST' ? 'POST' : 'GET'
+      return post(node.url + path, { method, headers: headersOf(node, request), body, signal })
     })
     if (posted.status >= 200 && posted.status < 300) return posted
     throw await errorOf(node.url, posted)
   }
-  const pieces: Nodes['pieces'] = async (node, asked) => {
+  const pieces: Nodes['pieces'] = async (node, request) => {
     const how = { method: 'POST', type: 'application/json', unwatched: true } as const
-    const answer = await ownPost(node, { ...asked, ...how })
+    const answer = await ownPost(node, { ...request, ...how })
     return 'pieces' in answer ? answer : { pieces: piecesOf(answer), lasts: true }
   }
-  const json = async (node: NodeAt, asked: Call): Promise<unknown> => {
+  const json = async (node: NodeAt, request: Call): Promise<unknown> => {
     const silent = new AbortController()
-    const caller = asked.signal
+    const caller = request.signal
     const signal = caller === undefined ? silent.signal : AbortSignal.any([caller, silent.signal])
-    const question = { ...asked, signal, accept: JSON_ACCEPTED }
+    const query = { ...request, signal, accept: JSON_ACCEPTED }
     // on Node, loading `fetch` takes longer than a small request
-    const mayRepeat = (asked.method ?? 'GET') === 'GET' || asked.repeatable === true
-    const answer = await (mayRepeat ? ownPost : call)(node, question)
-    return jsonOf(answer, { url: node.url, silent, caller, onProgress: asked.onProgress ?? onProgress })
+    const mayRepeat = (request.method ?? 'GET') === 'GET' || request.repeatable === true
+    const answer = await (mayRepeat ? ownPost : call)(node, query)
+    return jsonOf(answer, { url: node.url, silent, caller, onProgress: request.onProgress ?? onProgress })
   }
   const nodes: Nodes = {
     all,
@@ -199,7 +199,7 @@ export function createNodes(
     call,
     pieces,
     json,
-    anyJson: (asked) => askAny(nodes, (node) => json(node, asked))
+    anyJson: (request) => askAny(nodes, (node) => json(node, request))
   }
   return nodes
 }
@@ -220,7 +220,7 @@ export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>)
 }
 
 /** Error codes by descending informativeness, for combining failures. */
-const TELLING: readonly ErrorCode[] = [
+const MOST_INFORMATIVE: readonly ErrorCode[] = [
   'BLOCK_CORRUPT',
   'BAD_CAR',
   'TOO_FEW_REPLICAS',
@@ -232,7 +232,7 @@ const TELLING: readonly ErrorCode[] = [
 ]
 
 /** Distinct failures listed in one error. */
-const TOLD_MAX = 3
+const SHOWN_MAX = 3
 
 /** Combines the errors of several nodes into one that names each node and its failure. */
 export function allFailed(
@@ -243,15 +243,16 @@ export function allFailed(
   if (first === undefined) throw new RangeError('no failure')
   if (failures.length === 1) return first.error
   const errors = failures.map(({ error }) => error)
-  const code = TELLING.find((code) => errors.some((error) => error.code === code)) ?? first.error.code
+  const code =
+    MOST_INFORMATIVE.find((code) => errors.some((error) => error.code === code)) ?? first.error.code
   // Group identical failures.
-  const said = Map.groupBy(failures, ({ node, error }) => error.message.replaceAll(node.url, 'it'))
-  const each = [...said].slice(0, TOLD_MAX).map(([message, alike]) => {
+  const byMessage = Map.groupBy(failures, ({ node, error }) => error.message.replaceAll(node.url, 'it'))
+  const each = [...byMessage].slice(0, SHOWN_MAX).map(([message, alike]) => {
     const [{ node, error }] = alike as [(typeof failures)[number]]
     if (alike.length > 1) return `${alike.length} nodes, such as ${node.url}: ${message}`
     return error.message.includes(node.url) ? error.message : `${node.url}: ${error.message}`
   })
-  if (said.size > TOLD_MAX) each.push(`and ${said.size - TOLD_MAX} more`)
+  if (byMessage.size > SHOWN_MAX) each.push(`and ${byMessage.size - SHOWN_MAX} more`)
   const hint = errors.find((error) => error.code === code)?.shellHint
   return new CairnError(code, `${what}: ${each.join('; ')}`, {
     cause: new AggregateError(errors),
@@ -267,11 +268,11 @@ function headersOf({ token }: NodeAt, { type, accept }: Call): Record<string, st
   }
 }
 
-function initOf(node: NodeAt, asked: Call, signal: AbortSignal): RequestInit {
-  const { method = 'GET', body } = asked
+function initOf(node: NodeAt, request: Call, signal: AbortSignal): RequestInit {
+  const { method = 'GET', body } = request
   return {
     method,
-    headers: headersOf(node, asked),
+    headers: headersOf(node, request),
     signal,
     // A node never redirects, and the token must not follow a redirect. With 'error', Node's `fetch` ignores
     // the signal after a garbage collection.
@@ -292,7 +293,7 @@ function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop:
   const stopped = new AbortController() // separate from `gone`, which also aborts the response body
   let failures = 0
   let timer: ReturnType<typeof setTimeout>
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     try {
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(WATCH_MS)])
       const response = await fetch(`${node.url}/healthz`, { signal, cache: 'no-store' })
@@ -306,9 +307,9 @@ function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop:
       gone.abort(
         new CairnError('TIMEOUT', `no response or heartbeat for ${(2 * WATCH_MS * failures) / 1_000} s`)
       )
-    } else timer = setTimeout(look, WATCH_MS)
+    } else timer = setTimeout(check, WATCH_MS)
   }
-  timer = setTimeout(look, WATCH_MS)
+  timer = setTimeout(check, WATCH_MS)
   return {
     signal: gone.signal,
     stop: () => {

@@ -2,9 +2,9 @@
 import { CairnError } from '@cairn/core'
 
 /** Undefined if the call fails with NOT_FOUND. */
-export async function undefinedIfNotFound<T>(asked: Promise<T>): Promise<T | undefined> {
+export async function undefinedIfNotFound<T>(pending: Promise<T>): Promise<T | undefined> {
   try {
-    return await asked
+    return await pending
   } catch (error) {
     if (CairnError.is(error, 'NOT_FOUND')) return undefined
     throw error

@@ -52,14 +52,14 @@ export const post: Post = async (url, { method = 'POST', headers, body, signal, 
   const to = new URL(url)
   const bytes = typeof body === 'string' ? Buffer.from(body) : body
   const head = headOf(`${method} ${to.pathname}${to.search}`, { ...headers, host: to.host }, bytes.length)
-  const question = bytes.length < JOINED_BYTES_MAX ? [Buffer.concat([head, bytes])] : [head, bytes]
+  const request = bytes.length < JOINED_BYTES_MAX ? [Buffer.concat([head, bytes])] : [head, bytes]
   for (;;) {
     signal.throwIfAborted()
     const known = idle.get(to.host)?.pop()
     const wire = known ?? wireTo(to)
     const before = wire.socket.bytesRead
     try {
-      return await ask(wire, question, { host: to.host, signal, sharedMemory })
+      return await ask(wire, request, { host: to.host, signal, sharedMemory })
     } catch (cause) {
       signal.throwIfAborted()
       // Usually a stale keep-alive socket, so retry on a new one.
@@ -78,16 +78,16 @@ function headOf(what: string, headers: Record<string, string>, length: number): 
 
 async function ask(
   wire: Wire,
-  question: readonly Uint8Array[],
+  request: readonly Uint8Array[],
   { host, signal, sharedMemory }: { host: string; signal: AbortSignal; sharedMemory: boolean }
 ): Promise<Posted> {
   const { socket } = wire
   const quit = (): void => void socket.destroy(signal.reason)
   signal.addEventListener('abort', quit, { once: true })
-  const over = (whole: boolean): void => {
+  const over = (isComplete: boolean): void => {
     signal.removeEventListener('abort', quit)
     // After an early response, drop the socket: the unsent request body belongs to the caller again.
-    if (whole && socket.writableLength === 0) keep(host, wire)
+    if (isComplete && socket.writableLength === 0) returnToPool(host, wire)
     else socket.destroy()
   }
   try {
@@ -95,7 +95,7 @@ async function ask(
     socket.setTimeout(0)
     socket.ref()
     socket.cork()
-    for (const part of question) socket.write(part)
+    for (const part of request) socket.write(part)
     socket.uncork()
     let answer = await readHead(wire)
     while (answer.status < 200) answer = await readHead(wire) // skip informational responses
@@ -103,9 +103,9 @@ async function ask(
     const lasts =
       length !== 'chunked' && length >= RECEIVE_BUFFER_BYTES_MIN && length <= RECEIVE_BUFFER_BYTES_MAX
     const memory = lasts ? allocateBody(wire, length, sharedMemory) : NOTHING
-    const end = (whole: boolean): void => {
+    const end = (isComplete: boolean): void => {
       receiveBuffers.give(memory)
-      over(whole)
+      over(isComplete)
     }
     return { ...answer, lasts, pieces: bodyOf(wire, { ...answer, length }, end) }
   } catch (cause) {
@@ -114,7 +114,7 @@ async function ask(
   }
 }
 
-function keep(host: string, wire: Wire): void {
+function returnToPool(host: string, wire: Wire): void {
   const { socket } = wire
   const others = (idle.get(host) ?? []).filter((other) => !other.socket.destroyed)
   if (socket.destroyed || wire.rest.length > 0 || others.length >= IDLE_MAX) return void socket.destroy()
@@ -141,7 +141,7 @@ function wireTo({ hostname, port }: URL): Wire {
   let came: Uint8Array = NOTHING
   let wake = (): void => {}
   let problem: Error | undefined
-  let ended = false
+  let isDone = false
   // Shared memory crashes `onread` on Node 26, so it is filled by copying.
   const buffer = (): Uint8Array =>
     landing.length > 0 && !types.isSharedArrayBuffer(landing.buffer) ? landing : common
@@ -164,7 +164,7 @@ function wireTo({ hostname, port }: URL): Wire {
     problem = error
   })
   socket.on('end', () => {
-    ended = true
+    isDone = true
     wake()
   })
   socket.on('close', () => wake())
@@ -173,7 +173,7 @@ function wireTo({ hostname, port }: URL): Wire {
     rest: NOTHING,
     idle: false,
     async read() {
-      while (came.length === 0 && !ended && !socket.destroyed) {
+      while (came.length === 0 && !isDone && !socket.destroyed) {
         const { promise, resolve } = Promise.withResolvers<void>()
         wake = resolve
         socket.resume()
@@ -277,9 +277,9 @@ async function chunkLength(wire: Wire): Promise<number> {
 async function* bodyOf(
   wire: Wire,
   { headers, length }: { headers: Fields; length: number | 'chunked' },
-  over: (whole: boolean) => void
+  over: (isComplete: boolean) => void
 ): AsyncGenerator<Uint8Array, void> {
-  let whole = false
+  let isComplete = false
   try {
     const chunked = length === 'chunked'
     const next = async (): Promise<number> => (chunked ? await chunkLength(wire) : 0)
@@ -295,9 +295,9 @@ async function* bodyOf(
         throw new Error('a chunk does not match its declared size')
     }
     if (chunked) await skipTrailers(wire)
-    whole = headers.get('connection')?.toLowerCase() !== 'close'
+    isComplete = headers.get('connection')?.toLowerCase() !== 'close'
   } finally {
-    over(whole)
+    over(isComplete)
   }
 }
 

@@ -53,12 +53,12 @@ export async function errorOf(url: string, response: Response | Posted): Promise
       }
     )
   }
-  noteWait(error, response.headers.get('retry-after'))
+  recordWait(error, response.headers.get('retry-after'))
   return error
 }
 
-function noteWait(error: CairnError, told: unknown): void {
-  const seconds = Number(told ?? Number.NaN)
+function recordWait(error: CairnError, hint: unknown): void {
+  const seconds = Number(hint ?? Number.NaN)
   if (seconds >= 0) waits.set(error, Math.min(1_000 * seconds, BUSY_MS_MAX))
 }
 
@@ -75,9 +75,9 @@ export function errorIn(value: unknown): CairnError | undefined {
   const { error, retryAfter } = (value ?? {}) as { error?: Record<string, unknown>; retryAfter?: unknown }
   const { code, message, hint } = error ?? {}
   if (typeof code !== 'string' || typeof message !== 'string') return undefined
-  const told = CairnError.from({ code, message, ...(typeof hint === 'string' ? { hint } : {}) })
-  noteWait(told, retryAfter)
-  return told
+  const reported = CairnError.from({ code, message, ...(typeof hint === 'string' ? { hint } : {}) })
+  recordWait(reported, retryAfter)
+  return reported
 }
 
 export interface Listening {
@@ -144,10 +144,10 @@ export async function resultIn<P>(
   for await (const line of lines) {
     const error = errorIn(line)
     if (error !== undefined) throw error
-    const { done, ...said } = line as { done?: true; type?: string }
-    if (done === true) result = said
-    else if (said.type === 'heartbeat') onSign()
-    else onSign(said as P)
+    const { done, ...fields } = line as { done?: true; type?: string }
+    if (done === true) result = fields
+    else if (fields.type === 'heartbeat') onSign()
+    else onSign(fields as P)
   }
   if (result !== undefined) return result
   throw new CairnError('UNREACHABLE', `${url} closed the response before it was complete`, {
@@ -208,18 +208,18 @@ export async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, 
 
 export async function* piecesOfStream(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   const reader = stream.getReader()
-  let ended = false
+  let isDone = false
   try {
     for (;;) {
       const { done, value } = await reader.read()
       if (done) {
-        ended = true
+        isDone = true
         return
       }
       yield value
     }
   } finally {
-    if (!ended) await reader.cancel().catch(() => {}) // it had failed, and the consumer has that error
+    if (!isDone) await reader.cancel().catch(() => {}) // it had failed, and the consumer has that error
     reader.releaseLock()
   }
 }

@@ -27,17 +27,17 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
   let bytes = 0
   let grace = true
   let timer: ReturnType<typeof setTimeout>
-  const look = (): void => {
+  const check = (): void => {
     const leftMs = atMs + ms - performance.now()
     if (leftMs > 0 || grace) {
       grace = leftMs > 0
-      timer = setTimeout(look, Math.max(leftMs, GRACE_MS))
+      timer = setTimeout(check, Math.max(leftMs, GRACE_MS))
     } else
       controller.abort(
         new CairnError('TIMEOUT', `${node.url} made no progress for ${Math.round(ms / 100) / 10} s`)
       )
   }
-  timer = setTimeout(look, ms)
+  timer = setTimeout(check, ms)
   let gapMs = 0
   const progress = (): void => {
     const now = performance.now()

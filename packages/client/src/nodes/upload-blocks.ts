@@ -9,10 +9,10 @@ import type { CID } from 'multiformats/cid'
 export type UploadBlock = Block & { beside?: true; fileBytes?: number }
 
 /** The root of an upload. `digests`: the digest record. `loose`: some blocks belong to neither. */
-export type UploadRoot = Root & { digests?: CID; loose?: boolean; encrypted?: EncryptedFacts }
+export type UploadRoot = Root & { digests?: CID; loose?: boolean; encrypted?: EncryptedTreeInfo }
 
 /** Client-side data of an encrypted tree that nodes never see. */
-export interface EncryptedFacts {
+export interface EncryptedTreeInfo {
   /** Bytes of its files. */
   size: number
   /** Encrypts a label before it is sent to nodes. */

@@ -13,7 +13,7 @@ import {
   type StoredObject,
   walkObjects
 } from '@cairn/blocks'
-import { CairnError, given, toRefName } from '@cairn/core'
+import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { type GetOptions, type Got, getFile } from '../download/get.ts'
@@ -111,8 +111,8 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
   const name = toRefName(typed)
   const path = `/v1/buckets/${encodeURIComponent(name)}`
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
-    const asked = { method: 'POST', path: path + below, type: 'application/json', signal } as const
-    await nodes.anyJson({ ...asked, body: JSON.stringify(body) })
+    const request = { method: 'POST', path: path + below, type: 'application/json', signal } as const
+    await nodes.anyJson({ ...request, body: JSON.stringify(body) })
   }
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
@@ -120,7 +120,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
   const latest = () => undefinedIfNotFound(means.refs.get(typed, { latest: true }))
   let opened: Promise<EncryptedBucket> | undefined
-  const sealed = (): Promise<EncryptedBucket> => {
+  const ciphertext = (): Promise<EncryptedBucket> => {
     opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket }) =>
       createEncryptedBucket({ ...means, secrets, latest }, name)
     )
@@ -133,18 +133,18 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     const get = blockOf(signal)
     const first = await get(root)
     if (readNode(root, first).type === 'bucket')
-      return { root, get, told: (one: StoredObject): KeyInfo => one }
+      return { root, get, infoOf: (one: StoredObject): KeyInfo => one }
     const over = bucketOver({ cid: root, name: typed, modifiedMs: 0 }, first)
     return {
       root: over.cid,
       get: async (cid: CID) => (cid.equals(over.cid) ? over.bytes : await get(cid)),
-      told: ({ key, cid, size }: StoredObject): KeyInfo => ({ key, cid, size })
+      infoOf: ({ key, cid, size }: StoredObject): KeyInfo => ({ key, cid, size })
     }
   }
   const info = async (key: string, signal?: AbortSignal): Promise<KeyInfo | undefined> => {
     const found = await contents(signal)
     const object = found && (await getObject(found.root, key, found.get))
-    return object && found.told(object)
+    return object && found.infoOf(object)
   }
   const putValue = (
     key: string,
@@ -163,27 +163,27 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     const file = { type: 'file', path: [], content: pieces } as const
     let secret: Uint8Array | undefined
     const blocks = async function* (): UploadBlocks {
-      const { kind, file: encrypted } = await sealed()
+      const { kind, file: encrypted } = await ciphertext()
       secret = await secretToPut(encryption, await kind())
       const plain = digestedBlocks([file], { names: [], expected: seen, rootName: key })
       return yield* secret === undefined ? plain : encrypted(secret, plain)
     }
-    const unless = given({ ifMatch, ifNoneMatch })
+    const unless = omitUndefined({ ifMatch, ifNoneMatch })
     return startPut(means, { blocks: blocks(), total }, options, async ({ cid, size }) => {
-      const object = { size, etag, ...given({ type }) }
+      const object = { size, etag, ...omitUndefined({ type }) }
       if (secret === undefined)
         return await change({ key, object: { ...object, cid: `${cid}` }, ...unless }, options.signal)
       const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...unless }
-      await (await sealed()).change([put], secret)
+      await (await ciphertext()).change([put], secret)
     })
   }
   return {
     async create({ encrypt, signal } = {}) {
       const secret = secrets.length === 0 ? undefined : await secretFor(encryption, encrypt)()
-      if (secret !== undefined) return await (await sealed()).create(secret)
+      if (secret !== undefined) return await (await ciphertext()).create(secret)
       const body = JSON.stringify({ name: typed, encrypt })
-      const asked = { method: 'POST', path: '/v1/buckets', type: 'application/json', body, signal } as const
-      return ((await nodes.anyJson(asked)) as { created: boolean }).created
+      const request = { method: 'POST', path: '/v1/buckets', type: 'application/json', body, signal } as const
+      return ((await nodes.anyJson(request)) as { created: boolean }).created
     },
     usage: async ({ signal } = {}) =>
       (await nodes.anyJson({ method: 'GET', path: `${path}/usage`, signal })) as BucketUsage & {
@@ -202,19 +202,19 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     },
     put: (key, source, options = {}) => begun(() => putValue(key, source, options)),
     rm: async (key, { signal, ...unless } = {}) => {
-      const { kind, change: changeSealed } = await sealed()
+      const { kind, change: changeEncrypted } = await ciphertext()
       const { secret } = await kind()
       const removed = { key, ...unless }
       // without a bucket there is no such key either
       await undefinedIfNotFound(
-        secret === undefined ? change(removed, signal) : changeSealed([removed], secret)
+        secret === undefined ? change(removed, signal) : changeEncrypted([removed], secret)
       )
     },
     list: ({ prefix = '', signal } = {}) =>
       listOf(async function* () {
         const found = await contents(signal)
         if (found === undefined) return
-        for await (const object of walkObjects(found.root, found.get, { prefix })) yield found.told(object)
+        for await (const object of walkObjects(found.root, found.get, { prefix })) yield found.infoOf(object)
       })
   }
 }

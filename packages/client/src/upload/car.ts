@@ -16,7 +16,7 @@ import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { UploadDependencies } from './upload.ts'
 
 /** Missing blocks named in an error. */
-const MISSING_TOLD_MAX = 3
+const MISSING_SHOWN_MAX = 3
 
 export async function* blocksOfCar(
   { fetchBlock }: Pick<UploadDependencies, 'fetchBlock'>,
@@ -31,22 +31,22 @@ export async function* blocksOfCar(
     })
   }
   keyOf(root)
-  const whole = completeness(root)
+  const coverage = completeness(root)
   let size = 0
   let dagSize = 0
   const count = (block: Block): Block => {
-    whole.add(block)
+    coverage.add(block)
     dagSize += block.bytes.length
     if (block.cid.code === CODECS.raw) size += block.bytes.length
     return block
   }
   for await (const block of blocks) if (!isInlined(block.cid)) yield count(block)
   // An incremental CAR omits blocks that the network already has. They are fetched and claimed too.
-  for (let missing = whole.missing(); missing.length > 0; missing = whole.missing()) {
+  for (let missing = coverage.missing(); missing.length > 0; missing = coverage.missing()) {
     for (const cid of missing) {
       keyOf(cid)
       const bytes = await fetchBlock(cid, { signal }).catch((cause: unknown) => {
-        throw CairnError.is(cause, 'NO_PROVIDER') ? missingBlocksError(whole, cause) : cause
+        throw CairnError.is(cause, 'NO_PROVIDER') ? missingBlocksError(coverage, cause) : cause
       })
       yield count({ cid, bytes })
     }
@@ -64,13 +64,13 @@ function verifyInCar(cid: CID, bytes: Uint8Array): void {
     )
 }
 
-function missingBlocksError(whole: Completeness, cause: CairnError): CairnError {
-  const missing = whole.missing(MISSING_TOLD_MAX + 1)
-  const told =
-    missing.slice(0, MISSING_TOLD_MAX).join(', ') + (missing.length > MISSING_TOLD_MAX ? ', …' : '')
+function missingBlocksError(coverage: Completeness, cause: CairnError): CairnError {
+  const missing = coverage.missing(MISSING_SHOWN_MAX + 1)
+  const shown =
+    missing.slice(0, MISSING_SHOWN_MAX).join(', ') + (missing.length > MISSING_SHOWN_MAX ? ', …' : '')
   return new CairnError(
     'BAD_CAR',
-    `the CAR lacks blocks that its root needs, and no node has them: ${told}`,
+    `the CAR lacks blocks that its root needs, and no node has them: ${shown}`,
     {
       cause,
       hint: 'nothing was pinned; export the complete DAG again'

@@ -9,7 +9,7 @@ import {
   type Condition,
   dateFloorOf,
   deletionRecords,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   encryptedRoot,
   getObject,
   isStepChange,
@@ -107,7 +107,7 @@ function kindOf(means: EncryptedBucketDeps): () => Promise<Kind> {
 }
 
 /** Progress is counted in the file's own bytes. */
-async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks {
+async function* encryptedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks {
   let fileBytes = 0
   const counted = async function* (): UploadBlocks {
     let next = await blocks.next()
@@ -117,13 +117,13 @@ async function* sealedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBloc
     }
     return next.value
   }
-  const sealed = sealFile(secret, counted())
+  const encrypted = sealFile(secret, counted())
   try {
-    let next = await sealed.next()
-    for (; next.done !== true; next = await sealed.next()) yield { ...next.value, fileBytes }
+    let next = await encrypted.next()
+    for (; next.done !== true; next = await encrypted.next()) yield { ...next.value, fileBytes }
     return next.value
   } finally {
-    await sealed.return(undefined as never)
+    await encrypted.return(undefined as never)
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
   }
 }
@@ -151,12 +151,12 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
       },
       install: (from, tree) => promiseTask(install(means, name, from, tree))
     },
-    ([first]) => promiseTask(emptySealedBucket((first as Write[number]).secret))
+    ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
   return {
     kind: kindOf(means),
-    file: sealedFile,
-    create: async (secret) => await runTask(writer.create(await emptySealedBucket(secret))),
+    file: encryptedFile,
+    create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),
     async change(changes, secret) {
       try {
         await runTask(writer.write(changes.map((change) => ({ ...change, secret }))))

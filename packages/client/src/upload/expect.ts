@@ -101,16 +101,17 @@ function listOf(all: readonly Sum[], name: string): List {
   }
   const paths = [...sums.keys()]
   /** Listed paths by normalized form, for use if there is no exact match. Undefined if ambiguous. */
-  const meant = new Map<string, string | undefined>()
-  for (const path of paths) meant.set(normalizePath(path), meant.has(normalizePath(path)) ? undefined : path)
-  const bases = ['', `${name}/`, baseOf([...meant.keys()], normalizePath(name))]
+  const expected = new Map<string, string | undefined>()
+  for (const path of paths)
+    expected.set(normalizePath(path), expected.has(normalizePath(path)) ? undefined : path)
+  const bases = ['', `${name}/`, baseOf([...expected.keys()], normalizePath(name))]
   return {
     sums,
     find(path) {
       const as = bases.map((base) => base + path)
       return (
         as.find((one) => sums.has(one)) ??
-        as.map((one) => meant.get(normalizePath(one))).find((one) => one !== undefined)
+        as.map((one) => expected.get(normalizePath(one))).find((one) => one !== undefined)
       )
     },
     alone() {

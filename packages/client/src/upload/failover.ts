@@ -24,7 +24,7 @@ const BUSY_HOLD_OUT_MS = 600_000
  */
 export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
   const startedMs = performance.now()
-  let lifeMs = startedMs // a BUSY response proves that the node is alive
+  let lastAliveMs = startedMs // a BUSY response proves that the node is alive
   const failures = new Map<NodeAt, CairnError>()
   let busy = 0
   for (let round = 0; ; ) {
@@ -35,8 +35,8 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
       up.signal.throwIfAborted()
       if (!CairnError.is(error) || !elsewhere(error)) throw error
       if (error.code === 'BUSY') {
-        lifeMs = performance.now()
-        if (lifeMs - startedMs > BUSY_HOLD_OUT_MS) throw error
+        lastAliveMs = performance.now()
+        if (lastAliveMs - startedMs > BUSY_HOLD_OUT_MS) throw error
         if (up.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
           await wait(waitAfter(error), up.signal)
           continue
@@ -46,7 +46,7 @@ export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promis
       leave(up, node)
       if (failures.size < up.nodes.all.length) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
-      if (performance.now() - lifeMs > retryLimitMs(up, all))
+      if (performance.now() - lastAliveMs > retryLimitMs(up, all))
         throw allFailed(all, 'no node accepted the blocks')
       failures.clear()
       busy = 0

@@ -59,9 +59,9 @@ export async function* digestedBlocks(
   const digester = createDigester(computed)
   const record = names.length === 0 ? undefined : openRecord(named)
   let pending: Promise<Digests> = Promise.resolve({})
-  let said: Promise<void> = Promise.resolve()
+  let reported: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
-  const say = async (before: Promise<void>, { file, path, promised }: PendingDigests) => {
+  const report = async (before: Promise<void>, { file, path, promised }: PendingDigests) => {
     await before
     const digests = await promised
     onFile?.(path, file, digests)
@@ -81,8 +81,8 @@ export async function* digestedBlocks(
       ...options,
       onFile(path, file) {
         if (path.length === 0) root = 'file'
-        said = say(said, { path, file, promised: pending })
-        said.catch(() => {}) // awaited at the end
+        reported = report(reported, { path, file, promised: pending })
+        reported.catch(() => {}) // awaited at the end
       }
     }
   )
@@ -92,7 +92,7 @@ export async function* digestedBlocks(
       yield next.value
       if (record !== undefined) yield* record.ready()
     }
-    await said
+    await reported
     expected?.end(root)
     const kept = record === undefined ? undefined : yield* record.end()
     return {
@@ -155,8 +155,8 @@ async function* piecesThrough(
   onEnd: (promised: Promise<Digests>) => void
 ): AsyncGenerator<Uint8Array> {
   try {
-    for await (const given of content) {
-      const piece = pieceBytes(given)
+    for await (const chunk of content) {
+      const piece = pieceBytes(chunk)
       await digester.update(piece)
       yield piece
     }
@@ -181,13 +181,13 @@ function openRecord(options: { hash?: HashName }): GrowingRecord {
   let files = 0
   /** Pending pieces. All but the last are at least one chunk long, so each yields a block. */
   const pieces: Uint8Array[] = []
-  let ended = false
+  let isDone = false
   let wake = (): void => {}
   async function* source(): AsyncGenerator<Uint8Array> {
     for (;;) {
       const piece = pieces.shift()
       if (piece !== undefined) yield piece
-      else if (ended) return
+      else if (isDone) return
       else await new Promise<void>((resolve) => (wake = resolve))
     }
   }
@@ -222,7 +222,7 @@ function openRecord(options: { hash?: HashName }): GrowingRecord {
     async *end() {
       if (files === 0) return undefined
       cut()
-      ended = true
+      isDone = true
       wake()
       for (;;) {
         const { value, done } = await (next ?? blocks.next())

@@ -39,13 +39,13 @@ export function putFile(
 ): Put {
   const { pieces, total, name: own } = bytesOf(source)
   const name = options.name ?? own
-  const about: UploadOptions = name === undefined ? options : { ...options, name }
+  const details: UploadOptions = name === undefined ? options : { ...options, name }
   const file: TreeEntry = { type: 'file', path: [], content: pieces }
   const secretOf = secretForPut(means, encrypt, options)
   return startPut(
     means,
     { blocks: blocksOf([file], { hash, digests, expect, name, secretOf }), total },
-    about
+    details
   )
 }
 
@@ -87,13 +87,13 @@ function secretForPut(
 
 async function* blocksOf(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
-  about: { [K in 'hash' | 'digests' | 'expect' | 'name' | 'onFile']?: PutOptions[K] | undefined } & {
+  options: { [K in 'hash' | 'digests' | 'expect' | 'name' | 'onFile']?: PutOptions[K] | undefined } & {
     secretOf: SecretOf
     unread?: Unread | undefined
   }
 ): UploadBlocks {
-  const { hash, digests: names = DEFAULT_DIGESTS, expect, name = '-', onFile } = about
-  const secret = await about.secretOf()
+  const { hash, digests: names = DEFAULT_DIGESTS, expect, name = '-', onFile } = options
+  const secret = await options.secretOf()
   const expected = expect === undefined ? undefined : (await import('./expect.ts')).expectation(expect, name)
   if (hash !== undefined) await loadHash(hash)
   const blocks = digestedBlocks(tree, {
@@ -104,7 +104,7 @@ async function* blocksOf(
     ...(hash === undefined ? {} : { hash })
   })
   if (secret === undefined) return yield* blocks
-  return yield* (await import('../encryption/encrypt-upload.ts')).encrypted(blocks, secret, about.unread)
+  return yield* (await import('../encryption/encrypt-upload.ts')).encrypted(blocks, secret, options.unread)
 }
 
 export function putCar(means: UploadDependencies, source: Source, options: UploadOptions): Put {

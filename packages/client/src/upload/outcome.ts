@@ -24,8 +24,8 @@ export function addOutcomes(tally: Tally, outcomes: readonly Outcome[]): void {
 
 /** Adds under-replicated blocks to the list, up to its limit. */
 export function addShort({ short }: Tally, more: Tally['short']): void {
-  const room = SHORT_MAX - short.length
-  if (room > 0) short.push(...more.slice(0, room))
+  const available = SHORT_MAX - short.length
+  if (available > 0) short.push(...more.slice(0, available))
 }
 
 function addHolder(holders: Holding[], more: Holding): void {

@@ -4,7 +4,7 @@ import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
 import type { Outcome, Pin } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { type KeepRoot, type UploadDependencies, type UploadOptions, upload } from './upload.ts'
+import { type RetainRoot, type UploadDependencies, type UploadOptions, upload } from './upload.ts'
 
 export interface Progress {
   /** `hashing` until all input has been read. Sending runs concurrently. */
@@ -49,10 +49,10 @@ export function startPut(
   means: UploadDependencies,
   source: { blocks: UploadBlocks; total: number | undefined },
   options: UploadOptions,
-  keep?: KeepRoot
+  retainRoot?: RetainRoot
 ): Put {
   const meter = newMeter(source.total)
-  const result = upload(means, meter.over(source.blocks), { ...options, watcher: meter, keep })
+  const result = upload(means, meter.over(source.blocks), { ...options, watcher: meter, retainRoot })
     .then(({ root, blocks, replicas, wanted, holders, short, pin, ref, replaced }) => {
       const { cid, digests, encrypted } = root
       const size = encrypted?.size ?? root.size
@@ -96,7 +96,7 @@ function newMeter(known: number | undefined): Meter {
   let copiedBytes = 0
   let total = known
   let allHashed = false
-  let ended = false
+  let isDone = false
   let version = 0
   /** Created only when a consumer waits, because changes come by the thousand. */
   let changed: PromiseWithResolvers<void> | undefined
@@ -133,7 +133,7 @@ function newMeter(known: number | undefined): Meter {
       return root
     },
     end() {
-      ended = true
+      isDone = true
       change()
     },
     async *progress() {
@@ -141,7 +141,7 @@ function newMeter(known: number | undefined): Meter {
         if (seen !== version) {
           seen = version
           yield now()
-        } else if (ended) return
+        } else if (isDone) return
         else {
           changed ??= Promise.withResolvers()
           await changed.promise

@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import type { NodeAt } from '../nodes/nodes.ts'
 import { addBlock, BATCH_BLOCKS, carBody, createBuffers, isFull, newBatch } from './batch.ts'
 import { addShort, checkCopies } from './outcome.ts'
-import { keep, sendCar } from './requests.ts'
+import { claimStored, sendCar } from './requests.ts'
 import type { Upload } from './state.ts'
 
 /**
@@ -14,7 +14,7 @@ import type { Upload } from './state.ts'
 export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
   for (const sent of up.sent) {
     if (sent.node === node) continue
-    const { absent } = await keep(up, node, cidsOf(sent.cids))
+    const { absent } = await claimStored(up, node, cidsOf(sent.cids))
     if (absent.length > 0 && sent.replicas <= up.changes) await sendAgain(up, node, absent)
     else if (absent.length > 0) countLost(up, absent, sent.replicas - up.changes)
     sent.node = node

@@ -11,16 +11,16 @@ export const POST = { method: 'POST', repeatable: true } as const
 export async function sendCar(up: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
   const path = `/v1/uploads/${up.id}/blocks${up.query}`
   const { signal } = up
-  const asked = { path, type: 'application/vnd.ipld.car', body, signal } as const
-  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+  const request = { path, type: 'application/vnd.ipld.car', body, signal } as const
+  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...request, ...POST })))
 }
 
-export async function keep(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
+export async function claimStored(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
   const path = `/v1/uploads/${up.id}/keep${up.query}`
   const body = JSON.stringify({ cids: cids.map(String) })
   const { signal } = up
-  const asked = { path, type: 'application/json', body, signal } as const
-  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...asked, ...POST })))
+  const request = { path, type: 'application/json', body, signal } as const
+  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...request, ...POST })))
 }
 
 function reportReceipts(up: Upload, outcome: Outcome): Outcome {

@@ -7,7 +7,7 @@ import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-bloc
 import { addBlock, type Batch, carBody, createBuffers, isFull, newBatch } from './batch.ts'
 import { withFailover } from './failover.ts'
 import { addOutcomes, checkCopies } from './outcome.ts'
-import { keep, sendCar } from './requests.ts'
+import { claimStored, sendCar } from './requests.ts'
 import type { Upload } from './state.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
@@ -114,7 +114,7 @@ async function sendTo(
   { batch, ask }: { batch: Batch; ask: boolean }
 ): Promise<Outcome[]> {
   if (!ask) return [await sendCar(up, node, carBody(batch))]
-  const kept = await keep(up, node, batch.cids)
+  const kept = await claimStored(up, node, batch.cids)
   const absent = new Set(kept.absent.map(String))
   up.fresh = absent.size > 0 && kept.absent.length === kept.blocks
   up.first.resolve()

@@ -1,6 +1,6 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
-import { wantsNothingSpared } from '@cairn/core'
-import { factsOf, writerOf } from '../names/put-metadata.ts'
+import { declinesRetention } from '@cairn/core'
+import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import type { BringingRefs, Replaced } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
@@ -56,7 +56,7 @@ export async function pointRef(
   }
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
-  const isSparing = before !== undefined && !wantsNothingSpared(ref, options.keep)
+  const isSparing = before !== undefined && !declinesRetention(ref, options.keep)
   const replaced = isSparing ? await retainReplaced(means, before, { now: root.cid, signal }) : undefined
   return { ref, replaced }
 }
@@ -81,8 +81,8 @@ async function metadataOf(
   }: Pick<RefSetOptions, 'metadata'> & { amend: RefToPoint['amend']; writer: string | undefined },
   root: UploadRoot
 ): Promise<Record<string, string>> {
-  const given = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
-  const merged = { ...given, ...factsOf(root, Object.keys(given), writer) }
+  const input = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
+  const merged = { ...input, ...putMetadataOf(root, Object.keys(input), writer) }
   return (
     (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined })) ?? merged
   )

@@ -61,10 +61,10 @@ export async function share(
   const sealer = createSealer(owner, { headSecret: secret, endsMs })
   const blocks = sharedBlocks({ reading, sealer, signal }, cid)
   /** A new pin claims the whole tree, including the existing blocks that are not sent. */
-  const keep = async ({ cid }: UploadRoot): Promise<void> => {
+  const retainRoot = async ({ cid }: UploadRoot): Promise<void> => {
     await means.pins.add(cid, { name, hide: true, lifetimeMs, signal })
   }
-  const { cid: root } = await startPut(means, { blocks, total: undefined }, { signal }, keep)
+  const { cid: root } = await startPut(means, { blocks, total: undefined }, { signal }, retainRoot)
   return { cid: root, secret, endsMs }
 }
 

@@ -15,7 +15,7 @@ import {
   type TrashUpdate
 } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
-import { CairnError, given, isMarked, noSuchBucket, toRefName } from '@cairn/core'
+import { CairnError, isMarked, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
@@ -92,7 +92,7 @@ export function createTrash(means: BucketDependencies): Trash {
       const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
         const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
         const body = { id, lifetimeMs, ...summary, ...tree, before: before?.toString() }
-        return await opened(await post(means, [name, 'trash'], body, given({ signal: work.signal })))
+        return await opened(await post(means, [name, 'trash'], body, omitUndefined({ signal: work.signal })))
       }
       return await editPaths(bucket(secret), edits, { step: id, retain: permanent ? undefined : retain })
     },

@@ -45,7 +45,7 @@ export interface UploadDependencies extends PointDependencies {
 }
 
 /** Retains the root by some means other than the upload's own pin or name. */
-export type KeepRoot = (root: UploadRoot) => Promise<void>
+export type RetainRoot = (root: UploadRoot) => Promise<void>
 
 export interface Uploaded extends Tally {
   root: UploadRoot
@@ -59,22 +59,22 @@ export async function upload(
   blocks: UploadBlocks,
   {
     watcher,
-    keep,
+    retainRoot,
     signal,
     name,
     ref,
     onReceipt,
-    ...asked
-  }: UploadOptions & { watcher: UploadWatcher; keep?: KeepRoot | undefined }
+    ...rest
+  }: UploadOptions & { watcher: UploadWatcher; retainRoot?: RetainRoot | undefined }
 ): Promise<Uploaded> {
   const failed = new AbortController()
   const up: Upload = {
     nodes,
     fetchBlock: means.fetchBlock,
     holdOutMs,
-    isStrict: asked.ack === 'strict',
+    isStrict: rest.ack === 'strict',
     id: newUploadId(),
-    query: queryOf(asked, onReceipt !== undefined),
+    query: queryOf(rest, onReceipt !== undefined),
     onReceipt,
     signal: signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]),
     watcher,
@@ -89,11 +89,11 @@ export async function upload(
   }
   try {
     let named: RefWithReceipts | undefined
-    const isPlain = keep === undefined && onReceipt === undefined && asked.replicas === ref?.replicas
+    const isPlain = retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas
     /** Tries to store the only batch in the request that creates its name. Returns true on success. */
     const bring = async (batch: Batch, root: UploadRoot): Promise<boolean> => {
       const car = carBody(batch)
-      const { ack } = asked
+      const { ack } = rest
       if (ref === undefined || !isPlain || ack === 'strict' || car.length > BRING_BYTES_MAX) return false
       const made = await pointNew(means, { ...ref, signal: up.signal }, { root, car, ack })
       if (made === undefined) return false
@@ -103,9 +103,9 @@ export async function upload(
     }
     const root = await sendAll(up, blocks, { failed, bring })
     if (named !== undefined) return { ...up.tally, root, pin: undefined, ref: named }
-    if (keep !== undefined) {
+    if (retainRoot !== undefined) {
       await withFailover(up, (node) => reclaimOn(up, node))
-      await keep(root)
+      await retainRoot(root)
       await endClaims(up)
       return { ...up.tally, root, pin: undefined, ref: undefined }
     }
@@ -113,14 +113,14 @@ export async function upload(
       const { ref: pointed, replaced } = await point(up, means, ref, root)
       return { ...up.tally, root, pin: undefined, ref: pointed, replaced }
     }
-    const about = {
+    const options = {
       root: root.cid.toString(),
       ...(name === undefined ? {} : { name: (await root.encrypted?.label(name)) ?? name }),
       ...(root.digests === undefined ? {} : { digests: root.digests.toString() }),
       bytes: root.size,
       blocks: up.tally.blocks
     }
-    const pin = await finish(up, about, { isLoose: root.loose === true, replicas: asked.replicas })
+    const pin = await finish(up, options, { isLoose: root.loose === true, replicas: rest.replicas })
     return { ...up.tally, root, pin, ref: undefined }
   } finally {
     // not awaited, because the source may be blocked forever
@@ -134,12 +134,12 @@ export async function upload(
  */
 async function finish(
   up: Upload,
-  about: object,
+  options: object,
   { isLoose, replicas }: { isLoose: boolean; replicas: number | undefined }
 ): Promise<Pin> {
   const wanted = replicas === undefined ? '' : `?replicas=${replicas}`
   const path = `/v1/uploads/${isLoose ? newUploadId() : up.id}/finish${wanted}`
-  const body = JSON.stringify(about)
+  const body = JSON.stringify(options)
   const { signal } = up
   const pin = await withFailover(up, async (node) => {
     up.nodesUsed.add(node)

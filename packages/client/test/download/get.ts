@@ -15,13 +15,13 @@ async function held(source: AsyncGenerator<Block, Root> | Generator<Block, Root>
   let next = await source.next()
   for (; next.done !== true; next = await source.next())
     blocks.set(keyOf(next.value.cid), new Uint8Array(next.value.bytes))
-  const asked = { files: 0 }
+  const requested = { files: 0 }
   const fetchBlock: FetchBlock = async (cid) => {
-    if (cid.code === CODECS.raw) asked.files++
+    if (cid.code === CODECS.raw) requested.files++
     await new Promise((resolve) => setImmediate(resolve))
     return blocks.get(keyOf(cid)) ?? (assert.unreachable(`${cid}`) as never)
   }
-  return { root: next.value.cid, blocks, asked, fetchBlock }
+  return { root: next.value.cid, blocks, requested, fetchBlock }
 }
 
 function* files(count: number, length: number) {
@@ -38,7 +38,7 @@ getting('small files are prefetched in bounded batches', async () => {
     [3_000, 4 * KIB, 1_024 + 256],
     [200, 256 * KIB, 34]
   ] as const) {
-    const { root, asked, fetchBlock } = await held(treeBlocks(files(count, length)))
+    const { root, requested, fetchBlock } = await held(treeBlocks(files(count, length)))
     const entries = treeFrom(fetchBlock, root)
     await entries.next() // the directory
     let got = 0
@@ -47,7 +47,7 @@ getting('small files are prefetched in bounded batches', async () => {
       assert.is(entry.type, 'file')
       if (entry.type !== 'file') continue
       for await (const piece of entry.content) assert.is(piece.length, length + 1)
-      ahead = Math.max(ahead, asked.files - got++)
+      ahead = Math.max(ahead, requested.files - got++)
     }
     assert.is(got, count)
     assert.ok(ahead > Math.min(256, most / 2) && ahead <= most, `${ahead} of ${most}`)

@@ -6,37 +6,37 @@ import { hedgeWhenSlow } from '../../src/download/hedge.ts'
 const second = suite('hedge')
 
 /** A hedge that has seen this latency, with this many blocks requested. */
-function hedgeAt(tookMs: number, asked: number) {
+function hedgeAt(tookMs: number, requested: number) {
   const hedge = createHedge()
   recordFirstReply(hedge, tookMs)
-  recordPrimary(hedge, asked)
+  recordPrimary(hedge, requested)
   return hedge
 }
 
 second('late blocks are hedged once, within a budget of one in twenty', async () => {
   const hedge = hedgeAt(4, 60)
-  const asked: number[][] = []
+  const requested: number[][] = []
   await new Promise<void>((resolve) => {
     hedgeWhenSlow(hedge, {
       left: () => [1, 2, 3, 4, 5, 6],
       quietMs: () => 1_000,
       ask(some) {
-        asked.push([...some])
+        requested.push([...some])
         resolve()
         return some.length
       }
     })
   })
-  assert.equal(asked, [[1, 2, 3, 4]], 'for 60 blocks three, and the one that is always allowed')
+  assert.equal(requested, [[1, 2, 3, 4]], 'for 60 blocks three, and the one that is always allowed')
   assert.ok(hedge.allowance < 20, 'which is used up')
 })
 
 second('timely and abandoned blocks are not hedged', async () => {
   const hedge = hedgeAt(4, 60)
   const ask = () => assert.unreachable('it was asked twice') as never
-  let looks = 0
-  const over = hedgeWhenSlow(hedge, { left: () => [1], quietMs: () => Number(looks++ < 0), ask })
-  while (looks < 3) await new Promise((resolve) => setTimeout(resolve, 1))
+  let attempts = 0
+  const over = hedgeWhenSlow(hedge, { left: () => [1], quietMs: () => Number(attempts++ < 0), ask })
+  while (attempts < 3) await new Promise((resolve) => setTimeout(resolve, 1))
   over()
   let done = false
   const left = (): number[] => {

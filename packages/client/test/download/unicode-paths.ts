@@ -14,33 +14,33 @@ async function treeOf(...files: string[][]) {
   for (; next.done !== true; next = await source.next())
     blocks.set(keyOf(next.value.cid), new Uint8Array(next.value.bytes))
   const { cid } = next.value
-  const asked: string[] = []
+  const requested: string[] = []
   return {
-    asked,
-    look: (...path: string[]) =>
+    requested,
+    resolve: (...path: string[]) =>
       storedSpelling(cid, path, async (of) => {
-        asked.push(keyOf(of))
+        requested.push(keyOf(of))
         return blocks.get(keyOf(of)) ?? (assert.unreachable(`${of}`) as never)
       })
   }
 }
 
 paths('a name is found in any normalization form, at each depth', async () => {
-  const { look } = await treeOf([two, `${one}.jpg`], [two, 'a'])
-  assert.equal(await look(one, `${two}.jpg`), [two, `${one}.jpg`])
-  assert.is(await look(two, `${one}.jpg`), undefined)
+  const { resolve } = await treeOf([two, `${one}.jpg`], [two, 'a'])
+  assert.equal(await resolve(one, `${two}.jpg`), [two, `${one}.jpg`])
+  assert.is(await resolve(two, `${one}.jpg`), undefined)
 })
 
 paths('if both normalizations exist, the typed one wins', async () => {
-  const { look } = await treeOf([one], [two])
-  assert.equal([await look(one), await look(two)], [undefined, undefined])
+  const { resolve } = await treeOf([one], [two])
+  assert.equal([await resolve(one), await resolve(two)], [undefined, undefined])
 })
 
 paths('a missing path is left unchanged, and ASCII names fetch no block', async () => {
-  const { look, asked } = await treeOf([two, 'a'])
-  assert.is(await look('a', 'b'), undefined)
-  assert.equal(asked, [])
-  assert.is(await look(one, 'x'), undefined)
+  const { resolve, requested } = await treeOf([two, 'a'])
+  assert.is(await resolve('a', 'b'), undefined)
+  assert.equal(requested, [])
+  assert.is(await resolve(one, 'x'), undefined)
 })
 
 paths.run()

@@ -36,7 +36,7 @@ test('a phrase is read as people write it down', () => {
 })
 
 test('the error for a wrong phrase names the problem', () => {
-  const said = (phrase: string): string => {
+  const output = (phrase: string): string => {
     try {
       secretOf(phrase)
     } catch (error) {
@@ -45,9 +45,9 @@ test('the error for a wrong phrase names the problem', () => {
     }
     return assert.unreachable('it was taken') as never
   }
-  assert.match(said(PHRASE.replace('bless', '')), '24 words, not 23')
-  assert.match(said(PHRASE.replace('cage', 'cagr')), /word 3, "cagr".*cage/)
-  assert.match(said(PHRASE.replace('bless', 'avoid')), 'swapped')
+  assert.match(output(PHRASE.replace('bless', '')), '24 words, not 23')
+  assert.match(output(PHRASE.replace('cage', 'cagr')), /word 3, "cagr".*cage/)
+  assert.match(output(PHRASE.replace('bless', 'avoid')), 'swapped')
 })
 
 test('a link round-trips, and an incomplete link is rejected', () => {

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import type { Pin } from '../../src/index.ts'
 import { resolveArgument } from '../../src/names/resolve.ts'
 
-const meant = suite('resolve')
+const resolved = suite('resolve')
 const ROOTS = [
   'bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku',
   'bafkreiaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa'
@@ -19,7 +19,7 @@ function found(titles: readonly string[], typed: string) {
   return resolveArgument({ refs, pins }, typed, undefined)
 }
 
-meant('an exact label wins over a shorter label that is its prefix', async () => {
+resolved('an exact label wins over a shorter label that is its prefix', async () => {
   for (const titles of [
     ['link to photos', 'link to photos/2024'],
     ['link to photos/2024', 'link to photos']
@@ -30,10 +30,10 @@ meant('an exact label wins over a shorter label that is its prefix', async () =>
   }
 })
 
-meant('otherwise the shortest label wins, and the rest is a path in it', async () => {
+resolved('otherwise the shortest label wins, and the rest is a path in it', async () => {
   const { pin, path } = await found(['a/b', 'a'], 'a/b/c')
   assert.is(pin?.name, 'a')
   assert.equal(path, ['b', 'c'])
 })
 
-meant.run()
+resolved.run()

@@ -27,10 +27,10 @@ where('a name is found as written, even with slashes and numbers', async () => {
 })
 
 where('a name completed by a shell is resolved', async () => {
-  const meant = among('photos')
+  const resolved = among('photos')
   for (const text of ['./photos', 'photos/', './photos/', 'photos@2', 'photos@3/'])
-    assert.equal(await meant(text), ['photos'], text)
-  assert.equal(await meant('./photos/2024/a.jpg'), ['photos', '2024', 'a.jpg'])
+    assert.equal(await resolved(text), ['photos'], text)
+  assert.equal(await resolved('./photos/2024/a.jpg'), ['photos', '2024', 'a.jpg'])
 })
 
 where('the error for an unknown name quotes it as typed', async () => {

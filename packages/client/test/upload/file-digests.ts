@@ -26,14 +26,14 @@ digested('each file gets its own digests, however it is read and batched', async
       )
     }
     for (const atOnce of [true, false]) {
-      const told = new Map<string, object>()
+      const reported = new Map<string, object>()
       const blocks = digestedBlocks(walkPath(folder, { atOnce, reuse: true }), {
         names: NAMES,
         rootName: '-',
-        onFile: (path, _, digests) => void told.set(path.join('/'), digests)
+        onFile: (path, _, digests) => void reported.set(path.join('/'), digests)
       })
       while ((await blocks.next()).done !== true) {}
-      assert.equal([...told].sort(), [...sums].sort())
+      assert.equal([...reported].sort(), [...sums].sort())
     }
   } finally {
     await rm(folder, { recursive: true })

@@ -111,24 +111,24 @@ export interface LedgerContext {
 export const isRevocation = ({ body }: Rotation): boolean => body.members !== undefined
 
 /** Evaluates a ledger, and drops the joins that no longer matter. */
-export function admissionOf(given: Ledger, sha256: Crypto['sha256']): Admission {
-  const { rotations } = given
+export function admissionOf(ledger: Ledger, sha256: Crypto['sha256']): Admission {
+  const { rotations } = ledger
   const pasts = new Map<string, Set<string>>()
   for (const one of rotations) pasts.set(one.id, pastOf(one, pasts))
   const covers = (id: string, head: Rotation): boolean =>
     id === head.id || pasts.get(id)?.has(head.id) === true
   const revocations = rotations.filter(isRevocation)
   const heads = revocations.filter((one) => !revocations.some(({ id }) => id !== one.id && covers(id, one)))
-  const joins = given.joins.filter(({ under }) => heads.some((head) => covers(under, head)))
+  const joins = ledger.joins.filter(({ under }) => heads.some((head) => covers(under, head)))
   const expelled = new Set(rotations.flatMap(({ body }) => body.target ?? []))
   const [first, ...others] = heads.map((head) => {
     const joined = joins.filter(({ under }) => covers(under, head)).map(({ id }) => id)
     return new Set([...(head.body.members ?? []), ...joined])
   })
   const isMember = (id: PeerId): boolean => !expelled.has(id) && others.every((listed) => listed.has(id))
-  const parts = [...rotations.map(({ id }) => id), ...joins.map(joinKey), ...given.retired]
+  const parts = [...rotations.map(({ id }) => id), ...joins.map(joinKey), ...ledger.retired]
   return {
-    ledger: { ...given, joins },
+    ledger: { ...ledger, joins },
     digest: toHex(sha256(toUtf8(parts.sort().join()))),
     heads,
     current: rotations.filter(({ id }) => heads.every((head) => covers(id, head))).sort(byId),

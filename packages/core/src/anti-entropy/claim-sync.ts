@@ -45,11 +45,11 @@ export type ClaimSyncAction =
   /** Fetch and store this member's claims on these blocks. Always reply with `claims-taken`. */
   | ({ type: 'take-claims'; transfer: number; from: PeerId; keys: BlockKey[] } & Aged)
   /** Look up these blocks, held or collected. Reply with `claims-known`. */
-  | { type: 'know-claims'; token: number; keys: BlockKey[] }
+  | { type: 'look-up-claims'; token: number; keys: BlockKey[] }
 
 interface Aged {
   /** Tombstone ages of blocks that are unknown here, ms. */
-  endedForMs: ReadonlyMap<BlockKey, number>
+  tombstoneAgeMs: ReadonlyMap<BlockKey, number>
 }
 
 export interface ClaimSync {
@@ -59,32 +59,32 @@ export interface ClaimSync {
   /** Union of the two above. Claims that several peers report are fetched from the first. */
   readonly pending: Map<BlockKey, string>
   /** Tombstone ages of the pending blocks that are unknown here, ms. */
-  readonly endedForMs: Map<BlockKey, number>
+  readonly tombstoneAgeMs: Map<BlockKey, number>
   /** `more-claims` notices that are waiting for a store lookup. */
-  readonly told: Map<number, { from: PeerId; blocks: Claimed[] }>
+  readonly notices: Map<number, { from: PeerId; blocks: Claimed[] }>
   nextTransfer: number
   nextToken: number
 }
 
 export function createClaimSync(): ClaimSync {
   const maps = { waiting: new Map(), taking: new Map(), pending: new Map() }
-  return { ...maps, endedForMs: new Map(), told: new Map(), nextTransfer: 1, nextToken: 1 }
+  return { ...maps, tombstoneAgeMs: new Map(), notices: new Map(), nextTransfer: 1, nextToken: 1 }
 }
 
 /** Queues a fetch of a peer's claims. If the queue is full, anti-entropy finds the rest again. */
 export function claimsDiffer(
   state: ClaimSync,
   from: PeerId,
-  blocks: readonly (Claimed & { endedForMs?: number })[]
+  blocks: readonly (Claimed & { tombstoneAgeMs?: number })[]
 ): void {
   const waiting = state.waiting.get(from) ?? new Map<BlockKey, string>()
   state.waiting.set(from, waiting)
-  for (const { key, claims, endedForMs } of blocks) {
+  for (const { key, claims, tombstoneAgeMs } of blocks) {
     if (waiting.size >= LIMITS.claimsQueue) break
     if (state.pending.get(key) === claims) continue
     waiting.set(key, claims)
     state.pending.set(key, claims)
-    if (endedForMs !== undefined) state.endedForMs.set(key, endedForMs)
+    if (tombstoneAgeMs !== undefined) state.tombstoneAgeMs.set(key, tombstoneAgeMs)
   }
 }
 
@@ -101,12 +101,12 @@ export function claimSyncTick(state: ClaimSync): ClaimSyncAction[] {
     state.taking.set(transfer, { from, blocks })
     const keys = [...blocks.keys()]
     const aged = keys.flatMap((key) => {
-      const ms = state.endedForMs.get(key)
+      const ms = state.tombstoneAgeMs.get(key)
       return ms === undefined ? [] : [[key, ms] as const]
     })
-    actions.push({ type: 'take-claims', transfer, from, keys, endedForMs: new Map(aged) })
+    actions.push({ type: 'take-claims', transfer, from, keys, tombstoneAgeMs: new Map(aged) })
   }
-  if (state.waiting.size === 0) state.endedForMs.clear()
+  if (state.waiting.size === 0) state.tombstoneAgeMs.clear()
   return actions
 }
 
@@ -150,24 +150,24 @@ export function onMoreClaims(
   from: PeerId,
   { blocks }: ClaimSyncMessage
 ): ClaimSyncAction[] {
-  const theirs = [...state.told.values()].filter((one) => one.from === from).length
-  if (blocks.length === 0 || theirs >= LIMITS.claimsToldPerMember || state.told.size >= LIMITS.claimsTold)
+  const theirs = [...state.notices.values()].filter((one) => one.from === from).length
+  if (blocks.length === 0 || theirs >= LIMITS.claimsToldPerMember || state.notices.size >= LIMITS.claimsTold)
     return []
   const token = state.nextToken++
-  state.told.set(token, { from, blocks })
-  return [{ type: 'know-claims', token, keys: blocks.map(({ key }) => key) }]
+  state.notices.set(token, { from, blocks })
+  return [{ type: 'look-up-claims', token, keys: blocks.map(({ key }) => key) }]
 }
 
 /** Handles the result of that lookup: queues a claim fetch for each known block whose claims differ. */
-export function onNoticeLookedUp(
+export function onNoticeLookupResult(
   state: ClaimSync,
   reconciler: Reconciler,
   { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
 ): void {
-  const told = state.told.get(token)
-  state.told.delete(token)
-  if (told === undefined) return
-  const { from, blocks } = told
+  const notice = state.notices.get(token)
+  state.notices.delete(token)
+  if (notice === undefined) return
+  const { from, blocks } = notice
   const taken = reconciler.peers.get(from)?.claims
   const news = blocks.filter(({ key, claims }) => {
     const own = known.get(key)

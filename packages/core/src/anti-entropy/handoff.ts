@@ -6,16 +6,20 @@ import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { type Place, placeOf } from '../placement/place.ts'
+import { type Partition, partitionOf } from '../placement/partition.ts'
 import { askListings, queueList, wasListed } from './listing.ts'
 import type { CompareAction } from './messages.ts'
 import { areActingHolders, wantsList } from './round.ts'
 import type { Peer, Reconciler } from './state.ts'
 
 /** Records surplus replicas at a place. Returns false if nothing changed. */
-export function noteSurplus({ surplusPlaces }: Reconciler, place: Place, fingerprint: string): boolean {
-  if (surplusPlaces.get(place)?.fingerprint === fingerprint) return false
-  surplusPlaces.set(place, { fingerprint, settled: new Map() })
+export function recordSurplus(
+  { surplusPartitions }: Reconciler,
+  partition: Partition,
+  fingerprint: string
+): boolean {
+  if (surplusPartitions.get(partition)?.fingerprint === fingerprint) return false
+  surplusPartitions.set(partition, { fingerprint, settled: new Map() })
   return true
 }
 
@@ -25,8 +29,8 @@ export function scheduleOffer(peer: Peer): void {
 }
 
 /** Discards a member's handoff confirmations. */
-export function resetHandoff({ surplusPlaces }: Reconciler, id: PeerId): void {
-  for (const { settled } of surplusPlaces.values()) settled.delete(id)
+export function resetHandoff({ surplusPartitions }: Reconciler, id: PeerId): void {
+  for (const { settled } of surplusPartitions.values()) settled.delete(id)
 }
 
 /** A confirmed place is offered again after this, ms, in case the member has lost it. An estimate. */
@@ -42,16 +46,16 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   // A leaving member needs confirmations from full members too.
   const isLeaving = !holders.standing.has(state.self)
   const takes = isLeaving || holders.standing.get(peer.id)?.full === false
-  for (const [place, { settled }] of takes ? state.surplusPlaces : []) {
-    if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(place)) continue
-    const value = state.mine.get(place)
+  for (const [partition, { settled }] of takes ? state.surplusPartitions : []) {
+    if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(partition)) continue
+    const value = state.mine.get(partition)
     if (value === undefined || !actingHolders(holders, value.slot, value.replicas).includes(peer.id)) continue
     if (offer.length === LIMITS.slotsPerMessage) {
       peer.offerDueMs = nowMs + compareIntervalMs
       return offer
     }
     offer.push(value)
-    peer.offered.add(place)
+    peer.offered.add(partition)
   }
   const isIdle = peer.offered.size === 0
   peer.offered.clear()
@@ -72,12 +76,12 @@ export function onOffer(
   const alike: SlotSummary[] = []
   for (const value of summaries) {
     if (!areActingHolders(holders, value, [state.self])) continue
-    const place = placeOf(value)
-    const has = state.mine.get(place)?.fingerprint === value.fingerprint
-    if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)
+    const partition = partitionOf(value)
+    const has = state.mine.get(partition)?.fingerprint === value.fingerprint
+    if (has || peer.covered.get(partition) === value.fingerprint) alike.push(value)
     else if (!wantsList(state, holders, peer, value)) continue
-    else if (!wasListed(peer, place, value.fingerprint, nowMs))
-      queueList(peer, { place, blocks: value.blocks }, true)
+    else if (!wasListed(peer, partition, value.fingerprint, nowMs))
+      queueList(peer, { partition, blocks: value.blocks }, true)
   }
   const actions = askListings(state, peer, { mayAsk, nowMs })
   if (alike.length > 0) {
@@ -93,7 +97,7 @@ export function onSettled(
   nowMs: number
 ): void {
   for (const value of summaries) {
-    const stray = state.surplusPlaces.get(placeOf(value))
+    const stray = state.surplusPartitions.get(partitionOf(value))
     if (stray?.fingerprint !== value.fingerprint) continue
     if (!stray.settled.has(peer.id)) peer.unheeded = 0
     stray.settled.set(peer.id, nowMs)

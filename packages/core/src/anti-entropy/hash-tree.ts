@@ -28,9 +28,9 @@ export function sharedIn(
   holders: Holders,
   { self, peer, group }: { self: PeerId; peer: PeerId; group: number }
 ): SlotSummary[] {
-  const places = held.byGroup[group] as SlotSummary[]
-  held.placesRead += places.length
-  return places.filter(({ slot, replicas }) => {
+  const partitions = held.byGroup[group] as SlotSummary[]
+  held.partitionsRead += partitions.length
+  return partitions.filter(({ slot, replicas }) => {
     const acting = actingHolders(holders, slot, replicas)
     return acting.includes(self) && acting.includes(peer)
   })
@@ -49,7 +49,7 @@ export function digestsWith(
   return { digests, root: peer.root }
 }
 
-type DigestState = Pick<Reconciler, 'self' | 'sha256' | 'peers' | 'placesRead' | 'byGroup'>
+type DigestState = Pick<Reconciler, 'self' | 'sha256' | 'peers' | 'partitionsRead' | 'byGroup'>
 
 function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
   if (peer.digested) return
@@ -59,11 +59,11 @@ function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
 
 /** Recomputes a group's hash for all peers that need it, reading each place once. */
 function rehashGroup(state: DigestState, holders: Holders, group: number): void {
-  const places = state.byGroup[group] as SlotSummary[]
-  state.placesRead += places.length
+  const partitions = state.byGroup[group] as SlotSummary[]
+  state.partitionsRead += partitions.length
   const shared = new Map<PeerId, SlotSummary[]>()
   for (const peer of state.peers.values()) if (peer.outdated.delete(group)) shared.set(peer.id, [])
-  for (const value of places) {
+  for (const value of partitions) {
     const acting = actingHolders(holders, value.slot, value.replicas)
     if (acting.includes(state.self)) for (const id of acting) shared.get(id)?.push(value)
   }
@@ -132,18 +132,18 @@ export function markOf(fingerprint: string, round: number): number {
 
 const EMPTY_GROUP = new Uint8Array(GROUP_DIGEST_BYTES)
 /** Bytes that a place adds to its group's hash: slot, N and fingerprint. */
-const PLACE_BYTES = 3 + FINGERPRINT_BYTES
+const PARTITION_BYTES = 3 + FINGERPRINT_BYTES
 
 function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): Uint8Array {
   if (shared.length === 0) return EMPTY_GROUP
-  const bytes = new Uint8Array(shared.length * PLACE_BYTES)
+  const bytes = new Uint8Array(shared.length * PARTITION_BYTES)
   let at = 0
   for (const { slot, replicas, fingerprint } of shared) {
     bytes[at] = slot >> 8
     bytes[at + 1] = slot & 255
     bytes[at + 2] = replicas
     putHex(bytes, at + 3, fingerprint)
-    at += PLACE_BYTES
+    at += PARTITION_BYTES
   }
   return sha256(bytes).subarray(0, GROUP_DIGEST_BYTES)
 }
@@ -210,25 +210,25 @@ export function fitting<T extends { slot: number }>(
   most: number,
   inSpan: (span: Span) => T[]
 ): { spans: Span[]; summaries: T[]; all: boolean } {
-  const told: Span[] = []
+  const listed: Span[] = []
   const summaries: T[] = []
   for (const span of spans) {
     const { from, to } = span
     const within = inSpan(span)
-    const room = most - summaries.length
-    if (within.length <= room) {
-      told.push({ from, to })
+    const available = most - summaries.length
+    if (within.length <= available) {
+      listed.push({ from, to })
       summaries.push(...within)
       continue
     }
-    const { slot: cutAt } = within[room] as T
+    const { slot: cutAt } = within[available] as T
     if (cutAt > from) {
-      told.push({ from, to: cutAt - 1 })
+      listed.push({ from, to: cutAt - 1 })
       summaries.push(...within.filter(({ slot }) => slot < cutAt))
     }
-    return { spans: told, summaries, all: false }
+    return { spans: listed, summaries, all: false }
   }
-  return { spans: told, summaries, all: true }
+  return { spans: listed, summaries, all: true }
 }
 
 /** The slot after these spans, where the next round begins. */

@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import type { Place } from '../placement/place.ts'
+import type { Partition } from '../placement/partition.ts'
 import type { Peer } from './state.ts'
 
 /**
@@ -34,20 +34,23 @@ export function keysInFlight({ listing }: Peer): number {
  */
 export function isListedElsewhere(
   { peers, peer, nowMs }: { peers: ReadonlyMap<PeerId, Peer>; peer: Peer; nowMs: number },
-  place: Place,
+  partition: Partition,
   blocks: number
 ): boolean {
   if (blocks < DIVIDED_BLOCKS_MIN) return false
-  const theirs = peer.differing.get(place)
-  if (theirs === undefined) return !peer.differing.has(place)
+  const theirs = peer.differing.get(partition)
+  if (theirs === undefined) return !peer.differing.has(partition)
   const { fingerprint, bytes } = theirs
-  if (bytes > blocks * DIVIDED_BLOCK_BYTES_MAX || peer.listed.get(place)?.fingerprint === fingerprint)
+  if (bytes > blocks * DIVIDED_BLOCK_BYTES_MAX || peer.listed.get(partition)?.fingerprint === fingerprint)
     return false
   for (const { listing, listed, differing } of peers.values()) {
-    const known = listing.has(place) ? differing.get(place) : listed.get(place)
+    const known = listing.has(partition) ? differing.get(partition) : listed.get(partition)
     if (known?.fingerprint !== fingerprint) continue
     if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(place, { fingerprint, untilMs: Math.max(nowMs, listed.get(place)?.untilMs ?? nowMs) })
+    peer.listed.set(partition, {
+      fingerprint,
+      untilMs: Math.max(nowMs, listed.get(partition)?.untilMs ?? nowMs)
+    })
     return true
   }
   return false

@@ -9,16 +9,16 @@ import { concat, fromHex, toHex } from '../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createTokens } from '../base/store-requests.ts'
 import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
-import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { isListedElsewhere, keysInFlight, keysOnPage } from './listing-budget.ts'
 import type { Claimed } from './messages.ts'
 import {
-  type Asked,
   type CompareAction,
   KEY_MARK_BYTES,
   type Listed,
   type MessageOf,
-  type Page
+  type Page,
+  type SlotRequest
 } from './messages.ts'
 import type { Held, Listing, Listings, Peer } from './state.ts'
 
@@ -48,61 +48,66 @@ export function createListings(tokens = createTokens()): Listings {
  */
 export function queueList(
   peer: Peer,
-  { place, blocks }: { place: Place; blocks: number },
+  { partition, blocks }: { partition: Partition; blocks: number },
   offered: boolean
 ): boolean {
-  const under = peer.listing.get(place)
+  const under = peer.listing.get(partition)
   if (under !== undefined) {
     under.offered ||= offered
     return false
   }
   if (peer.toList.size >= LIMITS.listQueue) return false
-  peer.toList.set(place, { blocks, offered: offered || peer.toList.get(place)?.offered === true })
+  peer.toList.set(partition, { blocks, offered: offered || peer.toList.get(partition)?.offered === true })
   return true
 }
 
 /** Whether a slot was listed so recently that its missing blocks are still being fetched. */
-export function wasListed({ listed }: Peer, place: Place, fingerprint: string, nowMs: number): boolean {
-  const last = listed.get(place)
+export function wasListed(
+  { listed }: Peer,
+  partition: Partition,
+  fingerprint: string,
+  nowMs: number
+): boolean {
+  const last = listed.get(partition)
   return last?.fingerprint === fingerprint && nowMs < last.untilMs
 }
 
 /** Local summaries and per-peer state. */
-export interface ListScene extends Held {
+export interface ListContext extends Held {
   readonly listings: Listings
   readonly peers: ReadonlyMap<PeerId, Peer>
 }
 
 /** Requests as many listings as the limits allow. `mayAsk`: the repair queue has space for the results. */
 export function askListings(
-  { listings, mine, peers }: ListScene,
+  { listings, mine, peers }: ListContext,
   peer: Peer,
   { mayAsk, nowMs }: { mayAsk: boolean; nowMs: number }
 ): CompareAction[] {
-  for (const [place, { untilMs }] of peer.listing) {
+  for (const [partition, { untilMs }] of peer.listing) {
     if (untilMs > nowMs) break // ordered by deadline
-    peer.listing.delete(place)
+    peer.listing.delete(partition)
   }
   if (!mayAsk || peer.toList.size === 0) return []
   let keys = keysInFlight(peer)
   if (keys > LIMITS.keysExpected / 2) return [] // avoids one request per slot
   const actions: CompareAction[] = []
   for (;;) {
-    const slots: Asked[] = []
-    const held: Asked[] = []
-    for (const [place, { offered, blocks }] of peer.toList) {
+    const slots: SlotRequest[] = []
+    const held: SlotRequest[] = []
+    for (const [partition, { offered, blocks }] of peer.toList) {
       const count = slots.length + held.length
       if (peer.listing.size >= LIMITS.listsPerMember || count === LIMITS.slotsListed) break
       if (keys + keysOnPage(blocks) > LIMITS.keysExpected) break
-      peer.toList.delete(place)
-      if (!offered && isListedElsewhere({ peers, peer, nowMs }, place, blocks)) continue
+      peer.toList.delete(partition)
+      if (!offered && isListedElsewhere({ peers, peer, nowMs }, partition, blocks)) continue
       keys += keysOnPage(blocks)
       const none = { fingerprint: undefined, after: undefined, token: undefined, pages: 0 }
       const untilMs = nowMs + LISTING_TIMEOUT_MS
-      peer.listing.set(place, { offered, blocks, missing: false, behind: false, ...none, untilMs })
-      const own = mine.get(place)?.blocks ?? 0
+      peer.listing.set(partition, { offered, blocks, missing: false, behind: false, ...none, untilMs })
+      const own = mine.get(partition)?.blocks ?? 0
       const isBrief = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
-      ;(isBrief ? held : slots).push({ ...fromPlace(place), after: undefined, have: undefined })
+      ;(isBrief ? held : slots).push({ ...fromPartition(partition), after: undefined, have: undefined })
     }
     if (slots.length + held.length === 0) return actions
     if (slots.length > 0) {
@@ -116,8 +121,12 @@ export function askListings(
 }
 
 /** Requests the keys of these slots, with marks of our own keys so that the peer omits them. */
-function requestDelta({ to, slots }: { to: PeerId; slots: readonly Asked[] }, nonce: number, lists: Lists) {
-  const messages: Asked[][] = []
+function requestDelta(
+  { to, slots }: { to: PeerId; slots: readonly SlotRequest[] },
+  nonce: number,
+  lists: Lists
+) {
+  const messages: SlotRequest[][] = []
   let bytes = Number.POSITIVE_INFINITY
   slots.forEach((slot, i) => {
     const all = lists[i] ?? []
@@ -171,18 +180,18 @@ export function serveList(
   for (const page of served.values()) if (page.to === to) theirs++
   if (theirs >= LIMITS.listsServedPerMember) return []
   const token = listings.tokens.next++
-  const asked = slots.map((slot) => {
-    return { ...slot, fingerprint: mine.get(placeOf(slot))?.fingerprint ?? NO_FINGERPRINT }
+  const requests = slots.map((slot) => {
+    return { ...slot, fingerprint: mine.get(partitionOf(slot))?.fingerprint ?? NO_FINGERPRINT }
   })
-  served.set(token, { to, nonce, asked })
+  served.set(token, { to, nonce, requests })
   return [{ type: 'list-slots', token, slots, limit: LIMITS.pageKeys }]
 }
 
 type Lists = readonly (readonly (Listed & { replicas: number })[])[]
 
 /** Handles the reply to `list-slots`. A page contains only blocks with the requested replication factor. */
-export function onListed(scene: ListScene, listed: { token: number; lists: Lists }): CompareAction[] {
-  const { listings, mine } = scene
+export function onListed(context: ListContext, listed: { token: number; lists: Lists }): CompareAction[] {
+  const { listings, mine } = context
   const own = listings.own.get(listed.token)
   if (own !== undefined) {
     listings.own.delete(listed.token)
@@ -192,19 +201,20 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
   if (served === undefined) return []
   listings.served.delete(listed.token)
   const pages: Page[] = []
-  let told = 0
-  served.asked.forEach((asked, i) => {
+  let reported = 0
+  served.requests.forEach((requests, i) => {
     const all = listed.lists[i] ?? []
     const next = all.length === LIMITS.pageKeys ? all.at(-1)?.key : undefined
-    const entries = all.filter(({ replicas }) => replicas === asked.replicas)
+    const entries = all.filter(({ replicas }) => replicas === requests.replicas)
     // An empty page asserts that the slot is empty. If a slot should have blocks but lists none, the listing
     // failed, so no page is sent.
-    const isBlank = asked.after === undefined && entries.length === 0 && next === undefined
-    if (isBlank && mine.has(placeOf(asked))) return
-    const rest = next === undefined ? withoutPeerKeys(scene, served, { asked, entries }) : entries
-    if (told + rest.length > LIMITS.keysTold) return
-    told += rest.length
-    pages.push({ ...asked, entries: rest, next })
+    const isBlank = requests.after === undefined && entries.length === 0 && next === undefined
+    if (isBlank && mine.has(partitionOf(requests))) return
+    const rest =
+      next === undefined ? withoutPeerKeys(context, served, { request: requests, entries }) : entries
+    if (reported + rest.length > LIMITS.keysTold) return
+    reported += rest.length
+    pages.push({ ...requests, entries: rest, next })
   })
   return packed(pages).map((some) => {
     return { type: 'send', to: served.to, message: { type: 'listing', pages: some } }
@@ -213,23 +223,23 @@ export function onListed(scene: ListScene, listed: { token: number; lists: Lists
 
 /** Omits the keys that the requester has. If it has none that we lack, we need not list its slot. */
 function withoutPeerKeys(
-  { peers }: ListScene,
+  { peers }: ListContext,
   { to, nonce }: { to: PeerId; nonce: number },
-  { asked, entries }: { asked: Asked; entries: Listed[] }
+  { request, entries }: { request: SlotRequest; entries: Listed[] }
 ): Listed[] {
-  const { have } = asked
-  if (have === undefined || asked.after !== undefined) return entries
+  const { have } = request
+  if (have === undefined || request.after !== undefined) return entries
   const marks = new Set<string>()
   for (let at = 0; at < have.length; at += KEY_MARK_BYTES) {
     marks.add(toHex(have.subarray(at, at + KEY_MARK_BYTES)))
   }
   const rest = entries.filter((one) => !marks.has(toHex(keyMark(one, nonce))))
-  const place = placeOf(asked)
+  const partition = partitionOf(request)
   const peer = peers.get(to)
-  const theirs = peer?.differing.get(place)
+  const theirs = peer?.differing.get(partition)
   if (entries.length - rest.length === marks.size && theirs !== undefined) {
-    peer?.covered.set(place, theirs.fingerprint)
-    peer?.toList.delete(place)
+    peer?.covered.set(partition, theirs.fingerprint)
+    peer?.toList.delete(partition)
   }
   return rest
 }
@@ -273,23 +283,23 @@ export function onListing(
 }
 
 function takePage(peer: Peer, page: Page, { token, nowMs }: { token: number; nowMs: number }): boolean {
-  const place = placeOf(page)
-  const listing = peer.listing.get(place)
+  const partition = partitionOf(page)
+  const listing = peer.listing.get(partition)
   if (listing === undefined || listing.token !== undefined || listing.after !== page.after) return false
   if (!isInOrder(page)) return false
   listing.token = token
   listing.fingerprint =
     listing.pages === 0 || listing.fingerprint === page.fingerprint ? page.fingerprint : undefined
   listing.pages++
-  wait(peer, place, listing, nowMs)
+  wait(peer, partition, listing, nowMs)
   return true
 }
 
 /** Restarts a listing's timeout, which moves it to the end of the map. */
-function wait(peer: Peer, place: Place, listing: Listing, nowMs: number): void {
+function wait(peer: Peer, partition: Partition, listing: Listing, nowMs: number): void {
   listing.untilMs = nowMs + LISTING_TIMEOUT_MS
-  peer.listing.delete(place)
-  peer.listing.set(place, listing)
+  peer.listing.delete(partition)
+  peer.listing.set(partition, listing)
 }
 
 /** Whether a page's keys belong to its slot, ascend from `after`, and do not pass `next`. */
@@ -304,28 +314,28 @@ function isInOrder({ slot, after, entries, next }: Page): boolean {
 }
 
 /** Handles the reply to `look-up`: reports missing blocks to repair and requests the next pages. */
-export function onLookedUp(
+export function onLookupResult(
   listings: Listings,
   peerOf: (id: PeerId) => Peer | undefined,
   result: { token: number; found: ReadonlyMap<BlockKey, { claims: string }> },
   nowMs: number
 ): CompareAction[] {
-  const looked = listings.lookups.get(result.token)
+  const lookup = listings.lookups.get(result.token)
   listings.lookups.delete(result.token)
-  const peer = looked && peerOf(looked.from)
-  if (looked === undefined || peer === undefined) return []
+  const peer = lookup && peerOf(lookup.from)
+  if (lookup === undefined || peer === undefined) return []
   const actions: CompareAction[] = []
-  const slots: Asked[] = []
+  const slots: SlotRequest[] = []
   const settled: Settled[] = []
   const differing: Claimed[] = []
   const behind: Claimed[] = []
-  for (const page of looked.pages) {
-    const place = placeOf(page)
-    const listing = peer.listing.get(place)
+  for (const page of lookup.pages) {
+    const partition = partitionOf(page)
+    const listing = peer.listing.get(partition)
     if (listing?.token !== result.token) continue
     const found = diffPage(peer, page, result.found)
     if (found.missing.length > 0) {
-      actions.push({ type: 'missing', from: peer.id, ...fromPlace(place), entries: found.missing })
+      actions.push({ type: 'missing', from: peer.id, ...fromPartition(partition), entries: found.missing })
     }
     differing.push(...found.differing)
     behind.push(...found.behind)
@@ -334,21 +344,22 @@ export function onLookedUp(
     listing.token = undefined
     if (page.next !== undefined && listing.pages < LIMITS.pagesPerListing) {
       listing.after = page.next
-      wait(peer, place, listing, nowMs)
-      slots.push({ ...fromPlace(place), after: page.next, have: undefined })
+      wait(peer, partition, listing, nowMs)
+      slots.push({ ...fromPartition(partition), after: page.next, have: undefined })
       continue
     }
-    peer.listing.delete(place)
-    if (page.next === undefined) settled.push(...finishListing(peer, place, listing, nowMs))
+    peer.listing.delete(partition)
+    if (page.next === undefined) settled.push(...finishListing(peer, partition, listing, nowMs))
   }
-  const say = (message: MessageOf<'list' | 'settled'>) => actions.push({ type: 'send', to: peer.id, message })
+  const send = (message: MessageOf<'list' | 'settled'>) =>
+    actions.push({ type: 'send', to: peer.id, message })
   if (differing.length > 0) actions.push({ type: 'differing', from: peer.id, blocks: differing })
   for (let i = 0; i < behind.length; i += LIMITS.claimedTold) {
     const blocks = behind.slice(i, i + LIMITS.claimedTold)
     actions.push({ type: 'send', to: peer.id, message: { type: 'more-claims', blocks } })
   }
-  if (slots.length > 0) say({ type: 'list', nonce: 0, slots })
-  if (settled.length > 0) say({ type: 'settled', summaries: settled })
+  if (slots.length > 0) send({ type: 'list', nonce: 0, slots })
+  if (settled.length > 0) send({ type: 'settled', summaries: settled })
   return actions
 }
 
@@ -378,17 +389,17 @@ function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
 }
 
 /** Completes a listing after its last page. */
-function finishListing(peer: Peer, place: Place, listing: Listing, nowMs: number): Settled[] {
+function finishListing(peer: Peer, partition: Partition, listing: Listing, nowMs: number): Settled[] {
   const { missing, behind, fingerprint, offered } = listing
   if (fingerprint === undefined) return []
   if (missing) {
     if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(place, { fingerprint, untilMs: nowMs + LISTED_MS })
+    peer.listed.set(partition, { fingerprint, untilMs: nowMs + LISTED_MS })
     return []
   }
-  peer.listed.delete(place)
+  peer.listed.delete(partition)
   if (peer.covered.size >= LIMITS.placesPerMember) peer.covered.clear()
   // A peer that lacks claims is listed again until it has them, because the notice may be lost.
-  if (!behind) peer.covered.set(place, fingerprint)
-  return offered ? [{ ...fromPlace(place), fingerprint, blocks: 0, bytes: 0 }] : []
+  if (!behind) peer.covered.set(partition, fingerprint)
+  return offered ? [{ ...fromPartition(partition), fingerprint, blocks: 0, bytes: 0 }] : []
 }

@@ -19,7 +19,7 @@ import {
 } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { FINGERPRINT_BYTES } from '../claims/fingerprint.ts'
-import { replicasCodec } from '../placement/place.ts'
+import { replicasCodec } from '../placement/partition.ts'
 
 /** Slots are compared in groups of 256: with 256 groups, two steps lead to any slot. */
 export const GROUPS = 256
@@ -47,7 +47,7 @@ const summary = struct({
 const span = struct({ from: u16, to: u16 })
 export type Span = Decoded<typeof span>
 
-const asked = struct({
+const slotRequest = struct({
   slot: u16,
   replicas: replicasCodec,
   after: optional(blockKeyCodec),
@@ -55,7 +55,7 @@ const asked = struct({
   have: optional(bytes(LIMITS.pageKeys * KEY_MARK_BYTES))
 })
 /** One slot of a list request. */
-export type Asked = Decoded<typeof asked>
+export type SlotRequest = Decoded<typeof slotRequest>
 
 const page = struct({
   slot: u16,
@@ -100,17 +100,18 @@ export const COMPARE_MESSAGES = {
   }),
   /**
    * The sender's summaries of the only places in these spans that differ. A summary without blocks means an
-   * empty place. `answer` requests the receiver's summaries. `whole`: all differences have now been reported.
+   * empty place. `answer` requests the receiver's summaries. `complete`: all differences have now been
+   * reported.
    */
   slots: tagged(23, {
     round: varint,
     spans: list(span, LIMITS.spansPerMessage),
     summaries: list(summary, LIMITS.slotsPerMessage),
     answer: bool,
-    whole: bool
+    complete: bool
   }),
   /** Requests the keys of these slots. `nonce` selects the key bytes used for marks. */
-  list: tagged(24, { nonce: varint, slots: list(asked, LIMITS.slotsListed) }),
+  list: tagged(24, { nonce: varint, slots: list(slotRequest, LIMITS.slotsListed) }),
   /** One page per slot: the keys after `after`, and a `next` cursor if more remain. */
   listing: tagged(25, { pages: list(page, LIMITS.pagesPerMessage) }),
   /** Offers surplus replicas, and asks whether the receiver has all of them. */
@@ -129,10 +130,10 @@ export type CompareAction =
   | {
       type: 'list-slots'
       token: number
-      slots: readonly Pick<Asked, 'slot' | 'after'>[]
+      slots: readonly Pick<SlotRequest, 'slot' | 'after'>[]
       limit: number
     }
-  /** Look up these keys in the store. Reply with `looked-up`. */
+  /** Look up these keys in the store. Reply with `lookup-result`. */
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /** A claim synchronisation notice. */
   | { type: 'send'; to: PeerId; message: ClaimSyncMessage }

@@ -2,8 +2,8 @@
  * The places that changed here recently. Holders summarise a write at different moments, so a difference in
  * such a place is no evidence of a missing replica. `../safety/recount.ts` reads the stores to decide.
  */
-import type { Place } from '../placement/place.ts'
-import { REST_MS_PER_PLACE } from './scheduler.ts'
+import type { Partition } from '../placement/partition.ts'
+import { REST_MS_PER_PARTITION } from './scheduler.ts'
 import type { Reconciler } from './state.ts'
 
 /** Time until anti-entropy has compared a change under load, ms. Summaries alone may be 8 s late. */
@@ -12,26 +12,26 @@ const RECENT_MS = 30_000
  * Additional time per place, ms. When all of them change, a full pass takes eight rounds with each of about
  * five peers, with a pause after each round.
  */
-const PASS_MS_PER_PLACE = 8 * 5 * REST_MS_PER_PLACE
+const PASS_MS_PER_PARTITION = 8 * 5 * REST_MS_PER_PARTITION
 
 function windowMs({ mine }: Reconciler): number {
-  return RECENT_MS + PASS_MS_PER_PLACE * mine.size
+  return RECENT_MS + PASS_MS_PER_PARTITION * mine.size
 }
 
 /** When the place last changed. Undefined if that was long ago, or before the last change of placement. */
-export function recentChangeMs(state: Reconciler, place: Place, nowMs: number): number | undefined {
-  const atMs = state.recent.get(place)
+export function recentChangeMs(state: Reconciler, partition: Partition, nowMs: number): number | undefined {
+  const atMs = state.recent.get(partition)
   return atMs !== undefined && nowMs < atMs + windowMs(state) ? atMs : undefined
 }
 
-export function recordChange({ recent }: Reconciler, place: Place, nowMs: number): void {
-  recent.delete(place)
-  recent.set(place, nowMs)
+export function recordChange({ recent }: Reconciler, partition: Partition, nowMs: number): void {
+  recent.delete(partition)
+  recent.set(partition, nowMs)
 }
 
 export function expireChanges(state: Reconciler, nowMs: number): void {
-  for (const [place, atMs] of state.recent) {
+  for (const [partition, atMs] of state.recent) {
     if (nowMs < atMs + windowMs(state)) return // ordered oldest first
-    state.recent.delete(place)
+    state.recent.delete(partition)
   }
 }

@@ -10,9 +10,9 @@ import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, livingMembers } from '../placement/holders.ts'
-import { fromPlace, type Place, placeOf } from '../placement/place.ts'
-import { noteSurplus, offerTo, onOffer, onSettled, resetHandoff, scheduleOffer } from './handoff.ts'
+import { actingHolders, type Holders, onlineMembers } from '../placement/holders.ts'
+import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
+import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
 import { digestsWith } from './hash-tree.ts'
 import {
   askListings,
@@ -29,14 +29,14 @@ import {
   finishSweep,
   forgetKnown,
   markDiffering,
-  noteShrunk,
   onGroups,
   onMarks,
   onParts,
   onSlots,
-  queueMissing
+  queueMissing,
+  recordShrunk
 } from './round.ts'
-import { dueFor, nextPeer, turnAt } from './scheduler.ts'
+import { dueFor, nextPeer, nextRoundAt } from './scheduler.ts'
 import { createHeld, hold, type Peer, peerOf, type Reconciler } from './state.ts'
 
 export function createReconciler(
@@ -45,12 +45,12 @@ export function createReconciler(
   sha256: Crypto['sha256'],
   nowMs: number
 ): Reconciler {
-  const maps = { peers: new Map(), surplusPlaces: new Map(), knownActing: new Map() }
+  const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
   const lately = { recent: new Map(), fewer: new Map() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createHeld(), listings: createListings() }
-  const turns = { nextTurnMs: nowMs, lastTurnMs: nowMs - config.compareIntervalMs }
-  return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...turns }
+  const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
+  return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...schedule }
 }
 
 /** Applies the store's summaries of changed slots. */
@@ -65,45 +65,45 @@ export function onSummaries(
   expireChanges(state, nowMs)
   expireShrunk(state, nowMs)
   for (const value of summaries) {
-    const place = placeOf(value)
+    const partition = partitionOf(value)
     const group = groupOf(value.slot)
-    const before = state.mine.get(place)
+    const before = state.mine.get(partition)
     for (const peer of state.peers.values()) peer.outdated.add(group)
     if ((before?.blocks ?? 0) > value.blocks) {
-      invalidateCoverage(state, place)
-      noteShrunk(state, place, nowMs)
+      invalidateCoverage(state, partition)
+      recordShrunk(state, partition, nowMs)
     }
     hold(state, value)
-    recordChange(state, place, nowMs)
+    recordChange(state, partition, nowMs)
     if (value.blocks === 0) {
-      state.surplusPlaces.delete(place)
-      state.knownActing.delete(place)
-      for (const peer of state.peers.values()) peer.changed.delete(place)
+      state.surplusPartitions.delete(partition)
+      state.knownActing.delete(partition)
+      for (const peer of state.peers.values()) peer.changed.delete(partition)
     } else {
-      updateOwnership(state, holders, place, value)
-      for (const peer of state.peers.values()) noteChanged(state, peer, place, value.fingerprint)
+      updateOwnership(state, holders, partition, value)
+      for (const peer of state.peers.values()) recordChanged(state, peer, partition, value.fingerprint)
     }
   }
 }
 
 /** Marks a changed place as unconfirmed for a peer, unless the peer reported exactly this fingerprint. */
-function noteChanged(state: Reconciler, peer: Peer, place: Place, fingerprint: string): void {
-  peer.round?.touched.add(place)
-  peer.answering?.touched.add(place)
-  if (peer.differing.get(place)?.fingerprint === fingerprint) {
-    peer.differing.delete(place)
+function recordChanged(state: Reconciler, peer: Peer, partition: Partition, fingerprint: string): void {
+  peer.round?.touched.add(partition)
+  peer.answering?.touched.add(partition)
+  if (peer.differing.get(partition)?.fingerprint === fingerprint) {
+    peer.differing.delete(partition)
     if (peer.differing.size === 0) peer.fruitless = 0 // confirm the agreement to the peer soon
     return
   }
-  if (peer.differing.has(place) || peer.changed.size >= LIMITS.placesPerMember) return
-  if (state.knownActing.get(place)?.includes(peer.id)) peer.changed.set(place, state.version)
+  if (peer.differing.has(partition) || peer.changed.size >= LIMITS.placesPerMember) return
+  if (state.knownActing.get(partition)?.includes(peer.id)) peer.changed.set(partition, state.version)
 }
 
 /** After the loss of a replica, discards the record that we hold everything that peers have of the place. */
-export function invalidateCoverage(state: Reconciler, place: Place): void {
+export function invalidateCoverage(state: Reconciler, partition: Partition): void {
   for (const peer of state.peers.values()) {
-    peer.covered.delete(place)
-    peer.listed.delete(place)
+    peer.covered.delete(partition)
+    peer.listed.delete(partition)
     forgetKnown(peer)
   }
 }
@@ -116,25 +116,30 @@ export function onRepaired(state: Reconciler, key: BlockKey): void {
 /** Records a change, so that the next round starts as soon as the interval allows. */
 function bumpVersion(state: Reconciler): void {
   state.version++
-  state.nextTurnMs = Math.min(state.nextTurnMs, state.lastTurnMs + state.config.compareIntervalMs)
+  state.nextRoundMs = Math.min(state.nextRoundMs, state.lastRoundMs + state.config.compareIntervalMs)
 }
 
 /** Updates whether this member is a holder of a place, and which peers share it. */
-function updateOwnership(state: Reconciler, holders: Holders, place: Place, value: SlotSummary): void {
+function updateOwnership(
+  state: Reconciler,
+  holders: Holders,
+  partition: Partition,
+  value: SlotSummary
+): void {
   const acting = actingHolders(holders, value.slot, value.replicas)
-  const before = state.knownActing.get(place)
+  const before = state.knownActing.get(partition)
   for (const id of acting) if (id !== state.self) peerOf(state, id).shares = true
-  if (acting.includes(state.self)) state.surplusPlaces.delete(place)
-  else if (noteSurplus(state, place, value.fingerprint)) {
+  if (acting.includes(state.self)) state.surplusPartitions.delete(partition)
+  else if (recordSurplus(state, partition, value.fingerprint)) {
     for (const id of acting) scheduleOffer(peerOf(state, id))
   }
   if (before === acting) return
-  state.knownActing.set(place, acting)
+  state.knownActing.set(partition, acting)
   const others = acting.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   const added = others.filter(({ id }) => !before?.includes(id))
-  for (const peer of added) markDiffering(peer, place, undefined) // unknown until it is compared
+  for (const peer of added) markDiffering(peer, partition, undefined) // unknown until it is compared
   // A place that is new here is probably new to the other holders too, and still being written to them.
-  if (before === undefined || others.some(({ differing }) => !differing.has(place))) return
+  if (before === undefined || others.some(({ differing }) => !differing.has(partition))) return
   for (const peer of added) peer.isLastHope = true
 }
 
@@ -145,17 +150,17 @@ export function onView(state: Reconciler, holders: Holders): void {
   state.recent.clear()
   bumpVersion(state)
   for (const peer of state.peers.values()) peer.shares = false
-  for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)
+  for (const [partition, value] of state.mine) updateOwnership(state, holders, partition, value)
   for (const [id, peer] of state.peers) {
     peer.digested = false
     forgetKnown(peer)
     peer.round = undefined
     peer.answering = undefined
     peer.fruitless = 0
-    for (const places of [peer.differing, peer.changed, peer.covered, peer.listed]) {
-      for (const place of places.keys()) {
-        const { slot, replicas } = fromPlace(place)
-        if (!actingHolders(holders, slot, replicas).includes(id)) places.delete(place)
+    for (const partitions of [peer.differing, peer.changed, peer.covered, peer.listed]) {
+      for (const partition of partitions.keys()) {
+        const { slot, replicas } = fromPartition(partition)
+        if (!actingHolders(holders, slot, replicas).includes(id)) partitions.delete(partition)
       }
     }
   }
@@ -199,25 +204,25 @@ export function reconcileTick(
     if (peer.toList.size + peer.listing.size === 0) continue
     actions.push(...askListings(state, peer, { mayAsk: mayAsk(peer.id), nowMs }))
   }
-  if (nowMs < turnAt(state)) return actions
-  state.lastTurnMs = nowMs
-  state.placesRead = 0
+  if (nowMs < nextRoundAt(state)) return actions
+  state.lastRoundMs = nowMs
+  state.partitionsRead = 0
   const partners = partnersOf(state, holders)
   const peer = nextPeer(state, partners, nowMs)
   if (peer !== undefined) actions.push(...beginRound(state, holders, peer, nowMs))
   let dueMs = nowMs + state.config.compareIdleMs
   for (const partner of partners) dueMs = Math.min(dueMs, dueFor(state, partner))
-  state.nextTurnMs = Math.max(dueMs, nowMs + state.config.compareIntervalMs)
+  state.nextRoundMs = Math.max(dueMs, nowMs + state.config.compareIntervalMs)
   return actions
 }
 
 /** The anti-entropy partners: all members in a small network, otherwise those that share places with us. */
 function partnersOf(state: Reconciler, holders: Holders): Peer[] {
-  const living = livingMembers(holders)
-  if (living.length <= LIMITS.compareAll) {
-    return living.filter((id) => id !== state.self).map((id) => peerOf(state, id))
+  const online = onlineMembers(holders)
+  if (online.length <= LIMITS.compareAll) {
+    return online.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   }
-  return [...state.peers.values()].filter(({ id, shares }) => shares && holders.standing.get(id)?.living)
+  return [...state.peers.values()].filter(({ id, shares }) => shares && holders.standing.get(id)?.online)
 }
 
 function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): CompareAction[] {
@@ -226,7 +231,7 @@ function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: numb
   peer.comparedMs = nowMs
   const untilMs = nowMs + config.compareTimeoutMs
   const wanted = { spans: [], round: true }
-  peer.round = { id, version, awaits: 'groups', wanted, whole: false, touched: new Set(), untilMs }
+  peer.round = { id, version, awaits: 'groups', wanted, complete: false, touched: new Set(), untilMs }
   const { root } = digestsWith(state, holders, peer)
   if (peer.known !== undefined && nowMs >= peer.known.untilMs) peer.known = undefined
   const compare = { type: 'compare', round: id, root, known: peer.known?.root } as const
@@ -294,7 +299,7 @@ export function onCompareMessage(
 function agreed(state: Reconciler, peer: Peer, version: number): void {
   peer.fruitless = 0
   peer.agreedVersion = version
-  for (const [place, at] of peer.changed) if (at <= version) peer.changed.delete(place)
+  for (const [partition, at] of peer.changed) if (at <= version) peer.changed.delete(partition)
   if (version === state.version) peer.differing.clear()
   endRound(state, peer)
 }
@@ -312,12 +317,12 @@ function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: nu
 function endRound(state: Reconciler, peer: Peer): void {
   peer.round = undefined
   peer.isLastHope = false
-  const earliestMs = state.lastTurnMs + state.config.compareIntervalMs
-  state.nextTurnMs = Math.min(state.nextTurnMs, Math.max(earliestMs, dueFor(state, peer)))
+  const earliestMs = state.lastRoundMs + state.config.compareIntervalMs
+  state.nextRoundMs = Math.min(state.nextRoundMs, Math.max(earliestMs, dueFor(state, peer)))
 }
 
 export function reconcileDeadline(state: Reconciler): number {
-  let next = turnAt(state)
+  let next = nextRoundAt(state)
   for (const peer of state.peers.values()) next = Math.min(next, listingDeadline(peer))
   return next
 }

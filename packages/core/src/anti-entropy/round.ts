@@ -8,7 +8,7 @@ import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { NO_FINGERPRINT, type SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import {
   areValidSpans,
   cursorAfter,
@@ -42,20 +42,20 @@ const MORE_MS = 1_000
  */
 const ENDING_MS = 3_000
 
-export interface RoundScene {
+export interface RoundContext {
   state: Reconciler
   holders: Holders
   peer: Peer
   nowMs: number
 }
 
-function sharing({ state, peer }: RoundScene, group: number) {
+function sharing({ state, peer }: RoundContext, group: number) {
   return { self: state.self, sha256: state.sha256, peer: peer.id, group }
 }
 
 /** Handles the peer's group hashes: replies with the part hashes of the differing groups. */
-export function onGroups(scene: RoundScene, message: MessageOf<'groups'>): CompareAction[] {
-  const { state, holders, peer, nowMs } = scene
+export function onGroups(context: RoundContext, message: MessageOf<'groups'>): CompareAction[] {
+  const { state, holders, peer, nowMs } = context
   const { round } = peer
   if (round === undefined || message.round !== round.id || round.awaits !== 'groups') return []
   const { digests, root: mine } = digestsWith(state, holders, peer)
@@ -66,36 +66,38 @@ export function onGroups(scene: RoundScene, message: MessageOf<'groups'>): Compa
   round.awaits = 'marks'
   round.untilMs = nowMs + state.config.compareTimeoutMs
   round.wanted = differingSpans(digests, message.digests, peer.cursor)
-  dropEqualPlaces(peer, (place) => isSameGroup(digests, message.digests, groupOf(fromPlace(place).slot)))
+  dropEqualPartitions(peer, (partition) =>
+    isSameGroup(digests, message.digests, groupOf(fromPartition(partition).slot))
+  )
   round.touched.clear()
   const groups = round.wanted.spans.map(({ from }) => {
     const group = groupOf(from)
-    return { group, digests: partDigests(state, holders, sharing(scene, group)) }
+    return { group, digests: partDigests(state, holders, sharing(context, group)) }
   })
   const from = round.wanted.spans[0]?.from ?? 0
   return [{ type: 'send', to: peer.id, message: { type: 'parts', round: round.id, from, groups } }]
 }
 
 /** Handles the peer's part hashes: replies with marks of the shared slots in the differing parts. */
-export function onParts(scene: RoundScene, message: MessageOf<'parts'>): CompareAction[] {
-  const { state, holders, peer } = scene
+export function onParts(context: RoundContext, message: MessageOf<'parts'>): CompareAction[] {
+  const { state, holders, peer } = context
   const { answering } = peer
   if (answering?.round !== message.round || answering.awaits !== 'parts') return []
   const spans: Span[] = []
   message.groups.forEach(({ group, digests: theirs }, i) => {
-    const mine = partDigests(state, holders, sharing(scene, group))
+    const mine = partDigests(state, holders, sharing(context, group))
     spans.push(...differingParts(group, { mine, theirs }, i === 0 ? message.from : 0))
   })
   if (!areValidSpans(spans)) return []
   answering.awaits = 'slots'
   const isSame = sameSlots(message, spans)
-  dropEqualPlaces(peer, (place) => isSame(fromPlace(place).slot), answering.touched)
+  dropEqualPartitions(peer, (partition) => isSame(fromPartition(partition).slot), answering.touched)
   answering.touched.clear()
-  const { summaries, ...told } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
+  const { summaries, ...listed } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
   const marks = summaries.map(({ slot, replicas, fingerprint }) => {
     return { slot, replicas, mark: markOf(fingerprint, message.round) }
   })
-  return [{ type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...told, marks } }]
+  return [{ type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...listed, marks } }]
 }
 
 /**
@@ -114,56 +116,60 @@ function sameSlots({ from, groups }: MessageOf<'parts'>, spans: readonly Span[])
 }
 
 /** Handles the peer's slot marks: replies with our summaries of the slots that differ. */
-export function onMarks(scene: RoundScene, message: MessageOf<'marks'>): CompareAction[] {
-  const { state, peer, nowMs } = scene
+export function onMarks(context: RoundContext, message: MessageOf<'marks'>): CompareAction[] {
+  const { state, peer, nowMs } = context
   const { round } = peer
   if (round === undefined || message.round !== round.id || round.awaits !== 'marks') return []
   if (!areValidSpans(message.spans)) return []
   round.awaits = 'slots'
   round.untilMs = nowMs + state.config.compareTimeoutMs
-  const differ = differingIn(scene, message)
+  const differ = differingIn(context, message)
   const bySlot = (span: Span) => differ.filter(({ slot }) => slot >= span.from && slot <= span.to)
-  const told = fitting(message.spans, LIMITS.slotsPerMessage, bySlot)
-  const here = new Set(differ.map(placeOf))
-  const isTold = inSpans(told.spans)
+  const listed = fitting(message.spans, LIMITS.slotsPerMessage, bySlot)
+  const here = new Set(differ.map(partitionOf))
+  const isReported = inSpans(listed.spans)
   const { wanted } = round
-  const isLookedInto = message.all && told.all ? inSpans(wanted.spans) : isTold
-  dropEqualPlaces(peer, (place) => isLookedInto(fromPlace(place).slot) && !here.has(place), round.touched)
-  advanceCursor(peer, round, message.all && told.all ? wanted : { spans: told.spans, round: false })
-  const { spans, summaries } = told
+  const isCovered = message.all && listed.all ? inSpans(wanted.spans) : isReported
+  dropEqualPartitions(
+    peer,
+    (partition) => isCovered(fromPartition(partition).slot) && !here.has(partition),
+    round.touched
+  )
+  advanceCursor(peer, round, message.all && listed.all ? wanted : { spans: listed.spans, round: false })
+  const { spans, summaries } = listed
   const slots = {
     type: 'slots',
     round: round.id,
     spans,
     summaries,
     answer: true,
-    whole: round.whole
+    complete: round.complete
   } as const
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
 /** Our summaries of the places whose marks differ. An empty place gets a summary without blocks. */
-function differingIn(scene: RoundScene, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
-  const { state, holders, peer } = scene
+function differingIn(context: RoundContext, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
+  const { state, holders, peer } = context
   const isIn = inSpans(spans)
-  const theirs = new Map(marks.filter(({ slot }) => isIn(slot)).map((one) => [placeOf(one), one.mark]))
+  const theirs = new Map(marks.filter(({ slot }) => isIn(slot)).map((one) => [partitionOf(one), one.mark]))
   const differ: SlotSummary[] = []
   for (const group of new Set(spans.map(({ from }) => groupOf(from)))) {
-    for (const value of sharedIn(state, holders, sharing(scene, group))) {
-      const place = placeOf(value)
-      if (isIn(value.slot) && theirs.get(place) !== markOf(value.fingerprint, round)) differ.push(value)
-      theirs.delete(place)
+    for (const value of sharedIn(state, holders, sharing(context, group))) {
+      const partition = partitionOf(value)
+      if (isIn(value.slot) && theirs.get(partition) !== markOf(value.fingerprint, round)) differ.push(value)
+      theirs.delete(partition)
     }
   }
-  for (const place of theirs.keys()) {
-    const value = state.mine.get(place) ?? emptySummary(place)
+  for (const partition of theirs.keys()) {
+    const value = state.mine.get(partition) ?? emptySummary(partition)
     if (value.blocks === 0 && areActingHolders(holders, value, [state.self, peer.id])) differ.push(value)
   }
   return differ.sort((a, b) => a.slot - b.slot || a.replicas - b.replicas)
 }
 
-function emptySummary(place: Place): SlotSummary {
-  return { ...fromPlace(place), fingerprint: NO_FINGERPRINT, blocks: 0, bytes: 0 }
+function emptySummary(partition: Partition): SlotSummary {
+  return { ...fromPartition(partition), fingerprint: NO_FINGERPRINT, blocks: 0, bytes: 0 }
 }
 
 /** Advances the cursor past the examined spans, and records whether all differences were seen. */
@@ -179,7 +185,7 @@ function advanceCursor(
   const { sweep } = peer
   if (sweep !== undefined) {
     if (isRound) sweep.wraps++
-    round.whole = isAll || sweep.wraps > 1 || (sweep.wraps === 1 && peer.cursor >= sweep.from)
+    round.complete = isAll || sweep.wraps > 1 || (sweep.wraps === 1 && peer.cursor >= sweep.from)
   }
   if (isRound) finishSweep(peer)
 }
@@ -194,77 +200,81 @@ export function finishSweep(peer: Peer): void {
  * Handles the peer's summaries of the differing slots. With `answer`, replies with ours.
  * @returns undefined if the message is unsolicited or malformed
  */
-export function onSlots(scene: RoundScene, message: MessageOf<'slots'>): CompareAction[] | undefined {
-  const { state, holders, peer, nowMs } = scene
+export function onSlots(context: RoundContext, message: MessageOf<'slots'>): CompareAction[] | undefined {
+  const { state, holders, peer, nowMs } = context
   const { round, spans, answer } = message
   const { answering } = peer
-  const isAsked = answer
+  const isRequested = answer
     ? answering?.round === round && answering.awaits === 'slots'
     : peer.round?.id === round && peer.round.awaits === 'slots'
-  if (!isAsked || !areValidSpans(spans)) return undefined
+  if (!isRequested || !areValidSpans(spans)) return undefined
   const isIn = inSpans(spans)
   const there = message.summaries.filter(({ slot }) => isIn(slot))
-  const listed = new Set(there.map(placeOf))
+  const listed = new Set(there.map(partitionOf))
   if (answer) {
-    const isSame = (place: Place): boolean => isIn(fromPlace(place).slot) && !listed.has(place)
-    dropEqualPlaces(peer, isSame, answering?.touched)
+    const isSame = (partition: Partition): boolean =>
+      isIn(fromPartition(partition).slot) && !listed.has(partition)
+    dropEqualPartitions(peer, isSame, answering?.touched)
   }
-  for (const value of there) compareOne(scene, value)
+  for (const value of there) compareOne(context, value)
   const untilMs = nowMs + KNOWN_MS
   if (!answer) {
-    if (peer.round?.whole && peer.sweep) peer.known = { root: peer.sweep.theirs, untilMs }
+    if (peer.round?.complete && peer.sweep) peer.known = { root: peer.sweep.theirs, untilMs }
     return []
   }
-  if (message.whole && answering) peer.known = { root: answering.root, untilMs }
+  if (message.complete && answering) peer.known = { root: answering.root, untilMs }
   peer.answering = undefined
   peer.comparedMs = nowMs // counts as a round of our own
   const summaries = there
     .filter((value) => areActingHolders(holders, value, [state.self, peer.id]))
-    .map((value) => state.mine.get(placeOf(value)) ?? emptySummary(placeOf(value)))
-  const slots = { type: 'slots', round, spans, summaries, answer: false, whole: false } as const
+    .map((value) => state.mine.get(partitionOf(value)) ?? emptySummary(partitionOf(value)))
+  const slots = { type: 'slots', round, spans, summaries, answer: false, complete: false } as const
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
-function compareOne(scene: RoundScene, theirs: SlotSummary): void {
-  const { state, holders, peer } = scene
-  const place = placeOf(theirs)
-  const mine = state.mine.get(place)
+function compareOne(context: RoundContext, theirs: SlotSummary): void {
+  const { state, holders, peer } = context
+  const partition = partitionOf(theirs)
+  const mine = state.mine.get(partition)
   if ((mine?.fingerprint ?? NO_FINGERPRINT) === theirs.fingerprint) {
-    peer.differing.delete(place)
-    peer.changed.delete(place)
+    peer.differing.delete(partition)
+    peer.changed.delete(partition)
     return
   }
   if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
-  markDiffering(peer, place, theirs.blocks === 0 ? undefined : theirs)
-  queueMissing(scene, theirs)
+  markDiffering(peer, partition, theirs.blocks === 0 ? undefined : theirs)
+  queueMissing(context, theirs)
 }
 
 /**
  * Queues a listing of a slot in which we may lack blocks, unless it was listed recently. If we have more
  * blocks than the peer, we wait: it probably lacks some, and its request will show whether it has others.
  */
-export function queueMissing({ state, holders, peer, nowMs }: RoundScene, theirs: SlotSummary): void {
-  const place = placeOf(theirs)
+export function queueMissing({ state, holders, peer, nowMs }: RoundContext, theirs: SlotSummary): void {
+  const partition = partitionOf(theirs)
   const { blocks, fingerprint } = theirs
-  if (!wantsList(state, holders, peer, theirs) || wasListed(peer, place, fingerprint, nowMs)) return
-  if ((state.mine.get(place)?.blocks ?? 0) > blocks && peer.listed.get(place)?.fingerprint !== fingerprint) {
+  if (!wantsList(state, holders, peer, theirs) || wasListed(peer, partition, fingerprint, nowMs)) return
+  if (
+    (state.mine.get(partition)?.blocks ?? 0) > blocks &&
+    peer.listed.get(partition)?.fingerprint !== fingerprint
+  ) {
     if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(place, { fingerprint, untilMs: nowMs + MORE_MS })
+    peer.listed.set(partition, { fingerprint, untilMs: nowMs + MORE_MS })
     return
   }
-  const isEnding = nowMs < (state.fewer.get(place) ?? Number.NEGATIVE_INFINITY) + ENDING_MS
-  if (isEnding || queueList(peer, { place, blocks: theirs.blocks }, false)) peer.foundSome = true
+  const isEnding = nowMs < (state.fewer.get(partition) ?? Number.NEGATIVE_INFINITY) + ENDING_MS
+  if (isEnding || queueList(peer, { partition, blocks: theirs.blocks }, false)) peer.foundSome = true
 }
 
-export function noteShrunk({ fewer }: Reconciler, place: Place, nowMs: number): void {
-  fewer.delete(place)
-  fewer.set(place, nowMs)
+export function recordShrunk({ fewer }: Reconciler, partition: Partition, nowMs: number): void {
+  fewer.delete(partition)
+  fewer.set(partition, nowMs)
 }
 
 export function expireShrunk({ fewer }: Reconciler, nowMs: number): void {
-  for (const [place, sinceMs] of fewer) {
+  for (const [partition, sinceMs] of fewer) {
     if (nowMs < sinceMs + ENDING_MS) return // ordered oldest first
-    fewer.delete(place)
+    fewer.delete(partition)
   }
 }
 
@@ -280,13 +290,14 @@ function inSpans(spans: readonly Span[]): (slot: number) => boolean {
 }
 
 /** Removes the places found equal, except those that changed locally during the round. */
-function dropEqualPlaces(
+function dropEqualPartitions(
   { differing, changed }: Peer,
-  isSame: (place: Place) => boolean,
-  touched: ReadonlySet<Place> = new Set()
+  isSame: (partition: Partition) => boolean,
+  touched: ReadonlySet<Partition> = new Set()
 ): void {
-  for (const places of [differing, changed]) {
-    for (const place of places.keys()) if (isSame(place) && !touched.has(place)) places.delete(place)
+  for (const partitions of [differing, changed]) {
+    for (const partition of partitions.keys())
+      if (isSame(partition) && !touched.has(partition)) partitions.delete(partition)
   }
 }
 
@@ -302,16 +313,16 @@ export function areActingHolders(
 /** Whether to list a slot in which the peer may have blocks that we lack. A full member lists nothing. */
 export function wantsList(state: Reconciler, holders: Holders, peer: Peer, theirs: SlotSummary): boolean {
   if (theirs.blocks === 0 || holders.standing.get(state.self)?.full !== false) return false
-  return peer.covered.get(placeOf(theirs)) !== theirs.fingerprint
+  return peer.covered.get(partitionOf(theirs)) !== theirs.fingerprint
 }
 
-export function markDiffering(peer: Peer, place: Place, theirs: SlotSummary | undefined): void {
-  if (!peer.differing.has(place) && peer.differing.size >= LIMITS.placesPerMember) {
+export function markDiffering(peer: Peer, partition: Partition, theirs: SlotSummary | undefined): void {
+  if (!peer.differing.has(partition) && peer.differing.size >= LIMITS.placesPerMember) {
     forgetKnown(peer)
     return
   }
-  peer.differing.set(place, theirs)
-  peer.changed.delete(place)
+  peer.differing.set(partition, theirs)
+  peer.changed.delete(partition)
 }
 
 /** Requires the peer to report all differences again. */

@@ -25,22 +25,22 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
  * ten times as much as reading. So a member with 100,000 constantly changing blocks leaves most of its time
  * to writers, and one with a thousand is unaffected.
  */
-export const REST_MS_PER_PLACE = 0.1
+export const REST_MS_PER_PARTITION = 0.1
 
 /** When the next round may begin. */
-export function turnAt({
-  nextTurnMs,
-  lastTurnMs,
-  placesRead
-}: Pick<Reconciler, 'nextTurnMs' | 'lastTurnMs' | 'placesRead'>): number {
-  return Math.max(nextTurnMs, lastTurnMs + Math.floor(REST_MS_PER_PLACE * placesRead))
+export function nextRoundAt({
+  nextRoundMs,
+  lastRoundMs,
+  partitionsRead
+}: Pick<Reconciler, 'nextRoundMs' | 'lastRoundMs' | 'partitionsRead'>): number {
+  return Math.max(nextRoundMs, lastRoundMs + Math.floor(REST_MS_PER_PARTITION * partitionsRead))
 }
 
 /** Priority multiplier for the waiting time of a differing peer. An estimate. */
 const DIFFERING_WEIGHT = 4
 
 /** The longest wait of a differing peer for its round, given the number of partners, ms. */
-export function turnMs(
+export function roundWaitMs(
   config: Pick<DataConfig, 'compareChangedMs' | 'compareIntervalMs'>,
   partners: number
 ): number {

@@ -5,15 +5,15 @@ import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import type { Tokens } from '../base/store-requests.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { type Place, placeOf } from '../placement/place.ts'
-import { type Asked, GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type Span } from './messages.ts'
+import { type Partition, partitionOf } from '../placement/partition.ts'
+import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
 /** Local slot summaries, by place and by group in slot order. */
 export interface Held {
-  readonly mine: Map<Place, SlotSummary>
+  readonly mine: Map<Partition, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
   /** Places read since the last round began. */
-  placesRead: number
+  partitionsRead: number
 }
 
 export interface Peer {
@@ -21,9 +21,9 @@ export interface Peer {
   /** Whether the peer shares any slot with us, in its view or ours. */
   shares: boolean
   /** Differing shared places, with the peer's summary; undefined if the place is empty there or unknown. */
-  readonly differing: Map<Place, SlotSummary | undefined>
+  readonly differing: Map<Partition, SlotSummary | undefined>
   /** Places changed locally since the last comparison with this peer, with our version at the change. */
-  readonly changed: Map<Place, number>
+  readonly changed: Map<Partition, number>
   readonly digests: Uint8Array
   /** Groups whose digest is stale. While `digested` is false, all groups are stale. */
   readonly outdated: Set<number>
@@ -32,7 +32,7 @@ export interface Peer {
   /** The round that we initiated. */
   round: Round | undefined
   /** The round that the peer initiated: its root, the expected message, and places changed locally since. */
-  answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Place> } | undefined
+  answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Partition> } | undefined
   /** The peer's root when it last reported all differences, and when that knowledge expires. */
   known: { root: string; untilMs: number } | undefined
   /** A sweep over all differences while both roots are unchanged: its first slot and wrap-around count. */
@@ -50,16 +50,16 @@ export interface Peer {
   /**
    * Places offered in this sweep, the time of the next offer, and the count of consecutive ignored offers.
    */
-  readonly offered: Set<Place>
+  readonly offered: Set<Partition>
   offerDueMs: number
   unheeded: number
   /** Queued and running listings, oldest first. */
-  readonly toList: Map<Place, { offered: boolean; blocks: number }>
-  readonly listing: Map<Place, Listing>
+  readonly toList: Map<Partition, { offered: boolean; blocks: number }>
+  readonly listing: Map<Partition, Listing>
   /** Places where we hold everything that the peer had, with its fingerprint at that time. */
-  readonly covered: Map<Place, string>
+  readonly covered: Map<Partition, string>
   /** Places whose missing blocks are being fetched, and until when they are not listed again. */
-  readonly listed: Map<Place, { fingerprint: string; untilMs: number }>
+  readonly listed: Map<Partition, { fingerprint: string; untilMs: number }>
   /** Blocks whose claims differ at the peer: its claims digest, and whether we merged them. */
   readonly claims: Map<BlockKey, { digest: string; taken: boolean }>
 }
@@ -73,9 +73,9 @@ export interface Round {
   /** The spans that it examines, and whether they cover all differences. */
   wanted: { spans: Span[]; round: boolean }
   /** Whether all differences will have been reported when it ends. */
-  whole: boolean
+  complete: boolean
   /** Places changed locally since it began, for which its results are stale. */
-  touched: Set<Place>
+  touched: Set<Partition>
   untilMs: number
 }
 
@@ -97,19 +97,19 @@ export interface Listing {
 }
 
 export function createHeld(): Held {
-  return { mine: new Map(), byGroup: Array.from({ length: GROUPS }, () => []), placesRead: 0 }
+  return { mine: new Map(), byGroup: Array.from({ length: GROUPS }, () => []), partitionsRead: 0 }
 }
 
 /** Updates the local summary of a place. */
 export function hold({ mine, byGroup }: Held, value: SlotSummary): void {
-  const place = placeOf(value)
+  const partition = partitionOf(value)
   const group = byGroup[groupOf(value.slot)] as SlotSummary[]
   const at = positionOf(group, value)
-  const isKnown = mine.has(place)
+  const isKnown = mine.has(partition)
   if (value.blocks > 0) {
-    mine.set(place, value)
+    mine.set(partition, value)
     group.splice(at, isKnown ? 1 : 0, value)
-  } else if (mine.delete(place)) group.splice(at, 1)
+  } else if (mine.delete(partition)) group.splice(at, 1)
 }
 
 /** Binary search for the index or insertion point of a place in its group. */
@@ -128,7 +128,7 @@ export function createPeer(id: PeerId): Peer {
   const maps = { differing: new Map(), changed: new Map(), toList: new Map(), listing: new Map() }
   const rounds = { root: undefined, round: undefined, answering: undefined, agreedVersion: -1, cursor: 0 }
   const sweeps = { known: undefined, sweep: undefined }
-  const offers = { offered: new Set<Place>(), offerDueMs: Number.NEGATIVE_INFINITY, unheeded: 0 }
+  const offers = { offered: new Set<Partition>(), offerDueMs: Number.NEGATIVE_INFINITY, unheeded: 0 }
   return {
     id,
     shares: false,
@@ -151,19 +151,19 @@ export interface Reconciler extends Held {
   readonly peers: Map<PeerId, Peer>
   readonly listings: Listings
   /** Places with surplus replicas here. */
-  readonly surplusPlaces: Map<Place, SurplusPlace>
+  readonly surplusPartitions: Map<Partition, SurplusPartition>
   /** Places that changed recently under the current placement, and when, oldest first. */
-  readonly recent: Map<Place, number>
+  readonly recent: Map<Partition, number>
   /** Places whose local block count recently fell, and when. */
-  readonly fewer: Map<Place, number>
+  readonly fewer: Map<Partition, number>
   /** The last known acting holders of each local place, used to detect new holders. */
-  readonly knownActing: Map<Place, readonly PeerId[]>
+  readonly knownActing: Map<Partition, readonly PeerId[]>
   /** Incremented on each change of local blocks or of placement. */
   version: number
   viewVersion: number
   nextRound: number
-  lastTurnMs: number
-  nextTurnMs: number
+  lastRoundMs: number
+  nextRoundMs: number
 }
 
 export function peerOf(state: Reconciler, id: PeerId): Peer {
@@ -177,15 +177,18 @@ export function peerOf(state: Reconciler, id: PeerId): Peer {
 
 export interface Listings {
   /** Pages that the store is reading for other members. */
-  readonly served: Map<number, { to: PeerId; nonce: number; asked: (Asked & { fingerprint: string })[] }>
+  readonly served: Map<
+    number,
+    { to: PeerId; nonce: number; requests: (SlotRequest & { fingerprint: string })[] }
+  >
   /** Slots whose local keys the store is reading for a delta request. */
-  readonly own: Map<number, { to: PeerId; slots: Asked[] }>
+  readonly own: Map<number, { to: PeerId; slots: SlotRequest[] }>
   /** Pages of other members whose keys the store is looking up. */
   readonly lookups: Map<number, { from: PeerId; pages: Page[] }>
   readonly tokens: Tokens
 }
 
-export interface SurplusPlace {
+export interface SurplusPartition {
   fingerprint: string
   /** Members that confirmed holding all of it, and when. */
   settled: Map<PeerId, number>

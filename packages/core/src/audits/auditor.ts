@@ -17,7 +17,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import { createTokens } from '../base/store-requests.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, isDistrusted, livingMembers } from '../placement/holders.ts'
+import { actingHolders, type Holders, isDistrusted, onlineMembers } from '../placement/holders.ts'
 import { coHolders, convict, type Faults, onHeld, type View } from './faults.ts'
 import type { AuditAction, AuditMessageOf, Proven } from './messages.ts'
 import type { AuditOptions } from './prover.ts'
@@ -32,11 +32,11 @@ const WITNESS_LEAD_MS = 500
 /** Reply timeout for the store and the prover, ms. A timeout counts as silence, which is not evidence. */
 const ANSWER_MS = 60_000
 /** Members examined per audit in search of one that shares blocks with us. */
-const LOOKED_AT_MAX = 8
+const SCANNED_MAX = 8
 /** Limit on concurrent challenges requested by callers. */
 const CHALLENGES_MAX = 64
 
-export interface Asked extends Range {
+export interface ChallengedRange extends Range {
   /** The expected digest. */
   digest: Uint8Array
 }
@@ -44,7 +44,7 @@ export interface Asked extends Range {
 interface Challenge {
   to: PeerId
   nonce: Uint8Array
-  items: readonly Asked[]
+  items: readonly ChallengedRange[]
   /** The caller's request; undefined for a round of our own. */
   request: number | undefined
   untilMs: number
@@ -65,7 +65,7 @@ interface Round {
   picked: Map<BlockKey, Picked>
   /** Earliest time to send the challenge. */
   readyMs: number
-  made: { nonce: Uint8Array; items: readonly Asked[] } | undefined
+  made: { nonce: Uint8Array; items: readonly ChallengedRange[] } | undefined
   untilMs: number
 }
 
@@ -153,20 +153,20 @@ export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
 
 /** Begins an audit of the next member in the cycle that shares blocks with us. */
 function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
-  for (let looked = 0; looked < LOOKED_AT_MAX; looked++) {
+  for (let examined = 0; examined < SCANNED_MAX; examined++) {
     if (audits.queue.length === 0) {
-      if (looked > 0) return []
+      if (examined > 0) return []
       audits.cycle++
       audits.queue = shuffle(
         audits.random,
-        livingMembers(holders).filter((id) => id !== audits.self)
+        onlineMembers(holders).filter((id) => id !== audits.self)
       )
     }
     const peer = audits.queue.pop()
     if (peer === undefined) return []
-    const isThere = holders.standing.get(peer)?.living === true && !isDistrusted(holders, peer)
-    const places = isThere ? sample(audits, held, { peer, holders }) : []
-    if (places.length > 0) return pickFrom(audits, peer, places, nowMs)
+    const isThere = holders.standing.get(peer)?.online === true && !isDistrusted(holders, peer)
+    const partitions = isThere ? sample(audits, held, { peer, holders }) : []
+    if (partitions.length > 0) return pickFrom(audits, peer, partitions, nowMs)
   }
   return []
 }
@@ -187,22 +187,23 @@ function sample(
   }
   const wanted = Array.from({ length: Math.min(ROUND_BLOCKS, blocks) }, () => pick(random, blocks))
   wanted.sort((a, b) => a - b)
-  const places: SlotSummary[] = []
+  const partitions: SlotSummary[] = []
   let before = 0
   for (const value of shared) {
     before += value.blocks
-    while (places.length < wanted.length && (wanted[places.length] as number) < before) places.push(value)
+    while (partitions.length < wanted.length && (wanted[partitions.length] as number) < before)
+      partitions.push(value)
   }
-  return places
+  return partitions
 }
 
 function pickFrom(
   audits: Audits,
   peer: PeerId,
-  places: readonly SlotSummary[],
+  partitions: readonly SlotSummary[],
   nowMs: number
 ): AuditAction[] {
-  const listing = places.map(({ slot, replicas, blocks }) => {
+  const listing = partitions.map(({ slot, replicas, blocks }) => {
     return { slot, replicas, after: blocks > LIMITS.pageKeys ? someKey(audits.random, slot) : undefined }
   })
   const fresh = { phase: 'picking', picked: new Map(), made: undefined, readyMs: nowMs } as const
@@ -228,9 +229,9 @@ export function onAuditListed(
 ): AuditAction[] {
   const { round } = audits
   if (round?.phase !== 'picking' || round.token !== token) return []
-  const empty = round.listing.filter((place, i) => !draw(audits, round, place, lists[i] ?? []))
-  round.listing = empty.flatMap((place) =>
-    place.after === undefined ? [] : [{ ...place, after: undefined }]
+  const empty = round.listing.filter((partition, i) => !draw(audits, round, partition, lists[i] ?? []))
+  round.listing = empty.flatMap((partition) =>
+    partition.after === undefined ? [] : [{ ...partition, after: undefined }]
   )
   round.untilMs = nowMs + ANSWER_MS
   // some pages were empty: list those slots from their beginning
@@ -247,10 +248,10 @@ export function onAuditListed(
 function draw(
   { random }: Audits,
   { picked }: Round,
-  place: Round['listing'][number],
+  partition: Round['listing'][number],
   entries: readonly (Listed & { replicas: number })[]
 ): boolean {
-  const fitting = entries.filter(({ replicas, size }) => replicas === place.replicas && size > 0)
+  const fitting = entries.filter(({ replicas, size }) => replicas === partition.replicas && size > 0)
   const chosen = fitting[pick(random, fitting.length)]
   if (chosen === undefined) return false
   const { key, size, replicas } = chosen
@@ -333,23 +334,23 @@ function send(audits: Audits, round: Round, nowMs: number): AuditAction[] {
 /** Sends a challenge for a caller. If `to` does not reply in time, the result is `silent`. */
 export function startChallenge(
   audits: Audits,
-  asked: Pick<Challenge, 'to' | 'nonce' | 'items'> & { request: number },
+  options: Pick<Challenge, 'to' | 'nonce' | 'items'> & { request: number },
   nowMs: number
 ): AuditAction[] {
   if (audits.challenges.size >= CHALLENGES_MAX) {
-    const { request, to, items } = asked
+    const { request, to, items } = options
     return [{ type: 'challenged', request, to, answers: items.map(() => 'silent') }]
   }
-  return [challenge(audits, { ...asked, token: audits.tokens.next++ }, nowMs)]
+  return [challenge(audits, { ...options, token: audits.tokens.next++ }, nowMs)]
 }
 
 function challenge(
   { challenges }: Audits,
-  { token, ...asked }: Omit<Challenge, 'untilMs'> & { token: number },
+  { token, ...request }: Omit<Challenge, 'untilMs'> & { token: number },
   nowMs: number
 ): AuditAction {
-  challenges.set(token, { ...asked, untilMs: nowMs + ANSWER_MS })
-  const { to, nonce, items } = asked
+  challenges.set(token, { ...request, untilMs: nowMs + ANSWER_MS })
+  const { to, nonce, items } = request
   const ranges = items.map(({ key, offset, length }) => ({ key, offset, length }))
   return { type: 'send', to, message: { type: 'challenge', token, nonce, items: ranges } }
 }
@@ -362,34 +363,34 @@ export function onProof(
   view: View
 ): AuditAction[] {
   const { challenges, network, crypto, self, round } = audits
-  const asked = challenges.get(message.token)
-  if (asked?.to !== from) return []
+  const challenge = challenges.get(message.token)
+  if (challenge?.to !== from) return []
   const proof = readProof(message.signed, network, crypto)
-  if (proof.holder !== from || proof.auditor !== self || !isAbout(proof, asked)) return []
+  if (proof.holder !== from || proof.auditor !== self || !answersChallenge(proof, challenge)) return []
   challenges.delete(message.token)
-  const answers = asked.items.map(({ digest }, i): Proven => {
-    const said = proof.items[i]?.digest
-    return said === undefined ? 'absent' : equalBytes(said, digest) ? 'proven' : 'wrong'
+  const answers = challenge.items.map(({ digest }, i): Proven => {
+    const claimed = proof.items[i]?.digest
+    return claimed === undefined ? 'absent' : equalBytes(claimed, digest) ? 'proven' : 'wrong'
   })
   const actions: AuditAction[] = []
   const wrong = answers.indexOf('wrong')
   if (wrong >= 0) {
-    const { key } = asked.items[wrong] as Asked
+    const { key } = challenge.items[wrong] as ChallengedRange
     const evidence = message.signed
     actions.push(...convict(faults, view, { accused: from, kind: 'wrong-answer', key, evidence }))
   }
-  if (asked.request !== undefined) {
+  if (challenge.request !== undefined) {
     recordAnswers(audits, from, answers, view.nowMs)
-    actions.push({ type: 'challenged', request: asked.request, to: from, answers })
+    actions.push({ type: 'challenged', request: challenge.request, to: from, answers })
   } else if (round?.token === message.token) endRound(audits, answers, view.nowMs)
   return actions
 }
 
-function isAbout(proof: Proof, { nonce, items }: Challenge): boolean {
+function answersChallenge(proof: Proof, { nonce, items }: Challenge): boolean {
   if (!equalBytes(proof.nonce, nonce) || proof.items.length !== items.length) return false
   return proof.items.every(({ key, offset, length }, i) => {
-    const asked = items[i] as Asked
-    return key === asked.key && offset === asked.offset && length === asked.length
+    const challenge = items[i] as ChallengedRange
+    return key === challenge.key && offset === challenge.offset && length === challenge.length
   })
 }
 

@@ -8,12 +8,12 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { onStoreAnswer } from '../base/store-requests.ts'
 import {
-  type Asked,
   type AuditSchedule,
   type Audits,
   auditsDeadline,
   auditsForget,
   auditsTick,
+  type ChallengedRange,
   createAudits,
   onChallengeMade,
   onHold,
@@ -54,7 +54,7 @@ export interface Auditing {
 
 export type AuditEvent =
   /** A caller's request to challenge a member now. The reply is `challenged`. */
-  | { type: 'challenge'; request: number; to: PeerId; nonce: Uint8Array; items: readonly Asked[] }
+  | { type: 'challenge'; request: number; to: PeerId; nonce: Uint8Array; items: readonly ChallengedRange[] }
   | {
       type: 'challenge-made'
       token: number
@@ -132,9 +132,9 @@ function receiveAudit(auditing: Auditing, from: PeerId, message: AuditMessage, v
 }
 
 /** Handles the store's reply to a request of this module. */
-export function onAuditStore(auditing: Auditing, said: FromStore, view: View): AuditAction[] {
+export function onAuditStore(auditing: Auditing, result: FromStore, view: View): AuditAction[] {
   const { holding, faults } = auditing
-  return [...onStoreAnswer(holding.questions, said, view), ...onStoreAnswer(faults.checks, said, view)]
+  return [...onStoreAnswer(holding.queries, result, view), ...onStoreAnswer(faults.checks, result, view)]
 }
 
 export function auditTick(auditing: Auditing, held: Held, view: View): AuditAction[] {
@@ -151,8 +151,8 @@ export function auditDeadline({ audits, holding, faults }: Auditing): number {
 }
 
 /** Sends the known faults to a member that joined, or forgets one that is gone. */
-export function auditMember(auditing: Auditing, peer: PeerId, living: boolean): AuditAction[] {
-  if (living) return resendFaults(auditing.faults, peer)
+export function auditMember(auditing: Auditing, peer: PeerId, isOnline: boolean): AuditAction[] {
+  if (isOnline) return resendFaults(auditing.faults, peer)
   faultsForget(auditing.faults, peer)
   return auditsForget(auditing.audits, peer)
 }

@@ -36,7 +36,7 @@ export const JUDGE_AFTER_MS = 60_000
  * A member is judged only if a message from it arrived this long after its request, ms: a retraction would
  * then have arrived too.
  */
-const HEARD_AFTER_MS = 30_000
+const RESPONSIVE_AFTER_MS = 30_000
 /** A case that cannot be judged is dropped after this, ms. */
 const CASE_MS = 600_000
 /** Tolerated skew of the timestamp in a forwarded statement, ms, by the signer's clock. */
@@ -57,7 +57,7 @@ interface Watched {
 
 /** A prover's current run and retractions, as it reported them to us directly. */
 interface Attester {
-  life: number
+  runId: number
   upMs: number
   /** Local time of the report. */
   atMs: number
@@ -72,7 +72,7 @@ interface Case {
   key: BlockKey
   evidence: Uint8Array
   atMs: number
-  heardMs: number
+  lastMessageMs: number
 }
 
 export interface Faults {
@@ -90,7 +90,7 @@ export interface Faults {
 /** Membership and placement, as seen by the rest of the core. */
 export interface View {
   holders: Holders
-  lives(peer: PeerId): boolean
+  isOnline(peer: PeerId): boolean
   nowMs: number
 }
 
@@ -103,17 +103,17 @@ export function createFaults(self: PeerId, network: string, crypto: Crypto, toke
 function attesterOf(
   faults: Faults,
   peer: PeerId,
-  { life, upMs }: Pick<Hold, 'life' | 'upMs'>,
+  { runId, upMs }: Pick<Hold, 'runId' | 'upMs'>,
   atMs: number
 ): Attester {
   const known = faults.tellers.get(peer)
-  if (known?.life === life) {
+  if (known?.runId === runId) {
     known.upMs = upMs
     known.atMs = atMs
     return known
   }
   faultsForget(faults, peer)
-  const teller = { life, upMs, atMs, retracted: new Map<BlockKey, number>(), retractedMs: -1 }
+  const teller = { runId, upMs, atMs, retracted: new Map<BlockKey, number>(), retractedMs: -1 }
   faults.tellers.set(peer, teller)
   return teller
 }
@@ -146,7 +146,7 @@ function watch(
 export function onWitness(faults: Faults, signed: Uint8Array, nowMs: number): void {
   const hold = readHold(signed, faults.network, faults.crypto)
   const teller = faults.tellers.get(hold.holder)
-  if (teller?.life !== hold.life) return
+  if (teller?.runId !== hold.runId) return
   const expectedMs = teller.upMs + nowMs - teller.atMs
   if (Math.abs(hold.upMs - expectedMs) <= SKEW_MS) watch(faults, hold, { evidence: signed, teller, nowMs })
 }
@@ -158,17 +158,17 @@ export function isWatched(faults: Faults | undefined, peer: PeerId, key: BlockKe
 
 export function onRequested(faults: Faults, peer: PeerId, key: BlockKey, nowMs: number): void {
   const { watched, cases } = faults
-  const said = watched.get(peer)?.get(key)
-  if (said === undefined || said.untilMs <= nowMs || cases.length >= CASES_MAX) return
+  const attested = watched.get(peer)?.get(key)
+  if (attested === undefined || attested.untilMs <= nowMs || cases.length >= CASES_MAX) return
   if (cases.some((one) => one.peer === peer && one.key === key)) return
-  cases.push({ peer, key, evidence: said.evidence, atMs: nowMs, heardMs: nowMs })
+  cases.push({ peer, key, evidence: attested.evidence, atMs: nowMs, lastMessageMs: nowMs })
 }
 
 /** Handles a retraction, which voids the member's earlier statements about these blocks. */
 export function onRetract(
   faults: Faults,
   peer: PeerId,
-  { keys, ...time }: { keys: readonly BlockKey[]; life: number; upMs: number },
+  { keys, ...time }: { keys: readonly BlockKey[]; runId: number; upMs: number },
   nowMs: number
 ): void {
   const teller = attesterOf(faults, peer, time, nowMs)
@@ -185,8 +185,8 @@ export function onRetract(
 }
 
 /** Records that a message arrived from a member. */
-export function faultsHeard({ cases }: Faults, peer: PeerId, nowMs: number): void {
-  for (const one of cases) if (one.peer === peer) one.heardMs = nowMs
+export function recordMessageFrom({ cases }: Faults, peer: PeerId, nowMs: number): void {
+  for (const one of cases) if (one.peer === peer) one.lastMessageMs = nowMs
 }
 
 export function faultsForget(faults: Faults, peer: PeerId): void {
@@ -197,7 +197,7 @@ export function faultsForget(faults: Faults, peer: PeerId): void {
 
 /** Judges the cases that are due and forgets old ones. */
 export function faultsTick(faults: Faults, view: View): AuditAction[] {
-  const { nowMs, holders, lives } = view
+  const { nowMs, holders, isOnline } = view
   for (const [peer, { untilMs }] of faults.found) {
     if (untilMs > nowMs) continue
     faults.found.delete(peer)
@@ -207,8 +207,9 @@ export function faultsTick(faults: Faults, view: View): AuditAction[] {
   const open: Case[] = []
   for (const one of faults.cases) {
     // the member is gone, or the case has expired
-    if (!lives(one.peer) || nowMs >= one.atMs + CASE_MS) continue
-    if (nowMs < one.atMs + JUDGE_AFTER_MS || one.heardMs < one.atMs + HEARD_AFTER_MS) open.push(one)
+    if (!isOnline(one.peer) || nowMs >= one.atMs + CASE_MS) continue
+    if (nowMs < one.atMs + JUDGE_AFTER_MS || one.lastMessageMs < one.atMs + RESPONSIVE_AFTER_MS)
+      open.push(one)
     else {
       const { peer: accused, key, evidence } = one
       actions.push(...convict(faults, view, { accused, kind: 'asked-for-it', key, evidence }))
@@ -220,9 +221,9 @@ export function faultsTick(faults: Faults, view: View): AuditAction[] {
 
 export function faultsDeadline({ cases, found }: Faults): number {
   let next = Number.POSITIVE_INFINITY
-  for (const { atMs, heardMs } of cases) {
-    const isHeard = heardMs >= atMs + HEARD_AFTER_MS
-    next = Math.min(next, atMs + (isHeard ? JUDGE_AFTER_MS : CASE_MS))
+  for (const { atMs, lastMessageMs } of cases) {
+    const isResponsive = lastMessageMs >= atMs + RESPONSIVE_AFTER_MS
+    next = Math.min(next, atMs + (isResponsive ? JUDGE_AFTER_MS : CASE_MS))
   }
   for (const { untilMs } of found.values()) next = Math.min(next, untilMs)
   return next
@@ -237,10 +238,10 @@ export function convict(
   if (faults.found.has(what.accused)) return []
   const { network, self, crypto } = faults
   const signed = signAccusation({ network, accuser: self, ...what }, crypto)
-  return noteFault(faults, view, { ...what, accuser: self }, signed)
+  return recordFault(faults, view, { ...what, accuser: self }, signed)
 }
 
-function noteFault(
+function recordFault(
   faults: Faults,
   view: View,
   { accused, kind, key, accuser }: Pick<Accusation, 'accused' | 'kind' | 'key' | 'accuser'>,
@@ -261,7 +262,7 @@ function broadcastFault(faults: Faults, { holders }: View, accused: PeerId): Aud
   const fault = faults.found.get(accused)
   if (fault === undefined) return []
   const others = [...holders.standing]
-    .filter(([id, { living }]) => living && id !== faults.self)
+    .filter(([id, { online }]) => online && id !== faults.self)
     .slice(0, BROADCAST_MAX)
   return others.map(([to]) => {
     return { type: 'send', to, message: { type: 'accuse', signed: fault.accusation } }
@@ -287,7 +288,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   const accusation = readAccusation(signed, network, crypto)
   const { accused, accuser, kind, key } = accusation
   if (accuser === self || accused === accuser || found.has(accused)) return []
-  if (!view.lives(accused) || !view.lives(accuser)) return []
+  if (!view.isOnline(accused) || !view.isOnline(accuser)) return []
   if (kind === 'asked-for-it') {
     // A public network ignores unproven accusations: the accused's panel audits it instead.
     if (view.holders.seating !== undefined) return []
@@ -296,7 +297,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
     const believed = [...found.values()].filter(
       (one) => one.accuser === accuser && one.kind === 'asked-for-it'
     )
-    return believed.length >= UNPROVEN_MAX ? [] : noteFault(faults, view, accusation, signed)
+    return believed.length >= UNPROVEN_MAX ? [] : recordFault(faults, view, accusation, signed)
   }
   const proof: Proof = readProof(accusation.evidence, network, crypto)
   const item = proof.items.find((one) => one.key === key)
@@ -309,7 +310,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
   return requestFromStore(checks, prove, ({ digests }, then) => {
     const right = digests?.[0]
     if (right === undefined || found.has(accused)) return []
-    return equalBytes(right, item.digest as Uint8Array) ? [] : noteFault(faults, then, accusation, signed)
+    return equalBytes(right, item.digest as Uint8Array) ? [] : recordFault(faults, then, accusation, signed)
   })
 }
 

@@ -28,7 +28,7 @@ export const AUDIT_MESSAGES = {
   }),
   proof: tagged(74, { token: varint, signed }),
   /** Retracts statements about these blocks, and all from earlier runs. Resent until `retracted` arrives. */
-  retract: tagged(75, { token: varint, life: u32, upMs: varint, keys }),
+  retract: tagged(75, { token: varint, runId: u32, upMs: varint, keys }),
   retracted: tagged(76, { token: varint }),
   /** A signed accusation with its evidence. */
   accuse: tagged(77, { signed: bytes(ACCUSATION_BYTES_MAX) })

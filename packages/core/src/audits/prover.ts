@@ -19,8 +19,8 @@ import type { AuditAction, AuditMessageOf, FromStore } from './messages.ts'
 import { POSSESSION_KEYS_MAX, type Range, signHold, signProof } from './statements.ts'
 
 /** Maximum delay until one of our requests reaches a peer, ms. A fetch ends after 120 s without progress. */
-export const ASKED_MS = 300_000
-const ASKED_MAX = 16_384
+export const REQUEST_DELAY_MS = 300_000
+const REQUESTED_MAX = 16_384
 /** How long we remember our own statements, ms. Longer than their recipients do (`WATCH_MS`). */
 export const STATED_MS = 900_000
 const STATED_MAX = 8_192
@@ -49,7 +49,7 @@ export interface Prover {
   /** Attested blocks, and until when a peer may remember each statement. */
   readonly stated: Map<BlockKey, number>
   /** Blocks requested from peers, with the time of the last request, oldest first. */
-  readonly asked: Map<BlockKey, number>
+  readonly requested: Map<BlockKey, number>
   /** Nothing is attested before this time, because a record of requested or lost blocks overflowed. */
   unsureUntilMs: number
   readonly gone: Set<BlockKey>
@@ -59,73 +59,79 @@ export interface Prover {
   readonly sent: Map<number, { to: PeerId; keys: BlockKey[] }>
   retractMs: number
   /** The random id and start time of this run. Peers may remember an earlier run. */
-  readonly life: number
+  readonly runId: number
   readonly bornMs: number
   /** Members that acknowledged that this run has begun. */
   readonly aware: Set<PeerId>
   /** Pending store requests made on behalf of auditors. */
-  readonly questions: StoreRequests<FromStore, View, AuditAction>
+  readonly queries: StoreRequests<FromStore, View, AuditAction>
 }
 
-export function createProver({ random, tokens, ...about }: AuditOptions, nowMs: number): Prover {
-  const life = { life: pick(random, 2 ** 32), bornMs: nowMs, aware: new Set<PeerId>() }
-  const maps = { stated: new Map(), asked: new Map(), retractions: new Map(), sent: new Map() }
+export function createProver({ random, tokens, ...options }: AuditOptions, nowMs: number): Prover {
+  const run = { runId: pick(random, 2 ** 32), bornMs: nowMs, aware: new Set<PeerId>() }
+  const maps = { stated: new Map(), requested: new Map(), retractions: new Map(), sent: new Map() }
   const gone = new Set<BlockKey>()
   const times = { unsureUntilMs: Number.NEGATIVE_INFINITY, retractMs: Number.POSITIVE_INFINITY }
-  return { ...about, ...maps, gone, ...times, ...life, questions: createStoreRequests(tokens) }
+  return { ...options, ...maps, gone, ...times, ...run, queries: createStoreRequests(tokens) }
 }
 
 /** Signs a statement for the requested blocks that are stored and safe to attest. */
 export function onAskHold(
   holding: Prover,
   from: PeerId,
-  { token, keys: asked }: AuditMessageOf<'ask-hold'>
+  { token, keys: requested }: AuditMessageOf<'ask-hold'>
 ): AuditAction[] {
-  const { questions, self, network, stated, crypto, life } = holding
-  if (questions.open.size >= ANSWERS_MAX) return []
-  const look = (own: number): AuditAction => ({ type: 'look-up', token: own, keys: asked })
-  return requestFromStore(questions, look, ({ found }, { nowMs }) => {
+  const { queries, self, network, stated, crypto, runId } = holding
+  if (queries.open.size >= ANSWERS_MAX) return []
+  const lookup = (own: number): AuditAction => ({ type: 'look-up', token: own, keys: requested })
+  return requestFromStore(queries, lookup, ({ found }, { nowMs }) => {
     forgetOld(holding, nowMs)
-    const keys = asked.filter((key) => found?.get(key)?.held === true && canAttest(holding, key, nowMs))
+    const keys = requested.filter((key) => found?.get(key)?.held === true && canAttest(holding, key, nowMs))
     for (const key of keys) {
       stated.delete(key) // the newest statement is at the end
       stated.set(key, nowMs + STATED_MS)
     }
-    const said = { network, holder: self, auditor: from, life, upMs: Math.floor(nowMs), keys }
-    return [{ type: 'send', to: from, message: { type: 'hold', token, signed: signHold(said, crypto) } }]
+    const statement = { network, holder: self, auditor: from, runId, upMs: Math.floor(nowMs), keys }
+    return [{ type: 'send', to: from, message: { type: 'hold', token, signed: signHold(statement, crypto) } }]
   })
 }
 
-function canAttest({ stated, asked, gone, unsureUntilMs }: Prover, key: BlockKey, nowMs: number): boolean {
-  if (nowMs < unsureUntilMs || asked.has(key) || gone.has(key)) return false
+function canAttest(
+  { stated, requested, gone, unsureUntilMs }: Prover,
+  key: BlockKey,
+  nowMs: number
+): boolean {
+  if (nowMs < unsureUntilMs || requested.has(key) || gone.has(key)) return false
   return stated.has(key) || stated.size < STATED_MAX
 }
 
-function forgetOld({ stated, asked }: Prover, nowMs: number): void {
+function forgetOld({ stated, requested }: Prover, nowMs: number): void {
   for (const [key, untilMs] of stated) {
     if (untilMs > nowMs) break
     stated.delete(key)
   }
-  for (const [key, atMs] of asked) {
-    if (atMs > nowMs - ASKED_MS) break
-    asked.delete(key)
+  for (const [key, atMs] of requested) {
+    if (atMs > nowMs - REQUEST_DELAY_MS) break
+    requested.delete(key)
   }
 }
 
 /** Handles a challenge by signing a proof of its ranges. */
 export function onChallenge(
-  { questions, self, network, crypto }: Prover,
+  { queries, self, network, crypto }: Prover,
   from: PeerId,
   { token, nonce, items }: AuditMessageOf<'challenge'>
 ): AuditAction[] {
-  if (questions.open.size >= ANSWERS_MAX) return []
+  if (queries.open.size >= ANSWERS_MAX) return []
   const prove = (own: number): AuditAction => {
     return { type: 'prove', token: own, holder: self, nonce, items, anywhere: false }
   }
-  return requestFromStore(questions, prove, ({ digests }) => {
+  return requestFromStore(queries, prove, ({ digests }) => {
     const proven = items.map((item: Range, i) => ({ ...item, digest: digests?.[i] }))
-    const said = { network, holder: self, auditor: from, nonce, items: proven }
-    return [{ type: 'send', to: from, message: { type: 'proof', token, signed: signProof(said, crypto) } }]
+    const statement = { network, holder: self, auditor: from, nonce, items: proven }
+    return [
+      { type: 'send', to: from, message: { type: 'proof', token, signed: signProof(statement, crypto) } }
+    ]
   })
 }
 
@@ -133,20 +139,20 @@ export function onChallenge(
  * Called before blocks are requested from a member: retracts our statements about them first. Only that
  * member needs the retraction, because each judges only the requests that it receives.
  */
-export function noteAsked(
+export function recordRequested(
   holding: Prover,
   { from, keys }: { from: PeerId; keys: readonly BlockKey[] },
   nowMs: number
 ): AuditAction[] {
-  const { asked, stated, retractions } = holding
+  const { requested, stated, retractions } = holding
   forgetOld(holding, nowMs)
   for (const key of keys) {
-    asked.delete(key)
-    asked.set(key, nowMs)
+    requested.delete(key)
+    requested.set(key, nowMs)
   }
-  if (asked.size > ASKED_MAX) {
-    asked.clear()
-    holding.unsureUntilMs = nowMs + ASKED_MS
+  if (requested.size > REQUESTED_MAX) {
+    requested.clear()
+    holding.unsureUntilMs = nowMs + REQUEST_DELAY_MS
   }
   const back = stated.size === 0 ? [] : keys.filter((key) => stated.has(key))
   const isReborn = nowMs < holding.bornMs + STATED_MS && !holding.aware.has(from)
@@ -159,20 +165,20 @@ export function noteAsked(
 }
 
 /** Records lost or deleted blocks. None is attested until it is stored again. */
-export function noteGone(holding: Prover, keys: readonly BlockKey[], nowMs: number): void {
+export function recordGone(holding: Prover, keys: readonly BlockKey[], nowMs: number): void {
   for (const key of keys) holding.gone.add(key)
   if (holding.gone.size <= GONE_MAX) return
   holding.gone.clear()
-  holding.unsureUntilMs = nowMs + ASKED_MS
+  holding.unsureUntilMs = nowMs + REQUEST_DELAY_MS
 }
 
-export function noteStored({ gone }: Prover, keys: readonly BlockKey[]): void {
+export function recordStored({ gone }: Prover, keys: readonly BlockKey[]): void {
   if (gone.size > 0) for (const key of keys) gone.delete(key)
 }
 
 function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
   const { retractions, sent } = holding
-  const { life } = holding
+  const { runId } = holding
   const upMs = Math.ceil(nowMs)
   sent.clear() // only the latest attempt can be acknowledged
   const actions: AuditAction[] = []
@@ -185,9 +191,9 @@ function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
     const all = [...theirs.keys()]
     for (let i = 0; i === 0 || i < all.length; i += POSSESSION_KEYS_MAX) {
       const keys = all.slice(i, i + POSSESSION_KEYS_MAX)
-      const token = holding.questions.tokens.next++
+      const token = holding.queries.tokens.next++
       sent.set(token, { to, keys })
-      actions.push({ type: 'send', to, message: { type: 'retract', token, life, upMs, keys } })
+      actions.push({ type: 'send', to, message: { type: 'retract', token, runId, upMs, keys } })
     }
   }
   holding.retractMs = retractions.size === 0 ? Number.POSITIVE_INFINITY : nowMs + RETRACT_EVERY_MS

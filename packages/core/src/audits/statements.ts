@@ -42,7 +42,7 @@ const head = { version: u8, network: hex(NETWORK_ID_BYTES), holder: peerIdCodec,
 const hold = struct({
   ...head,
   /** Random id of the signer's run. A restart voids earlier statements. */
-  life: u32,
+  runId: u32,
   /** The signer's uptime, ms, which orders its statements. */
   upMs: varint,
   keys: list(blockKeyCodec, POSSESSION_KEYS_MAX)
@@ -84,7 +84,7 @@ const accusation = struct({
 export type Accusation = Decoded<typeof accusation>
 
 /** The signed bytes are stored verbatim, so verification needs no re-encoding. */
-const sealed = struct({ said: bytes(ACCUSATION_BYTES_MAX), signature: signatureCodec })
+const signedStatement = struct({ statement: bytes(ACCUSATION_BYTES_MAX), signature: signatureCodec })
 
 /**
  * Signing and parsing for one kind of statement.
@@ -95,18 +95,18 @@ function statement<T extends { version: number; network: string }>(
   domain: string,
   signerOf: (value: T) => PeerId
 ) {
-  const signed = (said: Uint8Array): Uint8Array => concat([toUtf8(domain), said])
+  const signed = (statement: Uint8Array): Uint8Array => concat([toUtf8(domain), statement])
   return {
     sign(value: Omit<T, 'version'>, { sign }: Pick<Crypto, 'sign'>): Uint8Array {
-      const said = encode(codec, { version: VERSION, ...value } as T)
-      return encode(sealed, { said, signature: sign(signed(said)) })
+      const statement = encode(codec, { version: VERSION, ...value } as T)
+      return encode(signedStatement, { statement, signature: sign(signed(statement)) })
     },
     /** @throws CairnError BAD_MESSAGE */
     read(from: Uint8Array, network: string, { verify }: Pick<Crypto, 'verify'>): T {
-      const { said, signature } = decode(sealed, from)
-      const value = decode(codec, said)
+      const { statement, signature } = decode(signedStatement, from)
+      const value = decode(codec, statement)
       const isOurs = value.version === VERSION && value.network === network
-      if (isOurs && verify(signerOf(value), signed(said), signature)) return value
+      if (isOurs && verify(signerOf(value), signed(statement), signature)) return value
       throw new CairnError('BAD_MESSAGE', 'refused audit statement: invalid signature, version or network')
     }
   }
@@ -129,11 +129,11 @@ const digested = struct({ nonce: fixed(NONCE_BYTES), holder: peerIdCodec, ...ran
  * @param bytesOfRange the `length` bytes of the range
  */
 function rangeDigest(
-  asked: { nonce: Uint8Array; holder: PeerId } & Range,
+  challenge: { nonce: Uint8Array; holder: PeerId } & Range,
   bytesOfRange: Uint8Array,
   sha256: Crypto['sha256']
 ): Uint8Array {
-  return sha256(concat([DIGEST_DOMAIN, encode(digested, asked), bytesOfRange]))
+  return sha256(concat([DIGEST_DOMAIN, encode(digested, challenge), bytesOfRange]))
 }
 
 /** The range to challenge in a block of `size` bytes. @param at its relative start, in [0, 1) */
@@ -144,11 +144,11 @@ export function rangeOf(key: BlockKey, size: number, at: number): Range {
 
 /** The digest of a range, computed from the whole block. Undefined if the block has no such range. */
 export function proveRange(
-  asked: { nonce: Uint8Array; holder: PeerId } & Range,
+  challenge: { nonce: Uint8Array; holder: PeerId } & Range,
   block: Uint8Array,
   sha256: Crypto['sha256']
 ): Uint8Array | undefined {
-  const { offset, length } = asked
+  const { offset, length } = challenge
   if (length > RANGE_BYTES_MAX || offset + length > block.length) return undefined
-  return rangeDigest(asked, block.subarray(offset, offset + length), sha256)
+  return rangeDigest(challenge, block.subarray(offset, offset + length), sha256)
 }

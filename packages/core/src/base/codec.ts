@@ -219,10 +219,10 @@ export function optional<T>(item: Codec<T>): Codec<T | undefined> {
 }
 
 /** A string enum, encoded as its index. Only ever append to the list. */
-export function oneOf<const W extends readonly string[]>(words: W): Codec<W[number]> {
+export function oneOf<const W extends readonly string[]>(values: W): Codec<W[number]> {
   return {
-    write: (out, value) => void put(out, words.indexOf(value)),
-    read: (from) => words[octet(from)] ?? bad('unknown enum value')
+    write: (out, value) => void put(out, values.indexOf(value)),
+    read: (from) => values[octet(from)] ?? bad('unknown enum value')
   }
 }
 

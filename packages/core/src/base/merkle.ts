@@ -84,19 +84,20 @@ function nodeAt(level: number, index: number): number {
 
 /** Whether the node's cached hash equals the one in `bytes` at `from`. */
 function isKnownAs(known: KnownNodes | undefined, node: number, bytes: Uint8Array, from: number): boolean {
-  const place = node % PAGE_NODES
-  const page = known?.get(node - place)
-  if (page?.[FLAGS_AT + place] !== 1) return false
-  for (let i = 0; i < SHA256_BYTES; i++) if (page[place * SHA256_BYTES + i] !== bytes[from + i]) return false
+  const position = node % PAGE_NODES
+  const page = known?.get(node - position)
+  if (page?.[FLAGS_AT + position] !== 1) return false
+  for (let i = 0; i < SHA256_BYTES; i++)
+    if (page[position * SHA256_BYTES + i] !== bytes[from + i]) return false
   return true
 }
 
 function learn(known: KnownNodes, { node, hash }: Seen): void {
-  const place = node % PAGE_NODES
-  const page = known.get(node - place) ?? new Uint8Array(FLAGS_AT + PAGE_NODES)
-  known.set(node - place, page)
-  page.set(hash, place * SHA256_BYTES)
-  page[FLAGS_AT + place] = 1
+  const position = node % PAGE_NODES
+  const page = known.get(node - position) ?? new Uint8Array(FLAGS_AT + PAGE_NODES)
+  known.set(node - position, page)
+  page.set(hash, position * SHA256_BYTES)
+  page[FLAGS_AT + position] = 1
 }
 
 interface Seen {

@@ -2,10 +2,12 @@
  * An object type without its undefined values: code that enumerates keys treats absent and undefined
  * differently.
  */
-export type Given<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
+export type WithoutUndefined<T> = { [K in keyof T as undefined extends T[K] ? never : K]: T[K] } & {
   [K in keyof T as undefined extends T[K] ? K : never]?: Exclude<T[K], undefined>
 }
 
-export function given<T extends object>(all: T): Given<T> {
-  return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined)) as Given<T>
+export function omitUndefined<T extends object>(all: T): WithoutUndefined<T> {
+  return Object.fromEntries(
+    Object.entries(all).filter(([, value]) => value !== undefined)
+  ) as WithoutUndefined<T>
 }

@@ -7,9 +7,9 @@ export interface Tokens {
 }
 
 /** Pending requests. Each continuation gets the reply and the view at the time it arrives. */
-export interface StoreRequests<Answer, Scene, Action> {
+export interface StoreRequests<Answer, Context, Action> {
   readonly tokens: Tokens
-  readonly open: Map<number, (answer: Answer, scene: Scene) => Action[]>
+  readonly open: Map<number, (answer: Answer, context: Context) => Action[]>
 }
 
 export const createTokens = (): Tokens => ({ next: 1 })
@@ -18,24 +18,24 @@ export function createStoreRequests<A, S, X>(tokens = createTokens()): StoreRequ
   return { tokens, open: new Map() }
 }
 
-/** @param question builds the request from its token */
+/** @param request builds the request from its token */
 export function requestFromStore<A, S, X>(
   { tokens, open }: StoreRequests<A, S, X>,
-  question: (token: number) => X,
-  then: (answer: A, scene: S) => X[]
+  request: (token: number) => X,
+  then: (answer: A, context: S) => X[]
 ): X[] {
   const token = tokens.next++
   open.set(token, then)
-  return [question(token)]
+  return [request(token)]
 }
 
 /** Ignores a reply to another module's request, and a duplicate. */
 export function onStoreAnswer<A extends { token: number }, S, X>(
   { open }: StoreRequests<A, S, X>,
   answer: A,
-  scene: S
+  context: S
 ): X[] {
   const then = open.get(answer.token)
   open.delete(answer.token)
-  return then?.(answer, scene) ?? []
+  return then?.(answer, context) ?? []
 }

@@ -51,13 +51,13 @@ export type BatchStatus =
 export function readDedup(text: string | undefined, { epoch, sequence }: RefVersion): DedupTable {
   const at = { epoch, sequence }
   const [floor = '', ...rest] = (text ?? '').split(' ')
-  const entries = rest.flatMap((word) => parseEntry(word) ?? [])
+  const entries = rest.flatMap((token) => parseEntry(token) ?? [])
   if (!/^\d+$/.test(floor) || entries.length < rest.length) return { at, floor: sequence, entries: [] }
   return { at, floor: Number(floor), entries }
 }
 
-function parseEntry(word: string): Entry | undefined {
-  const [, session, serial = '', sequence = '', outcome] = ENTRY.exec(word) ?? []
+function parseEntry(token: string): Entry | undefined {
+  const [, session, serial = '', sequence = '', outcome] = ENTRY.exec(token) ?? []
   if (session === undefined) return undefined
   return {
     session,
@@ -85,14 +85,14 @@ export function recordBatch(table: DedupTable, { session, serial }: BatchStamp, 
 
 /** Encodes the table, evicting the oldest sessions until it fits. */
 export function writeDedup({ floor, entries }: DedupTable): string {
-  const words = entries.map(({ session, serial, sequence, outcome }) =>
+  const tokens = entries.map(({ session, serial, sequence, outcome }) =>
     [session, serial.toString(RADIX), sequence.toString(RADIX), outcome.toString(16)].join('.')
   )
   let raised = floor
   for (;;) {
-    const text = [raised, ...words].join(' ')
+    const text = [raised, ...tokens].join(' ')
     if (text.length <= TABLE_BYTES_MAX) return text
-    words.pop()
-    raised = Math.max(raised, (entries[words.length] as Entry).sequence)
+    tokens.pop()
+    raised = Math.max(raised, (entries[tokens.length] as Entry).sequence)
   }
 }

@@ -46,7 +46,7 @@ export function createForwarder<Request>(
   transport: BatchTransport<Request>
 ): Forwarder<Request> {
   const bypassed = createLru<PeerId, { state: LinkState; probeAtMs: number }>({ max: BYPASSED_MAX })
-  const note = (peer: PeerId, state: LinkState): void => {
+  const record = (peer: PeerId, state: LinkState): void => {
     const waitMs = state === 'demoted' ? DEMOTION_MS : PROBE_INTERVAL_MS
     if (state === 'reachable') bypassed.delete(peer)
     else bypassed.set(peer, { state, probeAtMs: runtime.nowMs() + waitMs })
@@ -72,7 +72,7 @@ export function createForwarder<Request>(
           if (isOver) return
           isOver = true
           cancel()
-          if (answer !== 'unsendable') note(peer, typeof answer === 'string' ? answer : 'reachable')
+          if (answer !== 'unsendable') record(peer, typeof answer === 'string' ? answer : 'reachable')
           resolve(answer)
         }
         const watch = (state = 'reachable'): void => {
@@ -86,10 +86,10 @@ export function createForwarder<Request>(
       const entry = bypassed.get(peer)
       if (entry !== undefined && runtime.nowMs() >= entry.probeAtMs) {
         entry.probeAtMs = Number.POSITIVE_INFINITY
-        ping(peer, (state) => note(peer, state))
+        ping(peer, (state) => record(peer, state))
       }
       return entry?.state ?? 'reachable'
     },
-    demote: (peer) => note(peer, 'demoted')
+    demote: (peer) => record(peer, 'demoted')
   }
 }

@@ -181,11 +181,11 @@ export function readClaim(
   const signed = recent ?? readSigned(proof, expect.network, crypto, trusted)
   const { head, bytes } = signed
   if (head.network !== expect.network) refuseNetwork(head.network, expect.network)
-  const { index, path, leaf: said, mine } = readPart(proof.subarray(bytes.length))
+  const { index, path, leaf: claimedLeaf, mine } = readPart(proof.subarray(bytes.length))
   if (!mine.keys.includes(expect.key) || mine.keys.some((key) => slotOf(key) !== mine.slot)) {
     refuse('it is for another block')
   }
-  const part = { leaf: said, index, count: head.parts, path, root: head.root }
+  const part = { leaf: claimedLeaf, index, count: head.parts, path, root: head.root }
   // Nodes are cached from a change's second part on: in a repair, each part belongs to another change.
   if (!verifyPacked(part, crypto.sha256, recent?.nodes))
     refuse('its Merkle path does not lead to the signed root')
@@ -231,8 +231,8 @@ function readSigned(
   const bytes = proof.slice(0, from.offset)
   const seen = trusted && toHex(crypto.sha256(bytes))
   if (seen === undefined || !trusted?.has(seen)) {
-    const said = concat([DOMAIN, bytes.subarray(0, length)])
-    if (!crypto.verify(head.owner, said, signed)) refuse('invalid owner signature')
+    const claimedLeaf = concat([DOMAIN, bytes.subarray(0, length)])
+    if (!crypto.verify(head.owner, claimedLeaf, signed)) refuse('invalid owner signature')
     if (seen !== undefined) trusted?.add(seen)
   }
   const good = { bytes, head, register: registerOf(head, crypto.sha256), nodes: new Map() }
@@ -346,16 +346,16 @@ export function mergeClaims<C extends Register = HeldClaim>(
 /** A block's replication factor: the highest among its live claims, else among its tombstones, else 1. */
 export function replicasOf(claims: readonly Pick<HeldClaim, 'replicas' | 'live'>[]): number {
   let live = 0
-  let ended = 0
+  let tombstones = 0
   for (const claim of claims) {
     if (claim.live) live = Math.max(live, claim.replicas)
-    else ended = Math.max(ended, claim.replicas)
+    else tombstones = Math.max(tombstones, claim.replicas)
   }
-  return live || ended || 1
+  return live || tombstones || 1
 }
 
 /** Whether a block is unclaimed: it has claims, and all have ended. A block without claims does not count. */
-export function isEnded(claims: readonly Pick<HeldClaim, 'live'>[]): boolean {
+export function isUnclaimed(claims: readonly Pick<HeldClaim, 'live'>[]): boolean {
   return claims.length > 0 && claims.every(({ live }) => !live)
 }
 
@@ -369,10 +369,10 @@ export function comparedClaims<C extends Pick<HeldClaim, 'live'>>(claims: readon
   return live.length > 0 ? live : claims
 }
 
-/** Whether `held` has every claim in `asked`, or a later one of the same claimant. */
-export function covers(held: readonly Register[], asked: readonly Register[]): boolean {
+/** Whether `held` has every claim in `requested`, or a later one of the same claimant. */
+export function covers(held: readonly Register[], requested: readonly Register[]): boolean {
   const known = new Map(held.map((claim) => [claim.claimant, claim]))
-  return asked.every((claim) => {
+  return requested.every((claim) => {
     const own = known.get(claim.claimant)
     return own !== undefined && !outranks(claim, own)
   })

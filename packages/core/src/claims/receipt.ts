@@ -80,12 +80,12 @@ function treeOf(items: readonly ReceiptItem[], sha256: Crypto['sha256']) {
 }
 
 export function signReceipt(
-  facts: { network: string; holder: PeerId; timeMs: number },
+  fields: { network: string; holder: PeerId; timeMs: number },
   items: readonly ReceiptItem[],
   crypto: Pick<Crypto, 'sha256' | 'sign'>
 ): Receipt {
   const root = merkleRoot(treeOf(items, crypto.sha256))
-  const value = { version: VERSION, ...facts, blocks: items.length, root }
+  const value = { version: VERSION, ...fields, blocks: items.length, root }
   return { statement: value, signature: crypto.sign(signedBytes(value)) }
 }
 
@@ -105,12 +105,12 @@ export function readReceipt(
   const value = decode(receipt, bytes)
   const { network, holder, items } = expect
   const root = merkleRoot(treeOf(items, crypto.sha256))
-  const said = value.statement
-  const same = said.version === VERSION && said.network === network && said.holder === holder
-  if (!same || said.blocks !== items.length || !root.every((byte, i) => byte === said.root[i])) {
+  const statement = value.statement
+  const same = statement.version === VERSION && statement.network === network && statement.holder === holder
+  if (!same || statement.blocks !== items.length || !root.every((byte, i) => byte === statement.root[i])) {
     throw new CairnError('BAD_MESSAGE', `refused receipt: not ${holder}'s for these ${items.length} blocks`)
   }
-  if (!crypto.verify(holder, signedBytes(said), value.signature)) {
+  if (!crypto.verify(holder, signedBytes(statement), value.signature)) {
     throw new CairnError('BAD_MESSAGE', `refused receipt: not signed by ${holder}`)
   }
   return value
@@ -132,13 +132,13 @@ export function openReceipt(
 
 /** Extracts the receipt for block `index` from a batch receipt. */
 export function cutReceipt(
-  whole: Receipt,
+  full: Receipt,
   items: readonly ReceiptItem[],
   index: number,
   sha256: Crypto['sha256']
 ): BlockReceipt {
   const path = merklePath(treeOf(items, sha256), index)
-  return { ...whole, item: items[index] as ReceiptItem, index, path }
+  return { ...full, item: items[index] as ReceiptItem, index, path }
 }
 
 export function encodeBlockReceipt(value: BlockReceipt): Uint8Array {
@@ -148,10 +148,16 @@ export function encodeBlockReceipt(value: BlockReceipt): Uint8Array {
 /** Reads a receipt for one block and checks it offline. @throws CairnError BAD_MESSAGE */
 export function readBlockReceipt(bytes: Uint8Array, crypto: Pick<Crypto, 'sha256' | 'verify'>): BlockReceipt {
   const value = decode(blockReceipt, bytes)
-  const { statement: said, index, path } = value
-  const proved = { leaf: encode(item, value.item), index, count: said.blocks, path, root: said.root }
-  const good = said.version === VERSION && merkleVerify(proved, crypto.sha256)
-  if (!good || !crypto.verify(said.holder, signedBytes(said), value.signature)) {
+  const { statement, index, path } = value
+  const proved = {
+    leaf: encode(item, value.item),
+    index,
+    count: statement.blocks,
+    path,
+    root: statement.root
+  }
+  const good = statement.version === VERSION && merkleVerify(proved, crypto.sha256)
+  if (!good || !crypto.verify(statement.holder, signedBytes(statement), value.signature)) {
     throw new CairnError('BAD_MESSAGE', 'refused receipt: invalid signature or Merkle path')
   }
   return value

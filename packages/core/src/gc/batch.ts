@@ -9,7 +9,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { MessageOf } from './messages.ts'
 import { type Copy, REGISTER_BYTES } from './release.ts'
 
-type Group = MessageOf<'ended-many'>['groups'][number]
+type Group = MessageOf<'gc-query-batch'>['groups'][number]
 
 /** Maximum overhead of a group beyond its keys and claims, bytes. */
 const GROUP_BYTES = 12
@@ -21,7 +21,7 @@ export type QueriedCopy = Copy & { forMs?: number }
 export function inParts(copies: readonly QueriedCopy[]): Group[][] {
   const parts: Group[][] = []
   let groups = new Map<string, Group>()
-  let [count, room] = [0, 0]
+  let [count, available] = [0, 0]
   let last: QueriedCopy | undefined
   let name = ''
   for (const copy of copies) {
@@ -35,22 +35,22 @@ export function inParts(copies: readonly QueriedCopy[]): Group[][] {
     const size = GROUP_BYTES + REGISTER_BYTES * claims.length
     const keyBytes = key.length / 2
     let group = groups.get(name)
-    if (count === 0 || count === LIMITS.collectMany || room < keyBytes + (group ? 0 : size)) {
+    if (count === 0 || count === LIMITS.collectMany || available < keyBytes + (group ? 0 : size)) {
       parts.push([])
       groups = new Map()
       group = undefined
       count = 0
-      room = LIMITS.releaseBytes
+      available = LIMITS.releaseBytes
     }
     if (group === undefined) {
       const registers = claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))
       group = { replicas, forS, claims: registers, keys: [] }
       groups.set(name, group)
       parts.at(-1)?.push(group)
-      room -= size
+      available -= size
     }
     group.keys.push(key)
-    room -= keyBytes
+    available -= keyBytes
     count++
   }
   return parts
@@ -82,7 +82,7 @@ const SILENT_MAX = 3
 const PROBE_MS = 600_000
 
 /** Records that a peer supports batches. */
-export function noteBatchSupport({ by, triedMs }: Batching, id: PeerId): void {
+export function recordBatchSupport({ by, triedMs }: Batching, id: PeerId): void {
   by.set(id, 0)
   triedMs.delete(id)
 }
@@ -109,10 +109,10 @@ export function endParts({ by, parts }: Batching): void {
 export function agreedIn(
   { parts }: Batching,
   from: PeerId,
-  { part, same }: Pick<MessageOf<'ended-same'>, 'part' | 'same'>
+  { part, same }: Pick<MessageOf<'gc-agree-batch'>, 'part' | 'same'>
 ): BlockKey[] | undefined {
-  const asked = parts.get(part)
-  if (asked?.to !== from) return undefined
+  const queried = parts.get(part)
+  if (queried?.to !== from) return undefined
   parts.delete(part)
-  return asked.keys.filter((_, i) => bitAt(same, i))
+  return queried.keys.filter((_, i) => bitAt(same, i))
 }

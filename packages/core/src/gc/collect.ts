@@ -29,24 +29,24 @@ import {
   createBatching,
   endParts,
   inParts,
-  noteBatchSupport,
   peersToProbe,
-  type QueriedCopy
+  type QueriedCopy,
+  recordBatchSupport
 } from './batch.ts'
 import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
 import { type Copy, inMessages } from './release.ts'
 import { type Network, type RoundState, selectRound } from './round.ts'
 import {
   createSweep,
-  type Ended,
-  type EndedFound,
-  endedOf,
   expediteSweep,
-  forgetEnded,
+  forgetUnclaimed,
   isPageDue,
   moveToEnd,
-  noteFound,
-  recordAgreement
+  recordAgreement,
+  recordFound,
+  type UnclaimedBlock,
+  type UnclaimedListing,
+  unclaimedOf
 } from './sweep.ts'
 import {
   type Broadcast,
@@ -54,23 +54,23 @@ import {
   createBroadcast,
   isBroadcastDue,
   nextBroadcast,
-  noteCollected
+  recordCollected
 } from './tombstone-broadcast.ts'
 import type { SyncContext } from './tombstones.ts'
 
 /** A peer's query, with the blocks on which our claims are already known to match. */
 interface Query {
   from: PeerId
-  message: MessageOf<'ended' | 'ended-many'>
+  message: MessageOf<'gc-query' | 'gc-query-batch'>
   copies: readonly QueriedCopy[]
   agreed: Set<BlockKey>
 }
 
 export type CollectAction =
   | { type: 'send'; to: PeerId; message: CollectMessage }
-  /** List unclaimed blocks, held or collected, from a slot onwards. Reply with `ended`. */
+  /** List unclaimed blocks, held or collected, from a slot onwards. Reply with `gc-query`. */
   | {
-      type: 'list-ended'
+      type: 'list-unclaimed'
       token: number
       collected: boolean
       fromSlot: number
@@ -81,15 +81,15 @@ export type CollectAction =
   /** Drop these claims if they have not changed. */
   | { type: 'forget-claims'; copies: Copy[] }
   /** Look up these blocks, held or collected. Reply with `claims-known`. */
-  | { type: 'know-claims'; token: number; keys: BlockKey[] }
+  | { type: 'look-up-claims'; token: number; keys: BlockKey[] }
   /** Delete each block whose claims are unchanged, keeping the claims. Reply `collected` with all keys. */
   | { type: 'collect'; copies: Copy[] }
 
 export interface Collector extends RoundState {
-  readonly life: string
-  readonly telling: Broadcast
+  readonly runId: string
+  readonly broadcast: Broadcast
   /** Peers' queries that are waiting for a store lookup. */
-  readonly questions: Map<number, Query>
+  readonly queries: Map<number, Query>
   round: number
   roundUntilMs: number
   /** Unanswered queries of this round. */
@@ -105,13 +105,13 @@ export interface Collector extends RoundState {
   nextToken: number
 }
 
-export function createCollector(self: PeerId, life: string, config: DataConfig): Collector {
-  const maps = { asked: new Map(), questions: new Map() }
-  const parts = { sweep: createSweep(), telling: createBroadcast(), many: createBatching(), ...maps }
+export function createCollector(self: PeerId, runId: string, config: DataConfig): Collector {
+  const maps = { queried: new Map(), queries: new Map() }
+  const parts = { sweep: createSweep(), broadcast: createBroadcast(), many: createBatching(), ...maps }
   const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, awaited: 0, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
   const hurries = { isHurried: false, hasGained: false }
-  return { self, life, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
+  return { self, runId, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
 }
 
 /** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
@@ -124,9 +124,9 @@ export function expediteCollection(state: Collector, isStuck = false): void {
 
 /** The block is needed or being changed, so this round does not collect it. */
 export function exemptBlock(state: Collector, key: BlockKey): void {
-  if (state.asked.get(key)?.going === false) state.asked.delete(key)
-  const ended = endedOf(state.sweep, key)
-  if (ended !== undefined) ended.isDoubted = true
+  if (state.queried.get(key)?.going === false) state.queried.delete(key)
+  const unclaimed = unclaimedOf(state.sweep, key)
+  if (unclaimed !== undefined) unclaimed.isDoubted = true
 }
 
 /** @param members the known size of the network */
@@ -142,18 +142,18 @@ export function collectTick(
 }
 
 function broadcastTombstones(state: Collector, holders: Holders, nowMs: number): CollectAction[] {
-  const { telling, config } = state
-  if (!isBroadcastDue(telling, holders, config, nowMs)) return []
-  if (telling.queue.length > 0) return broadcastNext(state, holders, nowMs)
+  const { broadcast, config } = state
+  if (!isBroadcastDue(broadcast, holders, config, nowMs)) return []
+  if (broadcast.queue.length > 0) return broadcastNext(state, holders, nowMs)
   const token = state.nextToken++
-  telling.listing = token
-  const { fromSlot } = telling
-  return [{ type: 'list-ended', token, collected: true, fromSlot, since: 0, limit: LIMITS.endedListed }]
+  broadcast.listing = token
+  const { fromSlot } = broadcast
+  return [{ type: 'list-unclaimed', token, collected: true, fromSlot, since: 0, limit: LIMITS.endedListed }]
 }
 
 function broadcastNext(state: Collector, holders: Holders, nowMs: number): CollectAction[] {
-  const { telling, self, config } = state
-  return sendQueries(state, nextBroadcast(telling, { holders, self, config }, nowMs), NO_ROUND)
+  const { broadcast, self, config } = state
+  return sendQueries(state, nextBroadcast(broadcast, { holders, self, config }, nowMs), NO_ROUND)
 }
 
 function listNext(state: Collector, nowMs: number): CollectAction[] {
@@ -162,31 +162,31 @@ function listNext(state: Collector, nowMs: number): CollectAction[] {
   const token = state.nextToken++
   sweep.listing = token
   const { fromSlot, since } = sweep
-  return [{ type: 'list-ended', token, collected: false, fromSlot, since, limit: LIMITS.endedListed }]
+  return [{ type: 'list-unclaimed', token, collected: false, fromSlot, since, limit: LIMITS.endedListed }]
 }
 
 export function collectDeadline(state: Collector): number {
-  const { sweep, telling, asked, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
-  const tellMs = telling.listing === undefined ? telling.nextMs : Number.POSITIVE_INFINITY
+  const { sweep, broadcast, queried, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
+  const broadcastMs = broadcast.listing === undefined ? broadcast.nextMs : Number.POSITIVE_INFINITY
   const listMs = sweep.listing === undefined ? sweep.nextMs : Number.POSITIVE_INFINITY
   const idleMs = sweep.known.size > 0 ? nextRoundMs : Number.POSITIVE_INFINITY
   const readyMs = ready.length > 0 ? readyUntilMs : Number.POSITIVE_INFINITY
-  return Math.min(tellMs, listMs, readyMs, asked.size > 0 ? roundUntilMs : idleMs)
+  return Math.min(broadcastMs, listMs, readyMs, queried.size > 0 ? roundUntilMs : idleMs)
 }
 
 /** Handles a listing of unclaimed blocks, recording when each was first seen. */
-export function onEnded(
+export function onUnclaimed(
   state: Collector,
   around: SyncContext,
-  listed: EndedFound & CollectedFound,
+  listed: UnclaimedListing & CollectedFound,
   nowMs: number
 ): CollectAction[] {
-  const { sweep, telling, config } = state
-  if (listed.token === sweep.listing) noteFound(sweep, listed, nowMs)
-  if (listed.token !== telling.listing) return []
-  const outlived = noteCollected(telling, { ...around, config }, listed)
-  const told = broadcastNext(state, around.holders, nowMs)
-  return outlived.length === 0 ? told : [{ type: 'forget-claims', copies: outlived }, ...told]
+  const { sweep, broadcast, config } = state
+  if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs)
+  if (listed.token !== broadcast.listing) return []
+  const outlived = recordCollected(broadcast, { ...around, config }, listed)
+  const broadcasts = broadcastNext(state, around.holders, nowMs)
+  return outlived.length === 0 ? broadcasts : [{ type: 'forget-claims', copies: outlived }, ...broadcasts]
 }
 
 /** Sends each peer its queries in as few messages as its version allows. */
@@ -206,7 +206,7 @@ function sendQueries(
 }
 
 function batchQueries(
-  { life, many }: Collector,
+  { runId, many }: Collector,
   to: PeerId,
   copies: readonly QueriedCopy[],
   round: number
@@ -214,36 +214,36 @@ function batchQueries(
   return inParts(copies).map((groups) => {
     const part = many.parts.size
     if (round !== NO_ROUND) many.parts.set(part, { to, keys: groups.flatMap(({ keys }) => keys) })
-    return { type: 'ended-many', life, round, part, groups }
+    return { type: 'gc-query-batch', runId, round, part, groups }
   })
 }
 
-function legacyQueries({ life }: Collector, all: readonly QueriedCopy[], round: number): CollectMessage[] {
+function legacyQueries({ runId }: Collector, all: readonly QueriedCopy[], round: number): CollectMessage[] {
   return inMessages(all, LIMITS.collectKeys).map((copies) => {
     const forS = copies.flatMap(({ forMs }) => (forMs === undefined ? [] : [Math.floor(forMs / 1_000)]))
-    return { type: 'ended', life, round, copies, forS }
+    return { type: 'gc-query', runId, round, copies, forS }
   })
 }
 
 /** Starts a round if none is running. Blocks without a quorum are queried again later. */
 function beginRound(state: Collector, network: Network, nowMs: number): CollectAction[] {
   if (nowMs >= state.roundUntilMs) endRound(state)
-  if (nowMs < state.nextRoundMs || state.asked.size > 0) return []
+  if (nowMs < state.nextRoundMs || state.queried.size > 0) return []
   const { collectIntervalMs, collectHurryMs, collectTimeoutMs } = state.config
-  const { questions, alone } = selectRound(state, network, nowMs)
+  const { queries, alone } = selectRound(state, network, nowMs)
   state.isHurried &&= state.hasGained || state.sweep.hurried > 0
   state.hasGained = alone.length > 0
   state.nextRoundMs = nowMs + (state.isHurried ? collectHurryMs : collectIntervalMs)
-  if (state.asked.size === 0) return []
+  if (state.queried.size === 0) return []
   state.roundUntilMs = nowMs + collectTimeoutMs
   state.readyUntilMs = nowMs + collectHurryMs
   endParts(state.many)
-  const actions = sendQueries(state, questions, ++state.round)
+  const actions = sendQueries(state, queries, ++state.round)
   state.awaited = actions.length
   state.isStuck = actions.length > 0
-  const { life, round } = state
-  for (const to of peersToProbe(state.many, questions.keys(), nowMs)) {
-    actions.push({ type: 'send', to, message: { type: 'ended-many', life, round, part: 0, groups: [] } })
+  const { runId, round } = state
+  for (const to of peersToProbe(state.many, queries.keys(), nowMs)) {
+    actions.push({ type: 'send', to, message: { type: 'gc-query-batch', runId, round, part: 0, groups: [] } })
   }
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
 }
@@ -258,9 +258,9 @@ function takeReady(state: Collector): CollectAction[] {
 /** Ends the round. Blocks that are being deleted stay in it until the store is done. */
 function endRound(state: Collector): void {
   endParts(state.many)
-  for (const [key, { going }] of state.asked) {
+  for (const [key, { going }] of state.queried) {
     if (going) continue
-    state.asked.delete(key)
+    state.queried.delete(key)
     moveToEnd(state.sweep, key)
   }
   state.roundUntilMs = Number.POSITIVE_INFINITY
@@ -272,27 +272,27 @@ export function onCollectMessage(
   message: CollectMessage,
   nowMs: number
 ): CollectAction[] {
-  if (message.type === 'ended-too') return onAgreed(state, from, message, nowMs)
-  if (message.type !== 'ended') noteBatchSupport(state.many, from)
-  if (message.type === 'ended-same') {
-    if (message.life !== state.life || message.round !== state.round) return []
+  if (message.type === 'gc-agree') return onAgreed(state, from, message, nowMs)
+  if (message.type !== 'gc-query') recordBatchSupport(state.many, from)
+  if (message.type === 'gc-agree-batch') {
+    if (message.runId !== state.runId || message.round !== state.round) return []
     const keys = agreedIn(state.many, from, message)
     return keys === undefined ? [] : onAgreed(state, from, { ...message, keys }, nowMs)
   }
-  const copies = message.type === 'ended' ? copiesOf(message) : copiesIn(message.groups)
+  const copies = message.type === 'gc-query' ? copiesOf(message) : copiesIn(message.groups)
   if (copies.length > LIMITS.collectMany) return []
   const agreed = matchingTombstones(state, from, copies, nowMs)
-  const question = { from, message, copies, agreed }
-  if (agreed.size === copies.length) return replyTo(question)
-  const theirs = [...state.questions.values()].filter((one) => one.from === from).length
-  if (theirs >= LIMITS.releaseChecksPerMember || state.questions.size >= LIMITS.releaseChecks) return []
+  const query = { from, message, copies, agreed }
+  if (agreed.size === copies.length) return replyTo(query)
+  const theirs = [...state.queries.values()].filter((one) => one.from === from).length
+  if (theirs >= LIMITS.releaseChecksPerMember || state.queries.size >= LIMITS.releaseChecks) return []
   const token = -state.nextToken++ // `claim-sync.ts` uses the positive tokens
-  state.questions.set(token, question)
+  state.queries.set(token, query)
   const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
-  return [{ type: 'know-claims', token, keys }]
+  return [{ type: 'look-up-claims', token, keys }]
 }
 
-function copiesOf({ copies, forS }: MessageOf<'ended'>): QueriedCopy[] {
+function copiesOf({ copies, forS }: MessageOf<'gc-query'>): QueriedCopy[] {
   return copies.map((copy, i) => ({ ...copy, forMs: 1_000 * (forS[i] ?? 0) }))
 }
 
@@ -306,9 +306,9 @@ function matchingTombstones(
   copies: readonly Copy[],
   nowMs: number
 ): Set<BlockKey> {
-  const alike: Ended[] = []
+  const alike: UnclaimedBlock[] = []
   for (const { key, claims } of copies) {
-    const own = endedOf(sweep, key)
+    const own = unclaimedOf(sweep, key)
     if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) alike.push(own)
   }
   recordAgreement(alike, from, { nowMs, freshMs: config.collectTimeoutMs })
@@ -317,13 +317,13 @@ function matchingTombstones(
 
 /** A broadcast gets no reply. A query always gets one, even if it names no block. */
 function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] {
-  const { life, round } = message
+  const { runId, round } = message
   if (round === NO_ROUND) return []
-  if (message.type === 'ended') {
-    return [{ type: 'send', to, message: { type: 'ended-too', life, round, keys: [...agreed] } }]
+  if (message.type === 'gc-query') {
+    return [{ type: 'send', to, message: { type: 'gc-agree', runId, round, keys: [...agreed] } }]
   }
   const same = { part: message.part, same: bitsOf(copies, ({ key }) => agreed.has(key)) }
-  return [{ type: 'send', to, message: { type: 'ended-same', life, round, ...same } }]
+  return [{ type: 'send', to, message: { type: 'gc-agree-batch', runId, round, ...same } }]
 }
 
 /**
@@ -333,12 +333,12 @@ function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] 
 function onAgreed(
   state: Collector,
   from: PeerId,
-  { life, round, keys }: Pick<MessageOf<'ended-too'>, 'life' | 'round' | 'keys'>,
+  { runId, round, keys }: Pick<MessageOf<'gc-agree'>, 'runId' | 'round' | 'keys'>,
   nowMs: number
 ): CollectAction[] {
-  if (life !== state.life || round !== state.round || from === state.self) return []
+  if (runId !== state.runId || round !== state.round || from === state.self) return []
   for (const key of keys) {
-    const own = state.asked.get(key)
+    const own = state.queried.get(key)
     if (own === undefined || own.going || !own.acting.includes(from) || own.agreed.includes(from)) continue
     own.agreed = own.agreed.concat(from)
     if (own.agreed.length < own.needed) continue
@@ -356,7 +356,7 @@ function onAgreed(
 /**
  * Handles the store lookup for a peer's query: agrees where the claims match, and merges where they differ.
  */
-export function onQueryLookedUp(
+export function onQueryLookupResult(
   state: Collector,
   claiming: ClaimSync,
   { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> },
@@ -365,33 +365,33 @@ export function onQueryLookedUp(
     isHolder
   }: { sha256: Crypto['sha256']; isHolder: (block: Pick<Copy, 'key' | 'replicas'>) => boolean }
 ): (CollectAction | ClaimSyncAction)[] {
-  const question = state.questions.get(token)
-  state.questions.delete(token)
-  if (question === undefined) return []
-  const { from, copies, agreed } = question
+  const query = state.queries.get(token)
+  state.queries.delete(token)
+  if (query === undefined) return []
+  const { from, copies, agreed } = query
   const more: { key: BlockKey; claims: readonly Register[] }[] = []
-  for (const { key, replicas, claims, forMs: endedForMs = 0 } of copies) {
+  for (const { key, replicas, claims, forMs: tombstoneAgeMs = 0 } of copies) {
     if (agreed.has(key)) continue
     const own = known.get(key)
     if (own === undefined) {
       // We know no claims on it, so we do not agree. A holder that never got the block fetches its
       // tombstones.
-      if (!isHolder({ key, replicas }) || endedForMs >= state.config.keepEndedMs) continue
-      claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS, endedForMs }])
+      if (!isHolder({ key, replicas }) || tombstoneAgeMs >= state.config.keepEndedMs) continue
+      claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS, tombstoneAgeMs }])
       continue
     }
     if (isUnchanged(own.claims, claims)) agreed.add(key)
     if (!covers(claims, own.claims)) more.push({ key, claims: own.claims })
     if (!covers(own.claims, claims)) claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS }])
   }
-  return [...replyTo(question), ...notifyNewerClaims(from, more, sha256)]
+  return [...replyTo(query), ...notifyNewerClaims(from, more, sha256)]
 }
 
 /** Handles the store's reply to `collect`. A later sweep finds any block that was not deleted. */
 export function onCollected(state: Collector, keys: readonly BlockKey[]): void {
   for (const key of keys) {
-    state.asked.delete(key)
-    forgetEnded(state.sweep, key)
+    state.queried.delete(key)
+    forgetUnclaimed(state.sweep, key)
   }
-  if (state.asked.size === 0) state.roundUntilMs = Number.POSITIVE_INFINITY
+  if (state.queried.size === 0) state.roundUntilMs = Number.POSITIVE_INFINITY
 }

@@ -14,7 +14,7 @@ import {
   type KnownClaims,
   onClaimsTaken,
   onMoreClaims,
-  onNoticeLookedUp,
+  onNoticeLookupResult,
   type TakeResult
 } from '../anti-entropy/claim-sync.ts'
 import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
@@ -31,8 +31,8 @@ import {
   expediteCollection,
   onCollected,
   onCollectMessage,
-  onEnded,
-  onQueryLookedUp
+  onQueryLookupResult,
+  onUnclaimed
 } from './collect.ts'
 import type { CollectMessage } from './messages.ts'
 import {
@@ -48,24 +48,24 @@ import {
   createSurplus,
   expediteSurplus,
   type GcContext,
-  noteFreeSpace,
   onCopies,
   onCopiesVerified,
   onReleaseMessage,
+  recordFreeSpace,
   type Surplus,
   type SurplusAction,
   surplusDeadline,
   surplusTick
 } from './surplus.ts'
-import type { EndedCopy } from './tombstones.ts'
+import type { TombstonedCopy } from './tombstones.ts'
 
 /** Store replies and operator requests. */
 export type GcEvent =
-  /** Replies to `list-copies`, `verify-copies` and `let-go`. */
+  /** Replies to `list-copies`, `verify-copies` and `trim`. */
   | { type: 'copies'; token: number; copies: readonly Copy[] }
   | { type: 'verified'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
   | { type: 'gone'; keys: readonly BlockKey[] }
-  /** Replies to `take-claims`, `know-claims`, `list-ended` and `collect`. */
+  /** Replies to `take-claims`, `look-up-claims`, `list-unclaimed` and `collect`. */
   | {
       type: 'claims-taken'
       transfer: number
@@ -73,10 +73,10 @@ export type GcEvent =
     }
   | { type: 'claims-known'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
   | {
-      type: 'ended'
+      type: 'unclaimed-listed'
       token: number
-      copies: readonly EndedCopy[]
-      spent: readonly EndedCopy[]
+      copies: readonly TombstonedCopy[]
+      spent: readonly TombstonedCopy[]
       /** The scanned slots. If absent, all slots from the requested one up to `next`. */
       slots?: readonly number[] | undefined
       next: number | undefined
@@ -90,7 +90,7 @@ export type GcEvent =
    */
   | { type: 'collect-now'; isStuck?: boolean }
   /** Whether free space is short. */
-  | { type: 'room'; isShort: boolean }
+  | { type: 'free-space'; isShort: boolean }
 
 export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
 export type GcMessage = ReleaseMessage | ClaimSyncMessage | CollectMessage
@@ -101,12 +101,12 @@ export interface Gc {
   readonly collecting: Collector
 }
 
-/** @param life the run id: 16 hexadecimal digits, unique per run. It scopes attempt numbers. */
-export function createGc(self: PeerId, life: string, config: DataConfig): Gc {
+/** @param runId the run id: 16 hexadecimal digits, unique per run. It scopes attempt numbers. */
+export function createGc(self: PeerId, runId: string, config: DataConfig): Gc {
   return {
-    surplus: createSurplus(self, life, config),
+    surplus: createSurplus(self, runId, config),
     claiming: createClaimSync(),
-    collecting: createCollector(self, life, config)
+    collecting: createCollector(self, runId, config)
   }
 }
 
@@ -119,7 +119,7 @@ export function gcTick(
 ): GcAction[] {
   const { holders, reconciler } = around
   // A leaving member merges no more claims: each would change blocks that it must then hand over again.
-  const takesClaims = holders.standing.get(reconciler.self)?.living === true
+  const takesClaims = holders.standing.get(reconciler.self)?.online === true
   return [
     ...surplusTick(state.surplus, around, nowMs),
     ...(takesClaims ? claimSyncTick(state.claiming) : []),
@@ -150,12 +150,12 @@ export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: n
       const { self, sha256 } = reconciler
       const isHolder = ({ key, replicas }: Pick<Copy, 'key' | 'replicas'>): boolean =>
         actingHolders(holders, slotOf(key), replicas).includes(self)
-      if (event.token < 0) return onQueryLookedUp(collecting, claiming, event, { sha256, isHolder })
-      onNoticeLookedUp(claiming, reconciler, event)
+      if (event.token < 0) return onQueryLookupResult(collecting, claiming, event, { sha256, isHolder })
+      onNoticeLookupResult(claiming, reconciler, event)
       return []
     }
-    case 'ended':
-      return onEnded(collecting, around, event, nowMs)
+    case 'unclaimed-listed':
+      return onUnclaimed(collecting, around, event, nowMs)
     case 'collected':
       onCollected(collecting, event.keys)
       return []
@@ -163,8 +163,8 @@ export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: n
       expediteCollection(collecting, event.isStuck)
       expediteSurplus(surplus, around.reconciler, nowMs)
       return []
-    case 'room':
-      noteFreeSpace(surplus, event.isShort, nowMs)
+    case 'free-space':
+      recordFreeSpace(surplus, event.isShort, nowMs)
       return []
   }
 }
@@ -182,10 +182,10 @@ export function onGcMessage(
       return onReleaseMessage(state.surplus, around, from, message)
     case 'more-claims':
       return onMoreClaims(state.claiming, from, message)
-    case 'ended':
-    case 'ended-too':
-    case 'ended-many':
-    case 'ended-same':
+    case 'gc-query':
+    case 'gc-agree':
+    case 'gc-query-batch':
+    case 'gc-agree-batch':
       return collected(state, onCollectMessage(state.collecting, from, message, nowMs))
   }
 }
@@ -231,10 +231,10 @@ const EVENTS: readonly string[] = [
   'gone',
   'claims-taken',
   'claims-known',
-  'ended',
+  'unclaimed-listed',
   'collected',
   'collect-now',
-  'room'
+  'free-space'
 ] satisfies GcEvent['type'][]
 
 export function isGcEvent(event: { type: string }): event is GcEvent {

@@ -3,10 +3,10 @@ import { blockKeyCodec } from '../base/block.ts'
 import { bytes, hex, list, struct, type Tagged, tagged, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { registerCodec } from '../claims/claim.ts'
-import { replicasCodec } from '../placement/place.ts'
-import { copyCodec, LIFE_BYTES } from './release.ts'
+import { replicasCodec } from '../placement/partition.ts'
+import { copyCodec, RUN_ID_BYTES } from './release.ts'
 
-const number = { life: hex(LIFE_BYTES), round: varint }
+const number = { runId: hex(RUN_ID_BYTES), round: varint }
 
 /** Blocks with the same replication factor, tombstones and tombstone age. */
 const groupCodec = struct({
@@ -21,17 +21,17 @@ export const COLLECT_MESSAGES = {
    * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
    * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.
    */
-  ended: tagged(53, {
+  'gc-query': tagged(53, {
     ...number,
     copies: list(copyCodec, LIMITS.collectKeys),
     forS: list(varint, LIMITS.collectKeys)
   }),
   /** Reply: the sender's claims match on these blocks. */
-  'ended-too': tagged(54, { ...number, keys: list(blockKeyCodec, LIMITS.collectKeys) }),
-  /** Batched form of `ended`. Older members cannot read it. */
-  'ended-many': tagged(55, { ...number, part: varint, groups: list(groupCodec, LIMITS.collectMany) }),
+  'gc-agree': tagged(54, { ...number, keys: list(blockKeyCodec, LIMITS.collectKeys) }),
+  /** Batched form of `gc-query`. Older members cannot read it. */
+  'gc-query-batch': tagged(55, { ...number, part: varint, groups: list(groupCodec, LIMITS.collectMany) }),
   /** Reply to a batch: a set bit means that the claims match. Block 0 is the lowest bit of byte 0. */
-  'ended-same': tagged(56, { ...number, part: varint, same: bytes(LIMITS.collectMany / 8) })
+  'gc-agree-batch': tagged(56, { ...number, part: varint, same: bytes(LIMITS.collectMany / 8) })
 }
 
 export type CollectMessage = Tagged<typeof COLLECT_MESSAGES>

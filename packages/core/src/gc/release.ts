@@ -14,8 +14,8 @@ import { type BlockKey, blockKeyCodec, type PeerId, slotOf } from '../base/block
 import { type Decoded, hex, list, struct, type Tagged, tagged, varint } from '../base/codec.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { covers, isEnded, type Register, registerCodec } from '../claims/claim.ts'
-import { placeOf, replicasCodec } from '../placement/place.ts'
+import { covers, isUnclaimed, type Register, registerCodec } from '../claims/claim.ts'
+import { partitionOf, replicasCodec } from '../placement/partition.ts'
 
 export const copyCodec = struct({
   key: blockKeyCodec,
@@ -31,9 +31,9 @@ export interface Copy {
 }
 
 /** Size of a run id, which identifies one run of one store. */
-export const LIFE_BYTES = 8
+export const RUN_ID_BYTES = 8
 /** The requester's run id and attempt number. The pair never repeats. */
-const number = { life: hex(LIFE_BYTES), attempt: varint }
+const number = { runId: hex(RUN_ID_BYTES), attempt: varint }
 
 export const RELEASE_MESSAGES = {
   /** Asks the receiver to promise to keep blocks of which the sender has surplus replicas. */
@@ -51,12 +51,12 @@ export type ReleaseAction =
   /** Verify our replicas, unless they were verified within the scrub period. Reply with `verified`. */
   | { type: 'verify-copies'; token: number; keys: BlockKey[] }
   /** Delete each replica whose claims are unchanged. Reply `gone` with all keys, deleted or not. */
-  | { type: 'let-go'; copies: (Copy & { promised: PeerId[] })[] }
+  | { type: 'trim'; copies: (Copy & { promised: PeerId[] })[] }
 
 /** A replica in one of our attempts. Once it is `going`, its release cannot be cancelled. */
 interface Releasing extends Copy {
   attempt: number
-  asked: readonly PeerId[]
+  queried: readonly PeerId[]
   promised: Set<PeerId>
   going: boolean
 }
@@ -70,7 +70,7 @@ interface Check {
 export interface Releases {
   readonly self: PeerId
   readonly config: Pick<DataConfig, 'releaseTimeoutMs'>
-  readonly life: string
+  readonly runId: string
   /** Replicas in an open attempt. None of them is promised to other members. */
   readonly copies: Map<BlockKey, Releasing>
   /** Open attempts and their deadlines. */
@@ -81,10 +81,10 @@ export interface Releases {
   nextToken: number
 }
 
-/** @param life the run id: 16 hexadecimal digits, unique per run, so that attempt numbers never repeat */
-export function createReleases(self: PeerId, life: string, config: Releases['config']): Releases {
+/** @param runId the run id: 16 hexadecimal digits, unique per run, so that attempt numbers never repeat */
+export function createReleases(self: PeerId, runId: string, config: Releases['config']): Releases {
   const maps = { copies: new Map(), attempts: new Map(), checks: new Map() }
-  return { self, config, life, ...maps, nextAttempt: 1, nextToken: 1 }
+  return { self, config, runId, ...maps, nextAttempt: 1, nextToken: 1 }
 }
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
@@ -110,7 +110,7 @@ export function openAttempt(
     const distinct = [...new Set(others)].filter((peer) => peer !== state.self)
     if (state.copies.has(copy.key) || copy.claims.length > LIMITS.releaseClaims) continue
     if (distinct.length < copy.replicas) continue
-    state.copies.set(copy.key, { ...copy, attempt, asked: distinct, promised: new Set(), going: false })
+    state.copies.set(copy.key, { ...copy, attempt, queried: distinct, promised: new Set(), going: false })
     unverify(state, copy.key)
     for (const peer of distinct) byPeer.set(peer, [...(byPeer.get(peer) ?? []), copy])
   }
@@ -118,7 +118,7 @@ export function openAttempt(
   const actions: ReleaseAction[] = []
   for (const [to, copies] of byPeer) {
     for (const part of inMessages(copies)) {
-      const message = { type: 'release', life: state.life, attempt, copies: part } as const
+      const message = { type: 'release', runId: state.runId, attempt, copies: part } as const
       actions.push({ type: 'send', to, message })
     }
   }
@@ -140,17 +140,17 @@ export function inMessages<C extends Copy>(
   keysMax: number = LIMITS.releaseKeys
 ): (C & Decoded<typeof copyCodec>)[][] {
   const parts: (C & Decoded<typeof copyCodec>)[][] = []
-  let room = 0
+  let available = 0
   for (const copy of copies) {
     const { claims } = copy
     const bytes = COPY_BYTES + REGISTER_BYTES * claims.length
-    if (parts.length === 0 || bytes > room || parts.at(-1)?.length === keysMax) {
+    if (parts.length === 0 || bytes > available || parts.at(-1)?.length === keysMax) {
       parts.push([])
-      room = LIMITS.releaseBytes
+      available = LIMITS.releaseBytes
     }
     const registers = claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))
     parts.at(-1)?.push({ ...copy, claims: registers })
-    room -= bytes
+    available -= bytes
   }
   return parts
 }
@@ -167,7 +167,7 @@ export function onRelease(
 ): ReleaseAction[] {
   for (const copy of message.copies) {
     const own = state.copies.get(copy.key)
-    if (own !== undefined && !own.going && own.asked.includes(from) && yields(copy)) cancel(state, copy.key)
+    if (own !== undefined && !own.going && own.queried.includes(from) && yields(copy)) cancel(state, copy.key)
   }
   const theirs = [...state.checks.values()].filter(({ to }) => to === from).length
   if (state.checks.size >= LIMITS.releaseChecks || theirs >= LIMITS.releaseChecksPerMember) return []
@@ -208,21 +208,21 @@ export function onVerified(
     const own = known.get(copy.key)
     if (own === undefined) unpromised.absent.push(copy)
     else if (!covers(own.claims, copy.claims)) unpromised.lacking.push(copy)
-    else if (own.held && !isEnded(own.claims) && own.replicas <= copy.replicas) keys.push(copy.key)
+    else if (own.held && !isUnclaimed(own.claims) && own.replicas <= copy.replicas) keys.push(copy.key)
     else unpromised.more.push({ key: copy.key, claims: own.claims })
   }
-  const { life, attempt } = message
-  const promise = { type: 'promise', life, attempt, keys } as const
+  const { runId, attempt } = message
+  const promise = { type: 'promise', runId, attempt, keys } as const
   return { actions: keys.length === 0 ? [] : [{ type: 'send', to, message: promise }], unpromised }
 }
 
 /** Counts a promise if its attempt is still open, once for each member that was asked. */
 export function onPromise(state: Releases, from: PeerId, message: MessageOf<'promise'>): ReleaseAction[] {
-  if (message.life !== state.life || !state.attempts.has(message.attempt)) return []
+  if (message.runId !== state.runId || !state.attempts.has(message.attempt)) return []
   const copies: (Copy & { promised: PeerId[] })[] = []
   for (const key of message.keys) {
     const own = state.copies.get(key)
-    if (own === undefined || own.going || own.attempt !== message.attempt || !own.asked.includes(from))
+    if (own === undefined || own.going || own.attempt !== message.attempt || !own.queried.includes(from))
       continue
     own.promised.add(from)
     if (own.promised.size < own.replicas) continue
@@ -230,7 +230,7 @@ export function onPromise(state: Releases, from: PeerId, message: MessageOf<'pro
     const { replicas, claims, promised } = own
     copies.push({ key, replicas, claims, promised: [...promised] })
   }
-  return copies.length === 0 ? [] : [{ type: 'let-go', copies }]
+  return copies.length === 0 ? [] : [{ type: 'trim', copies }]
 }
 
 /** Removes replicas from their attempts after the store's reply, whether or not it deleted them. */
@@ -258,18 +258,18 @@ export function releasesForget(state: Releases, peer: PeerId): void {
 
 /** Cancels attempts that timed out. Returns the places of their replicas. */
 export function expireAttempts(state: Releases, nowMs: number): number[] {
-  const places: number[] = []
+  const partitions: number[] = []
   for (const [id, untilMs] of [...state.attempts]) {
     if (untilMs > nowMs) continue
     for (const { key, replicas, attempt, going } of [...state.copies.values()]) {
       if (attempt !== id || going) continue
-      places.push(placeOf({ slot: slotOf(key), replicas }))
+      partitions.push(partitionOf({ slot: slotOf(key), replicas }))
       cancel(state, key)
     }
     // A replica being deleted stays in its attempt until the store replies.
     if (state.attempts.has(id)) state.attempts.set(id, Number.POSITIVE_INFINITY)
   }
-  return places
+  return partitions
 }
 
 export function attemptsDeadline({ attempts }: Releases): number {

@@ -9,9 +9,9 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import type { Batching } from './batch.ts'
 import type { Copy } from './release.ts'
-import { allEnded, type Ended, moveToEnd, type Sweep } from './sweep.ts'
+import { allUnclaimed, moveToEnd, type Sweep, type UnclaimedBlock } from './sweep.ts'
 
-interface Asked extends Copy {
+interface QueriedCopy extends Copy {
   /** The slot's acting holders, and those of them that have agreed. */
   acting: readonly PeerId[]
   agreed: readonly PeerId[]
@@ -25,7 +25,7 @@ export interface RoundState {
   readonly config: DataConfig
   readonly sweep: Sweep
   /** The blocks of the current round. */
-  readonly asked: Map<BlockKey, Asked>
+  readonly queried: Map<BlockKey, QueriedCopy>
   readonly many: Batching
   /** The last round got no quorum, so the next also queries blocks that other holders should query. */
   isStuck: boolean
@@ -39,7 +39,7 @@ export interface Network {
 
 export interface Round {
   /** The blocks to query, by member. */
-  questions: Map<PeerId, Copy[]>
+  queries: Map<PeerId, Copy[]>
   /** Members whose query limit is reached. */
   full: Set<PeerId>
   /** Blocks that need no agreement, or already have a quorum. */
@@ -47,28 +47,28 @@ export interface Round {
 }
 
 /**
- * Selects the blocks of the next round into `asked`. It skips blocks that another holder should query or that
- * exceed a peer's limit, but at most one round's worth, so the cost does not grow with the backlog. Skipped
- * blocks keep their position unless they leave the round almost empty.
+ * Selects the blocks of the next round into `queried`. It skips blocks that another holder should query or
+ * that exceed a peer's limit, but at most one round's worth, so the cost does not grow with the backlog.
+ * Skipped blocks keep their position unless they leave the round almost empty.
  */
 export function selectRound(state: RoundState, network: Network, nowMs: number): Round {
-  const round: Round = { questions: new Map(), full: new Set(), alone: [] }
-  const later: Ended[] = []
+  const round: Round = { queries: new Map(), full: new Set(), alone: [] }
+  const later: UnclaimedBlock[] = []
   const passed: BlockKey[] = []
-  for (const ended of allEnded(state.sweep)) {
-    if (state.asked.size >= LIMITS.collectAsked || passed.length >= LIMITS.collectAsked) break
-    const { key, replicas, claims, sinceMs } = ended
+  for (const unclaimed of allUnclaimed(state.sweep)) {
+    if (state.queried.size >= LIMITS.collectAsked || passed.length >= LIMITS.collectAsked) break
+    const { key, replicas, claims, sinceMs } = unclaimed
     if (nowMs - sinceMs < state.config.collectGraceMs || claims.length > LIMITS.releaseClaims) continue
     const first = actingHolders(network.holders, slotOf(key), replicas)[0]
-    const isOurs = first === state.self || ended.alike !== undefined
-    if (!isOurs) later.push(ended)
-    else if (add(state, round, network, { ended, nowMs })) continue
+    const isOurs = first === state.self || unclaimed.alike !== undefined
+    if (!isOurs) later.push(unclaimed)
+    else if (add(state, round, network, { unclaimed, nowMs })) continue
     passed.push(key)
   }
-  const isHeldUp = passed.length >= LIMITS.collectAsked && state.asked.size < LIMITS.collectPerMember
+  const isHeldUp = passed.length >= LIMITS.collectAsked && state.queried.size < LIMITS.collectPerMember
   if (isHeldUp) for (const key of passed) moveToEnd(state.sweep, key)
-  if (state.asked.size > 0 && !state.isStuck) return round
-  for (const ended of later) add(state, round, network, { ended, nowMs })
+  if (state.queried.size > 0 && !state.isStuck) return round
+  for (const unclaimed of later) add(state, round, network, { unclaimed, nowMs })
   return round
 }
 
@@ -76,10 +76,10 @@ const NOBODY: readonly PeerId[] = []
 
 /** Returns whether the block was added to the round. */
 function add(
-  { self, config, asked, many }: RoundState,
-  { questions, full, alone }: Round,
+  { self, config, queried, many }: RoundState,
+  { queries, full, alone }: Round,
   { holders, members }: Network,
-  { ended: { key, replicas, claims, alike }, nowMs }: { ended: Ended; nowMs: number }
+  { unclaimed: { key, replicas, claims, alike }, nowMs }: { unclaimed: UnclaimedBlock; nowMs: number }
 ): boolean {
   const acting = actingHolders(holders, slotOf(key), replicas)
   const own = acting.includes(self) ? 1 : 0
@@ -91,15 +91,15 @@ function add(
   if (!going && full.size > 0 && acting.some((id) => full.has(id))) return false
   if (acting.length - own < needed) return false
   const copy = { key, replicas, claims }
-  asked.set(key, { key, replicas, claims, acting, agreed, needed, going })
+  queried.set(key, { key, replicas, claims, acting, agreed, needed, going })
   if (going) {
     alone.push(copy)
     return true
   }
   for (const id of acting) {
     if (id === self) continue
-    const some = questions.get(id) ?? []
-    questions.set(id, some)
+    const some = queries.get(id) ?? []
+    queries.set(id, some)
     const most = many.by.has(id) ? LIMITS.collectMany : LIMITS.collectPerMember
     if (some.push(copy) >= most) full.add(id)
   }

@@ -17,7 +17,7 @@ import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, mayFetch, onlyCounted } from '../placement/holders.ts'
-import { fromPlace, type Place, placeOf } from '../placement/place.ts'
+import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import type { Writes } from '../transfer/write.ts'
 import {
@@ -42,20 +42,20 @@ const SCANS_PER_RETENTION = 64
 export type SurplusAction =
   | ReleaseAction
   /** List the replicas of these places, with their claims. Reply with `copies`. */
-  | { type: 'list-copies'; token: number; places: { slot: number; replicas: number }[]; limit: number }
+  | { type: 'list-copies'; token: number; partitions: { slot: number; replicas: number }[]; limit: number }
 
 export interface Surplus {
   readonly config: DataConfig
   readonly releases: Releases
   /** When each place was first seen to have surplus replicas. */
-  readonly sinceMs: Map<Place, number>
+  readonly sinceMs: Map<Partition, number>
   /** Places in backoff after a failed release, and until when. */
-  readonly restUntilMs: Map<Place, number>
+  readonly restUntilMs: Map<Partition, number>
   /** The token and places of the pending listing. */
   gathering: number | undefined
-  gathered: Place[]
+  gathered: Partition[]
   nextToken: number
-  nextTurnMs: number
+  nextRoundMs: number
   viewVersion: number
   /** Local free space is short. */
   isShort: boolean
@@ -69,17 +69,17 @@ export interface GcContext {
   writes: Writes
 }
 
-export function createSurplus(self: PeerId, life: string, config: DataConfig): Surplus {
+export function createSurplus(self: PeerId, runId: string, config: DataConfig): Surplus {
   const maps = { sinceMs: new Map(), restUntilMs: new Map() }
-  const turns = {
+  const schedule = {
     gathering: undefined,
     gathered: [],
     nextToken: 1,
-    nextTurnMs: 0,
+    nextRoundMs: 0,
     viewVersion: -1,
     isShort: false
   }
-  return { config, releases: createReleases(self, life, config), ...maps, ...turns }
+  return { config, releases: createReleases(self, runId, config), ...maps, ...schedule }
 }
 
 /** Expires timed-out attempts, and starts the next one when it is due. */
@@ -92,45 +92,45 @@ export function surplusTick(state: Surplus, around: GcContext, nowMs: number): S
       if (actingHolders(holders, slotOf(key), replicas).includes(releases.self)) cancel(releases, key)
     }
   }
-  for (const place of expireAttempts(releases, nowMs)) postponePlace(state, place, nowMs)
-  if (nowMs < state.nextTurnMs || reconciler.surplusPlaces.size + state.sinceMs.size === 0) return []
-  state.nextTurnMs = nowMs + config.releaseIntervalMs
-  note(state, reconciler, nowMs)
+  for (const partition of expireAttempts(releases, nowMs)) postponePartition(state, partition, nowMs)
+  if (nowMs < state.nextRoundMs || reconciler.surplusPartitions.size + state.sinceMs.size === 0) return []
+  state.nextRoundMs = nowMs + config.releaseIntervalMs
+  record(state, reconciler, nowMs)
   const isAtWork = state.gathering !== undefined || releases.copies.size > 0
-  if (isAtWork || !holders.standing.get(releases.self)?.living) return []
-  const places = readyPlaces(state, around, nowMs)
-  if (places.length === 0) {
+  if (isAtWork || !holders.standing.get(releases.self)?.online) return []
+  const partitions = readyPartitions(state, around, nowMs)
+  if (partitions.length === 0) {
     // Replicas that only await confirmation are rechecked soon; those in retention, less often.
-    const lookMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
-    state.nextTurnMs = nowMs + Math.max(config.releaseIntervalMs, lookMs)
+    const checkMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
+    state.nextRoundMs = nowMs + Math.max(config.releaseIntervalMs, checkMs)
     return []
   }
   state.gathering = state.nextToken++
-  state.gathered = places.map(placeOf)
-  return [{ type: 'list-copies', token: state.gathering, places, limit: LIMITS.releaseKeys }]
+  state.gathered = partitions.map(partitionOf)
+  return [{ type: 'list-copies', token: state.gathering, partitions, limit: LIMITS.releaseKeys }]
 }
 
 export function surplusDeadline(
-  { releases, sinceMs, nextTurnMs }: Surplus,
-  { surplusPlaces }: Reconciler
+  { releases, sinceMs, nextRoundMs }: Surplus,
+  { surplusPartitions }: Reconciler
 ): number {
-  const turnMs = surplusPlaces.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextTurnMs
-  return Math.min(attemptsDeadline(releases), turnMs)
+  const roundMs = surplusPartitions.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextRoundMs
+  return Math.min(attemptsDeadline(releases), roundMs)
 }
 
 /** `gc --now`: releases the current surplus replicas as soon as possible. */
-export function expediteSurplus(state: Surplus, { surplusPlaces }: Reconciler, nowMs: number): void {
-  for (const place of surplusPlaces.keys()) state.sinceMs.set(place, Number.NEGATIVE_INFINITY)
+export function expediteSurplus(state: Surplus, { surplusPartitions }: Reconciler, nowMs: number): void {
+  for (const partition of surplusPartitions.keys()) state.sinceMs.set(partition, Number.NEGATIVE_INFINITY)
   scanSoon(state, nowMs)
 }
 
-export function noteFreeSpace(state: Surplus, isShort: boolean, nowMs: number): void {
+export function recordFreeSpace(state: Surplus, isShort: boolean, nowMs: number): void {
   state.isShort = isShort
   scanSoon(state, nowMs)
 }
 
 function scanSoon(state: Surplus, nowMs: number): void {
-  state.nextTurnMs = Math.min(state.nextTurnMs, nowMs + state.config.releaseIntervalMs)
+  state.nextRoundMs = Math.min(state.nextRoundMs, nowMs + state.config.releaseIntervalMs)
 }
 
 /** Retention of a surplus replica, ms. */
@@ -138,40 +138,40 @@ function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Su
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }
 
-function postponePlace(state: Surplus, place: Place, nowMs: number): void {
-  state.restUntilMs.set(place, nowMs + state.config.releaseRetryMs)
+function postponePartition(state: Surplus, partition: Partition, nowMs: number): void {
+  state.restUntilMs.set(partition, nowMs + state.config.releaseRetryMs)
 }
 
 /** Records when each place was first seen to have surplus replicas. */
-function note({ sinceMs, restUntilMs }: Surplus, { surplusPlaces }: Reconciler, nowMs: number): void {
-  for (const place of surplusPlaces.keys()) if (!sinceMs.has(place)) sinceMs.set(place, nowMs)
-  for (const place of sinceMs.keys()) if (!surplusPlaces.has(place)) sinceMs.delete(place)
-  for (const [place, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(place)
+function record({ sinceMs, restUntilMs }: Surplus, { surplusPartitions }: Reconciler, nowMs: number): void {
+  for (const partition of surplusPartitions.keys()) if (!sinceMs.has(partition)) sinceMs.set(partition, nowMs)
+  for (const partition of sinceMs.keys()) if (!surplusPartitions.has(partition)) sinceMs.delete(partition)
+  for (const [partition, untilMs] of restUntilMs) if (untilMs <= nowMs) restUntilMs.delete(partition)
 }
 
 /** Whether the retention of any surplus replica has ended. */
-function isAnyDue(state: Surplus, { surplusPlaces }: Reconciler, nowMs: number): boolean {
+function isAnyDue(state: Surplus, { surplusPartitions }: Reconciler, nowMs: number): boolean {
   const leastMs = retentionMs(state)
-  for (const place of surplusPlaces.keys())
-    if (nowMs - (state.sinceMs.get(place) ?? nowMs) >= leastMs) return true
+  for (const partition of surplusPartitions.keys())
+    if (nowMs - (state.sinceMs.get(partition) ?? nowMs) >= leastMs) return true
   return false
 }
 
-function readyPlaces(state: Surplus, around: GcContext, nowMs: number) {
+function readyPartitions(state: Surplus, around: GcContext, nowMs: number) {
   const { sinceMs, restUntilMs } = state
   const { reconciler, holders } = around
   const leastMs = retentionMs(state)
-  const places: { slot: number; replicas: number }[] = []
-  for (const [place, { settled }] of reconciler.surplusPlaces) {
-    if (places.length === LIMITS.releaseKeys) break
-    const heldMs = nowMs - (sinceMs.get(place) ?? nowMs)
-    if (heldMs < leastMs || restUntilMs.has(place)) continue
-    const { slot, replicas } = fromPlace(place)
+  const partitions: { slot: number; replicas: number }[] = []
+  for (const [partition, { settled }] of reconciler.surplusPartitions) {
+    if (partitions.length === LIMITS.releaseKeys) break
+    const heldMs = nowMs - (sinceMs.get(partition) ?? nowMs)
+    if (heldMs < leastMs || restUntilMs.has(partition)) continue
+    const { slot, replicas } = fromPartition(partition)
     const acting = actingHolders(holders, slot, replicas)
     if (onlyCounted(holders, acting).filter((id) => settled.has(id)).length >= replicas)
-      places.push({ slot, replicas })
+      partitions.push({ slot, replicas })
   }
-  return places
+  return partitions
 }
 
 /** Handles the reply to `list-copies`: opens an attempt for the releasable replicas. */
@@ -186,16 +186,20 @@ export function onCopies(
   const asking: ReleaseRequest[] = []
   if (listed.copies.length < LIMITS.releaseKeys) {
     // Back off from a place whose replicas are all protected by a mirror.
-    const found = new Set(listed.copies.map(({ key, replicas }) => placeOf({ slot: slotOf(key), replicas })))
-    for (const place of state.gathered) if (!found.has(place)) postponePlace(state, place, nowMs)
+    const found = new Set(
+      listed.copies.map(({ key, replicas }) => partitionOf({ slot: slotOf(key), replicas }))
+    )
+    for (const partition of state.gathered)
+      if (!found.has(partition)) postponePartition(state, partition, nowMs)
   }
   for (const copy of listed.copies.slice(0, LIMITS.releaseKeys)) {
-    const place = placeOf({ slot: slotOf(copy.key), replicas: copy.replicas })
+    const partition = partitionOf({ slot: slotOf(copy.key), replicas: copy.replicas })
     const others = onlyCounted(around.holders, actingHolders(around.holders, slotOf(copy.key), copy.replicas))
-    const isStray = around.reconciler.surplusPlaces.has(place) && !others.includes(state.releases.self)
+    const isStray =
+      around.reconciler.surplusPartitions.has(partition) && !others.includes(state.releases.self)
     if (!isStray || isUnderWay(around, copy.key)) continue
     if (others.length >= copy.replicas) asking.push({ copy, others })
-    else postponePlace(state, place, nowMs)
+    else postponePartition(state, partition, nowMs)
   }
   return openAttempt(state.releases, asking, nowMs)
 }
@@ -216,7 +220,7 @@ export function onReleaseMessage(
   const { releases } = state
   if (message.type === 'promise') return onPromise(releases, from, message)
   // A leaving member's replicas will disappear, so it promises nothing.
-  if (!holders.standing.get(releases.self)?.living) return []
+  if (!holders.standing.get(releases.self)?.online) return []
   return onRelease(releases, from, message, ({ key, replicas }) => {
     const order = holders.placement.order(slotOf(key), replicas + LIMITS.standIns)
     const [own, other] = [order.indexOf(releases.self), order.indexOf(from)]
@@ -233,7 +237,7 @@ export function onCopiesVerified(
   nowMs: number
 ): (SurplusAction | ClaimSyncAction)[] {
   const { releases } = state
-  if (!holders.standing.get(releases.self)?.living) {
+  if (!holders.standing.get(releases.self)?.online) {
     releases.checks.delete(verified.token)
     return []
   }

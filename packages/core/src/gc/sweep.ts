@@ -18,7 +18,7 @@ interface AgreeingPeers {
 }
 
 /** A locally stored unclaimed block. */
-export interface Ended extends Copy {
+export interface UnclaimedBlock extends Copy {
   sinceMs: number
   alike: AgreeingPeers | undefined
   /** Its claims may have changed since the listing, so they must be read from the store. */
@@ -26,7 +26,7 @@ export interface Ended extends Copy {
 }
 
 /** One page of the store's listing. */
-export interface EndedFound {
+export interface UnclaimedListing {
   token: number
   copies: readonly Copy[]
   /** The scanned slots. If absent, all slots from the requested one up to `next`. */
@@ -38,7 +38,7 @@ export interface EndedFound {
 
 export interface Sweep {
   /** Unclaimed blocks in query order. */
-  readonly known: Map<BlockKey, Ended>
+  readonly known: Map<BlockKey, UnclaimedBlock>
   /** Their keys by slot. May include keys that have since been removed. */
   readonly bySlot: Map<number, readonly BlockKey[]>
   /** The token of the pending page, and the keys removed since its request, which it may still contain. */
@@ -105,7 +105,7 @@ export function isPageDue(
 }
 
 /** Applies one page of the listing. */
-export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void {
+export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number): void {
   sweep.listing = undefined
   sweep.version ??= found.version
   const bySlot = new Map<number, Copy[]>()
@@ -115,9 +115,9 @@ export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void 
     if (copies === undefined) bySlot.set(slot, [copy])
     else copies.push(copy)
   }
-  const isLookedInto = (slot: number): boolean => slot >= sweep.fromSlot && slot < (found.next ?? SLOTS)
-  const slots = found.slots ?? [...[...sweep.bySlot.keys()].filter(isLookedInto), ...bySlot.keys()]
-  for (const slot of new Set(slots)) noteSlot(sweep, slot, bySlot.get(slot) ?? [], nowMs)
+  const isCovered = (slot: number): boolean => slot >= sweep.fromSlot && slot < (found.next ?? SLOTS)
+  const slots = found.slots ?? [...[...sweep.bySlot.keys()].filter(isCovered), ...bySlot.keys()]
+  for (const slot of new Set(slots)) recordSlot(sweep, slot, bySlot.get(slot) ?? [], nowMs)
   sweep.forgotten.clear()
   sweep.fromSlot = found.next ?? 0
   if (found.next !== undefined) {
@@ -130,7 +130,7 @@ export function noteFound(sweep: Sweep, found: EndedFound, nowMs: number): void 
 }
 
 /** Replaces the recorded blocks of a slot. */
-function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: number): void {
+function recordSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: number): void {
   const { known, bySlot } = sweep
   const before = bySlot.get(slot)
   if (before !== undefined) {
@@ -167,13 +167,13 @@ function noteSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: nu
   else bySlot.delete(slot)
 }
 
-export function endedOf({ known }: Sweep, key: BlockKey): Ended | undefined {
+export function unclaimedOf({ known }: Sweep, key: BlockKey): UnclaimedBlock | undefined {
   return known.get(key)
 }
 
 /** Records that another member has the same claims on these blocks. Valid for `freshMs`. */
 export function recordAgreement(
-  blocks: readonly Ended[],
+  blocks: readonly UnclaimedBlock[],
   id: PeerId,
   { nowMs, freshMs }: { nowMs: number; freshMs: number }
 ): void {
@@ -191,7 +191,7 @@ export function recordAgreement(
 }
 
 /** Removes a block that was deleted or whose claims changed. */
-export function forgetEnded(sweep: Sweep, key: BlockKey): void {
+export function forgetUnclaimed(sweep: Sweep, key: BlockKey): void {
   if (sweep.listing !== undefined) sweep.forgotten.add(key)
   sweep.known.delete(key)
 }
@@ -205,6 +205,6 @@ export function moveToEnd({ known }: Sweep, key: BlockKey): void {
 }
 
 /** All known unclaimed blocks, in query order. */
-export function allEnded({ known }: Sweep): Iterable<Ended> {
+export function allUnclaimed({ known }: Sweep): Iterable<UnclaimedBlock> {
   return known.values()
 }

@@ -7,7 +7,7 @@ import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { type EndedCopy, isTombstoneExpired, type SyncContext } from './tombstones.ts'
+import { isTombstoneExpired, type SyncContext, type TombstonedCopy } from './tombstones.ts'
 
 /** Minimum number of intervals between full broadcasts under constant churn. An estimate. */
 const AGAIN_INTERVALS = 30
@@ -17,43 +17,43 @@ export interface Broadcast {
   listing: number | undefined
   fromSlot: number
   /** Listed blocks that are still to be broadcast. */
-  queue: EndedCopy[]
+  queue: TombstonedCopy[]
   nextMs: number
   /** When the last full broadcast ended. */
-  toldMs: number
+  broadcastMs: number
   viewVersion: number
   /** Complete passes since the holders last changed. */
   rounds: number
 }
 
 export function createBroadcast(): Broadcast {
-  const times = { nextMs: 0, toldMs: Number.NEGATIVE_INFINITY }
+  const times = { nextMs: 0, broadcastMs: Number.NEGATIVE_INFINITY }
   return { listing: undefined, fromSlot: 0, queue: [], ...times, viewVersion: -1, rounds: 0 }
 }
 
 /** Whether to send the next tombstones or list the next page. */
 export function isBroadcastDue(
-  telling: Broadcast,
+  broadcast: Broadcast,
   holders: Holders,
   { collectIntervalMs }: Pick<DataConfig, 'collectIntervalMs'>,
   nowMs: number
 ): boolean {
-  const isBetween = telling.fromSlot === 0 && telling.queue.length === 0
-  if (telling.viewVersion !== holders.version && isBetween) {
-    telling.viewVersion = holders.version
-    telling.rounds = 0
-    const soonestMs = telling.toldMs + AGAIN_INTERVALS * collectIntervalMs
-    telling.nextMs = Math.min(telling.nextMs, Math.max(nowMs + collectIntervalMs, soonestMs))
+  const isBetween = broadcast.fromSlot === 0 && broadcast.queue.length === 0
+  if (broadcast.viewVersion !== holders.version && isBetween) {
+    broadcast.viewVersion = holders.version
+    broadcast.rounds = 0
+    const soonestMs = broadcast.broadcastMs + AGAIN_INTERVALS * collectIntervalMs
+    broadcast.nextMs = Math.min(broadcast.nextMs, Math.max(nowMs + collectIntervalMs, soonestMs))
   }
-  if (nowMs < telling.nextMs || telling.listing !== undefined) return false
-  telling.nextMs = nowMs + collectIntervalMs
+  if (nowMs < broadcast.nextMs || broadcast.listing !== undefined) return false
+  broadcast.nextMs = nowMs + collectIntervalMs
   return true
 }
 
 /** A page of collected blocks, and of live blocks with old tombstones (`spent`). */
 export interface CollectedFound {
-  copies: readonly EndedCopy[]
-  spent: readonly EndedCopy[]
+  copies: readonly TombstonedCopy[]
+  spent: readonly TombstonedCopy[]
   next: number | undefined
 }
 
@@ -66,18 +66,18 @@ function isBroadcastRound(round: number): boolean {
 }
 
 /** Applies one page of the listing. Returns the blocks whose tombstones can be dropped. */
-export function noteCollected(
-  telling: Broadcast,
+export function recordCollected(
+  broadcast: Broadcast,
   around: SyncContext & { config: DataConfig },
   { copies, spent, next }: CollectedFound
-): EndedCopy[] {
-  telling.listing = undefined
-  telling.fromSlot = next ?? 0
-  const isTold = isBroadcastRound(telling.rounds)
-  const outlived: EndedCopy[] = []
+): TombstonedCopy[] {
+  broadcast.listing = undefined
+  broadcast.fromSlot = next ?? 0
+  const isBroadcast = isBroadcastRound(broadcast.rounds)
+  const outlived: TombstonedCopy[] = []
   for (const copy of copies) {
     if (isTombstoneExpired(copy, around, around.config)) outlived.push(copy)
-    else if (isTold && copy.claims.length <= LIMITS.releaseClaims) telling.queue.push(copy)
+    else if (isBroadcast && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
   }
   outlived.push(...spent.filter((copy) => isTombstoneExpired(copy, around, around.config)))
   return outlived
@@ -85,23 +85,23 @@ export function noteCollected(
 
 /** The next tombstones for each holder. No reply is expected. */
 export function nextBroadcast(
-  telling: Broadcast,
+  broadcast: Broadcast,
   { holders, self, config }: { holders: Holders; self: PeerId; config: DataConfig },
   nowMs: number
-): Map<PeerId, EndedCopy[]> {
-  const byPeer = new Map<PeerId, EndedCopy[]>()
-  for (const copy of telling.queue.splice(0, LIMITS.collectPerMember)) {
+): Map<PeerId, TombstonedCopy[]> {
+  const byPeer = new Map<PeerId, TombstonedCopy[]>()
+  for (const copy of broadcast.queue.splice(0, LIMITS.collectPerMember)) {
     for (const id of actingHolders(holders, slotOf(copy.key), copy.replicas)) {
       if (id === self) continue
-      const told = byPeer.get(id)
-      if (told === undefined) byPeer.set(id, [copy])
-      else told.push(copy)
+      const batch = byPeer.get(id)
+      if (batch === undefined) byPeer.set(id, [copy])
+      else batch.push(copy)
     }
   }
-  if (telling.fromSlot === 0 && telling.queue.length === 0) {
-    telling.nextMs = nowMs + config.collectedTellMs
-    telling.toldMs = nowMs
-    telling.rounds++
+  if (broadcast.fromSlot === 0 && broadcast.queue.length === 0) {
+    broadcast.nextMs = nowMs + config.collectedTellMs
+    broadcast.broadcastMs = nowMs
+    broadcast.rounds++
   }
   return byPeer
 }

@@ -10,11 +10,11 @@ import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { placeOf } from '../placement/place.ts'
+import { partitionOf } from '../placement/partition.ts'
 import type { Copy } from './release.ts'
 
 /** A block with tombstones, and the age of the youngest as known to this member. */
-export interface EndedCopy extends Copy {
+export interface TombstonedCopy extends Copy {
   forMs: number
 }
 
@@ -25,7 +25,7 @@ export interface SyncContext {
 
 /** Whether the tombstones can be dropped. A member that is not a holder need not wait for anti-entropy. */
 export function isTombstoneExpired(
-  { key, replicas, forMs }: EndedCopy,
+  { key, replicas, forMs }: TombstonedCopy,
   { holders, reconciler }: SyncContext,
   { keepEndedMs }: Pick<DataConfig, 'keepEndedMs'>
 ): boolean {
@@ -41,8 +41,8 @@ function isSlotInSync({ peers }: Reconciler, id: PeerId, slot: number): boolean 
   const peer = peers.get(id)
   if (peer === undefined || (peer.agreedVersion < 0 && peer.known === undefined)) return false
   for (let replicas = 1; replicas <= REPLICAS_MAX; replicas++) {
-    const place = placeOf({ slot, replicas })
-    if (peer.differing.has(place) || peer.changed.has(place)) return false
+    const partition = partitionOf({ slot, replicas })
+    if (peer.differing.has(partition) || peer.changed.has(partition)) return false
   }
   return true
 }

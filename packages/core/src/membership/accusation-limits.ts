@@ -2,8 +2,8 @@
 
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
-import type { LivingMember, Standing } from './member.ts'
-import { hasSigned } from './signed-facts.ts'
+import type { OnlineMember, Standing } from './member.ts'
+import { hasSigned } from './signed-metadata.ts'
 import { type Membership, ownMember, probeSoon } from './state.ts'
 
 /**
@@ -25,9 +25,10 @@ export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
  * Whether a rumour about us needs a refutation: a newer signed record from an earlier run, or an accusation
  * of the current incarnation, the only kind that others may act on.
  */
-export function mustRefute(state: Membership, said: Standing | LivingMember, nowMs: number): boolean {
-  if (said.state === 'alive' || said.state === 'leaving') return hasSigned(said as LivingMember, state.crypto)
-  if (said.incarnation !== ownMember(state).incarnation || nowMs < state.heed.answeredMs + ANSWER_MS)
+export function mustRefute(state: Membership, rumour: Standing | OnlineMember, nowMs: number): boolean {
+  if (rumour.state === 'alive' || rumour.state === 'leaving')
+    return hasSigned(rumour as OnlineMember, state.crypto)
+  if (rumour.incarnation !== ownMember(state).incarnation || nowMs < state.heed.answeredMs + ANSWER_MS)
     return false
   state.heed.answeredMs = nowMs
   return true

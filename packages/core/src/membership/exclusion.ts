@@ -18,5 +18,5 @@ export function admitOnly(state: Membership, members: ReadonlySet<PeerId>, nowMs
   for (const id of remembered.keys()) if (isExcluded(state, id)) remembered.delete(id)
   for (const [key, { peer }] of candidates)
     if (peer !== undefined && isExcluded(state, peer)) candidates.delete(key)
-  state.keepDueMs = nowMs
+  state.persistDueMs = nowMs
 }

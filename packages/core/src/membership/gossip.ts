@@ -13,22 +13,22 @@ import { checkSoon, mustRefute } from './accusation-limits.ts'
 import { tryReported } from './join.ts'
 import {
   departed,
-  isLiving,
-  type LivingMember,
+  isOnline,
   leftStatement,
   type Member,
+  type OnlineMember,
   type Standing,
-  sameFacts,
+  sameMetadata,
   supersedes
 } from './member.ts'
 import { isNeighbour, isSmall } from './neighbours.ts'
-import { dropRumoursAbout, type Rumour, retransmitLimit, spread, take } from './rumour.ts'
-import { isAuthentic, signFacts } from './signed-facts.ts'
+import { dropRumoursOf, type Rumour, retransmitLimit, spread, take } from './rumour.ts'
+import { isAuthentic, signMetadata } from './signed-metadata.ts'
 import {
   addToProbeRing,
   isExcluded,
-  livingCount,
   type Membership,
+  onlineCount,
   ownMember,
   probeSoon,
   send
@@ -43,17 +43,17 @@ export function lowerLocalHealth(state: Membership): void {
 /** The rumours to piggyback on a message to `to`: the least-sent ones, and any about `to` itself. */
 export function piggyback(state: Membership, to: PeerId, introduce = false): Rumour[] {
   const { rumours, config } = state
-  const times = retransmitLimit(livingCount(state), config.rumourFactor)
+  const times = retransmitLimit(onlineCount(state), config.rumourFactor)
   const news = take(rumours, GOSSIP_LIMITS.rumourBytes, times)
   const own = ownMember(state)
-  if (introduce) news.unshift({ type: 'facts', member: own as LivingMember })
-  const about = aboutPeer(state, to)
-  if (about !== undefined) news.push(about)
+  if (introduce) news.unshift({ type: 'metadata', member: own as OnlineMember })
+  const refutation = rumourFor(state, to)
+  if (refutation !== undefined) news.push(refutation)
   return news
 }
 
 /** The rumour that a member must refute or learn about itself. Every message to it carries this. */
-export function aboutPeer(state: Membership, id: PeerId): Rumour | undefined {
+export function rumourFor(state: Membership, id: PeerId): Rumour | undefined {
   const known = state.table.known.get(id)
   if (known === undefined) return undefined
   const { incarnation } = known.member
@@ -65,8 +65,8 @@ export function aboutPeer(state: Membership, id: PeerId): Rumour | undefined {
 
 export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, nowMs: number): void {
   switch (rumour.type) {
-    case 'facts':
-      if (applyFacts(state, rumour.member, from, nowMs)) spread(state.rumours, rumour)
+    case 'metadata':
+      if (applyMetadata(state, rumour.member, from, nowMs)) spread(state.rumours, rumour)
       else if (from === rumour.member.id) correct(state, rumour.member)
       return
     case 'suspect':
@@ -85,17 +85,17 @@ export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, now
 }
 
 /** Applies a member's metadata, received from `from`. Returns false if nothing is new. */
-export function applyFacts(state: Membership, member: LivingMember, from: PeerId, nowMs: number): boolean {
+export function applyMetadata(state: Membership, member: OnlineMember, from: PeerId, nowMs: number): boolean {
   if (member.id === state.self) {
     refute(state, member, nowMs)
     return false
   }
   const known = state.table.known.get(member.id)
   const isStranger =
-    state.isPublic && known === undefined && from !== member.id && !state.isVouched(member.id)
+    state.isPublic && known === undefined && from !== member.id && !state.isAttested(member.id)
   // Its neighbours verify that it exists. A member that has just joined cannot yet compute its neighbours and
   // will soon sync tables; otherwise it would dial every member it hears of.
-  const size = Math.max(livingCount(state), state.exchange.size)
+  const size = Math.max(onlineCount(state), state.exchange.size)
   const hasJustJoined = state.exchange.size === 0 && isSmall(state)
   if (isStranger && (hasJustJoined || !isNeighbour(state, member.id, size))) return false
   if (!supersedes(member, known?.member) || !isAuthentic(state, member, from, nowMs)) return false
@@ -106,7 +106,7 @@ export function applyFacts(state: Membership, member: LivingMember, from: PeerId
   if (!ensureCapacity(state, member.id)) return false
   clearSuspicion(state, member.id)
   updateMember(state, member, nowMs)
-  const isNew = known === undefined || !isLiving(known.member.state)
+  const isNew = known === undefined || !isOnline(known.member.state)
   if (isNew && isNeighbour(state, member.id)) addToProbeRing(state, member.id)
   return true
 }
@@ -115,12 +115,12 @@ export function applyFacts(state: Membership, member: LivingMember, from: PeerId
  * A restarted member may have lost its incarnation and use an outdated one. Sending it our record makes it
  * take a higher one.
  */
-function correct(state: Membership, said: LivingMember): void {
-  const known = state.table.known.get(said.id)?.member
+function correct(state: Membership, rumour: OnlineMember): void {
+  const known = state.table.known.get(rumour.id)?.member
   if (known === undefined || (known.state !== 'alive' && known.state !== 'leaving')) return
-  if (known.incarnation === said.incarnation && sameFacts(known, said)) return
-  if (known.incarnation < said.incarnation) return
-  send(state, said.id, { type: 'news', rumours: [{ type: 'facts', member: known as LivingMember }] })
+  if (known.incarnation === rumour.incarnation && sameMetadata(known, rumour)) return
+  if (known.incarnation < rumour.incarnation) return
+  send(state, rumour.id, { type: 'news', rumours: [{ type: 'metadata', member: known as OnlineMember }] })
 }
 
 /** Applies an untrusted accusation. It confirms our own suspicion, or else only triggers a probe. */
@@ -134,23 +134,23 @@ export function onUntrustedAccusation(
   else if (state.table.known.get(id)?.member.incarnation === incarnation) checkSoon(state, id, nowMs)
 }
 
-export function accuse(state: Membership, said: Omit<Accusation, 'type'>, nowMs: number): void {
-  const { id, incarnation, accuser } = said
+export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowMs: number): void {
+  const { id, incarnation, accuser } = rumour
   if (id === state.self) {
     refute(state, { incarnation, state: 'suspect' }, nowMs)
     return
   }
   const member = state.table.known.get(id)?.member
-  if (member === undefined || member.incarnation !== incarnation || !isLiving(member.state)) return
-  const living = livingCount(state)
+  if (member === undefined || member.incarnation !== incarnation || !isOnline(member.state)) return
+  const online = onlineCount(state)
   let suspicion = state.suspicions.get(id)
   if (suspicion === undefined) {
-    suspicion = suspect(incarnation, accuser, living, { nowMs, config: state.config })
+    suspicion = suspect(incarnation, accuser, online, { nowMs, config: state.config })
     state.suspicions.set(id, suspicion)
     if (member.state === 'alive') updateMember(state, { ...member, state: 'suspect' }, nowMs)
     // Only a few members probe it now. They confirm or clear the accusation within a second.
-    if (state.random() < CHECKERS / living) probeSoon(state, id)
-  } else if (!confirm(suspicion, accuser, living, state.config)) return
+    if (state.random() < CHECKERS / online) probeSoon(state, id)
+  } else if (!confirm(suspicion, accuser, online, state.config)) return
   state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
   spread(state.rumours, { type: 'suspect', id, incarnation, accuser })
 }
@@ -162,16 +162,16 @@ const CHECKERS = 4
 
 export function declareDead(
   state: Membership,
-  said: { id: PeerId; incarnation: number },
+  rumour: { id: PeerId; incarnation: number },
   nowMs: number
 ): void {
-  const { id, incarnation } = said
+  const { id, incarnation } = rumour
   if (id === state.self) {
     refute(state, { incarnation, state: 'dead' }, nowMs)
     return
   }
   const member = state.table.known.get(id)?.member
-  if (member === undefined || member.incarnation !== incarnation || !isLiving(member.state)) return
+  if (member === undefined || member.incarnation !== incarnation || !isOnline(member.state)) return
   clearSuspicion(state, id)
   updateMember(state, { ...member, state: 'dead' }, nowMs)
   spread(state.rumours, { type: 'dead', id, incarnation })
@@ -180,11 +180,11 @@ export function declareDead(
 /** Applies a departure if the departing member signed it. Returns false if it is invalid or not new. */
 export function depart(
   state: Membership,
-  said: Omit<Departure, 'type'>,
+  rumour: Omit<Departure, 'type'>,
   nowMs: number,
   stranger?: Member
 ): boolean {
-  const { id, incarnation, signature } = said
+  const { id, incarnation, signature } = rumour
   if (id === state.self) {
     refute(state, { incarnation, state: 'left' }, nowMs)
     return false
@@ -202,15 +202,15 @@ export function depart(
 type Departure = Extract<Rumour, { type: 'left' }>
 
 /** Refutes a rumour about this member with a higher incarnation, unless it is outdated or correct. */
-export function refute(state: Membership, said: Standing | LivingMember, nowMs: number): void {
+export function refute(state: Membership, rumour: Standing | OnlineMember, nowMs: number): void {
   const own = ownMember(state)
-  if (state.left || said.incarnation < own.incarnation) return
-  const inOurWords = said.state === 'alive' || said.state === 'leaving'
-  const isSame = said.state === own.state && said.incarnation === own.incarnation
-  if (inOurWords && isSame && sameFacts(own, said as LivingMember)) return
-  if (state.isPublic && !mustRefute(state, said, nowMs)) return
+  if (state.left || rumour.incarnation < own.incarnation) return
+  const isOwnRecord = rumour.state === 'alive' || rumour.state === 'leaving'
+  const isSame = rumour.state === own.state && rumour.incarnation === own.incarnation
+  if (isOwnRecord && isSame && sameMetadata(own, rumour as OnlineMember)) return
+  if (state.isPublic && !mustRefute(state, rumour, nowMs)) return
   // Stopping at half of the range leaves incarnations for this member's own announcements.
-  if (said.incarnation >= MEMBER_LIMITS.incarnation / 2) {
+  if (rumour.incarnation >= MEMBER_LIMITS.incarnation / 2) {
     state.out.push({
       type: 'log',
       text: 'cannot refute gossip about this node: its incarnation is at the limit'
@@ -218,15 +218,15 @@ export function refute(state: Membership, said: Standing | LivingMember, nowMs: 
     return
   }
   // our acks arrive late, so we may be the slow member (Lifeguard §4.1)
-  if (!inOurWords && !state.isPublic) lowerLocalHealth(state)
-  announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)
+  if (!isOwnRecord && !state.isPublic) lowerLocalHealth(state)
+  announce(state, { ...own, incarnation: rumour.incarnation + 1 }, nowMs)
 }
 
 /** Signs and gossips new metadata of this member. */
 export function announce(state: Membership, own: Member, nowMs: number): void {
-  const member = signFacts(own, state.crypto)
+  const member = signMetadata(own, state.crypto)
   updateMember(state, member, nowMs)
-  spread(state.rumours, { type: 'facts', member })
+  spread(state.rumours, { type: 'metadata', member })
 }
 
 /** Updates the table and emits a `member` action. */
@@ -235,7 +235,7 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   const before = known?.member
   put(state.table, member, before?.state === member.state ? (known?.sinceMs ?? nowMs) : nowMs, signature)
   // An untrusted table proves no death, so public networks exclude such entries from sync.
-  const gone = state.isPublic && !isLiving(member.state) ? state.table.known.get(member.id) : undefined
+  const gone = state.isPublic && !isOnline(member.state) ? state.table.known.get(member.id) : undefined
   if (gone !== undefined) excludeFromSync(state.table, gone)
   state.out.push({ type: 'member', member, was: before?.state })
   const asBefore = before !== undefined && before.addresses.join() === member.addresses.join()
@@ -245,19 +245,19 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   // Persist the first peer at once, so that a node that stops just after joining can rejoin.
   const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
   // Persist early whenever the peer count doubles: the first peers may be gone or behind NAT.
-  const areMany = livingCount(state) - 1 >= 2 * state.keptOf
+  const areMany = onlineCount(state) - 1 >= 2 * state.keptOf
   const sinceMs = areMany || hasLeft ? Number.NEGATIVE_INFINITY : state.keptMs
-  const dueMs = Math.max(nowMs + KEEP_AFTER_MS, sinceMs + state.config.keepIntervalMs)
-  state.keepDueMs = Math.min(state.keepDueMs, isFirst ? nowMs : dueMs)
+  const dueMs = Math.max(nowMs + PERSIST_AFTER_MS, sinceMs + state.config.keepIntervalMs)
+  state.persistDueMs = Math.min(state.persistDueMs, isFirst ? nowMs : dueMs)
 }
 
 /** Delay between a change and persisting the member list, ms, to batch bursts. An estimate. */
-const KEEP_AFTER_MS = 1_000
+const PERSIST_AFTER_MS = 1_000
 
 /** Clears a suspicion and stops gossiping it. */
 function clearSuspicion(state: Membership, id: PeerId): void {
   const suspicion = state.suspicions.get(id)
-  dropRumoursAbout(state.rumours, id, suspicion?.accusers ?? [])
+  dropRumoursOf(state.rumours, id, suspicion?.accusers ?? [])
   state.suspicions.delete(id)
 }
 

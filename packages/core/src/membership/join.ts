@@ -6,25 +6,25 @@
 
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
-import { isLiving } from './member.ts'
+import { isOnline } from './member.ts'
 import {
   type Candidate,
   isExcluded,
   type Joining,
   type KeptMember,
-  livingCount,
-  type Membership
+  type Membership,
+  onlineCount
 } from './state.ts'
 
-export function createJoining(lookDueMs: number): Joining {
+export function createJoining(discoveryDueMs: number): Joining {
   return {
     candidates: new Map(),
     dueMs: Number.POSITIVE_INFINITY,
     pausedUntilMs: Number.NEGATIVE_INFINITY,
     remembered: new Map(),
     rememberedUntilMs: Number.POSITIVE_INFINITY,
-    looking: 'off',
-    lookDueMs,
+    discovery: 'off',
+    discoveryDueMs,
     alone: false
   }
 }
@@ -71,17 +71,17 @@ export function missedMembers({ table, joining }: Membership): KeptMember[] {
  */
 export function tickDiscovery(state: Membership, nowMs: number): void {
   const { joining, table, config, self } = state
-  if (nowMs < joining.lookDueMs) return
-  joining.lookDueMs = nowMs + config.lookAfterMs
+  if (nowMs < joining.discoveryDueMs) return
+  joining.discoveryDueMs = nowMs + config.lookAfterMs
   for (const id of joining.remembered.keys()) {
     if (table.known.has(id) || nowMs >= joining.rememberedUntilMs) joining.remembered.delete(id)
   }
   const sinceMs = (id: PeerId) => table.known.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY
   const missed = missedMembers(state).filter(({ id }) => sinceMs(id) <= nowMs - config.lookAfterMs)
-  const how = missed.length === 0 ? 'off' : table.living.every((id) => self <= id) ? 'ask' : 'answer'
-  if (how === 'ask' || how !== joining.looking) state.out.push({ type: 'look', how })
-  joining.looking = how
-  const alone = missed.length > 0 && livingCount(state) === 1
+  const how = missed.length === 0 ? 'off' : table.online.every((id) => self <= id) ? 'ask' : 'answer'
+  if (how === 'ask' || how !== joining.discovery) state.out.push({ type: 'discover', how })
+  joining.discovery = how
+  const alone = missed.length > 0 && onlineCount(state) === 1
   if (alone && !joining.alone) state.out.push({ type: 'alone', missed: missed.map(({ id }) => id) })
   joining.alone = alone
 }
@@ -89,8 +89,8 @@ export function tickDiscovery(state: Membership, nowMs: number): void {
 export function tryFound(state: Membership, found: readonly KeptMember[], nowMs: number): void {
   for (const { id, addresses } of found) {
     const known = state.table.known.get(id)
-    const living = known !== undefined && isLiving(known.member.state)
-    if (id !== state.self && !living && !isExcluded(state, id))
+    const isUp = known !== undefined && isOnline(known.member.state)
+    if (id !== state.self && !isUp && !isExcluded(state, id))
       consider(state, id, { peer: id, addresses }, nowMs)
   }
 }
@@ -105,11 +105,11 @@ export function tryReported(
   by: PeerId,
   nowMs: number
 ): void {
-  let told = 0
-  for (const candidate of state.joining.candidates.values()) if (candidate.by === by) told++
-  if (told >= LIMITS.candidatesToldByOne) return
-  const turnMs = state.self < id ? 0 : DIAL_STAGGER_MS
-  consider(state, id, { peer: id, addresses, by }, nowMs + turnMs)
+  let reported = 0
+  for (const candidate of state.joining.candidates.values()) if (candidate.by === by) reported++
+  if (reported >= LIMITS.candidatesToldByOne) return
+  const staggerMs = state.self < id ? 0 : DIAL_STAGGER_MS
+  consider(state, id, { peer: id, addresses, by }, nowMs + staggerMs)
 }
 
 function consider(
@@ -156,15 +156,15 @@ const DIALS_GAP_MS = 1_000
 /** Dials due candidates up to the limit. Configured addresses go first and ignore the pause. */
 function dialDue(state: Membership, nowMs: number): void {
   const { random, joining } = state
-  const joined = livingCount(state) > 1
+  const joined = onlineCount(state) > 1
   let dials = 0
   const due = [...joining.candidates].filter(([, { dueMs }]) => nowMs >= dueMs)
   due.sort(([, a], [, b]) => a.dueMs - b.dueMs) // longest waiting first
-  const given = due.filter(([, { peer }]) => peer === undefined)
+  const configured = due.filter(([, { peer }]) => peer === undefined)
   const others = nowMs < joining.pausedUntilMs ? [] : due.filter(([, { peer }]) => peer !== undefined)
-  for (const [key, candidate] of [...given, ...others]) {
-    const isGivenUp = candidate.by !== undefined && candidate.tries === REPORTED_TRIES
-    if (isGivenUp || isDone(state, candidate, joined)) {
+  for (const [key, candidate] of [...configured, ...others]) {
+    const isAbandoned = candidate.by !== undefined && candidate.tries === REPORTED_TRIES
+    if (isAbandoned || isDone(state, candidate, joined)) {
       joining.candidates.delete(key)
       continue
     }
@@ -187,7 +187,7 @@ function waitMs({ config }: Membership, { peer, tries }: Candidate, joined: bool
 
 /** Whether a live member has one of these addresses. The candidate is then skipped but kept for rejoining. */
 function isKnown({ table }: Membership, addresses: readonly string[]): boolean {
-  return table.living.some((id) => {
+  return table.online.some((id) => {
     const own = table.known.get(id)?.member.addresses ?? []
     return addresses.some((address) => own.some((one) => isSame(one, address)))
   })
@@ -201,15 +201,15 @@ function isDone({ table }: Membership, candidate: Candidate, joined: boolean): b
   const { peer, addresses, tries } = candidate
   const known = peer === undefined ? undefined : table.known.get(peer)
   if (known === undefined) return false
-  const { state, addresses: told } = known.member
-  return isLiving(state) || (joined && (tries > 0 || !hasMoved(told, addresses)))
+  const { state, addresses: reported } = known.member
+  return isOnline(state) || (joined && (tries > 0 || !hasMoved(reported, addresses)))
 }
 
-function hasMoved(told: readonly string[], addresses: readonly string[]): boolean {
-  return addresses.some((address) => !told.some((one) => isSame(one, address)))
+function hasMoved(reported: readonly string[], addresses: readonly string[]): boolean {
+  return addresses.some((address) => !reported.some((one) => isSame(one, address)))
 }
 
 /** Compares addresses, ignoring the peer id suffix of an advertised one. */
-function isSame(told: string, address: string): boolean {
-  return told === address || told.startsWith(`${address}/p2p/`)
+function isSame(reported: string, address: string): boolean {
+  return reported === address || reported.startsWith(`${address}/p2p/`)
 }

@@ -1,14 +1,21 @@
 /** Announcements about the local member: metadata changes, draining, and the signed final departure. */
 import { announce, updateMember } from './gossip.ts'
-import { checkFacts, departed, type Facts, leftStatement, type Member, sameFacts } from './member.ts'
+import {
+  checkMetadata,
+  departed,
+  leftStatement,
+  type Member,
+  type MemberMetadata,
+  sameMetadata
+} from './member.ts'
 import type { Rumour } from './rumour.ts'
 import { type Membership, ownMember, send } from './state.ts'
 import { drawSome } from './table.ts'
 
-export function describe(state: Membership, facts: Partial<Facts>, nowMs: number): void {
+export function describe(state: Membership, metadata: Partial<MemberMetadata>, nowMs: number): void {
   const own = ownMember(state)
-  const next = checkFacts({ ...own, ...facts })
-  if (!sameFacts(own, next)) announce(state, { ...raised(state), ...next }, nowMs)
+  const next = checkMetadata({ ...own, ...metadata })
+  if (!sameMetadata(own, next)) announce(state, { ...raised(state), ...next }, nowMs)
 }
 
 /** Announces that this member is leaving, or has cancelled leaving. */
@@ -28,7 +35,7 @@ export function leaveNow(state: Membership, nowMs: number): void {
   const { id, incarnation } = raised(state)
   const signature = state.crypto.sign(leftStatement(id, incarnation))
   const farewell: Rumour = { type: 'left', id, incarnation, signature }
-  for (const to of drawSome(state.table.living, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
+  for (const to of drawSome(state.table.online, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
     send(state, to, { type: 'news', rumours: [farewell] })
   }
   updateMember(state, departed(ownMember(state), incarnation), nowMs, signature)

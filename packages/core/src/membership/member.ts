@@ -1,6 +1,6 @@
 /**
- * Member records: a node's metadata (`Facts`), incarnation and state. `supersedes` orders two reports about a
- * member identically on every node (SWIM: Das, Gupta, Motivala 2002, §4.2).
+ * Member records: a node's metadata (`MemberMetadata`), incarnation and state. `supersedes` orders two
+ * reports about a member identically on every node (SWIM: Das, Gupta, Motivala 2002, §4.2).
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -22,7 +22,7 @@ import { CairnError } from '../base/errors.ts'
 import { MEMBER_LIMITS as LIMITS } from '../base/limits.ts'
 
 /** A member's self-reported metadata. It changes only together with the incarnation. */
-export interface Facts {
+export interface MemberMetadata {
   /** Multiaddrs under which it can be dialled. */
   addresses: string[]
   /** Offered storage capacity, bytes. */
@@ -40,12 +40,12 @@ export interface Facts {
 
 export type MemberState = 'alive' | 'suspect' | 'dead' | 'leaving' | 'left'
 
-export interface Member extends Facts {
+export interface Member extends MemberMetadata {
   id: PeerId
   /** The member raises it whenever its metadata changes or it is suspected. */
   incarnation: number
   state: MemberState
-  /** Its signature over the metadata (`signed-facts.ts`). The earliest 0.1.0 nodes do not sign. */
+  /** Its signature over the metadata (`signed-metadata.ts`). The earliest 0.1.0 nodes do not sign. */
   signature?: Uint8Array
 }
 
@@ -63,7 +63,7 @@ export function supersedes(next: Standing, known: Standing | undefined): boolean
 }
 
 /** Whether a member in this state takes part: it is probed, counted and sent gossip. */
-export function isLiving(state: MemberState): boolean {
+export function isOnline(state: MemberState): boolean {
   return state !== 'dead' && state !== 'left'
 }
 
@@ -100,7 +100,7 @@ export const incarnationCodec: Codec<number> = {
   }
 }
 
-const FACTS = {
+const METADATA = {
   addresses: list(plain(LIMITS.addressChars), LIMITS.addresses),
   capacity: varint,
   zone: optional(plain(LIMITS.zoneChars)),
@@ -109,13 +109,13 @@ const FACTS = {
   http: optional(plain(LIMITS.httpChars)),
   version: plain(LIMITS.versionChars)
 }
-const factsCodec: Codec<Facts> = struct(FACTS)
+const metadataCodec: Codec<MemberMetadata> = struct(METADATA)
 
 /**
  * The signature is encoded as an extra last address of 128 hexadecimal digits. The earliest 0.1.0 nodes treat
  * it as an address that they cannot dial, and forward it.
  */
-function withSignature<M extends Facts & { signature?: Uint8Array }>(plain: Codec<M>): Codec<M> {
+function withSignature<M extends MemberMetadata & { signature?: Uint8Array }>(plain: Codec<M>): Codec<M> {
   return {
     write(out, member) {
       const { signature, addresses } = member
@@ -134,20 +134,20 @@ const SIGNATURE = /^[0-9a-f]{128}$/
 
 const HEAD = { id: peerIdCodec, incarnation: incarnationCodec }
 
-export type LivingMember = Member & { state: 'alive' | 'leaving' }
+export type OnlineMember = Member & { state: 'alive' | 'leaving' }
 /** The signed part of a member record. */
-export const unsignedCodec: Codec<LivingMember> = struct({
+export const unsignedCodec: Codec<OnlineMember> = struct({
   ...HEAD,
   state: oneOf(['alive', 'leaving']),
-  ...FACTS
+  ...METADATA
 })
 /** A member's signed record. */
-export const livingCodec = withSignature(unsignedCodec)
+export const signedMemberCodec = withSignature(unsignedCodec)
 
 export type SettledMember = Member & { state: Exclude<MemberState, 'suspect'> }
 /** A member record for table sync. Suspicions are too short-lived to be included. */
 export const settledCodec: Codec<SettledMember> = withSignature(
-  struct({ ...HEAD, state: oneOf(['alive', 'leaving', 'dead', 'left']), ...FACTS })
+  struct({ ...HEAD, state: oneOf(['alive', 'leaving', 'dead', 'left']), ...METADATA })
 )
 
 export const signatureCodec = bytes(LIMITS.signatureBytes)
@@ -156,9 +156,9 @@ export const signatureCodec = bytes(LIMITS.signatureBytes)
  * Validates metadata as a peer would, and strips other fields. One address position is reserved for the
  * signature. @throws CairnError BAD_CONFIG
  */
-export function checkFacts(facts: Facts): Facts {
+export function checkMetadata(metadata: MemberMetadata): MemberMetadata {
   try {
-    const checked = decode(factsCodec, encode(factsCodec, facts))
+    const checked = decode(metadataCodec, encode(metadataCodec, metadata))
     return { ...checked, addresses: checked.addresses.slice(0, LIMITS.addresses - 1) }
   } catch (cause) {
     throw new CairnError('BAD_CONFIG', `invalid node metadata: ${(cause as Error).message}`, {
@@ -170,15 +170,15 @@ export function checkFacts(facts: Facts): Facts {
   }
 }
 
-export function sameFacts(a: Facts, b: Facts): boolean {
-  const x = encode(factsCodec, a)
-  const y = encode(factsCodec, b)
+export function sameMetadata(a: MemberMetadata, b: MemberMetadata): boolean {
+  const x = encode(metadataCodec, a)
+  const y = encode(metadataCodec, b)
   return x.length === y.length && x.every((byte, i) => byte === y[i])
 }
 
 /** The record of a departed member. Its metadata signature no longer matches, so it is removed. */
-export function departed({ signature: _, ...facts }: Member, incarnation: number): Member {
-  return { ...facts, incarnation, state: 'left' }
+export function departed({ signature: _, ...metadata }: Member, incarnation: number): Member {
+  return { ...metadata, incarnation, state: 'left' }
 }
 
 /** The statement that a member signs to leave permanently. It is valid for this incarnation only. */

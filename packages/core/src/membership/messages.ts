@@ -39,7 +39,7 @@ export type Gossip =
   /** Requests an indirect probe of `target`. */
   | { type: 'probe'; seq: number; target: PeerId; rumours: Rumour[] }
   /** The result of an indirect probe. `heard: false` is Lifeguard's nack. */
-  | { type: 'probed'; seq: number; heard: boolean }
+  | { type: 'probed'; seq: number; reached: boolean }
   | { type: 'news'; rumours: Rumour[] }
   /** Opens a table sync with the digests of 2^bits parts of the sender's table. */
   | { type: 'digests'; bits: number; digests: number[] }
@@ -73,7 +73,7 @@ export const GOSSIP_CASES = {
   ping: struct({ seq: u32, digest, rumours: rumoursCodec }),
   ack: struct({ seq: u32, digest, rumours: rumoursCodec }),
   probe: struct({ seq: u32, target: peerIdCodec, rumours: rumoursCodec }),
-  probed: struct({ seq: u32, heard: bool }),
+  probed: struct({ seq: u32, reached: bool }),
   news: struct({ rumours: rumoursCodec }),
   digests: struct({ bits: u8, digests: list(u32, 2 * PARTS) }),
   summary: struct({ bits: u8, parts: list(part, PARTS), more: bool }),

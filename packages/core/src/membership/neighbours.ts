@@ -7,7 +7,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import type { Membership } from './state.ts'
-import { mix, place } from './table.ts'
+import { locate, mix } from './table.ts'
 
 /** Average number of neighbours. Among 10,000 members, the least connected has about a dozen. */
 const NEIGHBOURS = 32
@@ -20,14 +20,15 @@ const REPORTED_SIZE_FACTOR = 4
 
 type Own = Pick<Membership, 'table' | 'self'> & Partial<Pick<Membership, 'exchange'>>
 
-function sizeOf({ table: { living }, exchange }: Own): number {
-  const told = ((exchange?.size ?? 0) * 2) / 3 // the reported size is an estimate; this is its lower bound
-  return Math.max(living.length, Math.min(told, REPORTED_SIZE_FACTOR * living.length))
+function sizeOf({ table: { online }, exchange }: Own): number {
+  // The reported size is an estimate; this is its lower bound.
+  const estimate = ((exchange?.size ?? 0) * 2) / 3
+  return Math.max(online.length, Math.min(estimate, REPORTED_SIZE_FACTOR * online.length))
 }
 
 export function neighboursOf(state: Own): PeerId[] {
   const size = sizeOf(state)
-  return state.table.living.filter((id) => isNeighbour(state, id, size))
+  return state.table.online.filter((id) => isNeighbour(state, id, size))
 }
 
 /** Whether a member, known or not, is a neighbour. @param size the size of the network */
@@ -35,7 +36,7 @@ export function isNeighbour(state: Own, id: PeerId, size = sizeOf(state)): boole
   const { table, self } = state
   if (id === self) return false
   if (size <= NEIGHBOURS) return true
-  const tagOf = (one: PeerId) => (table.known.get(one) ?? place(one)).tag
+  const tagOf = (one: PeerId) => (table.known.get(one) ?? locate(one)).tag
   return mix(tagOf(self) ^ tagOf(id)) < (NEIGHBOURS / size) * 2 ** 32
 }
 

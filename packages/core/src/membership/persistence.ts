@@ -3,9 +3,9 @@ import type { Config } from '../base/config.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { forget } from './gossip.ts'
 import { missedMembers } from './join.ts'
-import { isLiving } from './member.ts'
+import { isOnline } from './member.ts'
 import { BEHIND_ROUTER } from './reachability.ts'
-import { livingCount, type Membership, ownMember } from './state.ts'
+import { type Membership, onlineCount, ownMember } from './state.ts'
 import { drawSome, excludeFromSync } from './table.ts'
 
 export function persistMembers(state: Membership, nowMs: number): void {
@@ -13,20 +13,20 @@ export function persistMembers(state: Membership, nowMs: number): void {
   // After an early write, write again at the regular time, to record the members' greater age.
   const dueMs = state.keptMs + config.keepIntervalMs
   const isEarly = nowMs < dueMs
-  state.keepDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
-  const all = table.living.length <= LIMITS.kept
-  const ids = all ? table.living : drawSome(table.living, LIMITS.kept, random, () => true)
+  state.persistDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
+  const all = table.online.length <= LIMITS.kept
+  const ids = all ? table.online : drawSome(table.online, LIMITS.kept, random, () => true)
   const kept = ids
     .filter((id) => id !== self)
     .map((id) => ({ id, addresses: table.known.get(id)?.member.addresses ?? [] }))
   // A write without peers does not count, so the first peer is persisted at once. A member that restarts
   // without peers would consider itself the whole network.
   if (kept.length > 0 && !isEarly) state.keptMs = nowMs
-  state.keptOf = livingCount(state) - 1
+  state.keptOf = onlineCount(state) - 1
   // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
   const members = [...kept, ...missedMembers(state)].slice(0, LIMITS.kept)
   const { incarnation, zone } = ownMember(state)
-  state.out.push({ type: 'keep', incarnation, isHidden: zone === BEHIND_ROUTER, members })
+  state.out.push({ type: 'persist-members', incarnation, isHidden: zone === BEHIND_ROUTER, members })
 }
 
 export function sweepMs(config: Config): number {
@@ -38,7 +38,7 @@ export function sweep(state: Membership, nowMs: number): void {
   const { forgetMs } = state.config
   state.sweepDueMs = nowMs + sweepMs(state.config)
   for (const [id, known] of [...state.table.known]) {
-    if (isLiving(known.member.state)) continue
+    if (isOnline(known.member.state)) continue
     const goneMs = nowMs - known.sinceMs
     if (goneMs > forgetMs) forget(state, id)
     else if (goneMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)

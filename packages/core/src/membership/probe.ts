@@ -9,9 +9,9 @@ import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
-import { isLiving } from './member.ts'
+import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
-import { livingCount, type Membership, type Probe, type Probing, probeSoon, send } from './state.ts'
+import { type Membership, onlineCount, type Probe, type Probing, probeSoon, send } from './state.ts'
 import { digestOf, draw, drawSome } from './table.ts'
 
 export function createProbing(random: Random, nowMs: number): Probing {
@@ -44,7 +44,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
   for (const [seq, relay] of probing.relays) {
     if (nowMs < relay.dueMs) break
     probing.relays.delete(seq)
-    send(state, relay.asker, { type: 'probed', seq: relay.seq, heard: false })
+    send(state, relay.asker, { type: 'probed', seq: relay.seq, reached: false })
   }
   if (nowMs >= probing.dueMs) {
     probing.dueMs = nowMs + config.probeIntervalMs * healthFactor(state)
@@ -65,16 +65,16 @@ export function onAck(state: Membership, from: PeerId, seq: number): void {
   const relay = relays.get(seq)
   if (relay?.target === from) {
     relays.delete(seq)
-    send(state, relay.asker, { type: 'probed', seq: relay.seq, heard: true })
+    send(state, relay.asker, { type: 'probed', seq: relay.seq, reached: true })
   }
   const probe = probes.get(seq)
   if (probe?.target === from) succeed(state, probe)
 }
 
-export function onProbed(state: Membership, from: PeerId, answer: { seq: number; heard: boolean }): void {
+export function onProbed(state: Membership, from: PeerId, answer: { seq: number; reached: boolean }): void {
   const probe = state.probing.probes.get(answer.seq)
   if (probe?.helpers === undefined || !probe.helpers.includes(from)) return
-  if (answer.heard) succeed(state, probe)
+  if (answer.reached) succeed(state, probe)
   else probe.nacks++
 }
 
@@ -135,7 +135,7 @@ function ping(state: Membership, to: PeerId, seq: number, introduce = false): vo
 
 function isProbed(state: Membership, id: PeerId): boolean {
   const known = state.table.known.get(id)
-  return id !== state.self && known !== undefined && isLiving(known.member.state)
+  return id !== state.self && known !== undefined && isOnline(known.member.state)
 }
 
 function nextTarget(state: Membership): PeerId | undefined {
@@ -185,7 +185,7 @@ function probeIndirectly(state: Membership, probe: Probe): void {
   // Prefer the target's neighbours that are also connected to us: then nobody has to dial, which would add
   // load when many members are slow.
   const near = neighboursOf({ table, self: target })
-  const count = helpersFor(config, livingCount(state))
+  const count = helpersFor(config, onlineCount(state))
   const both = drawSome(
     near.filter((id) => state.connected.has(id)),
     count,
@@ -212,9 +212,9 @@ function fail(state: Membership, probe: Probe, nowMs: number): void {
   // If most helpers are silent too, the fault is probably local (Lifeguard §4.1). One is not enough: at 10 %
   // loss, one of three is missed in every other round.
   const helpers = probe.helpers?.length ?? 0
-  if (probe.nacks * 2 < helpers || (helpers === 0 && livingCount(state) > 2)) lowerLocalHealth(state)
+  if (probe.nacks * 2 < helpers || (helpers === 0 && onlineCount(state) > 2)) lowerLocalHealth(state)
   const member = state.table.known.get(probe.target)?.member
-  if (member === undefined || !isLiving(member.state)) return
+  if (member === undefined || !isOnline(member.state)) return
   accuse(state, { id: member.id, incarnation: member.incarnation, accuser: state.self }, nowMs)
   // Keep probing until it refutes or is declared dead, because an ack carries the refutation. A large network
   // leaves this to the normal rotation: after a mass failure, each member would have too many to probe.

@@ -7,7 +7,7 @@
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { announce } from './gossip.ts'
-import { isLiving } from './member.ts'
+import { isOnline } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { neighboursOf } from './neighbours.ts'
 import { type Membership, ownMember, type Reach, send } from './state.ts'
@@ -17,7 +17,7 @@ import { drawSome } from './table.ts'
 export const BEHIND_ROUTER = 'behind a router'
 
 /** Members asked for a dial-back per round, if that many are connected. An estimate. */
-const ASKED = 5
+const DIAL_BACKS = 5
 /** Members asked to relay a reverse-dial request. */
 const CALLED = 3
 /** Delay before the first round, ms, to let some peers connect. An estimate. */
@@ -40,7 +40,7 @@ type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dia
 export function createReach(ownZone: string | undefined, nowMs: number): Reach {
   const times = { pauseMs: FIRST_MS, dueMs: nowMs + FIRST_MS }
   const none = { answers: new Map(), dialling: new Set<PeerId>(), calling: new Set<PeerId>() }
-  return { heard: 0, rounds: 0, ...times, ownZone, ...none }
+  return { replies: 0, rounds: 0, ...times, ownZone, ...none }
 }
 
 /** Postpones the deadline after a stall, because replies may still be unread. */
@@ -58,12 +58,12 @@ export function tickReach(state: Membership, nowMs: number): void {
 /** Starts a round. Returns the number of members asked. */
 function requestDialBacks(state: Membership): number {
   const fit = [...state.connected].filter((id) => supportsDialBack(state, id))
-  const asked = fit.length <= ASKED ? fit : drawSome(fit, ASKED, state.random, () => true)
-  for (const id of asked) {
+  const peers = fit.length <= DIAL_BACKS ? fit : drawSome(fit, DIAL_BACKS, state.random, () => true)
+  for (const id of peers) {
     state.reach.answers.set(id, undefined)
     send(state, id, { type: 'dial-me' })
   }
-  return asked.length
+  return peers.length
 }
 
 /** Ends a round. */
@@ -74,15 +74,15 @@ function endRound(state: Membership, nowMs: number): void {
   const yes = answers.filter((reached) => reached === true).length
   const no = answers.filter((reached) => reached === false).length
   reach.answers.clear()
-  reach.heard = yes + no
-  if (reach.heard > 0) reach.rounds = isHidden(yes, no, isBehind) === isBehind ? 0 : reach.rounds + 1
+  reach.replies = yes + no
+  if (reach.replies > 0) reach.rounds = isHidden(yes, no, isBehind) === isBehind ? 0 : reach.rounds + 1
   if (reach.rounds === ROUNDS) {
     reach.rounds = 0
     toggleHidden(state, isBehind, nowMs)
   }
   if (isHidden(yes, no, false)) state.out.push({ type: 'seek-address' })
-  const isSure = reach.heard >= Math.min(ASKED, connected.size)
-  if (reach.heard > 0 && reach.rounds > 0) reach.pauseMs = PAUSE_MS
+  const isSure = reach.replies >= Math.min(DIAL_BACKS, connected.size)
+  if (reach.replies > 0 && reach.rounds > 0) reach.pauseMs = PAUSE_MS
   else reach.pauseMs = isSure ? REST_MS : Math.min(REST_MS, 2 * reach.pauseMs)
   reach.dueMs = nowMs + reach.pauseMs
 }
@@ -104,9 +104,9 @@ function toggleHidden(state: Membership, isBehind: boolean, nowMs: number): void
 }
 
 /** Records a new connection. If few members have replied so far, the next round starts sooner. */
-export function noteConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
+export function recordConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
   reach.calling.delete(peer)
-  if (reach.heard >= ASKED) return
+  if (reach.replies >= DIAL_BACKS) return
   reach.pauseMs = FIRST_MS
   if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + PAUSE_MS)
 }
@@ -138,7 +138,7 @@ export function onReachMessage(state: Membership, from: PeerId, message: ReachMe
     }
   } else if (message.type === 'called') {
     const caller = table.known.get(message.peer)?.member
-    if (caller === undefined || !isLiving(caller.state) || connected.has(caller.id)) return
+    if (caller === undefined || !isOnline(caller.state) || connected.has(caller.id)) return
     state.out.push({ type: 'dial', peer: caller.id, addresses: caller.addresses })
   } else if (message.type === 'dial-me') {
     if (reach.dialling.size >= LIMITS.dials || reach.dialling.has(from)) return
@@ -157,5 +157,5 @@ export function dialledAnew(state: Membership, peer: PeerId, reached: boolean): 
 /** The earliest 0.1.0 nodes, recognisable by the missing signature, cannot read these messages. */
 function supportsDialBack({ table }: Membership, id: PeerId): boolean {
   const member = table.known.get(id)?.member
-  return member?.signature !== undefined && isLiving(member.state)
+  return member?.signature !== undefined && isOnline(member.state)
 }

@@ -6,29 +6,35 @@
 import type { PeerId } from '../base/block.ts'
 import { type Codec, encode, list, struct, union } from '../base/codec.ts'
 import { GOSSIP_LIMITS } from '../base/limits.ts'
-import { incarnationCodec, type LivingMember, livingCodec, peerIdCodec, signatureCodec } from './member.ts'
+import {
+  incarnationCodec,
+  type OnlineMember,
+  peerIdCodec,
+  signatureCodec,
+  signedMemberCodec
+} from './member.ts'
 
 export type Rumour =
-  | { type: 'facts'; member: LivingMember }
+  | { type: 'metadata'; member: OnlineMember }
   | { type: 'suspect'; id: PeerId; incarnation: number; accuser: PeerId }
   | { type: 'dead'; id: PeerId; incarnation: number }
   | { type: 'left'; id: PeerId; incarnation: number; signature: Uint8Array }
 
 export const rumourCodec: Codec<Rumour> = union(
   {
-    facts: struct({ member: livingCodec }),
+    metadata: struct({ member: signedMemberCodec }),
     suspect: struct({ id: peerIdCodec, incarnation: incarnationCodec, accuser: peerIdCodec }),
     dead: struct({ id: peerIdCodec, incarnation: incarnationCodec }),
     left: struct({ id: peerIdCodec, incarnation: incarnationCodec, signature: signatureCodec })
   },
-  { facts: 1, suspect: 2, dead: 3, left: 4 }
+  { metadata: 1, suspect: 2, dead: 3, left: 4 }
 )
 
 /** The count limit follows from the byte limit: a rumour takes over 3 bytes, and `piggyback` may add two. */
 export const rumoursCodec: Codec<Rumour[]> = list(rumourCodec, Math.floor(GOSSIP_LIMITS.rumourBytes / 3) + 2)
 
 export function subjectOf(rumour: Rumour): PeerId {
-  return rumour.type === 'facts' ? rumour.member.id : rumour.id
+  return rumour.type === 'metadata' ? rumour.member.id : rumour.id
 }
 
 interface Item {
@@ -62,7 +68,7 @@ export function spread(rumours: Rumours, rumour: Rumour): void {
 }
 
 /** Drops all queued rumours about a member. */
-export function dropRumoursAbout(rumours: Rumours, id: PeerId, accusers: readonly PeerId[]): void {
+export function dropRumoursOf(rumours: Rumours, id: PeerId, accusers: readonly PeerId[]): void {
   drop(rumours, id)
   for (const accuser of accusers) drop(rumours, `${id} ${accuser}`)
 }
@@ -99,18 +105,18 @@ export function retransmitLimit(members: number, factor: number): number {
 /** The rumours for one message: at most `bytes`, metadata first, each sent at most `times` overall. */
 export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
   const taken: Rumour[] = []
-  const told: Sent[] = []
-  let room = bytes
-  for (let i = 0; i < rumours.levels.length && room > 0; i++) {
+  const sent: Sent[] = []
+  let bytesLeft = bytes
+  for (let i = 0; i < rumours.levels.length && bytesLeft > 0; i++) {
     for (const [key, item] of rumours.levels[i] ?? []) {
       // Strictly in order, or short rumours would starve a long one. The first is always taken.
-      if (item.bytes > room && taken.length > 0) return finish(rumours, taken, told, times)
-      room -= item.bytes
+      if (item.bytes > bytesLeft && taken.length > 0) return finish(rumours, taken, sent, times)
+      bytesLeft -= item.bytes
       taken.push(item.rumour)
-      told.push({ key, item, level: i })
+      sent.push({ key, item, level: i })
     }
   }
-  return finish(rumours, taken, told, times)
+  return finish(rumours, taken, sent, times)
 }
 
 interface Sent {
@@ -119,10 +125,10 @@ interface Sent {
   level: number
 }
 
-function finish(rumours: Rumours, taken: Rumour[], told: readonly Sent[], times: number): Rumour[] {
-  for (const { key, item, level } of told) age(rumours, key, item, level + 1, times)
+function finish(rumours: Rumours, taken: Rumour[], sent: readonly Sent[], times: number): Rumour[] {
+  for (const { key, item, level } of sent) age(rumours, key, item, level + 1, times)
   // Metadata first: a member ignores accusations against an incarnation that it does not know.
-  return taken.sort((a, b) => Number(a.type !== 'facts') - Number(b.type !== 'facts'))
+  return taken.sort((a, b) => Number(a.type !== 'metadata') - Number(b.type !== 'metadata'))
 }
 
 function age(rumours: Rumours, key: string, item: Item, level: number, times: number): void {

@@ -37,9 +37,9 @@ export type MembershipAction =
   | { type: 'member'; member: Member; was: MemberState | undefined }
   | { type: 'forget'; id: PeerId }
   /** Write this to disk for the next start. */
-  | { type: 'keep'; incarnation: number; isHidden: boolean; members: KeptMember[] }
+  | { type: 'persist-members'; incarnation: number; isHidden: boolean; members: KeptMember[] }
   /** Set the local discovery mode: query and respond, respond only, or off. */
-  | { type: 'look'; how: Looking }
+  | { type: 'discover'; how: DiscoveryMode }
   /** This member has been isolated for `lookAfterMs`, although it remembers these peers. Emitted once. */
   | { type: 'alone'; missed: readonly PeerId[] }
   | { type: 'log'; text: string }
@@ -52,7 +52,7 @@ export interface Membership {
   /** Whether the network is permissionless, so that reports about other members are untrusted. */
   readonly isPublic: boolean
   /** Whether a public network's witnesses vouch for a member, which then need not introduce itself. */
-  readonly isVouched: (id: PeerId) => boolean
+  readonly isAttested: (id: PeerId) => boolean
   /** The only possible members, once a private network has replaced its secret. */
   admitted: ReadonlySet<PeerId> | undefined
   readonly table: Table
@@ -75,7 +75,7 @@ export interface Membership {
   /** Lower bound on the next suspicion deadline. */
   suspicionsDueMs: number
   newsDueMs: number
-  keepDueMs: number
+  persistDueMs: number
   keptMs: number
   /** The number of live peers when the member list was last persisted. */
   keptOf: number
@@ -95,8 +95,8 @@ export function isExcluded({ admitted, self }: Membership, id: PeerId): boolean 
 }
 
 /** The number of live members, including this one. */
-export function livingCount(state: Membership): number {
-  return state.table.living.length
+export function onlineCount(state: Membership): number {
+  return state.table.online.length
 }
 
 export function send(state: Membership, to: PeerId, message: Gossip): void {
@@ -138,7 +138,7 @@ export interface Probing {
 export function addToProbeRing(state: Membership, id: PeerId): void {
   const { ring, next } = state.probing
   // the ring has grown through churn; the next round will include the member
-  if (ring.length > 2 * livingCount(state)) return
+  if (ring.length > 2 * onlineCount(state)) return
   ring.splice(next + pick(state.random, ring.length - next + 1), 0, id)
 }
 
@@ -152,7 +152,7 @@ export interface Reach {
   /** The members asked in this round, with their replies. Empty between rounds. */
   readonly answers: Map<PeerId, boolean | undefined>
   /** Replies in the last round. */
-  heard: number
+  replies: number
   /** Consecutive rounds that contradict the advertised zone. */
   rounds: number
   /** Interval until the next round. It grows while too few members reply. */
@@ -185,13 +185,13 @@ export interface Joining {
   /** Members of the previous run not yet seen in this one. Forgotten after `forgetMs`. */
   readonly remembered: Map<PeerId, KeptMember>
   rememberedUntilMs: number
-  looking: Looking
-  lookDueMs: number
+  discovery: DiscoveryMode
+  discoveryDueMs: number
   /** Whether `alone` was emitted. */
   alone: boolean
 }
 
-export type Looking = 'ask' | 'answer' | 'off'
+export type DiscoveryMode = 'ask' | 'answer' | 'off'
 
 export interface Exchange {
   /** Earliest time of the next table sync. */

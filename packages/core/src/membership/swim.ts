@@ -10,7 +10,7 @@ import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Random } from '../base/random.ts'
 import { admitOnly } from './exclusion.ts'
-import { aboutPeer, applyRumour, declareDead, lowerLocalHealth, piggyback } from './gossip.ts'
+import { applyRumour, declareDead, lowerLocalHealth, piggyback, rumourFor } from './gossip.ts'
 import {
   createJoining,
   delayJoining,
@@ -21,7 +21,7 @@ import {
   tryFound
 } from './join.ts'
 import { announceState, describe, leaveNow } from './local-member.ts'
-import { checkFacts, type Facts, isLiving, type Member } from './member.ts'
+import { checkMetadata, isOnline, type Member, type MemberMetadata } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { isNeighbour } from './neighbours.ts'
 import { persistMembers, sweep, sweepMs } from './persistence.ts'
@@ -41,18 +41,18 @@ import {
   createReach,
   delayReach,
   dialledAnew,
-  noteConnected,
   onReachMessage,
+  recordConnected,
   requestReverseDial,
   tickReach
 } from './reachability.ts'
 import { createRumours, hasFresh, type Rumour, spread } from './rumour.ts'
-import { signFacts } from './signed-facts.ts'
+import { signMetadata } from './signed-metadata.ts'
 import {
   type KeptMember,
-  livingCount,
   type Membership,
   type MembershipAction,
+  onlineCount,
   probeSoon,
   send
 } from './state.ts'
@@ -74,13 +74,13 @@ export type MembershipEvent =
   /** The result of a `dial-anew`. */
   | { type: 'dialled-anew'; peer: PeerId; reached: boolean }
   /** In a public network: witnesses now vouch for previously unknown members. */
-  | { type: 'vouched' }
+  | { type: 'attested' }
   /** Peers found on the local network. */
   | { type: 'found'; members: readonly KeptMember[] }
   /** The admission ledger of a private network has changed. */
   | { type: 'admit-only'; members: ReadonlySet<PeerId>; expelled: ReadonlySet<PeerId> }
   /** This member's metadata changed. */
-  | { type: 'describe'; facts: Partial<Facts> }
+  | { type: 'describe'; metadata: Partial<MemberMetadata> }
   /** This member begins to leave, and hands over its blocks first. */
   | { type: 'leave' }
   /** This member cancels leaving. */
@@ -90,7 +90,7 @@ export type MembershipEvent =
 
 export interface MembershipOptions {
   id: PeerId
-  facts: Facts
+  facts: MemberMetadata
   /** Higher than in the previous run if known, else 0; peers then report the last one. */
   incarnation: number
   config: Config
@@ -108,14 +108,14 @@ export interface MembershipOptions {
 export function createMembership(options: MembershipOptions, nowMs: number): Membership {
   const { id, incarnation, config, random, crypto, isPublic = false, isHidden = false } = options
   const { isVouched = () => false } = options
-  const facts = checkFacts(options.facts)
+  const metadata = checkMetadata(options.facts)
   const state: Membership = {
     self: id,
     config,
     random,
     crypto,
     isPublic,
-    isVouched,
+    isAttested: isVouched,
     admitted: undefined,
     table: createTable(),
     rumours: createRumours(),
@@ -124,7 +124,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     probing: createProbing(random, nowMs),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
-    reach: createReach(facts.zone, nowMs),
+    reach: createReach(metadata.zone, nowMs),
     meters: new Map(),
     metersSecond: 0,
     checks: { second: 0, all: 0, of: new Map() },
@@ -132,7 +132,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     doubted: new Set(),
     suspicionsDueMs: Number.POSITIVE_INFINITY,
     newsDueMs: Number.POSITIVE_INFINITY,
-    keepDueMs: Number.POSITIVE_INFINITY,
+    persistDueMs: Number.POSITIVE_INFINITY,
     keptMs: Number.NEGATIVE_INFINITY,
     keptOf: 0,
     sweepDueMs: nowMs + sweepMs(config),
@@ -140,10 +140,10 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     left: false,
     out: []
   }
-  const zone = isHidden ? BEHIND_ROUTER : facts.zone
-  const own = signFacts({ ...facts, zone, id, incarnation, state: 'alive' }, crypto)
+  const zone = isHidden ? BEHIND_ROUTER : metadata.zone
+  const own = signMetadata({ ...metadata, zone, id, incarnation, state: 'alive' }, crypto)
   put(state.table, own, nowMs)
-  spread(state.rumours, { type: 'facts', member: own }) // introductions may be lost
+  spread(state.rumours, { type: 'metadata', member: own }) // introductions may be lost
   // A random delay, so that members that started together do not probe together.
   state.probing.dueMs += random() * config.probeIntervalMs
   state.probing.retryDueMs += random() * config.retryDeadMs
@@ -167,11 +167,11 @@ export function deadline(state: Membership): number {
   return Math.min(
     probingDueMs(state.probing),
     state.joining.dueMs,
-    state.joining.lookDueMs,
+    state.joining.discoveryDueMs,
     state.reach.dueMs,
     state.suspicionsDueMs,
     state.newsDueMs,
-    state.keepDueMs,
+    state.persistDueMs,
     state.sweepDueMs
   )
 }
@@ -203,7 +203,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       return
     case 'connected':
       if (state.connected.size < LIMITS.connections) state.connected.add(event.peer)
-      noteConnected(state, event.peer, nowMs)
+      recordConnected(state, event.peer, nowMs)
       // A restarted member introduces itself, because it knows nobody.
       if (!isAlive(state, event.peer)) introduce(state, event.peer)
       return
@@ -225,8 +225,8 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
     case 'dialled-anew':
       dialledAnew(state, event.peer, event.reached)
       return
-    case 'vouched':
-      askForVouched(state)
+    case 'attested':
+      askForAttested(state)
       return
     case 'found':
       tryFound(state, event.members, nowMs)
@@ -235,7 +235,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       admitOnly(state, event.members, nowMs)
       return
     case 'describe':
-      describe(state, event.facts, nowMs)
+      describe(state, event.metadata, nowMs)
       return
     case 'leave':
       announceState(state, 'leaving', nowMs)
@@ -250,7 +250,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
 }
 
 /** Gossip about these members was ignored until they were vouched for, so sync now. */
-function askForVouched(state: Membership): void {
+function askForAttested(state: Membership): void {
   const [peer] = drawSome([...state.connected], 1, state.random, (id) => isAlive(state, id))
   if (peer !== undefined) syncNow(state, peer)
 }
@@ -260,7 +260,7 @@ function isAlive(state: Membership, peer: PeerId): boolean {
 }
 
 function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number): void {
-  const wasGone = !isLiving(state.table.known.get(from)?.member.state ?? 'alive')
+  const wasGone = !isOnline(state.table.known.get(from)?.member.state ?? 'alive')
   if ('rumours' in message) for (const rumour of message.rumours) applyRumour(state, rumour, from, nowMs)
   switch (message.type) {
     case 'ping': {
@@ -303,13 +303,13 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
 
 /** Whether a peer introduces itself. In a public network, it can learn of us only directly. */
 function isIntroduction({ rumours }: { rumours: readonly Rumour[] }, from: PeerId): boolean {
-  return rumours.some((rumour) => rumour.type === 'facts' && rumour.member.id === from)
+  return rumours.some((rumour) => rumour.type === 'metadata' && rumour.member.id === from)
 }
 
 /** Notifies a member that we consider it dead, so that it can refute. */
 function notifyPresumedDead(state: Membership, peer: PeerId): void {
-  const about = aboutPeer(state, peer)
-  if (about !== undefined) send(state, peer, { type: 'news', rumours: [about] })
+  const refutation = rumourFor(state, peer)
+  if (refutation !== undefined) send(state, peer, { type: 'news', rumours: [refutation] })
 }
 
 function tick(state: Membership, nowMs: number): void {
@@ -319,7 +319,7 @@ function tick(state: Membership, nowMs: number): void {
   tickDiscovery(state, nowMs)
   tickReach(state, nowMs)
   if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
-  if (nowMs >= state.keepDueMs) persistMembers(state, nowMs)
+  if (nowMs >= state.persistDueMs) persistMembers(state, nowMs)
   if (nowMs >= state.sweepDueMs) sweep(state, nowMs)
 }
 
@@ -335,11 +335,11 @@ function tickSuspicions(state: Membership, nowMs: number): void {
 /** Pushes fresh rumours to a few random neighbours without waiting for the next probe. */
 function pushRumours(state: Membership, nowMs: number): void {
   const { config, random, self, table, probing } = state
-  const alone = livingCount(state) === 1
+  const alone = onlineCount(state) === 1
   state.newsDueMs = nowMs + (alone ? config.probeIntervalMs : config.newsIntervalMs)
-  const isHere = (id: PeerId) => id !== self && isLiving(table.known.get(id)?.member.state ?? 'dead')
+  const isHere = (id: PeerId) => id !== self && isOnline(table.known.get(id)?.member.state ?? 'dead')
   // prefer the probe ring, whose members are connected
-  const near = probing.ring.length > 0 ? probing.ring : table.living
+  const near = probing.ring.length > 0 ? probing.ring : table.online
   for (const to of drawSome(near, config.newsPeers, random, isHere)) {
     const rumours = piggyback(state, to)
     if (rumours.length > 0) send(state, to, { type: 'news', rumours })
@@ -360,7 +360,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   }
   // Move all other overdue deadlines to now. Otherwise each queued event would look like another stall.
   state.newsDueMs = Math.max(state.newsDueMs, nowMs)
-  state.keepDueMs = Math.max(state.keepDueMs, nowMs)
+  state.persistDueMs = Math.max(state.persistDueMs, nowMs)
   state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
   delayReach(state.reach, nowMs)
   delayJoining(state.joining, nowMs)

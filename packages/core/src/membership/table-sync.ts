@@ -8,19 +8,19 @@ import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { pick } from '../base/random.ts'
 import {
-  aboutPeer,
   accuse,
-  applyFacts,
+  applyMetadata,
   depart,
   ensureCapacity,
   onUntrustedAccusation,
   refute,
+  rumourFor,
   updateMember
 } from './gossip.ts'
-import { isLiving, type LivingMember, type SettledMember, supersedes } from './member.ts'
+import { isOnline, type OnlineMember, type SettledMember, supersedes } from './member.ts'
 import { entryBytes, type Gossip, type PartSummary, type TableEntry, type Want } from './messages.ts'
-import { isAuthentic } from './signed-facts.ts'
-import { livingCount, type Membership, send } from './state.ts'
+import { isAuthentic } from './signed-metadata.ts'
+import { type Membership, onlineCount, send } from './state.ts'
 import {
   type Digest,
   digestOf,
@@ -39,7 +39,7 @@ type Message<T extends Gossip['type']> = Extract<Gossip, { type: T }>
 export function syncIfDifferent(state: Membership, peer: PeerId, theirs: Digest, nowMs: number): void {
   const ours = digestOf(state.table)
   if ((ours.a === theirs.a && ours.b === theirs.b) || nowMs < state.exchange.dueMs) return
-  const waitMs = state.config.exchangeIntervalMs * Math.max(1, Math.log10(livingCount(state)))
+  const waitMs = state.config.exchangeIntervalMs * Math.max(1, Math.log10(onlineCount(state)))
   // jitter
   state.exchange.dueMs = nowMs + waitMs * (0.75 + state.random() / 2)
   begin(state, peer)
@@ -63,7 +63,7 @@ export function onDigests(state: Membership, from: PeerId, message: Message<'dig
   }
   const ours = partDigests(state.table, bits)
   const parts: PartSummary[] = []
-  let room = LIMITS.summaryItems
+  let itemsLeft = LIMITS.summaryItems
   let more = false
   const first = pick(state.random, 1 << bits)
   for (let i = 0; i < 1 << bits; i++) {
@@ -73,11 +73,11 @@ export function onDigests(state: Membership, from: PeerId, message: Message<'dig
       tag: known.tag,
       version: versionOf(known)
     }))
-    if (items.length > room) {
+    if (items.length > itemsLeft) {
       more = true
       continue
     }
-    room -= items.length
+    itemsLeft -= items.length
     parts.push({ part, items })
   }
   if (parts.length > 0) send(state, from, { type: 'summary', bits, parts, more })
@@ -115,8 +115,8 @@ export function onEntries(state: Membership, from: PeerId, message: Message<'ent
 function notifyDeparted(state: Membership, to: PeerId, entries: readonly TableEntry[]): void {
   const rumours = entries.flatMap(({ member }) => {
     const known = state.table.known.get(member.id)?.member
-    const isMissed = known !== undefined && !isLiving(known.state) && !supersedes(member, known)
-    return (isMissed ? aboutPeer(state, member.id) : undefined) ?? []
+    const isMissed = known !== undefined && !isOnline(known.state) && !supersedes(member, known)
+    return (isMissed ? rumourFor(state, member.id) : undefined) ?? []
   })
   if (rumours.length > 0) send(state, to, { type: 'news', rumours: rumours.slice(0, DEPARTED_PER_MESSAGE) })
 }
@@ -171,7 +171,7 @@ function sendEntries(
 function entryOf(known: Known, nowMs: number): TableEntry {
   const { member, sinceMs, signature } = known
   const settled = member.state === 'suspect' ? 'alive' : member.state
-  const agoS = isLiving(member.state) ? 0 : Math.max(0, Math.floor((nowMs - sinceMs) / 1_000))
+  const agoS = isOnline(member.state) ? 0 : Math.max(0, Math.floor((nowMs - sinceMs) / 1_000))
   return { member: { ...member, state: settled }, agoS, signature }
 }
 
@@ -184,15 +184,15 @@ function merge(state: Membership, from: PeerId, entry: TableEntry, nowMs: number
     return
   }
   if (member.state === 'alive' || member.state === 'leaving') {
-    applyFacts(state, member as LivingMember, from, nowMs)
+    applyMetadata(state, member as OnlineMember, from, nowMs)
     return
   }
   if (state.isPublic && member.state === 'dead') {
     onUntrustedAccusation(state, member, from, nowMs)
     return
   }
-  if (known !== undefined && isLiving(known.member.state) && member.state === 'dead') {
-    applyFacts(state, { ...member, state: 'alive' }, from, nowMs)
+  if (known !== undefined && isOnline(known.member.state) && member.state === 'dead') {
+    applyMetadata(state, { ...member, state: 'alive' }, from, nowMs)
     const { id, incarnation } = member
     accuse(state, { id, incarnation, accuser: from }, nowMs)
     return

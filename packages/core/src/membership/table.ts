@@ -8,7 +8,7 @@
 import type { PeerId } from '../base/block.ts'
 import { pick, type Random } from '../base/random.ts'
 import type { Member, MemberState } from './member.ts'
-import { isLiving } from './member.ts'
+import { isOnline } from './member.ts'
 
 /** 2^8 parts of the id space. Of 10,000 members each has 40, which take 320 bytes to list. */
 export const PART_BITS = 8
@@ -37,7 +37,7 @@ export interface Table {
   /** Members by part of the id space, a few dozen in each. An array takes a tenth of a set's memory. */
   readonly parts: Known[][]
   readonly sums: Uint32Array
-  readonly living: PeerId[]
+  readonly online: PeerId[]
   readonly dead: PeerId[]
 }
 
@@ -46,14 +46,14 @@ export function createTable(): Table {
     known: new Map(),
     parts: Array.from({ length: PARTS }, () => []),
     sums: new Uint32Array(2 * PARTS),
-    living: [],
+    online: [],
     dead: []
   }
 }
 
 /** Adds or replaces a member's entry. */
 export function put(table: Table, member: Member, sinceMs: number, signature?: Uint8Array): void {
-  const { part, tag } = table.known.get(member.id) ?? place(member.id)
+  const { part, tag } = table.known.get(member.id) ?? locate(member.id)
   enterKnown(table, { member, sinceMs, signature, quiet: false, part, tag })
 }
 
@@ -156,9 +156,9 @@ function move(table: Table, id: PeerId, from: MemberState | undefined, to: Membe
   after?.push(id)
 }
 
-function listOf({ living, dead }: Table, state: MemberState | undefined): PeerId[] | undefined {
+function listOf({ online, dead }: Table, state: MemberState | undefined): PeerId[] | undefined {
   if (state === undefined) return undefined
-  return isLiving(state) ? living : state === 'dead' ? dead : undefined
+  return isOnline(state) ? online : state === 'dead' ? dead : undefined
 }
 
 function sum(sums: Uint32Array, start: number, width: number): Digest {
@@ -189,7 +189,7 @@ function versions(known: Known): Digest {
 }
 
 /** The table part and 32-bit tag of an id. */
-export function place(id: PeerId): { part: number; tag: number } {
+export function locate(id: PeerId): { part: number; tag: number } {
   let hash = 0x811c9dc5 // FNV-1a, then mixed, because its high bits alone are not random enough
   for (let i = 0; i < id.length; i++) hash = Math.imul(hash ^ id.charCodeAt(i), 0x01000193)
   return { part: mix(hash) >>> (32 - PART_BITS), tag: mix(hash ^ 0x5bd1e995) }

@@ -61,12 +61,12 @@ export interface MirrorDirectory {
   readonly carriers: ExpiringTable
   /** Blocks read here since the last report, by ref. */
   readonly own: Map<string, number>
-  tellMirrorsAtMs: number
-  tellReadsAtMs: number
+  advertiseAtMs: number
+  reportReadsAtMs: number
 }
 
 export function createMirrorDirectory(): MirrorDirectory {
-  const never = { tellMirrorsAtMs: Number.POSITIVE_INFINITY, tellReadsAtMs: Number.POSITIVE_INFINITY }
+  const never = { advertiseAtMs: Number.POSITIVE_INFINITY, reportReadsAtMs: Number.POSITIVE_INFINITY }
   return { mirrors: new Map(), readers: new Map(), carriers: new Map(), own: new Map(), ...never }
 }
 
@@ -74,32 +74,32 @@ function write(
   book: ExpiringTable,
   ref: string,
   peer: PeerId,
-  word: { blocks: number; untilMs: number }
+  report: { blocks: number; untilMs: number }
 ): void {
-  const words = book.get(ref) ?? new Map()
+  const reports = book.get(ref) ?? new Map()
   book.delete(ref)
-  book.set(ref, words)
+  book.set(ref, reports)
   evictOldest(book, REFS_MAX)
-  if (words.size < PEERS_MAX || words.has(peer)) words.set(peer, word)
+  if (reports.size < PEERS_MAX || reports.has(peer)) reports.set(peer, report)
 }
 
 /** The unexpired entries of a ref. */
 function read(book: ExpiringTable, ref: string, nowMs: number) {
-  const words = book.get(ref)
-  for (const [peer, { untilMs }] of words ?? []) if (untilMs <= nowMs) words?.delete(peer)
-  if (words?.size === 0) book.delete(ref)
-  return [...(words ?? [])].map(([peer, word]) => ({ peer, ...word }))
+  const reports = book.get(ref)
+  for (const [peer, { untilMs }] of reports ?? []) if (untilMs <= nowMs) reports?.delete(peer)
+  if (reports?.size === 0) book.delete(ref)
+  return [...(reports ?? [])].map(([peer, report]) => ({ peer, ...report }))
 }
 
 /** Counts blocks of a ref that are requested from other members. */
-export function recordRead(told: MirrorDirectory, ref: string, blocks: number, nowMs: number): void {
-  const { own } = told
+export function recordRead(directory: MirrorDirectory, ref: string, blocks: number, nowMs: number): void {
+  const { own } = directory
   if (own.size >= REFS_MAX && !own.has(ref)) return
   own.set(ref, (own.get(ref) ?? 0) + blocks)
-  if (told.tellReadsAtMs === Number.POSITIVE_INFINITY) told.tellReadsAtMs = nowMs + HEAT_MS
+  if (directory.reportReadsAtMs === Number.POSITIVE_INFINITY) directory.reportReadsAtMs = nowMs + HEAT_MS
 }
 
-export interface DirectoryScene {
+export interface DirectoryContext {
   self: PeerId
   mirrors: Mirrors
   carriersOf(id: string): readonly PeerId[]
@@ -107,29 +107,32 @@ export interface DirectoryScene {
 }
 
 /** Sends due advertisements and read reports to the members that store each ref. */
-export function directoryTick(told: MirrorDirectory, scene: DirectoryScene): Sent[] {
-  return [...advertiseMirrors(told, scene), ...reportReads(told, scene)]
+export function directoryTick(directory: MirrorDirectory, context: DirectoryContext): Sent[] {
+  return [...advertiseMirrors(directory, context), ...reportReads(directory, context)]
 }
 
-function advertiseMirrors(told: MirrorDirectory, { mirrors, carriersOf, nowMs }: DirectoryScene): Sent[] {
-  const whole = [...mirrors.byId.values()].filter((mirror) => mirror.whole !== undefined)
-  if (whole.length === 0) told.tellMirrorsAtMs = Number.POSITIVE_INFINITY
-  else if (told.tellMirrorsAtMs === Number.POSITIVE_INFINITY) told.tellMirrorsAtMs = nowMs
-  if (nowMs < told.tellMirrorsAtMs) return []
-  told.tellMirrorsAtMs = nowMs + ADVERTISE_MS
-  const refs = whole.map((mirror) => mirror.id)
+function advertiseMirrors(
+  directory: MirrorDirectory,
+  { mirrors, carriersOf, nowMs }: DirectoryContext
+): Sent[] {
+  const complete = [...mirrors.byId.values()].filter((mirror) => mirror.complete !== undefined)
+  if (complete.length === 0) directory.advertiseAtMs = Number.POSITIVE_INFINITY
+  else if (directory.advertiseAtMs === Number.POSITIVE_INFINITY) directory.advertiseAtMs = nowMs
+  if (nowMs < directory.advertiseAtMs) return []
+  directory.advertiseAtMs = nowMs + ADVERTISE_MS
+  const refs = complete.map((mirror) => mirror.id)
   return byCarrier(refs, carriersOf, (one) => one).map(([to, all]) => {
     return { type: 'send', to, message: { type: 'mirror-here', refs: all } }
   })
 }
 
 /** Reports read counts, omitting refs that are rarely read. */
-function reportReads(told: MirrorDirectory, { self, carriersOf, nowMs }: DirectoryScene): Sent[] {
-  if (nowMs < told.tellReadsAtMs) return []
-  told.tellReadsAtMs = Number.POSITIVE_INFINITY
-  const refs = [...told.own].filter(([, blocks]) => blocks >= HOT_BLOCKS / PEERS_MAX)
-  told.own.clear()
-  for (const [ref, blocks] of refs) writeReads(told, ref, self, blocks, nowMs)
+function reportReads(directory: MirrorDirectory, { self, carriersOf, nowMs }: DirectoryContext): Sent[] {
+  if (nowMs < directory.reportReadsAtMs) return []
+  directory.reportReadsAtMs = Number.POSITIVE_INFINITY
+  const refs = [...directory.own].filter(([, blocks]) => blocks >= HOT_BLOCKS / PEERS_MAX)
+  directory.own.clear()
+  for (const [ref, blocks] of refs) writeReads(directory, ref, self, blocks, nowMs)
   const reads = refs.map(([ref, blocks]) => ({ id: ref, blocks }))
   return byCarrier(reads, carriersOf, (one) => one.id).map(([to, all]) => {
     return { type: 'send', to, message: { type: 'ref-heat', refs: all.slice(0, READS_MAX) } }
@@ -138,15 +141,15 @@ function reportReads(told: MirrorDirectory, { self, carriersOf, nowMs }: Directo
 
 function byCarrier<T>(
   all: readonly T[],
-  carriersOf: DirectoryScene['carriersOf'],
+  carriersOf: DirectoryContext['carriersOf'],
   refOf: (one: T) => string
 ) {
   const byPeer = new Map<PeerId, T[]>()
   for (const one of all) {
     for (const peer of carriersOf(refOf(one))) {
-      const told = byPeer.get(peer)
-      if (told === undefined) byPeer.set(peer, [one])
-      else told.push(one)
+      const directory = byPeer.get(peer)
+      if (directory === undefined) byPeer.set(peer, [one])
+      else directory.push(one)
     }
   }
   return [...byPeer]
@@ -164,26 +167,26 @@ function writeReads(
 }
 
 export function onDirectoryMessage(
-  told: MirrorDirectory,
+  directory: MirrorDirectory,
   from: PeerId,
   message: MirrorMessage | HeatMessage,
   nowMs: number
 ): void {
-  const { mirrors, carriers } = told
-  const noteMirror = (ref: string, peer: PeerId, agoMs: number): void => {
+  const { mirrors, carriers } = directory
+  const recordMirror = (ref: string, peer: PeerId, agoMs: number): void => {
     const known = mirrors.get(ref)?.get(peer)?.untilMs ?? 0
     const untilMs = Math.max(known, nowMs + MIRROR_TTL_MS - agoMs)
     if (untilMs > nowMs) write(mirrors, ref, peer, { blocks: 0, untilMs })
   }
   switch (message.type) {
     case 'mirror-here':
-      for (const ref of message.refs) noteMirror(ref, from, 0)
+      for (const ref of message.refs) recordMirror(ref, from, 0)
       return
     case 'mirror-there':
-      for (const { peer, agoMs } of message.peers) noteMirror(message.id, peer, agoMs)
+      for (const { peer, agoMs } of message.peers) recordMirror(message.id, peer, agoMs)
       return
     case 'ref-heat':
-      for (const { id: ref, blocks } of message.refs) writeReads(told, ref, from, blocks, nowMs)
+      for (const { id: ref, blocks } of message.refs) writeReads(directory, ref, from, blocks, nowMs)
       return
     case 'ref-warm': {
       const blocks = Math.min(message.blocks, MIRRORS_MOST * HOT_BLOCKS)
@@ -204,18 +207,18 @@ function readsOf({ readers }: MirrorDirectory, ref: string, nowMs: number): numb
 
 /** Sends a ref's mirrors, including this member, and its read rate to a member that asked for the ref. */
 export function shareDirectory(
-  told: MirrorDirectory,
+  directory: MirrorDirectory,
   { byId }: Mirrors,
   { ref, self, to }: { ref: string; self: PeerId; to: PeerId },
   nowMs: number
 ): Sent[] {
-  const others = read(told.mirrors, ref, nowMs).filter(({ peer }) => peer !== to && peer !== self)
-  const own = byId.get(ref)?.whole === undefined ? [] : [{ peer: self, agoMs: 0 }]
+  const others = read(directory.mirrors, ref, nowMs).filter(({ peer }) => peer !== to && peer !== self)
+  const own = byId.get(ref)?.complete === undefined ? [] : [{ peer: self, agoMs: 0 }]
   const peers = others.map(({ peer, untilMs }) => {
     return { peer, agoMs: Math.max(0, Math.round(nowMs + MIRROR_TTL_MS - untilMs)) }
   })
   const all = [...own, ...peers].slice(0, THERE_MAX)
-  const blocks = readsOf(told, ref, nowMs)
+  const blocks = readsOf(directory, ref, nowMs)
   const sent: Sent[] = []
   if (all.length > 0) sent.push({ type: 'send', to, message: { type: 'mirror-there', id: ref, peers: all } })
   if (blocks > 0) sent.push({ type: 'send', to, message: { type: 'ref-warm', id: ref, blocks } })
@@ -227,14 +230,14 @@ export function shareDirectory(
  * ordered by id, so that all agree on which are surplus; a new one comes last.
  */
 export function isWorthMirroring(
-  told: MirrorDirectory,
+  directory: MirrorDirectory,
   { ref, self, isOne }: { ref: string; self: PeerId; isOne: boolean },
   nowMs: number
 ): boolean {
   // A recently started member knows of fewer readers, so take the highest total.
-  const heard = read(told.carriers, ref, nowMs).map(({ blocks }) => blocks)
-  const most = Math.max(readsOf(told, ref, nowMs), ...heard)
+  const reported = read(directory.carriers, ref, nowMs).map(({ blocks }) => blocks)
+  const most = Math.max(readsOf(directory, ref, nowMs), ...reported)
   const worth = Math.min(MIRRORS_MOST, Math.floor(most / HOT_BLOCKS))
-  const before = mirrorsOf(told, ref, nowMs).filter((peer) => peer !== self && (!isOne || peer < self))
+  const before = mirrorsOf(directory, ref, nowMs).filter((peer) => peer !== self && (!isOne || peer < self))
   return before.length < worth
 }

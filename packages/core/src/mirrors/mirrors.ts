@@ -43,7 +43,7 @@ export interface KeptMirror {
   leaseMs: number | undefined
   /** Incremented for each fetched root. Used as the sequence of the mirror's claims. */
   generation: number
-  whole: MirrorRoot | undefined
+  complete: MirrorRoot | undefined
 }
 
 export type MirrorEvent =
@@ -57,23 +57,25 @@ export type MirrorEvent =
       type: 'mirror-fetched'
       id: string
       generation: number
-      outcome: { type: 'whole'; blocks: number; bytes: number } | { type: 'lost' | 'failed'; reason: string }
+      outcome:
+        | { type: 'complete'; blocks: number; bytes: number }
+        | { type: 'lost' | 'failed'; reason: string }
     }
-  /** The result of a `mirror-keep`: the state is durable unless `failed` is set. */
-  | { type: 'mirror-kept'; id: string; generation: number; failed?: string }
+  /** The result of a `mirror-persist`: the state is durable unless `failed` is set. */
+  | { type: 'mirror-persisted'; id: string; generation: number; failed?: string }
   | { type: 'mirror-freed'; id: string; generation: number }
 
 export type MirrorAction =
   /** Fetch and claim all blocks below the root with this generation. Reply with `mirror-fetched`. */
   | { type: 'mirror-fetch'; id: string; generation: number; record: RefRecord }
-  /** Persist and sync this state. Reply with `mirror-kept`. */
-  | { type: 'mirror-keep'; id: string; kept: KeptMirror }
+  /** Persist and sync this state. Reply with `mirror-persisted`. */
+  | { type: 'mirror-persist'; id: string; kept: KeptMirror }
   /** End the mirror's claims on blocks outside its last fetch, or on all. Reply with `mirror-freed`. */
   | { type: 'mirror-free'; id: string; generation: number; all?: true }
   /** End all claims of the mirror, and forget it. */
   | { type: 'mirror-drop'; id: string; kept: KeptMirror }
   /** Start a quorum read of the ref. */
-  | { type: 'mirror-look'; id: string }
+  | { type: 'mirror-poll'; id: string }
 
 /**
  * A mirror's current activity. `resting`: in backoff after a failure. `waiting`: an on-demand mirror that
@@ -95,7 +97,7 @@ export interface Mirror extends KeptMirror {
   /** Whether blocks can be freed once the new root is persisted. */
   frees: boolean
   /** Whether its lease has expired, so that all its blocks are being freed or already are. */
-  lapsed: boolean
+  expired: boolean
   /** Whether all blocks of the complete root were confirmed in this run, with no loss since. */
   checked: boolean
   /** Whether a block was lost during the current fetch. */
@@ -103,8 +105,8 @@ export interface Mirror extends KeptMirror {
   /** When each update was first seen here. */
   seen: { record: RefRecord; atMs: number }[]
   /** When a quorum of the voters last replied. */
-  heardMs: number | undefined
-  lookAtMs: number
+  lastReplyMs: number | undefined
+  pollAtMs: number
   tries: number
   retryAtMs: number
   /** The reason for the backoff. */
@@ -114,21 +116,21 @@ export interface Mirror extends KeptMirror {
 export interface Mirrors {
   readonly byId: Map<string, Mirror>
   /** The ref id of each pending poll, by request number. */
-  readonly looks: Map<number, string>
-  nextLook: number
+  readonly polls: Map<number, string>
+  nextPoll: number
 }
 
 /** The first request number of polls. Callers' requests use lower numbers. */
 const POLL_IDS_FROM = 2 ** 40
 
 export function createMirrors(): Mirrors {
-  return { byId: new Map(), looks: new Map(), nextLook: POLL_IDS_FROM }
+  return { byId: new Map(), polls: new Map(), nextPoll: POLL_IDS_FROM }
 }
 
 /** The ref read with which a mirror polls for updates. */
 export function pollRequest(mirrors: Mirrors, id: string) {
-  const request = mirrors.nextLook++
-  mirrors.looks.set(request, id)
+  const request = mirrors.nextPoll++
+  mirrors.polls.set(request, id)
   return { type: 'ref-read', request, id, latest: true } as const
 }
 
@@ -150,68 +152,74 @@ export function onMirrorEvent(mirrors: Mirrors, event: MirrorEvent, nowMs: numbe
       return []
     case 'mirror-fetched':
       return mirror === undefined ? [] : fetched(mirror, event, nowMs)
-    case 'mirror-kept':
+    case 'mirror-persisted':
       return mirror === undefined ? [] : kept(mirror, event, nowMs)
     case 'mirror-freed':
       if (mirror?.phase !== 'freeing' || mirror.generation !== event.generation) return []
-      mirror.phase = mirror.lapsed ? 'waiting' : 'following'
+      mirror.phase = mirror.expired ? 'waiting' : 'following'
       return []
   }
 }
 
 function addMirror(
   { byId }: Mirrors,
-  { id, kept: { ref, lagMs, leaseMs, generation, whole } }: MirrorEvent & { type: 'mirror' },
+  { id, kept: { ref, lagMs, leaseMs, generation, complete } }: MirrorEvent & { type: 'mirror' },
   nowMs: number
 ): MirrorAction[] {
   const known = byId.get(id)
   // After a start, existing data stays for one lease, because read statistics take a while to arrive.
-  const leasedUntilMs = nowMs + (whole === undefined ? 0 : (leaseMs ?? 0))
+  const leasedUntilMs = nowMs + (complete === undefined ? 0 : (leaseMs ?? 0))
   if (known !== undefined) {
     Object.assign(known, { lagMs, leaseMs, leasedUntilMs: Math.max(leasedUntilMs, known.leasedUntilMs) })
-    known.lookAtMs = nowMs
-    return [{ type: 'mirror-keep', id, kept: keptOf(known) }]
+    known.pollAtMs = nowMs
+    return [{ type: 'mirror-persist', id, kept: keptOf(known) }]
   }
   if (byId.size >= MIRRORS_MAX) return []
-  const state = { best: whole?.record, target: undefined, phase: 'following', seen: [] } as const
-  const looks = { heardMs: undefined, lookAtMs: nowMs }
+  const state = { best: complete?.record, target: undefined, phase: 'following', seen: [] } as const
+  const polling = { lastReplyMs: undefined, pollAtMs: nowMs }
   const retry = { tries: 0, retryAtMs: nowMs, reason: undefined }
-  const doubts = { checked: whole === undefined, doubted: false, frees: false, held: false, lapsed: false }
+  const doubts = {
+    checked: complete === undefined,
+    doubted: false,
+    frees: false,
+    held: false,
+    expired: false
+  }
   const mirror: Mirror = {
     id,
     ref,
-    ...{ lagMs, leaseMs, leasedUntilMs, generation, whole },
+    ...{ lagMs, leaseMs, leasedUntilMs, generation, complete },
     ...state,
-    ...looks,
+    ...polling,
     ...retry,
     ...doubts,
     seen: []
   }
   byId.set(id, mirror)
-  return [{ type: 'mirror-keep', id, kept: keptOf(mirror) }]
+  return [{ type: 'mirror-persist', id, kept: keptOf(mirror) }]
 }
 
-function keptOf({ ref, lagMs, leaseMs, generation, whole }: Mirror): KeptMirror {
-  return { ref, lagMs, leaseMs, generation, whole }
+function keptOf({ ref, lagMs, leaseMs, generation, complete }: Mirror): KeptMirror {
+  return { ref, lagMs, leaseMs, generation, complete }
 }
 
 /** Lookups for a ref: its latest record, and whether its read rate justifies this mirror. */
-export interface MirrorScene {
+export interface MirrorContext {
   bestOf(id: string): RefRecord | undefined
   isWorth(id: string, isOne: boolean): boolean
 }
 
 /** Renews leases, starts due polls and advances each mirror. */
-export function mirrorsTick({ byId }: Mirrors, scene: MirrorScene, nowMs: number): MirrorAction[] {
+export function mirrorsTick({ byId }: Mirrors, context: MirrorContext, nowMs: number): MirrorAction[] {
   const actions: MirrorAction[] = []
   for (const mirror of byId.values()) {
-    see(mirror, scene.bestOf(mirror.id), nowMs)
-    if (mirror.leaseMs !== undefined && scene.isWorth(mirror.id, mirror.whole !== undefined)) {
+    see(mirror, context.bestOf(mirror.id), nowMs)
+    if (mirror.leaseMs !== undefined && context.isWorth(mirror.id, mirror.complete !== undefined)) {
       mirror.leasedUntilMs = nowMs + mirror.leaseMs
     }
-    if (nowMs >= mirror.lookAtMs) {
-      mirror.lookAtMs = nowMs + POLL_TIMEOUT_MS
-      actions.push({ type: 'mirror-look', id: mirror.id })
+    if (nowMs >= mirror.pollAtMs) {
+      mirror.pollAtMs = nowMs + POLL_TIMEOUT_MS
+      actions.push({ type: 'mirror-poll', id: mirror.id })
     }
     actions.push(...advance(mirror, nowMs))
   }
@@ -220,8 +228,8 @@ export function mirrorsTick({ byId }: Mirrors, scene: MirrorScene, nowMs: number
 
 export function mirrorsDeadline({ byId }: Mirrors): number {
   let next = Number.POSITIVE_INFINITY
-  for (const { lookAtMs, phase, retryAtMs, leaseMs, leasedUntilMs, held } of byId.values()) {
-    next = Math.min(next, lookAtMs, phase === 'resting' ? retryAtMs : Number.POSITIVE_INFINITY)
+  for (const { pollAtMs, phase, retryAtMs, leaseMs, leasedUntilMs, held } of byId.values()) {
+    next = Math.min(next, pollAtMs, phase === 'resting' ? retryAtMs : Number.POSITIVE_INFINITY)
     if (leaseMs !== undefined && phase === 'following' && !held) next = Math.min(next, leasedUntilMs)
   }
   return next
@@ -229,23 +237,23 @@ export function mirrorsDeadline({ byId }: Mirrors): number {
 
 /** Handles the result of a poll. `quorum`: a majority of the voters replied. */
 export function onMirrorPolled(
-  { byId, looks }: Mirrors,
+  { byId, polls }: Mirrors,
   { request, quorum, entry }: { request: number; quorum: boolean; entry: Pick<RefEntry, 'best'> },
   nowMs: number
 ): void {
-  const mirror = byId.get(looks.get(request) ?? '')
-  looks.delete(request)
+  const mirror = byId.get(polls.get(request) ?? '')
+  polls.delete(request)
   if (mirror === undefined) return
   see(mirror, entry.best?.record, nowMs)
-  if (quorum) mirror.heardMs = nowMs
-  mirror.lookAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, mirror.lagMs / POLLS_PER_LAG))
+  if (quorum) mirror.lastReplyMs = nowMs
+  mirror.pollAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, mirror.lagMs / POLLS_PER_LAG))
 }
 
 /** A corrupt replica was quarantined. It may have been a mirror's, so every mirror rechecks its blocks. */
 export function recheckMirrors({ byId }: Mirrors): void {
   for (const mirror of byId.values()) {
     if (mirror.phase === 'fetching') mirror.doubted = true
-    else mirror.checked = mirror.whole === undefined
+    else mirror.checked = mirror.complete === undefined
   }
 }
 
@@ -257,44 +265,44 @@ function see(mirror: Mirror, best: RefRecord | undefined, nowMs: number): void {
   if (mirror.seen.length > SEEN_MAX) mirror.seen.splice(1, 1)
 }
 
-function isBeyond(record: RefRecord, { whole }: Pick<Mirror, 'whole'>): boolean {
-  return whole === undefined || compareRefs(record, whole.record) > 0
+function isBeyond(record: RefRecord, { complete }: Pick<Mirror, 'complete'>): boolean {
+  return complete === undefined || compareRefs(record, complete.record) > 0
 }
 
 /** Starts the next step if the mirror is idle. */
 function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
-  const { phase, best, whole } = mirror
+  const { phase, best, complete } = mirror
   const isRested = phase === 'resting' && nowMs >= mirror.retryAtMs
   const isFree = phase === 'following' || phase === 'waiting' || isRested
   if (!isFree || mirror.held) return []
   if (mirror.leaseMs !== undefined && nowMs >= mirror.leasedUntilMs) return expireLease(mirror)
   if (phase === 'waiting') mirror.seen = best === undefined ? [] : [{ record: best, atMs: nowMs }]
-  mirror.lapsed = false
+  mirror.expired = false
   mirror.phase = 'following'
   if (best?.root !== undefined && isBeyond(best, mirror)) {
-    if (whole === undefined || !mirror.checked || !keepsSame(best, whole.record))
+    if (complete === undefined || !mirror.checked || !retainsSame(best, complete.record))
       return fetchNext(mirror, best)
     mirror.generation++
-    return keep(mirror, { ...whole, record: best }, false) // the same content under a newer record
+    return persist(mirror, { ...complete, record: best }, false) // the same content under a newer record
   }
-  if (whole !== undefined && !mirror.checked) return fetchNext(mirror, whole.record)
+  if (complete !== undefined && !mirror.checked) return fetchNext(mirror, complete.record)
   return []
 }
 
 /** Handles lease expiry: first persists that no root is complete, then frees all blocks. */
 function expireLease(mirror: Mirror): MirrorAction[] {
   if (mirror.phase === 'waiting') return []
-  mirror.lapsed = true
+  mirror.expired = true
   mirror.generation++
-  mirror.whole = undefined
+  mirror.complete = undefined
   mirror.checked = true
   mirror.seen = []
   mirror.phase = 'keeping'
-  return [{ type: 'mirror-keep', id: mirror.id, kept: keptOf(mirror) }]
+  return [{ type: 'mirror-persist', id: mirror.id, kept: keptOf(mirror) }]
 }
 
 /** Whether two records keep the same roots and the same digests. */
-function keepsSame(a: RefRecord, b: RefRecord): boolean {
+function retainsSame(a: RefRecord, b: RefRecord): boolean {
   const kept = (record: RefRecord): string => {
     const digests = record.metadata.find(({ key }) => key === 'digests')?.value
     return [record.keep, digests, ...keptRoots(record).map(toHex)].join()
@@ -317,12 +325,12 @@ function fetched(
 ): MirrorAction[] {
   const { target } = mirror
   if (mirror.phase !== 'fetching' || mirror.generation !== generation || target === undefined) return []
-  if (outcome.type === 'whole' && !mirror.doubted && !mirror.held) {
+  if (outcome.type === 'complete' && !mirror.doubted && !mirror.held) {
     mirror.checked = true
-    return keep(mirror, { record: target, blocks: outcome.blocks, bytes: outcome.bytes }, true)
+    return persist(mirror, { record: target, blocks: outcome.blocks, bytes: outcome.bytes }, true)
   }
   const why = mirror.held ? 'it is being promoted' : 'a copy here was damaged meanwhile'
-  const reason = outcome.type === 'whole' ? why : outcome.reason
+  const reason = outcome.type === 'complete' ? why : outcome.reason
   backOff(mirror, reason, nowMs)
   // A lost block will not return, but the newer root may be complete, so try that at once.
   const isNewer = mirror.best !== undefined && compareRefs(mirror.best, target) > 0
@@ -337,19 +345,19 @@ function backOff(mirror: Mirror, reason: string, nowMs: number): void {
   mirror.retryAtMs = nowMs + Math.min(RETRY_MS * 2 ** mirror.tries++, RETRY_MS_MAX)
 }
 
-function keep(mirror: Mirror, whole: MirrorRoot, frees: boolean): MirrorAction[] {
+function persist(mirror: Mirror, complete: MirrorRoot, frees: boolean): MirrorAction[] {
   mirror.phase = 'keeping'
   mirror.frees = frees
-  mirror.target = whole.record
-  mirror.whole = whole
+  mirror.target = complete.record
+  mirror.complete = complete
   mirror.seen = mirror.seen.filter(({ record }) => isBeyond(record, mirror))
-  return [{ type: 'mirror-keep', id: mirror.id, kept: keptOf(mirror) }]
+  return [{ type: 'mirror-persist', id: mirror.id, kept: keptOf(mirror) }]
 }
 
 /** Handles the result of persisting a root. Only now may the previous root's blocks be freed. */
 function kept(
   mirror: Mirror,
-  { generation, failed }: MirrorEvent & { type: 'mirror-kept' },
+  { generation, failed }: MirrorEvent & { type: 'mirror-persisted' },
   nowMs: number
 ): MirrorAction[] {
   if (mirror.phase !== 'keeping' || mirror.generation !== generation) return []
@@ -361,8 +369,8 @@ function kept(
   mirror.target = undefined
   mirror.tries = 0
   mirror.reason = undefined
-  mirror.phase = mirror.frees || mirror.lapsed ? 'freeing' : 'following'
-  if (mirror.lapsed) return [{ type: 'mirror-free', id: mirror.id, generation, all: true }]
+  mirror.phase = mirror.frees || mirror.expired ? 'freeing' : 'following'
+  if (mirror.expired) return [{ type: 'mirror-free', id: mirror.id, generation, all: true }]
   if (!mirror.frees) return advance(mirror, nowMs)
   return [{ type: 'mirror-free', id: mirror.id, generation }]
 }
@@ -374,16 +382,18 @@ export interface MirrorLag {
   /** How long ago the first of them was seen here; 0 if there is none. */
   ms: number
   /** Time since a quorum of the voters last replied. Undefined if none has in this run. */
-  heardMs: number | undefined
+  lastReplyMs: number | undefined
 }
 
-export function mirrorLag({ whole, best, seen, heardMs, phase }: Mirror, nowMs: number): MirrorLag {
+export function mirrorLag({ complete, best, seen, lastReplyMs, phase }: Mirror, nowMs: number): MirrorLag {
   const isBehind =
-    phase !== 'waiting' && best !== undefined && (whole === undefined || compareRefs(best, whole.record) > 0)
+    phase !== 'waiting' &&
+    best !== undefined &&
+    (complete === undefined || compareRefs(best, complete.record) > 0)
   const first = seen[0]
   return {
-    updates: whole && (isBehind ? Math.max(1, best.sequence - whole.record.sequence) : 0),
+    updates: complete && (isBehind ? Math.max(1, best.sequence - complete.record.sequence) : 0),
     ms: isBehind && first !== undefined ? nowMs - first.atMs : 0,
-    heardMs: heardMs === undefined ? undefined : nowMs - heardMs
+    lastReplyMs: lastReplyMs === undefined ? undefined : nowMs - lastReplyMs
   }
 }

@@ -23,27 +23,27 @@ export function createCircuitBreaker(): CircuitBreaker {
   return { gone: new Map(), untilMs: Number.NEGATIVE_INFINITY }
 }
 
-/** Records a death. `living` is the total capacity of the live members, bytes. */
-export function noteGone(
+/** Records a death. `onlineCapacity` is the total capacity of the live members, bytes. */
+export function recordGone(
   breaker: CircuitBreaker,
   member: { id: PeerId; capacity: number },
-  living: number,
+  onlineCapacity: number,
   nowMs: number
 ): void {
   for (const [id, { atMs }] of breaker.gone) if (atMs <= nowMs - WINDOW_MS) breaker.gone.delete(id)
   breaker.gone.set(member.id, { atMs: nowMs, capacity: member.capacity })
-  if (isMassLoss(breaker, living)) breaker.untilMs = nowMs + OPEN_MS
+  if (isMassLoss(breaker, onlineCapacity)) breaker.untilMs = nowMs + OPEN_MS
 }
 
 /** Records a return. Once enough members are back, the breaker closes and repair resumes. */
-export function noteBack(breaker: CircuitBreaker, id: PeerId, living: number): void {
-  if (!breaker.gone.delete(id) || isMassLoss(breaker, living)) return
+export function recordReturn(breaker: CircuitBreaker, id: PeerId, onlineCapacity: number): void {
+  if (!breaker.gone.delete(id) || isMassLoss(breaker, onlineCapacity)) return
   breaker.untilMs = Number.NEGATIVE_INFINITY
 }
 
-function isMassLoss({ gone }: CircuitBreaker, living: number): boolean {
+function isMassLoss({ gone }: CircuitBreaker, onlineCapacity: number): boolean {
   if (gone.size < MEMBERS_MIN) return false
   let lost = 0
   for (const { capacity } of gone.values()) lost += capacity
-  return lost > CAPACITY_PART * (lost + living)
+  return lost > CAPACITY_PART * (lost + onlineCapacity)
 }

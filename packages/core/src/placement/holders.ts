@@ -6,14 +6,14 @@
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { isLiving, type Member } from '../membership/member.ts'
-import { type CircuitBreaker, createCircuitBreaker, noteBack, noteGone } from './circuit-breaker.ts'
+import { isOnline, type Member } from '../membership/member.ts'
+import { type CircuitBreaker, createCircuitBreaker, recordGone, recordReturn } from './circuit-breaker.ts'
 import { createPlacement, type Placement } from './placement.ts'
-import { type PlacedMember, WEIGHT_QUANTUM_BYTES, weightOf } from './rendezvous.ts'
+import { type PlacementMember, WEIGHT_QUANTUM_BYTES, weightOf } from './rendezvous.ts'
 import { eldersFirst, type Seating, wouldHold } from './seating.ts'
 
 interface Standing {
-  living: boolean
+  online: boolean
   full: boolean
   /** When a dead member loses its place, unless the circuit breaker is open. Undefined while it is alive. */
   vacantAtMs: number | undefined
@@ -36,8 +36,8 @@ export interface Holders {
   version: number
   /** Acting holders by replication factor and slot. Cleared when `version` changes. */
   readonly cache: Map<number, (readonly PeerId[])[]>
-  /** Cached result of `livingMembers`, in order of discovery. */
-  living: readonly PeerId[] | undefined
+  /** Cached result of `onlineMembers`, in order of discovery. */
+  online: readonly PeerId[] | undefined
 }
 
 /**
@@ -48,7 +48,7 @@ const DEPTH = REPLICAS_MAX + LIMITS.standIns
 
 export function createHolders(repairDelayMs: number, seating?: Seating): Holders {
   const placement = createPlacement({ depth: DEPTH })
-  const none = { standing: new Map(), distrusted: new Set<PeerId>(), cache: new Map(), living: undefined }
+  const none = { standing: new Map(), distrusted: new Set<PeerId>(), cache: new Map(), online: undefined }
   const newcomers = createPlacement({ depth: 1 })
   const holders = {
     repairDelayMs,
@@ -79,34 +79,34 @@ export function seatMembers(
   nowMs: number
 ): void {
   holders.seating = seating
-  for (const member of members) placeMember(holders, member, nowMs)
+  for (const member of members) applyMember(holders, member, nowMs)
   changed(holders)
 }
 
 /** Applies a membership change. Only this function maps member states to placement. */
-export function placeMember(holders: Holders, member: Member, nowMs: number): void {
+export function applyMember(holders: Holders, member: Member, nowMs: number): void {
   const { placement, standing, repairDelayMs } = holders
   const { id, full } = member
   const before = standing.get(id)
-  const living = isLiving(member.state) && member.state !== 'leaving'
-  const placed = seatOf(holders, member)
-  if (placed === undefined) {
-    placeNewcomer(holders, member, living)
+  const online = isOnline(member.state) && member.state !== 'leaving'
+  const located = seatOf(holders, member)
+  if (located === undefined) {
+    addNewcomer(holders, member, online)
     return
   }
-  const capacity = holders.seating === undefined ? member.capacity : placed.weight * WEIGHT_QUANTUM_BYTES
+  const capacity = holders.seating === undefined ? member.capacity : located.weight * WEIGHT_QUANTUM_BYTES
   if (holders.newcomers.has(id)) holders.newcomers.remove(id)
-  if (living) {
+  if (online) {
     const version = placement.version
-    if (placement.has(id)) placement.update(placed)
-    else placement.add(placed)
-    standing.set(id, { living, full, vacantAtMs: undefined, capacity })
-    if (before?.living !== true) noteBack(holders.circuitBreaker, id, livingCapacity(holders))
-    if (before?.living && before.full === full && placement.version === version) return
+    if (placement.has(id)) placement.update(located)
+    else placement.add(located)
+    standing.set(id, { online, full, vacantAtMs: undefined, capacity })
+    if (before?.online !== true) recordReturn(holders.circuitBreaker, id, onlineCapacity(holders))
+    if (before?.online && before.full === full && placement.version === version) return
   } else if (member.state === 'dead') {
-    if (before === undefined || !before.living) return
-    standing.set(id, { living, full, vacantAtMs: nowMs + repairDelayMs, capacity })
-    noteGone(holders.circuitBreaker, { id, capacity }, livingCapacity(holders), nowMs)
+    if (before === undefined || !before.online) return
+    standing.set(id, { online, full, vacantAtMs: nowMs + repairDelayMs, capacity })
+    recordGone(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
   } else {
     if (placement.has(id)) placement.remove(id)
     standing.delete(id)
@@ -115,34 +115,34 @@ export function placeMember(holders: Holders, member: Member, nowMs: number): vo
 }
 
 /** A member's placement weight and zone. Undefined if it has no seat. */
-function seatOf({ seating }: Holders, { id, capacity, zone }: Member): PlacedMember | undefined {
+function seatOf({ seating }: Holders, { id, capacity, zone }: Member): PlacementMember | undefined {
   return seating === undefined ? { id, weight: weightOf(capacity), zone } : seating.members.get(id)
 }
 
 /** Places an unseated member among the newcomers, if it is one. No repair delay applies to newcomers. */
-function placeNewcomer(holders: Holders, { id, full }: Member, living: boolean): void {
+function addNewcomer(holders: Holders, { id, full }: Member, online: boolean): void {
   const { placement, newcomers, standing, seating } = holders
-  const placed = living ? seating?.newcomers.get(id) : undefined
-  const isKnown = standing.get(id)?.living === true && standing.get(id)?.full === full
-  if (placed === undefined ? !standing.has(id) : isKnown && newcomers.has(id)) return
+  const member = online ? seating?.newcomers.get(id) : undefined
+  const isKnown = standing.get(id)?.online === true && standing.get(id)?.full === full
+  if (member === undefined ? !standing.has(id) : isKnown && newcomers.has(id)) return
   if (placement.has(id)) placement.remove(id)
   if (newcomers.has(id)) newcomers.remove(id)
   standing.delete(id)
-  if (placed !== undefined) {
-    newcomers.add(placed)
-    standing.set(id, { living, full, vacantAtMs: undefined, capacity: 0 })
+  if (member !== undefined) {
+    newcomers.add(member)
+    standing.set(id, { online, full, vacantAtMs: undefined, capacity: 0 })
   }
   changed(holders)
 }
 
-function livingCapacity({ standing }: Holders): number {
+function onlineCapacity({ standing }: Holders): number {
   let sum = 0
-  for (const { living, capacity } of standing.values()) if (living) sum += capacity
+  for (const { online, capacity } of standing.values()) if (online) sum += capacity
   return sum
 }
 
 /** Removes members dead for longer than the repair delay, unless the circuit breaker is open. */
-export function vacatePlaces(holders: Holders, nowMs: number): void {
+export function removeExpiredMembers(holders: Holders, nowMs: number): void {
   if (nowMs < holders.circuitBreaker.untilMs) return
   for (const [id, { vacantAtMs }] of holders.standing) {
     if (vacantAtMs === undefined || vacantAtMs > nowMs) continue
@@ -152,7 +152,7 @@ export function vacatePlaces(holders: Holders, nowMs: number): void {
   }
 }
 
-/** When `vacatePlaces` is next due. */
+/** When `removeExpiredMembers` is next due. */
 export function vacancyDeadline(holders: Holders): number {
   let next = Number.POSITIVE_INFINITY
   for (const { vacantAtMs } of holders.standing.values()) {
@@ -171,7 +171,7 @@ export function vacantInMs({ standing, circuitBreaker }: Holders, nowMs: number)
 function changed(holders: Holders): void {
   holders.version++
   holders.cache.clear()
-  holders.living = undefined
+  holders.online = undefined
 }
 
 /** Sets whether a member is distrusted. Its replicas then do not count, and another holder is added. */
@@ -201,15 +201,15 @@ export function onlyCounted(holders: Holders, ids: readonly PeerId[]): readonly 
 }
 
 /** The live members that take part in placement. */
-export function livingMembers(holders: Holders): readonly PeerId[] {
-  holders.living ??= [...holders.standing].filter(([, { living }]) => living).map(([id]) => id)
-  return holders.living
+export function onlineMembers(holders: Holders): readonly PeerId[] {
+  holders.online ??= [...holders.standing].filter(([, { online }]) => online).map(([id]) => id)
+  return holders.online
 }
 
 /** Whether a member is an acting holder of the slot and has free space to repair it. */
 export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number): boolean {
   const own = holders.standing.get(id)
-  return own?.living === true && !own.full && actingHolders(holders, slot, n).includes(id)
+  return own?.online === true && !own.full && actingHolders(holders, slot, n).includes(id)
 }
 
 /** The live members that must hold this slot's blocks with replication factor `n`, in preference order. */
@@ -233,7 +233,7 @@ function withNewcomer(
   { n, acting }: { n: number; acting: readonly PeerId[] }
 ): readonly PeerId[] {
   if (seating === undefined || newcomers.size === 0) return acting
-  const newcomer = seating.newcomers.get(newcomers.order(slot, 1)[0] as PeerId) as PlacedMember
+  const newcomer = seating.newcomers.get(newcomers.order(slot, 1)[0] as PeerId) as PlacementMember
   const first = placement.size === 0 ? [] : placement.order(slot, n).map((one) => seating.members.get(one))
   return first.length < n || wouldHold(slot, newcomer, first) ? [...acting, newcomer.id] : acting
 }
@@ -248,8 +248,8 @@ function computeActing(
   let copies = 0
   let able = 0
   for (const id of first) {
-    const { living, full } = standing.get(id) as Standing
-    const counts = living && !distrusted.has(id)
+    const { online, full } = standing.get(id) as Standing
+    const counts = online && !distrusted.has(id)
     if (counts) copies++
     if (counts && !full) able++
   }
@@ -259,9 +259,9 @@ function computeActing(
   let seats = 0
   for (const id of placement.order(slot, n + LIMITS.standIns)) {
     if (seats === n) break
-    const { living, full } = standing.get(id) as Standing
-    if (living) acting.push(id)
-    if (living ? !full && !distrusted.has(id) : patient) seats++
+    const { online, full } = standing.get(id) as Standing
+    if (online) acting.push(id)
+    if (online ? !full && !distrusted.has(id) : patient) seats++
   }
   return acting
 }
@@ -281,17 +281,17 @@ export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] 
 /** Whether a new block may be sent to a member. */
 export function mayTake(holders: Holders, id: PeerId): boolean {
   const member = holders.standing.get(id)
-  return member?.living === true && !member.full && !isUncounted(holders, id)
+  return member?.online === true && !member.full && !isUncounted(holders, id)
 }
 
 /** Whether all counted live members are full or read-only. False if there are none. */
 export function isFullEverywhere(holders: Holders): boolean {
-  const living = onlyCounted(holders, livingMembers(holders))
-  return living.length > 0 && living.every((id) => holders.standing.get(id)?.full)
+  const online = onlyCounted(holders, onlineMembers(holders))
+  return online.length > 0 && online.every((id) => holders.standing.get(id)?.full)
 }
 
 /** The live members that a read may ask, including those beyond the first N. */
 export function readOrder({ placement, standing }: Holders, slot: number): PeerId[] {
   if (placement.size === 0) return []
-  return placement.order(slot, LIMITS.readBreadth).filter((id) => standing.get(id)?.living)
+  return placement.order(slot, LIMITS.readBreadth).filter((id) => standing.get(id)?.online)
 }

@@ -8,7 +8,7 @@
 
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from './prefix.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from './rendezvous.ts'
+import { costOf, hashId, type PlacementMember, seedOf, WEIGHT_MAX } from './rendezvous.ts'
 import { emptyRoster, enter, indexIn, leave, type Roster } from './roster.ts'
 
 /**
@@ -18,7 +18,7 @@ import { emptyRoster, enter, indexIn, leave, type Roster } from './roster.ts'
  * @param slot 0 … SLOTS - 1, from `slotOf(key)`
  * @param members in any order, each id once
  */
-export function order(slot: number, members: readonly PlacedMember[]): PeerId[] {
+export function order(slot: number, members: readonly PlacementMember[]): PeerId[] {
   checkSlot(slot)
   const seed = seedOf(slot)
   const byScore = members
@@ -41,7 +41,7 @@ export function order(slot: number, members: readonly PlacedMember[]): PeerId[] 
  * The first `min(n, members.length)` members of a slot's preference list.
  * @throws RangeError if `n` < 1
  */
-export function holders(slot: number, members: readonly PlacedMember[], n: number): PeerId[] {
+export function holders(slot: number, members: readonly PlacementMember[], n: number): PeerId[] {
   checkCount(n)
   return order(slot, members).slice(0, n)
 }
@@ -53,9 +53,9 @@ export interface Placement {
   readonly size: number
   has(id: PeerId): boolean
   /** @throws RangeError if the id is already a member */
-  add(member: PlacedMember): void
+  add(member: PlacementMember): void
   /** Updates a member's weight and zone. @throws RangeError if the id is not a member */
-  update(member: PlacedMember): void
+  update(member: PlacementMember): void
   /** @throws RangeError if the id is not a member */
   remove(id: PeerId): void
   /**
@@ -104,7 +104,7 @@ export function createPlacement({ depth }: { depth: number }): Placement {
     },
     update(member) {
       checkWeight(member)
-      const known = roster.members[indexIn(roster, member.id)] as PlacedMember
+      const known = roster.members[indexIn(roster, member.id)] as PlacementMember
       if (known.weight === member.weight && known.zone === member.zone) return
       depart(orders, member.id)
       join(orders, member)
@@ -118,7 +118,7 @@ export function createPlacement({ depth }: { depth: number }): Placement {
   }
 }
 
-function join(orders: Orders, member: PlacedMember): void {
+function join(orders: Orders, member: PlacementMember): void {
   checkWeight(member)
   const before = orders.roster.indexes.size
   const newcomer = enter(orders.roster, member)
@@ -132,9 +132,9 @@ function depart(orders: Orders, id: PeerId): void {
   const departed = indexIn(orders.roster, id)
   eachFilled(orders, (prefix) => {
     const { list, from, length } = prefix
-    let place = from
-    while (place < from + length && list[place] !== departed) place++
-    if (place < from + length) leavePrefix(orders.roster, prefix, place)
+    let position = from
+    while (position < from + length && list[position] !== departed) position++
+    if (position < from + length) leavePrefix(orders.roster, prefix, position)
   })
   leave(orders.roster, departed)
 }
@@ -155,7 +155,7 @@ function eachFilled({ depth, pages }: Orders, change: (prefix: Prefix) => void):
 function prefixIn({ lists, lengths }: Page, slot: number, depth: number): Prefix {
   const i = slot % PAGE_SLOTS
   const length = lengths[i] as number
-  return { seed: seedOf(slot), list: lists, from: i * depth, room: depth, length, complete: false }
+  return { seed: seedOf(slot), list: lists, from: i * depth, capacity: depth, length, complete: false }
 }
 
 function firstOf({ depth, roster, pages }: Orders, slot: number, count: number): PeerId[] {
@@ -172,12 +172,12 @@ function firstOf({ depth, roster, pages }: Orders, slot: number, count: number):
   }
   const first = new Array<PeerId>(wanted)
   for (let k = 0; k < wanted; k++) {
-    first[k] = (roster.members[page.lists[i * depth + k] as number] as PlacedMember).id
+    first[k] = (roster.members[page.lists[i * depth + k] as number] as PlacementMember).id
   }
   return first
 }
 
-function everyone({ members }: Roster): PlacedMember[] {
+function everyone({ members }: Roster): PlacementMember[] {
   return members.filter((member) => member !== undefined)
 }
 
@@ -198,7 +198,7 @@ function checkCount(count: number): void {
   if (!Number.isInteger(count) || count < 1) throw new RangeError(`not a number of members: ${count}`)
 }
 
-function checkWeight({ weight }: PlacedMember): void {
+function checkWeight({ weight }: PlacementMember): void {
   if (!Number.isInteger(weight) || weight < 1 || weight > WEIGHT_MAX) {
     throw new RangeError(`weight must be an integer, 1 to ${WEIGHT_MAX}: ${weight}`)
   }

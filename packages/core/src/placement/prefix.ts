@@ -13,7 +13,7 @@ export interface Prefix {
   readonly list: Uint16Array
   readonly from: number
   /** Its capacity. */
-  readonly room: number
+  readonly capacity: number
   length: number
   /** Whether it has every member. */
   complete: boolean
@@ -60,18 +60,18 @@ export function joinPrefix(roster: Roster, prefix: Prefix, newcomer: number): vo
 }
 
 /**
- * Removes the member at `place`. Later members of its zone move up one rank. If the zone has members outside
- * the prefix, the best of them moves up too, to somewhere after the old position of the zone's last listed
- * member. The prefix is truncated there, because the rest is no longer certain.
+ * Removes the member at `position`. Later members of its zone move up one rank. If the zone has members
+ * outside the prefix, the best of them moves up too, to somewhere after the old position of the zone's last
+ * listed member. The prefix is truncated there, because the rest is no longer certain.
  */
-export function leavePrefix(roster: Roster, prefix: Prefix, place: number): void {
+export function leavePrefix(roster: Roster, prefix: Prefix, position: number): void {
   const { list, from } = prefix
   const { ranks, zones, zoneSizes } = roster
-  const zone = zones[list[place] as number] as number
+  const zone = zones[list[position] as number] as number
   let end = from + prefix.length
   if (zone !== NONE) {
     let listed = 0
-    let lastOfZone = place
+    let lastOfZone = position
     for (let at = from; at < end; at++) {
       if (zones[list[at] as number] !== zone) continue
       listed++
@@ -81,27 +81,27 @@ export function leavePrefix(roster: Roster, prefix: Prefix, place: number): void
   }
   const left: number[] = []
   for (let at = from; at < end; at++) {
-    if (at === place) continue
+    if (at === position) continue
     const index = list[at] as number
     rate(roster, prefix, at)
-    if (zone !== NONE && at > place && zones[index] === zone) ranks[index] = (ranks[index] as number) - 1
+    if (zone !== NONE && at > position && zones[index] === zone) ranks[index] = (ranks[index] as number) - 1
     left.push(index)
   }
   writeSorted(roster, prefix, left)
 }
 
 /** Computes the cost and rank of the member at a position. */
-function rate(roster: Roster, prefix: Prefix, place: number): void {
-  const index = prefix.list[place] as number
+function rate(roster: Roster, prefix: Prefix, position: number): void {
+  const index = prefix.list[position] as number
   scoreOne(roster, index, prefix.seed)
-  roster.ranks[index] = rankWithin(roster, prefix, place)
+  roster.ranks[index] = rankWithin(roster, prefix, position)
 }
 
 /** The number of members of the same zone before a position. */
-function rankWithin({ zones }: Roster, { list, from }: Prefix, place: number): number {
-  const zone = zones[list[place] as number]
+function rankWithin({ zones }: Roster, { list, from }: Prefix, position: number): number {
+  const zone = zones[list[position] as number]
   let rank = 0
-  if (zone !== NONE) for (let at = from; at < place; at++) if (zones[list[at] as number] === zone) rank++
+  if (zone !== NONE) for (let at = from; at < position; at++) if (zones[list[at] as number] === zone) rank++
   return rank
 }
 
@@ -126,7 +126,7 @@ function admit(roster: Roster, prefix: Prefix, newcomer: number): void {
   }
   ranks[newcomer] = rank
   let at = end
-  if (prefix.length < prefix.room) {
+  if (prefix.length < prefix.capacity) {
     prefix.length++
   } else {
     prefix.complete = false
@@ -192,7 +192,7 @@ function writeSorted(roster: Roster, prefix: Prefix, indexes: number[]): void {
     }
     indexes[at] = index
   }
-  prefix.length = Math.min(indexes.length, prefix.room)
-  if (indexes.length > prefix.room) prefix.complete = false
+  prefix.length = Math.min(indexes.length, prefix.capacity)
+  if (indexes.length > prefix.capacity) prefix.complete = false
   for (let i = 0; i < prefix.length; i++) prefix.list[prefix.from + i] = indexes[i] as number
 }

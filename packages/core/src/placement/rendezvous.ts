@@ -10,7 +10,7 @@ import { type PeerId, SLOTS } from '../base/block.ts'
 import { negativeLog2 } from './logarithm.ts'
 
 /** A member that takes part in placement. Dead, leaving and left ones do not. */
-export interface PlacedMember {
+export interface PlacementMember {
   readonly id: PeerId
   /** Capacity in quanta, from `weightOf`: an integer, 1 … WEIGHT_MAX. */
   readonly weight: number

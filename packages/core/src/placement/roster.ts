@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { costOf, hashId, type PlacedMember } from './rendezvous.ts'
+import { costOf, hashId, type PlacementMember } from './rendezvous.ts'
 
 /** Sentinel for no member and for no zone. */
 export const NONE = -1
@@ -12,7 +12,7 @@ const FIRST_CAPACITY = 16
 
 export interface Roster {
   readonly indexes: Map<PeerId, number>
-  readonly members: (PlacedMember | undefined)[]
+  readonly members: (PlacementMember | undefined)[]
   readonly freeIndexes: number[]
   readonly zoneIndexes: Map<string, number>
   /** Member count by zone index; 0 for a free index. */
@@ -57,7 +57,7 @@ export function indexIn(roster: Roster, id: PeerId): number {
 const INDEXES = 65_536
 
 /** @returns the new member's index. @throws RangeError if the id is already a member or the roster is full */
-export function enter(roster: Roster, member: PlacedMember): number {
+export function enter(roster: Roster, member: PlacementMember): number {
   const { id, weight, zone } = member
   if (roster.indexes.has(id)) throw new RangeError(`a member already: ${id}`)
   const index = roster.freeIndexes.pop() ?? roster.members.length
@@ -74,7 +74,7 @@ export function enter(roster: Roster, member: PlacedMember): number {
 }
 
 export function leave(roster: Roster, index: number): void {
-  const { id, zone } = roster.members[index] as PlacedMember
+  const { id, zone } = roster.members[index] as PlacementMember
   roster.indexes.delete(id)
   roster.members[index] = undefined
   roster.weights[index] = 0
@@ -129,7 +129,7 @@ export function before({ costs, weights, members }: Roster, a: number, b: number
   const left = (costs[a] as number) * (weights[b] as number)
   const right = (costs[b] as number) * (weights[a] as number)
   if (left !== right) return left < right
-  return (members[a] as PlacedMember).id < (members[b] as PlacedMember).id
+  return (members[a] as PlacementMember).id < (members[b] as PlacementMember).id
 }
 
 /** Whether `a` precedes `b` in the current slot's list. Both must have a score and a rank. */

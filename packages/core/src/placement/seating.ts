@@ -4,15 +4,15 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Placement } from './placement.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_QUANTUM_BYTES } from './rendezvous.ts'
+import { costOf, hashId, type PlacementMember, seedOf, WEIGHT_QUANTUM_BYTES } from './rendezvous.ts'
 
 export interface Seating {
   /** Seated members with their counted weight and address range, oldest first. */
-  readonly members: ReadonlyMap<PeerId, PlacedMember>
+  readonly members: ReadonlyMap<PeerId, PlacementMember>
   /** The older half of them by weight. */
   readonly elders: ReadonlySet<PeerId>
   /** Members on probation, whose replicas are not counted. The local member is here or in `members`. */
-  readonly newcomers: ReadonlyMap<PeerId, PlacedMember>
+  readonly newcomers: ReadonlyMap<PeerId, PlacementMember>
 }
 
 /** Whether two seatings have the same members in the same order, with the same weight, range and role. */
@@ -21,14 +21,14 @@ export function isSameSeating(a: Seating | undefined, b: Seating): boolean {
     a !== undefined &&
     a.elders.size === b.elders.size &&
     [...a.elders].every((id) => b.elders.has(id)) &&
-    isSamePlaced(a.members, b.members) &&
-    isSamePlaced(a.newcomers, b.newcomers)
+    isSamePlacement(a.members, b.members) &&
+    isSamePlacement(a.newcomers, b.newcomers)
   )
 }
 
-type Placed = ReadonlyMap<PeerId, PlacedMember>
+type PlacementMembers = ReadonlyMap<PeerId, PlacementMember>
 
-function isSamePlaced(a: Placed, b: Placed): boolean {
+function isSamePlacement(a: PlacementMembers, b: PlacementMembers): boolean {
   const others = b.values()
   return (
     a.size === b.size &&
@@ -44,9 +44,9 @@ export function seatIn(
   { seating }: { seating: Seating | undefined },
   id: PeerId
 ): { bytes: number; range: string; isElder: boolean } | undefined {
-  const placed = seating?.members.get(id)
-  if (seating === undefined || placed === undefined) return undefined
-  const { weight, zone: range = '' } = placed
+  const member = seating?.members.get(id)
+  if (seating === undefined || member === undefined) return undefined
+  const { weight, zone: range = '' } = member
   return { bytes: weight * WEIGHT_QUANTUM_BYTES, range, isElder: seating.elders.has(id) }
 }
 
@@ -105,10 +105,10 @@ function orderUntil(
 /** Whether a newcomer would be a holder of a slot if it had a seat: it comes before one of the first N. */
 export function wouldHold(
   slot: number,
-  newcomer: PlacedMember,
-  holders: readonly (PlacedMember | undefined)[]
+  newcomer: PlacementMember,
+  holders: readonly (PlacementMember | undefined)[]
 ): boolean {
-  const cost = ({ id }: PlacedMember): number => {
+  const cost = ({ id }: PlacementMember): number => {
     const { low, high } = hashId(id)
     return costOf(low, high, seedOf(slot))
   }

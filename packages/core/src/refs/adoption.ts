@@ -4,15 +4,23 @@
  * that list, or learns of the new registrars from the source and starts again.
  */
 import type { PeerId } from '../base/block.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { onlineMembers } from '../placement/holders.ts'
 import { type DirectoryMessage, NAMES_PAGE, WANTED_MAX } from './directory-messages.ts'
 import type { Adoption, NameDirectory, Pull } from './directory-state.ts'
 import { directoryBytes, NO_ENTRY } from './registration.ts'
 import { hasMajorities, isListedEntry, isOpening, needsAdoption, unanimous } from './rules/directory.ts'
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
-import { keep, keepDue, keepSoon, type RefAction, type RefScene, type Refs, take } from './state.ts'
-import { carriedIds, directoryRecord, type HeldRef, holdRef, knownRef, readTold } from './table.ts'
+import {
+  persist,
+  persistDue,
+  persistSoon,
+  type RefAction,
+  type RefContext,
+  type Refs,
+  take
+} from './state.ts'
+import { directoryRecord, type HeldRef, holdRef, knownRef, storedIds, verifyEntry } from './table.ts'
 
 /** Delay before a request or an announcement is repeated, ms. */
 const AGAIN_MS = 1_000
@@ -35,19 +43,19 @@ function adoptionOf(directory: NameDirectory, { hash }: RefRecord): Adoption {
 }
 
 /** The groups of which a majority must be copied. Before the directory, any node may have had a name. */
-function sourcesOf({ roster }: Refs, { holders }: RefScene, record: RefRecord) {
+function sourcesOf({ roster }: Refs, { holders }: RefContext, record: RefRecord) {
   if (!isOpening(record)) return record.voters
-  return unanimous(record.epoch === 0 ? (roster?.nodes.keys() ?? []) : livingMembers(holders))
+  return unanimous(record.epoch === 0 ? (roster?.nodes.keys() ?? []) : onlineMembers(holders))
 }
 
 /** Sends the requests and announcements that are due, and syncs once enough sources are copied. */
-export function advanceAdoption(refs: Refs, scene: RefScene, directory: NameDirectory): RefAction[] {
+export function advanceAdoption(refs: Refs, context: RefContext, directory: NameDirectory): RefAction[] {
   const { table } = refs
-  const { nowMs, holders } = scene
+  const { nowMs, holders } = context
   const record = directoryRecord(table)
   if (record === undefined || !needsAdoption(record) || !record.electorate.includes(table.self)) return []
   const adoption = adoptionOf(directory, record)
-  const isReached = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.living !== false
+  const isReached = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.online !== false
   if (adoption.phase === 'syncing' || refs.voter.isBehind) return []
   if (adoption.phase === 'done') {
     if (nowMs < adoption.announceAtMs) return []
@@ -55,15 +63,15 @@ export function advanceAdoption(refs: Refs, scene: RefScene, directory: NameDire
     const message = { type: 'ref-adopted', directory: directoryBytes(refs, directory) } as const
     return record.electorate.filter(isReached).map((to) => ({ type: 'send', to, message }))
   }
-  const sources = sourcesOf(refs, scene, record)
+  const sources = sourcesOf(refs, context, record)
   const isPulled = (peer: PeerId) => peer === table.self || adoption.pulled.has(peer)
-  const knowsSources = !isOpening(record) || (directory.hasRoster && !scene.apart)
+  const knowsSources = !isOpening(record) || (directory.hasRoster && !context.apart)
   if (knowsSources && hasMajorities(sources, isPulled)) {
     adoption.phase = 'syncing'
-    const written = keepDue(refs, Number.POSITIVE_INFINITY)
+    const written = persistDue(refs, Number.POSITIVE_INFINITY)
     return [
       ...written,
-      ...keep(refs, holdRef(table, directory.id, true), { type: 'adopted', hash: record.hash })
+      ...persist(refs, holdRef(table, directory.id, true), { type: 'adopted', hash: record.hash })
     ]
   }
   const waited = [...new Set(sources.flat())].filter((peer) => !isPulled(peer) && isReached(peer))
@@ -71,7 +79,7 @@ export function advanceAdoption(refs: Refs, scene: RefScene, directory: NameDire
     if (refs.roster?.outdated.has(to) === true) return []
     const pull: Pull = adoption.pulls.get(to) ?? {
       ...{ token: refs.nextToken++, after: undefined, wanted: [] },
-      ...{ isListedWhole: false, againAtMs: nowMs }
+      ...{ isFullyListed: false, againAtMs: nowMs }
     }
     adoption.pulls.set(to, pull)
     if (nowMs < pull.againAtMs) return []
@@ -90,21 +98,21 @@ export function advanceAdoption(refs: Refs, scene: RefScene, directory: NameDire
 /** Answers as a source. */
 export function onNames(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   directory: NameDirectory,
   { from, message: { token, after, wanted, ...message } }: Received<'ref-names'>
 ): RefAction[] {
   const { table } = refs
-  const taken = take(refs, scene, directory.id, message.directory)
-  const held = table.carried.get(directory.id)
+  const taken = take(refs, context, directory.id, message.directory)
+  const held = table.stored.get(directory.id)
   if (held?.entry.best === undefined) return taken
   const isListed = (id: string) =>
-    id !== directory.id && isListedEntry((table.carried.get(id) as HeldRef).entry)
-  const rest = wanted.length > 0 ? [] : carriedIds(table).filter((id) => id > (after ?? '') && isListed(id))
+    id !== directory.id && isListedEntry((table.stored.get(id) as HeldRef).entry)
+  const rest = wanted.length > 0 ? [] : storedIds(table).filter((id) => id > (after ?? '') && isListed(id))
   const reply = { token, ids: rest.slice(0, NAMES_PAGE), entries: entriesOf(refs, wanted) }
   const sent = { to: from, message: { type: 'ref-named', ...reply } } as const
   if (wanted.length > 0) return [...taken, { type: 'send', ...sent }]
-  return [...taken, ...keep(refs, held, { type: 'reply', ...sent })]
+  return [...taken, ...persist(refs, held, { type: 'reply', ...sent })]
 }
 
 /** The first entries that fit one message. */
@@ -112,7 +120,7 @@ function entriesOf({ table }: Refs, ids: readonly string[]): RefEntryBytes[] {
   const entries: RefEntryBytes[] = []
   let size = 0
   for (const id of ids) {
-    const entry = table.carried.get(id)?.entry
+    const entry = table.stored.get(id)?.entry
     const written = entry === undefined ? NO_ENTRY : writeEntry(entry)
     for (const { record, receipts } of written.records) {
       size += receipts.reduce((sum, { length }) => sum + length + 2, record.length + 8)
@@ -125,7 +133,7 @@ function entriesOf({ table }: Refs, ids: readonly string[]): RefEntryBytes[] {
 
 export function onNamed(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   directory: NameDirectory,
   { from, message: { token, ids, entries } }: Received<'ref-named'>
 ): RefAction[] {
@@ -134,18 +142,18 @@ export function onNamed(
   const pull = adoption?.pulls.get(from)
   if (adoption?.phase !== 'pulling' || pull?.token !== token) return []
   const carry = (id: string): void => {
-    if (!table.carried.has(id)) keepSoon(refs, scene, holdRef(table, id, true))
+    if (!table.stored.has(id)) persistSoon(refs, context, holdRef(table, id, true))
   }
   const actions: RefAction[] = []
   if (pull.wanted.length === 0) {
     pull.wanted = ids
     pull.after = ids.at(-1)
-    pull.isListedWhole = ids.length < NAMES_PAGE
+    pull.isFullyListed = ids.length < NAMES_PAGE
   }
   for (const [index, entry] of entries.entries()) {
     const id = pull.wanted[index]
     if (id === undefined || entry.records.length === 0) continue
-    actions.push(...take(refs, scene, id, entry))
+    actions.push(...take(refs, context, id, entry))
     carry(id)
   }
   // Any committed record proves that a name exists. Of other names every source may know another rival.
@@ -154,9 +162,9 @@ export function onNamed(
   for (const id of rest.filter(isCommitted)) carry(id)
   pull.wanted = rest.filter((id) => !isCommitted(id))
   pull.token = refs.nextToken++
-  pull.againAtMs = scene.nowMs
-  if (pull.isListedWhole && pull.wanted.length === 0) adoption.pulled.add(from)
-  return [...actions, ...advanceAdoption(refs, scene, directory)]
+  pull.againAtMs = context.nowMs
+  if (pull.isFullyListed && pull.wanted.length === 0) adoption.pulled.add(from)
+  return [...actions, ...advanceAdoption(refs, context, directory)]
 }
 
 /** The names that were copied are durable, or could not be written. */
@@ -171,18 +179,18 @@ export function onAdoptionKept({ directory, table }: Refs, hash: string, isDurab
 
 export function onAdopted(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   directory: NameDirectory,
   { from, message }: Received<'ref-adopted'>
 ): RefAction[] {
-  const taken = take(refs, scene, directory.id, message.directory)
+  const taken = take(refs, context, directory.id, message.directory)
   const record = directoryRecord(refs.table)
   if (record === undefined) return taken
-  if (record.hash === readTold(refs.table, message.directory)[0]?.record.hash) {
+  if (record.hash === verifyEntry(refs.table, message.directory)[0]?.record.hash) {
     adoptionOf(directory, record).adoptedBy.add(from)
     directory.checkAtMs = 0
     return taken
   }
-  const later = { type: 'ref-take', token: undefined, entry: directoryBytes(refs, directory) } as const
+  const later = { type: 'ref-push', token: undefined, entry: directoryBytes(refs, directory) } as const
   return [...taken, { type: 'send', to: from, message: later }]
 }

@@ -6,18 +6,24 @@
 
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
-import { type Holders, livingMembers } from '../placement/holders.ts'
-import { endListings, type ListAction, type Listings, onListed, type ListScene as Scene } from './listing.ts'
+import { type Holders, onlineMembers } from '../placement/holders.ts'
+import {
+  endListings,
+  type ListAction,
+  type Listings,
+  onListed,
+  type ListContext as SpreadContext
+} from './listing.ts'
 import { REF_PAGE, type RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import {
-  carriedIds,
   digestOf,
   dropRef,
   type HeldRef,
   isStoredBy,
-  livingCarriers,
-  type RefTable
+  onlineCarriers,
+  type RefTable,
+  storedIds
 } from './table.ts'
 
 /** Interval between anti-entropy rounds, ms. */
@@ -29,7 +35,7 @@ export const REF_COMPARE_MS = 1_000
 const REF_QUIET_MS = 5_000
 const QUIET_ROUNDS = 3
 /** Peers that one round skips because they share no ref with this node. Each costs a scan of all refs. */
-const LOOKED_MAX = 16
+const SKIPPED_MAX = 16
 /** Refs sent or requested per round. The next round finds the rest. */
 const ROUND_MAX = 64
 /** Concurrent handovers, and their timeout, ms. */
@@ -37,7 +43,7 @@ const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
 
 type SpreadMessage = RefMessage & {
-  type: 'ref-taken' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-listed'
+  type: 'ref-push-ack' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-listed'
 }
 export type SpreadAction = { type: 'drop-ref'; id: string } | ListAction
 
@@ -48,9 +54,9 @@ interface Handover {
 }
 
 export interface AntiEntropy extends Listings {
-  turnAtMs: number
+  roundAtMs: number
   /** Rounds since the last change, and the table and placement versions at that time. */
-  quiet: { table: number; view: number; turns: number }
+  quiet: { table: number; view: number; rounds: number }
   nextPeer: number
   readonly handovers: Map<number, Handover>
   /** The versions at which no ref needed a handover. */
@@ -61,24 +67,28 @@ export interface AntiEntropy extends Listings {
 
 export function createAntiEntropy(nowMs: number): AntiEntropy {
   const none = { handovers: new Map(), listings: new Map(), verified: new Map(), shared: new Map() }
-  const quiet = { table: -1, view: -1, turns: 0 }
-  return { turnAtMs: nowMs + REF_COMPARE_MS, quiet, nextPeer: 0, nextToken: 1, settled: undefined, ...none }
+  const quiet = { table: -1, view: -1, rounds: 0 }
+  return { roundAtMs: nowMs + REF_COMPARE_MS, quiet, nextPeer: 0, nextToken: 1, settled: undefined, ...none }
 }
 
-export function antiEntropyDeadline({ turnAtMs }: AntiEntropy): number {
-  return turnAtMs
+export function antiEntropyDeadline({ roundAtMs }: AntiEntropy): number {
+  return roundAtMs
 }
 
 /** One round: compares with the next peer, and hands over refs that no longer belong here. */
-export function antiEntropyTick(spread: AntiEntropy, table: RefTable, scene: Scene): SpreadAction[] {
-  if (!isUnchanged(spread, table, scene.holders) || spread.listings.size > 0) hurry(spread, scene.nowMs)
-  if (scene.nowMs < spread.turnAtMs) return []
-  spread.turnAtMs = scene.nowMs + pauseMs(spread, table, scene.holders)
+export function antiEntropyTick(
+  spread: AntiEntropy,
+  table: RefTable,
+  context: SpreadContext
+): SpreadAction[] {
+  if (!isUnchanged(spread, table, context.holders) || spread.listings.size > 0) hurry(spread, context.nowMs)
+  if (context.nowMs < spread.roundAtMs) return []
+  spread.roundAtMs = context.nowMs + pauseMs(spread, table, context.holders)
   for (const [token, { untilMs }] of spread.handovers) {
-    if (scene.nowMs >= untilMs) spread.handovers.delete(token)
+    if (context.nowMs >= untilMs) spread.handovers.delete(token)
   }
-  const actions = [...endListings(spread, scene), ...handOver(spread, table, scene)]
-  const shared = nextShared(spread, table, scene.holders)
+  const actions = [...endListings(spread, context), ...handOver(spread, table, context)]
+  const shared = nextShared(spread, table, context.holders)
   if (shared === undefined) return actions
   const { peer, digest } = shared
   return [...actions, { type: 'send', to: peer, message: { type: 'ref-compare', digest } }]
@@ -90,13 +100,13 @@ function isUnchanged({ quiet }: AntiEntropy, table: RefTable, holders: Holders):
 
 /** Brings the next round forward to the normal interval. */
 function hurry(spread: AntiEntropy, nowMs: number): void {
-  spread.turnAtMs = Math.min(spread.turnAtMs, nowMs + REF_COMPARE_MS)
+  spread.roundAtMs = Math.min(spread.roundAtMs, nowMs + REF_COMPARE_MS)
 }
 
 function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number {
-  const turns = isUnchanged(spread, table, holders) ? spread.quiet.turns + 1 : 0
-  spread.quiet = { table: table.version, view: holders.version, turns }
-  const isQuiet = spread.quiet.turns > QUIET_ROUNDS * livingMembers(holders).length
+  const rounds = isUnchanged(spread, table, holders) ? spread.quiet.rounds + 1 : 0
+  spread.quiet = { table: table.version, view: holders.version, rounds }
+  const isQuiet = spread.quiet.rounds > QUIET_ROUNDS * onlineMembers(holders).length
   return isQuiet ? REF_QUIET_MS : REF_COMPARE_MS
 }
 
@@ -105,9 +115,9 @@ function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number
  * round.
  */
 function nextShared(spread: AntiEntropy, table: RefTable, holders: Holders) {
-  if (table.carried.size === 0) return undefined
-  const others = livingMembers(holders).filter((peer) => peer !== table.self)
-  for (let tries = 0; tries < Math.min(others.length, LOOKED_MAX); tries++) {
+  if (table.stored.size === 0) return undefined
+  const others = onlineMembers(holders).filter((peer) => peer !== table.self)
+  for (let tries = 0; tries < Math.min(others.length, SKIPPED_MAX); tries++) {
     const peer = others[spread.nextPeer++ % others.length] as PeerId
     const { ids, digest } = sharedWith(spread, table, holders, peer)
     if (ids.length > 0) return { peer, digest }
@@ -115,22 +125,22 @@ function nextShared(spread: AntiEntropy, table: RefTable, holders: Holders) {
   return undefined
 }
 
-function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: Scene): SpreadAction[] {
+function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: SpreadContext): SpreadAction[] {
   const { settled } = spread
   if (settled?.table === table.version && settled.view === holders.version) return []
   const actions: SpreadAction[] = []
   const busy = new Set([...spread.handovers.values()].map(({ id }) => id))
   let isSettled = true
-  for (const [id, held] of table.carried) {
+  for (const [id, held] of table.stored) {
     if (isBound(table, holders, held)) continue
     isSettled = false
     if (spread.handovers.size >= HANDOVERS_MAX) break
     if (busy.has(id)) continue
-    const to = livingCarriers(table, holders, id)
+    const to = onlineCarriers(table, holders, id)
     if (to.length === 0 || held.entry.best === undefined) continue
     const token = spread.nextToken++
     spread.handovers.set(token, { id, waiting: new Set(to), untilMs: nowMs + HANDOVER_MS })
-    const message = { type: 'ref-take' as const, token, entry: writeEntry(held.entry) }
+    const message = { type: 'ref-push' as const, token, entry: writeEntry(held.entry) }
     for (const peer of to) actions.push({ type: 'send', to: peer, message })
   }
   if (isSettled) spread.settled = { table: table.version, view: holders.version }
@@ -146,11 +156,11 @@ function isBound(table: RefTable, holders: Holders, { entry, ballot }: HeldRef):
 export function onAntiEntropyMessage(
   spread: AntiEntropy,
   table: RefTable,
-  scene: Scene,
+  context: SpreadContext,
   from: PeerId,
   message: SpreadMessage
 ): SpreadAction[] {
-  const shared = () => sharedWith(spread, table, scene.holders, from)
+  const shared = () => sharedWith(spread, table, context.holders, from)
   switch (message.type) {
     case 'ref-compare':
       if (shared().digest === message.digest) return []
@@ -161,10 +171,10 @@ export function onAntiEntropyMessage(
       return onPage(table, shared().ids, from, message)
     case 'ref-want':
       return message.ids.slice(0, ROUND_MAX).flatMap((id) => give(table, from, id))
-    case 'ref-taken':
-      return onTaken(spread, table, scene, from, message.token)
+    case 'ref-push-ack':
+      return onTaken(spread, table, context, from, message.token)
     case 'ref-listed':
-      return onListed(spread, table, scene, from, message)
+      return onListed(spread, table, context, from, message)
   }
 }
 
@@ -172,10 +182,10 @@ export function onAntiEntropyMessage(
 function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
   const known = spread.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known
-  const ids = carriedIds(table).filter((id) => {
+  const ids = storedIds(table).filter((id) => {
     return isStoredBy(table, holders, id, peer) && isStoredBy(table, holders, id, table.self)
   })
-  const lines = ids.map((id) => `${id} ${digestOf(table, table.carried.get(id) as HeldRef)}`)
+  const lines = ids.map((id) => `${id} ${digestOf(table, table.stored.get(id) as HeldRef)}`)
   const digest = toHex(table.crypto.sha256(toUtf8(lines.join('\n'))).subarray(0, 8))
   const shared = { table: table.version, view: holders.version, ids, digest }
   spread.shared.set(peer, shared)
@@ -185,7 +195,7 @@ function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer
 function pageAfter(table: RefTable, ids: readonly string[], after: string | undefined): RefMessage {
   const rest = after === undefined ? ids : ids.filter((id) => id > after)
   const items = rest.slice(0, REF_PAGE).map((id) => {
-    return { id, digest: digestOf(table, table.carried.get(id) as HeldRef) }
+    return { id, digest: digestOf(table, table.stored.get(id) as HeldRef) }
   })
   return { type: 'ref-page', after, items, last: rest.length <= REF_PAGE }
 }
@@ -204,7 +214,7 @@ function onPage(
   const upTo = last ? undefined : items.at(-1)?.id
   const here = ids.filter((id) => (after === undefined || id > after) && (upTo === undefined || id <= upTo))
   const differs = (id: string) => {
-    const held = table.carried.get(id)
+    const held = table.stored.get(id)
     return held === undefined || digestOf(table, held) !== theirs.get(id)
   }
   const differing = [...new Set([...theirs.keys(), ...here])].filter(differs).slice(0, ROUND_MAX)
@@ -216,23 +226,23 @@ function onPage(
 }
 
 function give(table: RefTable, to: PeerId, id: string): SpreadAction[] {
-  const held = table.carried.get(id)
+  const held = table.stored.get(id)
   if (held === undefined) return []
-  const message = { type: 'ref-take' as const, token: undefined, entry: writeEntry(held.entry) }
+  const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(held.entry) }
   return [{ type: 'send', to, message }]
 }
 
 function onTaken(
   spread: AntiEntropy,
   table: RefTable,
-  { holders }: Scene,
+  { holders }: SpreadContext,
   from: PeerId,
   token: number
 ): SpreadAction[] {
   const handover = spread.handovers.get(token)
   if (handover === undefined || !handover.waiting.delete(from) || handover.waiting.size > 0) return []
   spread.handovers.delete(token)
-  const held = table.carried.get(handover.id)
+  const held = table.stored.get(handover.id)
   if (held === undefined || isBound(table, holders, held)) return []
   dropRef(table, handover.id)
   return [{ type: 'drop-ref', id: handover.id }]

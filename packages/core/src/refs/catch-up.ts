@@ -4,7 +4,7 @@
  * Each name then gets a floor (`rules/catch-up.ts`), and copying goes on for those that it still blocks.
  */
 import type { PeerId } from '../base/block.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { onlineMembers } from '../placement/holders.ts'
 import { canVote } from './eligibility.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { isRecovery, LOST_FLOOR } from './rules/ballot.ts'
@@ -12,7 +12,15 @@ import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './ru
 import { hasMajorities, isListedEntry, registrarGroups } from './rules/directory.ts'
 import { type RefEntry, recordsOf } from './rules/entry.ts'
 import { claimedRefId, compareRefs, type RefRecord } from './rules/record.ts'
-import { keep, keepDue, keepSoon, type RefAction, type RefScene, type Refs, take } from './state.ts'
+import {
+  persist,
+  persistDue,
+  persistSoon,
+  type RefAction,
+  type RefContext,
+  type Refs,
+  take
+} from './state.ts'
 import { directoryRecord, type HeldRef, holdRef, isStoredBy, knownRef } from './table.ts'
 import { advanceMark, type CatchUp, type Copy } from './voter-state.ts'
 
@@ -31,7 +39,7 @@ export const isCatchUpToken = (token: number): boolean => Math.floor(token / TOK
 
 /** Starts a catch-up if the node is behind, or if its last run left names blocked. */
 export function createCatchUp({ table, voter }: Refs): CatchUp | undefined {
-  const all = [...table.carried.values()]
+  const all = [...table.stored.values()]
   const blocked = new Set(all.filter(isBelowFloor).map(({ entry }) => entry.id))
   if (!voter.isBehind && blocked.size === 0) return undefined
   const none = { running: new Map(), finished: new Map(), recovered: new Set<string>(), epochs: new Map() }
@@ -49,29 +57,29 @@ export function catchUpDeadline({ voter: { catchUp, isBehind } }: Refs): number 
   return catchUp?.checkAtMs ?? (isBehind ? 0 : Number.POSITIVE_INFINITY)
 }
 
-export function catchUpTick(refs: Refs, scene: RefScene): RefAction[] {
+export function catchUpTick(refs: Refs, context: RefContext): RefAction[] {
   const { voter } = refs
-  const { nowMs } = scene
+  const { nowMs } = context
   if (voter.isBehind) voter.catchUp ??= createCatchUp(refs)
   const { catchUp } = voter
   if (catchUp === undefined || nowMs < catchUp.checkAtMs) return []
   catchUp.startedMs ??= nowMs
   catchUp.checkAtMs = nowMs + CHECK_MS
-  const peers = onlineSources(refs, scene)
+  const peers = onlineSources(refs, context)
   const isWaiting =
     peers.some((peer) => !catchUp.finished.has(peer)) && nowMs < catchUp.startedMs + ALL_SOURCES_MS
-  const actions = isWaiting ? [] : setFloors(refs, scene, catchUp)
+  const actions = isWaiting ? [] : setFloors(refs, context, catchUp)
   if (!voter.isBehind && catchUp.blocked.size === 0) {
     voter.catchUp = undefined
     return actions
   }
-  const requests = peers.flatMap((peer) => advanceCopy(refs, scene, catchUp, peer))
-  return [...actions, ...requests, ...(isWaiting || voter.isBehind ? [] : renewals(refs, scene, catchUp))]
+  const requests = peers.flatMap((peer) => advanceCopy(refs, context, catchUp, peer))
+  return [...actions, ...requests, ...(isWaiting || voter.isBehind ? [] : renewals(refs, context, catchUp))]
 }
 
 /** In a public network only fellow voters are copied. */
-function onlineSources({ table, roster, voter }: Refs, { holders }: RefScene): PeerId[] {
-  return livingMembers(holders).filter((peer) => {
+function onlineSources({ table, roster, voter }: Refs, { holders }: RefContext): PeerId[] {
+  return onlineMembers(holders).filter((peer) => {
     return peer !== table.self && (roster !== undefined || voter.witnesses.has(peer))
   })
 }
@@ -85,29 +93,29 @@ function sourcesFor({ table }: Refs, { finished }: CatchUp, id: string): Sources
 }
 
 /** Whether the copies include every name. Without a directory, any majority of the roster may have one. */
-function knowsAllNames(refs: Refs, scene: RefScene, catchUp: CatchUp): boolean {
+function knowsAllNames(refs: Refs, context: RefContext, catchUp: CatchUp): boolean {
   const { table, roster, directory } = refs
-  if (scene.apart || directory?.hasRoster === false) return false
+  if (context.apart || directory?.hasRoster === false) return false
   const record = directoryRecord(table)
   if (record === undefined) {
-    if (roster === undefined) return onlineSources(refs, scene).every((peer) => catchUp.finished.has(peer))
+    if (roster === undefined) return onlineSources(refs, context).every((peer) => catchUp.finished.has(peer))
     return isCovered([[...roster.nodes.keys()]], sourcesFor(refs, catchUp, ''))
   }
   const groups = [...registrarGroups(record), ...openGroups(holdRef(table, record.id, true).entry)]
   return catchUp.recovered.has(record.id) || isCovered(groups, sourcesFor(refs, catchUp, record.id))
 }
 
-function setFloors(refs: Refs, scene: RefScene, catchUp: CatchUp): RefAction[] {
+function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction[] {
   const { table, voter, roster, directory } = refs
   const { blocked, finished, recovered } = catchUp
   const { isBehind } = voter
-  if (isBehind && !knowsAllNames(refs, scene, catchUp)) return []
+  if (isBehind && !knowsAllNames(refs, context, catchUp)) return []
   const isCopied = (peer: PeerId) => peer === table.self || finished.has(peer)
-  const hasRoster = roster !== undefined && directory?.hasRoster !== false && !scene.apart
+  const hasRoster = roster !== undefined && directory?.hasRoster !== false && !context.apart
   const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
   const actions: RefAction[] = []
-  for (const id of isBehind ? [...table.carried.keys()] : [...blocked]) {
-    const held = table.carried.get(id) as HeldRef
+  for (const id of isBehind ? [...table.stored.keys()] : [...blocked]) {
+    const held = table.stored.get(id) as HeldRef
     const { entry, ballot } = held
     if (recordsOf(entry).length === 0) continue
     // All records of a pin have one root, and nothing would repair a pin that lacks a quorum.
@@ -120,7 +128,7 @@ function setFloors(refs: Refs, scene: RefScene, catchUp: CatchUp): RefAction[] {
     if (floor !== ballot.floor || isBogus) {
       ballot.floor = floor
       if (isBogus) ballot.vote = undefined
-      actions.push(...keep(refs, held))
+      actions.push(...persist(refs, held))
     }
     if (isBelowFloor(held)) blocked.add(id)
     else blocked.delete(id)
@@ -129,20 +137,20 @@ function setFloors(refs: Refs, scene: RefScene, catchUp: CatchUp): RefAction[] {
   // The write that ends the catch-up on disk follows those of all entries and floors.
   voter.isBehind = false
   advanceMark(voter)
-  return [...actions, ...keepDue(refs, Number.POSITIVE_INFINITY)]
+  return [...actions, ...persistDue(refs, Number.POSITIVE_INFINITY)]
 }
 
 /** Has the other voters commit a record with the same value, which takes a name past its floor. */
-function renewals(refs: Refs, { holders }: RefScene, { blocked }: CatchUp): RefAction[] {
+function renewals(refs: Refs, { holders }: RefContext, { blocked }: CatchUp): RefAction[] {
   const { table, upkeep } = refs
   const actions: RefAction[] = []
   for (const id of [...blocked]) {
-    const { entry, ballot } = table.carried.get(id) as HeldRef
+    const { entry, ballot } = table.stored.get(id) as HeldRef
     const record = entry.best?.record
     // A new record would restart a lifetime.
     if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
     const { owner, name, electorate } = record
-    const votes = (peer: PeerId) => holders.standing.get(peer)?.living === true && canVote(refs, peer, id)
+    const votes = (peer: PeerId) => holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
     if ((owner !== upkeep.shared && owner !== table.self) || !hasMajorities([electorate], votes)) continue
     blocked.delete(id) // to the end of the queue
     blocked.add(id)
@@ -152,33 +160,38 @@ function renewals(refs: Refs, { holders }: RefScene, { blocked }: CatchUp): RefA
 }
 
 /** Starts the copy of a node, or repeats its unanswered requests. */
-function advanceCopy(refs: Refs, scene: RefScene, { running, finished }: CatchUp, peer: PeerId): RefAction[] {
+function advanceCopy(
+  refs: Refs,
+  context: RefContext,
+  { running, finished }: CatchUp,
+  peer: PeerId
+): RefAction[] {
   const last = finished.get(peer)
   if (last !== undefined && last.abstained !== 'all' && last.abstained.size === 0) return []
   const copy: Copy = running.get(peer) ?? {
     ...{ token: TOKEN_OFFSET + refs.nextToken++, after: undefined, wanted: new Set(), abstained: new Set() },
-    againAtMs: last === undefined ? 0 : scene.nowMs + RECOPY_MS
+    againAtMs: last === undefined ? 0 : context.nowMs + RECOPY_MS
   }
   running.set(peer, copy)
-  return scene.nowMs < copy.againAtMs ? [] : requestsOf(scene, peer, copy)
+  return context.nowMs < copy.againAtMs ? [] : requestsOf(context, peer, copy)
 }
 
 /** The entries of the last page, or else the next page. */
-function requestsOf({ nowMs }: RefScene, to: PeerId, copy: Copy): RefAction[] {
+function requestsOf({ nowMs }: RefContext, to: PeerId, copy: Copy): RefAction[] {
   const { token, after, wanted } = copy
   copy.againAtMs = nowMs + CHECK_MS
   const messages: RefMessage[] =
     wanted.size > 0
-      ? [...wanted].map((id) => ({ type: 'ref-ask', token, id }))
+      ? [...wanted].map((id) => ({ type: 'ref-query', token, id }))
       : [{ type: 'ref-list', token, owner: undefined, after: after ?? undefined }]
   return messages.map((message) => ({ type: 'send', to, message }))
 }
 
 export function onCopied(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   from: PeerId,
-  message: RefMessage & { type: 'ref-listed' | 'ref-told' }
+  message: RefMessage & { type: 'ref-listed' | 'ref-entry' }
 ): RefAction[] {
   const { catchUp } = refs.voter
   const copy = catchUp?.running.get(from)
@@ -191,30 +204,30 @@ export function onCopied(
   } else {
     if (!copy.wanted.has(message.id)) return []
     if (isAbstention(message.token) && copy.abstained !== 'all') copy.abstained.add(message.id)
-    actions.push(...take(refs, scene, message.id, message.entry))
-    carry(refs, scene, catchUp, message.id)
+    actions.push(...take(refs, context, message.id, message.entry))
+    carry(refs, context, catchUp, message.id)
     copy.wanted.delete(message.id)
     if (copy.wanted.size > 0) return actions
   }
   copy.token = TOKEN_OFFSET + refs.nextToken++
-  if (copy.wanted.size > 0 || copy.after !== null) return [...actions, ...requestsOf(scene, from, copy)]
+  if (copy.wanted.size > 0 || copy.after !== null) return [...actions, ...requestsOf(context, from, copy)]
   catchUp.running.delete(from)
   catchUp.finished.set(from, copy)
-  catchUp.checkAtMs = scene.nowMs
+  catchUp.checkAtMs = context.nowMs
   return actions
 }
 
 /**
  * Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter.
  */
-function carry(refs: Refs, scene: RefScene, catchUp: CatchUp, id: string): void {
+function carry(refs: Refs, context: RefContext, catchUp: CatchUp, id: string): void {
   const { table, roster, voter } = refs
   const held = knownRef(table, id)
   if (held === undefined) return
   recordEpoch(catchUp, held.entry)
   const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(held.entry)
-  if (!held.carried && (mayBeVoter || isStoredBy(table, scene.holders, id, table.self)))
-    keepSoon(refs, scene, holdRef(table, id, true))
+  if (!held.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))
+    persistSoon(refs, context, holdRef(table, id, true))
 }
 
 /**

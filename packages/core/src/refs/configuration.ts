@@ -13,7 +13,7 @@ interface View {
   roster: NodeRoster
 }
 
-const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.living === true
+const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
 
 /**
  * Size of a configuration. It is odd where possible, because an even one needs one more vote and tolerates no

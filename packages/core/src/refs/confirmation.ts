@@ -11,16 +11,16 @@ import { compareRefs, majorityOf } from './rules/record.ts'
 import {
   askAgainAt,
   type Confirmation,
-  PATIENCE_MS,
   PROPOSE_AGAIN_MS,
   PROPOSE_TIMEOUT_MS,
+  QUORUM_TIMEOUT_MS,
   SPLIT_MS,
   type Update,
   type UpdateOutcome,
   votersOf
 } from './rules/update.ts'
-import { post, type RefAction, type RefScene, type RefStage, type Refs, takeRecords } from './state.ts'
-import { holdRef, knownRef, readTold } from './table.ts'
+import { post, type RefAction, type RefContext, type RefStage, type Refs, takeRecords } from './state.ts'
+import { holdRef, knownRef, verifyEntry } from './table.ts'
 
 /** Minimum wait for the remaining votes, ms, which are cheaper than a confirmation. Above a sync. */
 const UNANIMITY_MS = 25
@@ -32,41 +32,41 @@ export const isConfirmationToken = (token: number): boolean => token >= TOKEN_OF
 /** Holds back the outcome `acknowledged` until the record is final. Undefined while that is pending. */
 export function confirm(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   update: Update,
   outcome: UpdateOutcome | undefined
 ): { outcome: UpdateOutcome | undefined; actions: RefAction[] } {
   if (outcome?.type !== 'acknowledged') return { outcome, actions: [] }
   const { record, receipts, request } = update
-  const confirmation = update.confirmation ?? begin(scene, update)
+  const confirmation = update.confirmation ?? begin(context, update)
   if (isDecided(refs, update, confirmation)) {
     update.confirmation = undefined
     update.isFinal = true
     return { outcome, actions: [] }
   }
   update.confirmation = confirmation
-  const silent = failureOf(refs, scene, update, confirmation)
+  const silent = failureOf(refs, context, update, confirmation)
   if (silent !== undefined) return { outcome: { ...outcome, type: 'too-few', silent }, actions: [] }
-  if (scene.nowMs < confirmation.askAtMs) return { outcome: undefined, actions: [] }
-  confirmation.askAtMs = askAgainAt(confirmation, PROPOSE_AGAIN_MS, scene.nowMs)
+  if (context.nowMs < confirmation.askAtMs) return { outcome: undefined, actions: [] }
+  confirmation.askAtMs = askAgainAt(confirmation, PROPOSE_AGAIN_MS, context.nowMs)
   const entry = writeEntry({ id: record.id, best: { record, receipts }, rivals: [], forks: [] })
-  const message = { type: 'ref-take', token: TOKEN_OFFSET + request, entry } as const
+  const message = { type: 'ref-push', token: TOKEN_OFFSET + request, entry } as const
   const unheard = witnessesOf(update).filter((peer) => !confirmation.answers.has(peer))
-  return { outcome: undefined, actions: unheard.flatMap((to) => post(refs, scene, to, message)) }
+  return { outcome: undefined, actions: unheard.flatMap((to) => post(refs, context, to, message)) }
 }
 
 const groupsOf = ({ record }: Update) => [...record.voters, record.electorate]
 const witnessesOf = (update: Update): PeerId[] => [...new Set(groupsOf(update).flat())]
-const isOnline = ({ holders }: RefScene, peer: PeerId) => holders.standing.get(peer)?.living === true
+const isOnline = ({ holders }: RefContext, peer: PeerId) => holders.standing.get(peer)?.online === true
 
 /** A settlement that supersedes the record needs a majority of each of these groups. */
 function hasMajority(update: Update, counts: (peer: PeerId) => boolean): boolean {
   return groupsOf(update).some((group) => group.filter(counts).length >= majorityOf(group))
 }
 
-function begin(scene: RefScene, { record, receipts, refusals, startedMs }: Update): Confirmation {
-  const { nowMs } = scene
-  const mayVote = (peer: PeerId) => receipts.has(peer) || (isOnline(scene, peer) && !refusals.has(peer))
+function begin(context: RefContext, { record, receipts, refusals, startedMs }: Update): Confirmation {
+  const { nowMs } = context
+  const mayVote = (peer: PeerId) => receipts.has(peer) || (isOnline(context, peer) && !refusals.has(peer))
   const mayBeUnanimous = hasFastPath(record) && votersOf(record).every(mayVote)
   const waitMs = Math.min(PROPOSE_AGAIN_MS, Math.max(UNANIMITY_MS, nowMs - startedMs))
   return { startedMs: nowMs, askAtMs: nowMs + (mayBeUnanimous ? waitMs : 0), answers: new Map() }
@@ -86,39 +86,39 @@ function isDecided({ table }: Refs, update: Update, { answers }: Confirmation): 
 /** The silent voters, if the record cannot be confirmed. It may still become final by other means. */
 function failureOf(
   { table }: Refs,
-  scene: RefScene,
+  context: RefContext,
   update: Update,
   { answers, startedMs }: Confirmation
 ): PeerId[] | undefined {
   const best = knownRef(table, update.record.id)?.entry.best
   if (best !== undefined && compareRefs(best.record, update.record) > 0) return []
-  const waitedMs = scene.nowMs - startedMs
-  const mayCome = hasMajority(update, (peer) => answers.get(peer) ?? isOnline(scene, peer))
+  const waitedMs = context.nowMs - startedMs
+  const mayCome = hasMajority(update, (peer) => answers.get(peer) ?? isOnline(context, peer))
   if ([...answers.values()].includes(false) && (!mayCome || waitedMs >= SPLIT_MS)) return []
-  if (scene.nowMs < update.startedMs + (mayCome ? PATIENCE_MS : PROPOSE_TIMEOUT_MS)) return undefined
+  if (context.nowMs < update.startedMs + (mayCome ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) return undefined
   return witnessesOf(update).filter((peer) => !answers.has(peer))
 }
 
 /** A voter has stored the receipts. Only an entry that it shows from now on is conclusive. */
-export function onStored(refs: Refs, scene: RefStage, from: PeerId, token: number): RefAction[] {
+export function onStored(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
   const update = refs.updates.get(token - TOKEN_OFFSET)
   if (update?.confirmation === undefined) return []
-  return post(refs, scene, from, { type: 'ref-ask', token, id: update.record.id })
+  return post(refs, context, from, { type: 'ref-query', token, id: update.record.id })
 }
 
 /** Records a voter's answer, and returns the update that it concerns. */
 export function onShown(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   from: PeerId,
-  { token, id, entry }: RefMessage & { type: 'ref-told' }
+  { token, id, entry }: RefMessage & { type: 'ref-entry' }
 ): { update: Update | undefined; actions: RefAction[] } {
   const update = refs.updates.get(token - TOKEN_OFFSET)
   if (update?.confirmation === undefined || update.record.id !== id) return { update: undefined, actions: [] }
-  const known = readTold(refs.table, entry)
+  const known = verifyEntry(refs.table, entry)
   const objects = known.some(
     ({ record, receipts }) => receipts.has(from) && supersedes(record, update.record, known)
   )
   update.confirmation.answers.set(from, known[0]?.record.hash === update.record.hash && !objects)
-  return { update, actions: takeRecords(refs, scene, holdRef(refs.table, id, true), known) }
+  return { update, actions: takeRecords(refs, context, holdRef(refs.table, id, true), known) }
 }

@@ -16,10 +16,10 @@ export const DIRECTORY_MESSAGES = {
   /** A lookup that adds a signed record to the directory. It is answered once the record is durable. */
   'ref-register': tagged(101, { token: varint, directory: entry, entry }),
   /** Answers both. `directory` is empty unless the registrar has another record than `under`. */
-  'ref-looked-up': tagged(102, { token: varint, id, under: optional(id), directory: entry, entry }),
+  'ref-lookup-reply': tagged(102, { token: varint, id, under: optional(id), directory: entry, entry }),
   /** Requests the directory record, from a node that has none. */
   'ref-find-directory': tagged(103, {}),
-  /** Answers that there is none here either. Otherwise the answer is a `ref-take`. */
+  /** Answers that there is none here either. Otherwise the answer is a `ref-push`. */
   'ref-no-directory': tagged(104, { isOlderNetwork: bool, isRosterUpgraded: bool }),
   /** Adoption: requests the entries in `wanted` or, if it is empty, the next page of ids. */
   'ref-names': tagged(105, {

@@ -5,9 +5,9 @@ import type { RefRecord } from './rules/record.ts'
 /** A proposal of a new name that waits for the registrars. */
 export interface Registration {
   readonly proposal: { type: 'ref-propose'; request: number; record: RefRecord }
-  /** Hash of the directory record under which `heard` was collected. */
+  /** Hash of the directory record under which `responders` was collected. */
   under: string | undefined
-  readonly heard: Set<PeerId>
+  readonly responders: Set<PeerId>
   readonly startedMs: number
   againAtMs: number
 }
@@ -18,7 +18,7 @@ export interface Pull {
   after: string | undefined
   /** Listed names of which no committed record is known here. */
   wanted: string[]
-  isListedWhole: boolean
+  isFullyListed: boolean
   againAtMs: number
 }
 
@@ -45,7 +45,7 @@ export interface NameDirectory {
   /** Nodes that have no directory, and whose own roster is upgraded. */
   readonly without: Set<PeerId>
   /** Position in the roster of the next node to ask for the directory. */
-  nextAsked: number
+  nextPeer: number
   findAtMs: number
   /** Hash of the directory record that is known to be durable here. */
   durable: string | undefined
@@ -59,15 +59,15 @@ export interface NameDirectory {
 }
 
 export function createNameDirectory(
-  about: Pick<NameDirectory, 'id' | 'owner' | 'joined'>,
+  options: Pick<NameDirectory, 'id' | 'owner' | 'joined'>,
   nowMs: number
 ): NameDirectory {
   return {
-    ...about,
-    isOlderNetwork: !about.joined,
+    ...options,
+    isOlderNetwork: !options.joined,
     hasRoster: false,
     without: new Set(),
-    nextAsked: 0,
+    nextPeer: 0,
     findAtMs: nowMs,
     durable: undefined,
     registrations: new Map(),

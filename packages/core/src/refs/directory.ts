@@ -16,23 +16,23 @@ import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
-import type { RefAction, RefScene, RefStage, Refs } from './state.ts'
+import type { RefAction, RefContext, RefStage, Refs } from './state.ts'
 import { directoryRecord } from './table.ts'
 
 /** Interval between checks while work is pending, ms. */
 const CHECK_MS = 1_000
 /** Nodes asked for the directory per check: a few, or many once their answers can create it. */
-const ASKED_FEW = 3
-const ASKED_MAX = 64
+const QUERIED_FEW = 3
+const QUERIED_MAX = 64
 /** Delay per position before the next node tries to write a record that is due, ms. */
-const TURN_MS = 2_000
+const STAGGER_MS = 2_000
 /** Longest backoff between one node's attempts, ms. */
 const ATTEMPT_MAX_MS = 30_000
 
 const isOnline =
   ({ standing }: Holders) =>
   (peer: PeerId) =>
-    standing.get(peer)?.living === true
+    standing.get(peer)?.online === true
 
 /** The roster without the nodes that are too old to be registrars. */
 function eligible({ roster = createNodeRoster() }: Refs): NodeRoster {
@@ -68,8 +68,8 @@ export function directoryPhase(refs: Refs, holders: Holders): DirectoryPhase {
   if (record === undefined) return isDirectoryUnknown(refs) ? 'unknown' : 'absent'
   if (!hasMajorities([record.electorate], isOnline(holders))) {
     // A node that is joining may get the record before it hears of the registrars.
-    const isHeardOf = (peer: PeerId) => refs.roster?.nodes.has(peer) || refs.roster?.removed.has(peer)
-    return record.electorate.every(isHeardOf) ? 'no-quorum' : 'unknown'
+    const isKnown = (peer: PeerId) => refs.roster?.nodes.has(peer) || refs.roster?.removed.has(peer)
+    return record.electorate.every(isKnown) ? 'no-quorum' : 'unknown'
   }
   return needsAdoption(record) || hasBetterRegistrars(refs, holders, record) ? 'changing' : 'settled'
 }
@@ -79,17 +79,17 @@ function hasBetterRegistrars(refs: Refs, holders: Holders, record: RefRecord): b
 }
 
 /** Whether all other nodes have answered that they have no directory. A node that joined needs some. */
-function mayCreate(refs: Refs, scene: RefScene, { hasRoster, joined, without }: NameDirectory): boolean {
+function mayCreate(refs: Refs, context: RefContext, { hasRoster, joined, without }: NameDirectory): boolean {
   const { nodes, removed } = refs.roster ?? createNodeRoster()
-  if (!hasRoster || scene.young || (joined && nodes.size + removed.size < 2)) return false
+  if (!hasRoster || context.young || (joined && nodes.size + removed.size < 2)) return false
   const others = [...nodes.keys()].filter((peer) => peer !== refs.table.self)
-  return isRosterUpgraded(refs, scene.holders) && others.every((peer) => without.has(peer))
+  return isRosterUpgraded(refs, context.holders) && others.every((peer) => without.has(peer))
 }
 
 /** The next directory record. Of a caller's request only `settle` and `recover` count. */
 export function draftDirectory(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   entry: RefEntry,
   { owner, name, settle, recover = false }: RefWant
 ): Draft | { type: 'unknown' } {
@@ -97,11 +97,11 @@ export function draftDirectory(
   const { network, replicas } = table
   const before = entry.best?.record
   if (directory === undefined) return { type: 'unknown' }
-  const isAllowed = before === undefined ? mayCreate(refs, scene, directory) : isAdopted(directory, before)
+  const isAllowed = before === undefined ? mayCreate(refs, context, directory) : isAdopted(directory, before)
   // A rival shows that its writer has found the same condition met.
   if (!isAllowed && !recover && entry.rivals.length === 0) return { type: 'unknown' }
   const metadata = before === undefined || recover ? [{ key: OPENING, value: '1' }] : []
-  const view = { holders: scene.holders, roster: eligible(refs) }
+  const view = { holders: context.holders, roster: eligible(refs) }
   const electorate = () =>
     nextConfiguration(view, entry.id, replicas, recover ? [] : (before?.electorate ?? []))
   const want = { owner, name, root: undefined, keep: 0, replicas, metadata, settle, recover }
@@ -112,11 +112,11 @@ export function directoryDeadline({ checkAtMs, registrations }: NameDirectory): 
   return [...registrations.values()].reduce((next, { againAtMs }) => Math.min(next, againAtMs), checkAtMs)
 }
 
-export function nameDirectoryTick(refs: Refs, scene: RefStage, directory: NameDirectory): RefAction[] {
-  const { nowMs, holders } = scene
+export function nameDirectoryTick(refs: Refs, context: RefStage, directory: NameDirectory): RefAction[] {
+  const { nowMs, holders } = context
   const { registrations, checked } = directory
   const actions = [...registrations.values()].flatMap((one) =>
-    advanceRegistration(refs, scene, directory, one)
+    advanceRegistration(refs, context, directory, one)
   )
   const record = directoryRecord(refs.table)
   const now = { view: holders.version, roster: refs.roster?.version ?? 0, hash: record?.hash }
@@ -127,28 +127,29 @@ export function nameDirectoryTick(refs: Refs, scene: RefStage, directory: NameDi
   const isIdle = directoryPhase(refs, holders) === 'settled'
   directory.checkAtMs = isIdle ? Number.POSITIVE_INFINITY : nowMs + CHECK_MS
   if (isIdle) return actions
-  const work = record === undefined ? find(refs, scene, directory) : advanceAdoption(refs, scene, directory)
-  return [...actions, ...work, ...writeIfDue(refs, scene, directory)]
+  const work =
+    record === undefined ? find(refs, context, directory) : advanceAdoption(refs, context, directory)
+  return [...actions, ...work, ...writeIfDue(refs, context, directory)]
 }
 
 /** Asks other nodes for the directory, in turn. */
-function find(refs: Refs, { holders, nowMs }: RefScene, directory: NameDirectory): RefAction[] {
+function find(refs: Refs, { holders, nowMs }: RefContext, directory: NameDirectory): RefAction[] {
   if (nowMs < directory.findAtMs) return []
   const others = [...eligible(refs).nodes.keys()].filter((peer) => {
     return peer !== refs.table.self && isOnline(holders)(peer) && !directory.without.has(peer)
   })
   const isMany = directory.isOlderNetwork && isRosterUpgraded(refs, holders)
-  const length = Math.min(others.length, isMany ? ASKED_MAX : ASKED_FEW)
+  const length = Math.min(others.length, isMany ? QUERIED_MAX : QUERIED_FEW)
   if (length > 0) directory.findAtMs = nowMs + CHECK_MS
   return Array.from({ length }, () => {
-    const to = others[directory.nextAsked++ % others.length] as PeerId
+    const to = others[directory.nextPeer++ % others.length] as PeerId
     return { type: 'send', to, message: { type: 'ref-find-directory' } }
   })
 }
 
-export function onFindDirectory(refs: Refs, { holders }: RefScene, directory: NameDirectory): RefMessage {
+export function onFindDirectory(refs: Refs, { holders }: RefContext, directory: NameDirectory): RefMessage {
   if (directoryRecord(refs.table) !== undefined) {
-    return { type: 'ref-take', token: undefined, entry: directoryBytes(refs, directory) }
+    return { type: 'ref-push', token: undefined, entry: directoryBytes(refs, directory) }
   }
   const isUpgraded = directory.hasRoster && isRosterUpgraded(refs, holders)
   return { type: 'ref-no-directory', isOlderNetwork: !isDirectoryUnknown(refs), isRosterUpgraded: isUpgraded }
@@ -166,22 +167,22 @@ export function onNoDirectory(
 }
 
 /** Requests the next directory record. The nodes that could write it take turns, so that one usually does. */
-function writeIfDue(refs: Refs, scene: RefScene, directory: NameDirectory): RefAction[] {
-  const { nowMs } = scene
-  const position = writersOf(refs, scene, directory).indexOf(refs.table.self)
+function writeIfDue(refs: Refs, context: RefContext, directory: NameDirectory): RefAction[] {
+  const { nowMs } = context
+  const position = writersOf(refs, context, directory).indexOf(refs.table.self)
   if (position < 0) return []
-  directory.attempt ??= { atMs: nowMs + position * TURN_MS, waitMs: TURN_MS }
+  directory.attempt ??= { atMs: nowMs + position * STAGGER_MS, waitMs: STAGGER_MS }
   const { atMs, waitMs } = directory.attempt
   if (nowMs < atMs) return []
   directory.attempt = { atMs: nowMs + waitMs, waitMs: Math.min(2 * waitMs, ATTEMPT_MAX_MS) }
   return [{ type: 'renew-ref', owner: directory.owner, name: DIRECTORY_NAME }]
 }
 
-function writersOf(refs: Refs, scene: RefScene, directory: NameDirectory): PeerId[] {
-  const { holders } = scene
+function writersOf(refs: Refs, context: RefContext, directory: NameDirectory): PeerId[] {
+  const { holders } = context
   const record = directoryRecord(refs.table)
   if (record === undefined)
-    return mayCreate(refs, scene, directory) ? [...eligible(refs).nodes.keys()].sort() : []
+    return mayCreate(refs, context, directory) ? [...eligible(refs).nodes.keys()].sort() : []
   const isDue = directoryPhase(refs, holders) === 'changing' && isAdopted(directory, record)
   return isDue ? record.electorate.filter(isOnline(holders)) : []
 }

@@ -4,11 +4,11 @@
  * lookups, listings and confirmations all pass through here, and so does the node's own entry.
  */
 import type { PeerId } from '../base/block.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { onlineMembers } from '../placement/holders.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
 import { isBelowFloor } from './rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
-import type { RefScene, Refs } from './state.ts'
+import type { RefContext, Refs } from './state.ts'
 import { directoryRecord, knownRef } from './table.ts'
 import { type Eligibility, witnessOf } from './voter-state.ts'
 
@@ -21,46 +21,46 @@ const STAND_INS = 5
 type Group = readonly PeerId[]
 
 /** The result of the rollback check in these groups, whose members become witnesses. */
-export function checkIn({ voter, table }: Refs, scene: RefScene, groups: readonly Group[]): Eligibility {
+export function checkIn({ voter, table }: Refs, context: RefContext, groups: readonly Group[]): Eligibility {
   const { self } = table
   const own = groups.filter((group) => group.includes(self))
   const hasAnswered = (peer: PeerId) => peer === self || witnessOf(voter, peer).hasAnswered
   const silent = (own.length > 0 ? own : groups).flat().filter((peer) => !hasAnswered(peer))
   if (silent.length === 0) return 'counts'
-  const online = silent.filter((peer) => scene.holders.standing.get(peer)?.living === true)
+  const online = silent.filter((peer) => context.holders.standing.get(peer)?.online === true)
   if (!hasMajorities(own, hasAnswered)) {
     return hasMajorities(own, (peer) => hasAnswered(peer) || online.includes(peer)) ? 'checking' : 'abstains'
   }
   const isAwaited = (peer: PeerId) =>
-    scene.nowMs < (witnessOf(voter, peer).firstSentMs ?? scene.nowMs) + REST_WAIT_MS
+    context.nowMs < (witnessOf(voter, peer).firstSentMs ?? context.nowMs) + REST_WAIT_MS
   return online.some(isAwaited) ? 'checking' : 'counts'
 }
 
 /** Whether this node may lack commits of the name that it has voted for. */
 export function hasLost({ voter, table }: Refs, id: string): boolean {
   if (voter.isBehind) return voter.catchUp?.recovered.has(id) !== true
-  return table.carried.get(id)?.ballot.floor === LOST_FLOOR
+  return table.stored.get(id)?.ballot.floor === LOST_FLOOR
 }
 
 /** Whether this node's entry of a name counts, or the fact that it has none. */
-export function eligibilityFor(refs: Refs, scene: RefScene, id: string): Eligibility {
+export function eligibilityFor(refs: Refs, context: RefContext, id: string): Eligibility {
   if (hasLost(refs, id)) return 'abstains'
   const best = knownRef(refs.table, id)?.entry.best
-  return checkIn(refs, scene, best === undefined ? registrarsOf(refs, scene) : [best.record.electorate])
+  return checkIn(refs, context, best === undefined ? registrarsOf(refs, context) : [best.record.electorate])
 }
 
 /** Whether this node's list of names counts. */
-export function eligibilityToList(refs: Refs, scene: RefScene): Eligibility {
+export function eligibilityToList(refs: Refs, context: RefContext): Eligibility {
   const { isBehind, catchUp } = refs.voter
   if (isBehind || [...(catchUp?.blocked ?? [])].some((id) => hasLost(refs, id))) return 'abstains'
-  return checkIn(refs, scene, registrarsOf(refs, scene))
+  return checkIn(refs, context, registrarsOf(refs, context))
 }
 
 /** A node without a directory may have lost it, so some online nodes stand in for its registrars. */
-function registrarsOf({ table }: Refs, { holders }: RefScene): Group[] {
+function registrarsOf({ table }: Refs, { holders }: RefContext): Group[] {
   const directory = directoryRecord(table)
   if (directory !== undefined) return registrarGroups(directory)
-  return [[...new Set([table.self, ...livingMembers(holders).slice(0, STAND_INS)])]]
+  return [[...new Set([table.self, ...onlineMembers(holders).slice(0, STAND_INS)])]]
 }
 
 /**
@@ -69,7 +69,7 @@ function registrarsOf({ table }: Refs, { holders }: RefScene): Group[] {
  */
 export function canVote(refs: Refs, peer: PeerId, id: string): boolean {
   if (peer !== refs.table.self) return refs.voter.witnesses.get(peer)?.isBehind !== true
-  const held = refs.table.carried.get(id)
+  const held = refs.table.stored.get(id)
   return !hasLost(refs, id) && (held === undefined || !isBelowFloor(held))
 }
 

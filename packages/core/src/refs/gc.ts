@@ -12,10 +12,10 @@ import type { RefMessage } from './messages.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
-import { livingSlotCarriers, type RefTable } from './table.ts'
+import { onlineSlotCarriers, type RefTable } from './table.ts'
 
 /** Interval between scans for claims to end, ms. */
-const LOOK_MS = 2_000
+const SCAN_MS = 2_000
 /** Refs collected concurrently. Each needs a walk of the blocks that its roots share. A guess. */
 const UNDER_WAY_MAX = 2
 /** Retry delay after a failure caused by offline nodes, ms. A guess. */
@@ -37,8 +37,8 @@ const ASKS_MAX = 16
 
 export type UpkeepAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
-  /** Write tombstones for everything that this record does not retain. Answer with `ref-tidied`. */
-  | { type: 'tidy-ref'; id: string; record: RefRecord; expired: boolean }
+  /** Write tombstones for everything that this record does not retain. Answer with `ref-collected`. */
+  | { type: 'collect-ref'; id: string; record: RefRecord; expired: boolean }
   /** Make the claims of `toHoldForks`. Answer with `forks-claimed`. */
   | { type: 'claim-forks'; best: RefRecord; forks: RefRecord[] }
 
@@ -64,7 +64,7 @@ interface Seen {
 interface Ask {
   readonly id: string
   readonly hash: string
-  readonly asked: readonly PeerId[]
+  readonly polled: readonly PeerId[]
   readonly agreed: Set<PeerId>
   readonly untilMs: number
 }
@@ -80,11 +80,11 @@ export interface RefGc {
    */
   clock: { atMs: number; nowMs: number } | undefined
   nextToken: number
-  lookAtMs: number
+  pollAtMs: number
 }
 
 export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
-  const lookAtMs = nowMs + LOOK_MS
+  const pollAtMs = nowMs + SCAN_MS
   return {
     shared,
     seen: new Map(),
@@ -92,45 +92,45 @@ export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
     forks: new Map(),
     clock: undefined,
     nextToken: 1,
-    lookAtMs
+    pollAtMs
   }
 }
 
-export function refGcDeadline({ lookAtMs }: RefGc): number {
-  return lookAtMs
+export function refGcDeadline({ pollAtMs }: RefGc): number {
+  return pollAtMs
 }
 
-interface Scene {
+interface Context {
   holders: Holders
   nowMs: number
 }
 
-export function refGcTick(state: RefGc, table: RefTable, scene: Scene): UpkeepAction[] {
-  const { nowMs } = scene
-  if (nowMs < state.lookAtMs) return []
-  state.lookAtMs = nowMs + LOOK_MS
+export function refGcTick(state: RefGc, table: RefTable, context: Context): UpkeepAction[] {
+  const { nowMs } = context
+  if (nowMs < state.pollAtMs) return []
+  state.pollAtMs = nowMs + SCAN_MS
   for (const [token, { untilMs }] of state.asks) if (nowMs >= untilMs) state.asks.delete(token)
-  for (const id of state.seen.keys()) if (!table.carried.has(id)) state.seen.delete(id)
-  for (const id of state.forks.keys()) if (!table.carried.get(id)?.entry.forks.length) state.forks.delete(id)
+  for (const id of state.seen.keys()) if (!table.stored.has(id)) state.seen.delete(id)
+  for (const id of state.forks.keys()) if (!table.stored.get(id)?.entry.forks.length) state.forks.delete(id)
   const actions: UpkeepAction[] = []
   let underWay = [...state.seen.values()].filter(({ busy }) => busy).length
-  for (const [id, { entry }] of table.carried) {
+  for (const [id, { entry }] of table.stored) {
     const { best } = entry
     if (best === undefined) continue
     const { record } = best
-    if (entry.forks.length > 0 && isOurs(state, table, scene, record))
+    if (entry.forks.length > 0 && isOurs(state, table, context, record))
       actions.push(...claimForks(state, record, entry, nowMs))
-    const lapses = record.lifetimeMs > 0 && record.root !== undefined
-    if (!lapses && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
+    const expires = record.lifetimeMs > 0 && record.root !== undefined
+    if (!expires && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
     const seen = seenOf(state, id, record, nowMs)
     if (record.root === undefined && nowMs < seen.sinceMs + REMOVED_MS) continue
-    if (seen.busy || nowMs < seen.againAtMs || !isOurs(state, table, scene, record)) continue
+    if (seen.busy || nowMs < seen.againAtMs || !isOurs(state, table, context, record)) continue
     if (seen.done === 'no' && underWay < UNDER_WAY_MAX) {
       underWay++
       seen.busy = true
-      actions.push({ type: 'tidy-ref', id, record, expired: false })
-    } else if (lapses && seen.done === 'kept' && isOver(state, table, best, nowMs)) {
-      actions.push(...askExpired(state, table, scene, record))
+      actions.push({ type: 'collect-ref', id, record, expired: false })
+    } else if (expires && seen.done === 'kept' && isOver(state, table, best, nowMs)) {
+      actions.push(...askExpired(state, table, context, record))
     }
   }
   return actions
@@ -166,9 +166,9 @@ function seenOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): S
   return seen
 }
 
-function isOurs({ shared }: RefGc, table: RefTable, { holders }: Scene, record: RefRecord): boolean {
+function isOurs({ shared }: RefGc, table: RefTable, { holders }: Context, record: RefRecord): boolean {
   if (shared === undefined) return record.owner === table.self
-  return livingSlotCarriers(table, holders, record.id)[0] === table.self
+  return onlineSlotCarriers(table, holders, record.id)[0] === table.self
 }
 
 /** Whether a record has expired by this node's clock. */
@@ -187,15 +187,15 @@ export function isOver(
   return record.lifetimeMs > 0 && Math.max(here, byClock ?? 0) >= record.lifetimeMs
 }
 
-function askExpired(state: RefGc, table: RefTable, scene: Scene, record: RefRecord): UpkeepAction[] {
+function askExpired(state: RefGc, table: RefTable, context: Context, record: RefRecord): UpkeepAction[] {
   const { id, hash } = record
   if (state.asks.size >= ASKS_MAX || [...state.asks.values()].some((ask) => ask.id === id)) return []
-  const asked = livingSlotCarriers(table, scene.holders, id)
+  const polled = onlineSlotCarriers(table, context.holders, id)
   const token = state.nextToken++
-  const ask = { id, hash, asked, agreed: new Set<PeerId>(), untilMs: scene.nowMs + ASK_MS }
+  const ask = { id, hash, polled, agreed: new Set<PeerId>(), untilMs: context.nowMs + ASK_MS }
   state.asks.set(token, ask)
-  const message = { type: 'ref-over' as const, token, id, hash }
-  const sent = asked
+  const message = { type: 'ref-expiry-poll' as const, token, id, hash }
+  const sent = polled
     .filter((to) => to !== table.self)
     .map((to): UpkeepAction => ({ type: 'send', to, message }))
   return [...sent, ...agree(state, table, token, table.self)]
@@ -204,32 +204,32 @@ function askExpired(state: RefGc, table: RefTable, scene: Scene, record: RefReco
 /** Needs a majority of N, not only of the online holders, so that a minority partition expires nothing. */
 function agree(state: RefGc, table: RefTable, token: number, from: PeerId): UpkeepAction[] {
   const ask = state.asks.get(token)
-  const best = ask && table.carried.get(ask.id)?.entry.best?.record
-  if (ask === undefined || best?.hash !== ask.hash || !ask.asked.includes(from)) return []
+  const best = ask && table.stored.get(ask.id)?.entry.best?.record
+  if (ask === undefined || best?.hash !== ask.hash || !ask.polled.includes(from)) return []
   ask.agreed.add(from)
-  const seats = Math.max(ask.asked.length, best.replicas)
+  const seats = Math.max(ask.polled.length, best.replicas)
   if (ask.agreed.size < majorityOf(Array(seats).fill(0))) return []
   state.asks.delete(token)
   const seen = state.seen.get(ask.id)
   if (seen === undefined || seen.busy || seen.hash !== ask.hash) return []
   seen.busy = true
-  return [{ type: 'tidy-ref', id: ask.id, record: best, expired: true }]
+  return [{ type: 'collect-ref', id: ask.id, record: best, expired: true }]
 }
 
 export function onRefGcMessage(
   state: RefGc,
   table: RefTable,
-  { nowMs }: Scene,
+  { nowMs }: Context,
   from: PeerId,
-  message: RefMessage & { type: 'ref-over' | 'ref-over-too' }
+  message: RefMessage & { type: 'ref-expiry-poll' | 'ref-expiry-vote' }
 ): UpkeepAction[] {
-  if (message.type === 'ref-over-too') return agree(state, table, message.token, from)
+  if (message.type === 'ref-expiry-vote') return agree(state, table, message.token, from)
   const { token, id, hash } = message
-  const best = table.carried.get(id)?.entry.best
+  const best = table.stored.get(id)?.entry.best
   if (best?.record.hash !== hash) return []
   seenOf(state, id, best.record, nowMs)
   if (!isOver(state, table, best, nowMs)) return []
-  return [{ type: 'send', to: from, message: { type: 'ref-over-too', token } }]
+  return [{ type: 'send', to: from, message: { type: 'ref-expiry-vote', token } }]
 }
 
 export interface Tidied {

@@ -16,24 +16,24 @@ const WATCH_MS = 500
 /** First interval between polls of the voters, ms. It doubles. */
 const POLL_MS = 10
 
-export function watchInline(refs: Refs, scene: RefStage, request: number, record: RefRecord): RefAction[] {
+export function watchInline(refs: Refs, context: RefStage, request: number, record: RefRecord): RefAction[] {
   const { waits } = refs.inline
   if (waits.size >= UPDATES_MAX) return [{ type: 'ref-unstored', request }]
-  const wait = { record, startedMs: scene.nowMs, askAtMs: scene.nowMs }
+  const wait = { record, startedMs: context.nowMs, askAtMs: context.nowMs }
   waits.set(request, wait)
-  return advanceWait(refs, scene, request, wait)
+  return advanceWait(refs, context, request, wait)
 }
 
-export function advanceWait(refs: Refs, scene: RefStage, request: number, wait: InlineWait): RefAction[] {
+export function advanceWait(refs: Refs, context: RefStage, request: number, wait: InlineWait): RefAction[] {
   const { inline, table } = refs
   const { record, startedMs } = wait
-  const { nowMs, holders } = scene
+  const { nowMs, holders } = context
   const best = knownRef(table, record.id)?.entry.best
   if (best !== undefined && compareRefs(best.record, record) >= 0) {
     inline.waits.delete(request)
     // The majority that has committed it has its blocks, so the confirmation needs none.
     if (best.record.hash === record.hash && !isFinal(best))
-      return propose(refs, scene, { type: 'ref-propose', request, record })
+      return propose(refs, context, { type: 'ref-propose', request, record })
     const outcome: UpdateOutcome =
       best.record.hash === record.hash
         ? { type: 'acknowledged', record, receipts: [...best.receipts.values()] }
@@ -44,11 +44,11 @@ export function advanceWait(refs: Refs, scene: RefStage, request: number, wait: 
   const voters = votersOf(record)
   if (nowMs < startedMs + WATCH_MS) {
     wait.askAtMs = Math.min(startedMs + WATCH_MS, nowMs + Math.max(POLL_MS, nowMs - startedMs))
-    const message = { type: 'ref-ask', token: request, id: record.id } as const
+    const message = { type: 'ref-query', token: request, id: record.id } as const
     return voters.filter((peer) => peer !== table.self).map((to) => ({ type: 'send', to, message }))
   }
   inline.waits.delete(request)
   const blocks = inline.recent.get(record.hash)
   if (blocks === undefined || !fitsInline(refs, holders, blocks)) return [{ type: 'ref-unstored', request }]
-  return propose(refs, scene, { type: 'ref-propose', request, record, blocks })
+  return propose(refs, context, { type: 'ref-propose', request, record, blocks })
 }

@@ -4,7 +4,7 @@
  * blocks without leaving the proposal undecided.
  */
 import type { PeerId } from '../base/block.ts'
-import { type Holders, livingMembers } from '../placement/holders.ts'
+import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { allNodesSupport } from './features.ts'
 import type { RefMessage } from './messages.ts'
 import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX, inlineBytes } from './rules/inline.ts'
@@ -39,7 +39,7 @@ export function fitsInline({ inline, table }: Refs, holders: Holders, blocks: Bl
   for (const write of inline.writes.values()) inFlight += inlineBytes(write.blocks)
   const isReady = (peer: PeerId): boolean =>
     holders.standing.get(peer)?.full === false && (peer === table.self || inline.withSpace.has(peer))
-  return inFlight <= IN_FLIGHT_BYTES_MAX && livingMembers(holders).every(isReady)
+  return inFlight <= IN_FLIGHT_BYTES_MAX && onlineMembers(holders).every(isReady)
 }
 
 /** Asks the online nodes that are not known to have space. */
@@ -47,7 +47,7 @@ export function probeSpace(node: Node, nowMs: number): RefAction[] {
   const { inline, table } = node.refs
   const isDue = (peer: PeerId): boolean =>
     peer !== table.self && !inline.withSpace.has(peer) && nowMs >= (inline.probeAtMs.get(peer) ?? nowMs)
-  const due = livingMembers(node.holders).filter(isDue)
+  const due = onlineMembers(node.holders).filter(isDue)
   if (due.length === 0 || !isSupported(node)) return []
   return due.map((to) => {
     inline.probeAtMs.set(to, nowMs + PROBE_INTERVAL_MS)

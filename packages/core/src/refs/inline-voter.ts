@@ -6,19 +6,19 @@ import { type KnownRef, readEntry, recordsOf } from './rules/entry.ts'
 import { isInline, toLogged, withoutVerification } from './rules/inline.ts'
 import { votersOf } from './rules/update.ts'
 import { type RefAction, type RefStage, type Refs, takeRecords } from './state.ts'
-import { readTold } from './table.ts'
+import { verifyEntry } from './table.ts'
 import { considerProposal } from './voter.ts'
 
 export function onInline(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   { token, record: bytes, receipts, chain, blocks }: RefMessage & { type: 'ref-inline' }
 ): RefAction[] {
   const { table, inline, upkeep } = refs
   if (upkeep.shared === undefined) return []
   const crypto = withoutVerification(table.crypto)
-  const records = readTold({ ...table, crypto }, { records: [{ record: bytes, receipts }, ...chain] })
+  const records = verifyEntry({ ...table, crypto }, { records: [{ record: bytes, receipts }, ...chain] })
   const { record } = records[0] as KnownRef
   if (!isInline(record) || record.owner !== upkeep.shared) return []
   const logged = {
@@ -33,27 +33,27 @@ export function onInline(
   }
   if (!votersOf(record).includes(table.self)) return replyWhenLogged({ type: 'ref-logged', token })
   // An earlier vote may have been given without the blocks.
-  const entry = table.carried.get(record.id)?.entry
+  const entry = table.stored.get(record.id)?.entry
   const known = entry && recordsOf(entry).find((one) => one.record.hash === record.hash)
   const receipt = known?.receipts.get(table.self)?.bytes
   if (receipt !== undefined) return replyWhenLogged({ type: 'ref-vote', token, receipt })
   inline.recent.set(record.hash, blocks)
-  const voted = considerProposal(refs, scene, { from, token, records })
+  const voted = considerProposal(refs, context, { from, token, records })
   return [...warning, { ...logged, token: undefined }, ...voted]
 }
 
 export function onCommitted(
   refs: Refs,
-  scene: RefStage,
-  { id, hash, receipts, isPlaced }: RefMessage & { type: 'ref-committed' }
+  context: RefStage,
+  { id, hash, receipts, isOnHolders }: RefMessage & { type: 'ref-committed' }
 ): RefAction[] {
   const { table, upkeep } = refs
-  const held = table.carried.get(id)
+  const held = table.stored.get(id)
   if (held === undefined || upkeep.shared === undefined) return []
-  const released: RefAction[] = isPlaced ? [{ type: 'release-blocks', hash }] : []
+  const released: RefAction[] = isOnHolders ? [{ type: 'release-blocks', hash }] : []
   const known = recordsOf(held.entry).find(({ record }) => record.hash === hash)
   if (known === undefined || known.record.owner !== upkeep.shared) return released
   const entry = { records: [{ record: known.record.bytes, receipts }] }
   const records = readEntry(entry, table.network, withoutVerification(table.crypto), held.entry)
-  return [...takeRecords(refs, scene, held, records), ...released]
+  return [...takeRecords(refs, context, held, records), ...released]
 }

@@ -7,7 +7,7 @@ import { writeOrder } from '../placement/holders.ts'
 import type { RefMessage } from './messages.ts'
 import { type InlineBlock, type InlineWrite, toLogged } from './rules/inline.ts'
 import { type Update, votersOf } from './rules/update.ts'
-import type { RefAction, RefScene, Refs } from './state.ts'
+import type { RefAction, RefContext, Refs } from './state.ts'
 
 /** Wait for further copies after the commit, ms. */
 const GRACE_MS = 1_000
@@ -19,7 +19,7 @@ type Proposal = RefMessage & { type: 'ref-propose' }
 /** Chooses the holders, and logs the blocks here. Must precede this node's vote. */
 export function startInlineWrite(
   { inline, table }: Refs,
-  { holders }: RefScene,
+  { holders }: RefContext,
   { request, record }: Update,
   blocks: readonly InlineBlock[]
 ): RefAction[] {
@@ -45,7 +45,7 @@ function blocksFor({ blocks, placement }: Pick<InlineWrite, 'blocks' | 'placemen
 /** Sends the proposal to the other voters and holders that have not answered. */
 export function sendInline(
   refs: Refs,
-  { holders, nowMs }: RefScene,
+  { holders, nowMs }: RefContext,
   { update, write, proposal }: { update: Update; write: InlineWrite; proposal: Proposal }
 ): RefAction[] {
   const { lagging } = refs.inline
@@ -53,18 +53,18 @@ export function sendInline(
   const isUrgent = nowMs > update.startedMs && write.graceUntilMs === undefined
   const actions: RefAction[] = []
   /** Nodes that hold every block share one message, which is then encoded once. */
-  let whole: RefMessage | undefined
+  let fullMessage: RefMessage | undefined
   for (const to of new Set([...voters, ...write.placement.keys()])) {
     if (write.confirmed.has(to)) continue
-    const isOnline = holders.standing.get(to)?.living === true
+    const isOnline = holders.standing.get(to)?.online === true
     if (!isUrgent && (!isOnline || nowMs < (lagging.get(to)?.sentMs ?? -Infinity) + RETEST_MS)) continue
     if (lagging.has(to)) lagging.set(to, { token: update.request, sentMs: nowMs })
     write.sent.add(to)
     const blocks = blocksFor(write, to).filter(({ isHolder }) => isHolder || voters.includes(to))
     const message: RefMessage = { ...proposal, type: 'ref-inline', blocks }
     const holdsAll = write.placement.get(to)?.size === write.blocks.length
-    if (holdsAll) whole ??= message
-    actions.push({ type: 'send', to, message: holdsAll ? (whole as RefMessage) : message })
+    if (holdsAll) fullMessage ??= message
+    actions.push({ type: 'send', to, message: holdsAll ? (fullMessage as RefMessage) : message })
   }
   return actions
 }
@@ -73,7 +73,12 @@ export function sendInline(
  * Notes that a node has logged a proposal's blocks. Only its answer to that proposal shows this: it may also
  * vote without them, once the record is committed. A lagging node that passes its test is awaited again.
  */
-export function noteInlineAnswer({ inline }: Refs, { nowMs }: RefScene, from: PeerId, token: number): void {
+export function recordInlineAnswer(
+  { inline }: Refs,
+  { nowMs }: RefContext,
+  from: PeerId,
+  token: number
+): void {
   inline.writes.get(token)?.confirmed.add(from)
   const test = inline.lagging.get(from)
   if (test?.token === token && nowMs <= test.sentMs + GRACE_MS) inline.lagging.delete(from)
@@ -82,12 +87,12 @@ export function noteInlineAnswer({ inline }: Refs, { nowMs }: RefScene, from: Pe
 /** Whether a committed record's caller must still wait for further copies. */
 export function awaitsCopies(
   { inline: { lagging } }: Refs,
-  { holders, nowMs }: RefScene,
+  { holders, nowMs }: RefContext,
   { update, write }: { update: Update; write: InlineWrite }
 ): boolean {
   const awaited = [...write.sent].filter((peer) => {
     if (write.confirmed.has(peer) || update.refusals.has(peer) || lagging.has(peer)) return false
-    return holders.standing.get(peer)?.living === true
+    return holders.standing.get(peer)?.online === true
   })
   write.graceUntilMs ??= nowMs + GRACE_MS
   update.untilMs = write.graceUntilMs
@@ -103,10 +108,10 @@ export function announceInline(
 ): { informed: PeerId[]; actions: RefAction[] } {
   const { id, hash } = update.record
   const holders = [...write.placement.keys()]
-  const isPlaced = holders.length > 0 && holders.every((peer) => write.confirmed.has(peer))
+  const isOnHolders = holders.length > 0 && holders.every((peer) => write.confirmed.has(peer))
   const receipts = [...update.receipts.values()].map(({ bytes }) => bytes)
-  const message: RefMessage = { type: 'ref-committed', id, hash, receipts, isPlaced }
+  const message: RefMessage = { type: 'ref-committed', id, hash, receipts, isOnHolders }
   const informed = [...update.receipts.keys()].filter((peer) => peer !== self)
   const actions = informed.map((to): RefAction => ({ type: 'send', to, message }))
-  return { informed, actions: isPlaced ? [...actions, { type: 'release-blocks', hash }] : actions }
+  return { informed, actions: isOnHolders ? [...actions, { type: 'release-blocks', hash }] : actions }
 }

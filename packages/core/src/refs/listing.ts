@@ -5,7 +5,7 @@
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import { evictOldest } from '../base/lru.ts'
-import { type Holders, livingMembers } from '../placement/holders.ts'
+import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { ABSTAINED, isAbstention, REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
 import { isListed } from './rules/directory.ts'
 import {
@@ -16,7 +16,7 @@ import {
   readEntry
 } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
-import { carriedIds, type HeldRef, type RefTable } from './table.ts'
+import { type HeldRef, type RefTable, storedIds } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
@@ -33,14 +33,15 @@ const VERIFIED_MAX = 16_384
 export type ListAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
   /**
-   * `heard` answered in full, and count. `pending`: names that an undecided proposal would create or remove.
+   * `responders` answered in full, and count. `pending`: names that an undecided proposal would create or
+   * remove.
    */
   | {
       type: 'refs-listed'
       request: number
       records: ListedRef[]
       silent: PeerId[]
-      heard: PeerId[]
+      responders: PeerId[]
       pending: Named[]
     }
 
@@ -60,7 +61,7 @@ interface Listing {
   readonly owner: PeerId | undefined
   readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
   readonly waiting: Map<PeerId, number>
-  readonly heard: PeerId[]
+  readonly responders: PeerId[]
   /** Nodes whose names are listed, but which count in no quorum. */
   readonly abstained: Set<PeerId>
   readonly pending: Map<string, Named>
@@ -75,7 +76,7 @@ export interface Listings {
   readonly verified: Map<string, Listed>
 }
 
-export interface ListScene {
+export interface ListContext {
   holders: Holders
   nowMs: number
   /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
@@ -88,27 +89,27 @@ export interface ListScene {
 export function startListing(
   state: Listings,
   table: RefTable,
-  scene: ListScene,
+  context: ListContext,
   { request, owner }: { request: number; owner: PeerId | undefined }
 ): ListAction[] {
-  const { holders, nowMs, isOver } = scene
+  const { holders, nowMs, isOver } = context
   const records: Listing['records'] = new Map()
-  const others = livingMembers(holders).filter((peer) => peer !== table.self)
+  const others = onlineMembers(holders).filter((peer) => peer !== table.self)
   const silent = state.listings.size < LISTS_MAX ? [] : others
-  const asked = silent.length === 0 ? others : []
-  const waiting = new Map(asked.map((peer) => [peer, nowMs + LIST_MS]))
+  const queried = silent.length === 0 ? others : []
+  const waiting = new Map(queried.map((peer) => [peer, nowMs + LIST_MS]))
   const listing: Listing = {
     request,
     owner,
     records,
     waiting,
     self: table.self,
-    heard: [table.self],
-    abstained: new Set(scene.eligibility() === 'abstains' ? [table.self] : []),
+    responders: [table.self],
+    abstained: new Set(context.eligibility() === 'abstains' ? [table.self] : []),
     pending: new Map(),
     seen: new Set()
   }
-  for (const { entry } of table.carried.values()) {
+  for (const { entry } of table.stored.values()) {
     const rival = pendingOf(entry)
     if (rival !== undefined) addPending(listing, rival.record)
     if (entry.best === undefined || isOver(entry.best)) continue
@@ -116,7 +117,7 @@ export function startListing(
     const { record } = entry.best
     addListed(listing, { ...record, record })
   }
-  if (waiting.size === 0) return [listed(listing, scene, silent)]
+  if (waiting.size === 0) return [listed(listing, context, silent)]
   const token = state.nextToken++
   state.listings.set(token, listing)
   const message = { type: 'ref-list' as const, token, owner, after: undefined }
@@ -141,44 +142,44 @@ function addPending(listing: Listing, { id, owner, name }: Named): void {
   if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
 }
 
-function listed(listing: Listing, scene: ListScene, silent: PeerId[]): ListAction {
-  const { request, self, records, heard, abstained, pending } = listing
-  if (scene.eligibility() !== 'counts') abstained.add(self)
+function listed(listing: Listing, context: ListContext, silent: PeerId[]): ListAction {
+  const { request, self, records, responders, abstained, pending } = listing
+  if (context.eligibility() !== 'counts') abstained.add(self)
   return {
     type: 'refs-listed',
     request,
     records: [...records.values()],
     silent,
-    heard: heard.filter((peer) => !abstained.has(peer)),
+    responders: responders.filter((peer) => !abstained.has(peer)),
     pending: [...pending.values()]
   }
 }
 
 /** Ends listings whose remaining nodes have timed out. */
-export function endListings(state: Listings, scene: ListScene): ListAction[] {
-  const { nowMs } = scene
+export function endListings(state: Listings, context: ListContext): ListAction[] {
+  const { nowMs } = context
   const actions: ListAction[] = []
   for (const [token, listing] of state.listings) {
     const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
     if (silent.length < listing.waiting.size) continue
     state.listings.delete(token)
-    actions.push(listed(listing, scene, silent))
+    actions.push(listed(listing, context, silent))
   }
   return actions
 }
 
 export function listPage(
   table: RefTable,
-  { isOver }: Pick<ListScene, 'isOver'>,
-  asked: RefMessage & { type: 'ref-list' }
+  { isOver }: Pick<ListContext, 'isOver'>,
+  queried: RefMessage & { type: 'ref-list' }
 ): RefMessage {
-  const { token, owner, after } = asked
-  const ids = carriedIds(table).filter((id) => after === undefined || id > after)
+  const { token, owner, after } = queried
+  const ids = storedIds(table).filter((id) => after === undefined || id > after)
   const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
   let size = 0
   let last: string | undefined
   for (const id of ids) {
-    const { entry } = table.carried.get(id) as HeldRef
+    const { entry } = table.stored.get(id) as HeldRef
     const known = [entry.best && !isOver(entry.best) ? entry.best : undefined, pendingOf(entry)]
     const more = known
       .filter((one) => one !== undefined)
@@ -202,7 +203,7 @@ export function listPage(
 export function onListed(
   state: Listings,
   table: RefTable,
-  scene: ListScene,
+  context: ListContext,
   from: PeerId,
   { token: marked, records, next }: RefMessage & { type: 'ref-listed' }
 ): ListAction[] {
@@ -213,22 +214,22 @@ export function onListed(
   for (const { record, receipts } of records) {
     const hash = toHex(table.crypto.sha256(record))
     if (listing.seen.has(hash)) continue
-    const told =
+    const listed =
       state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [{ record, receipts }] })
-    if (told === undefined) continue
+    if (listed === undefined) continue
     listing.seen.add(hash)
-    addListed(listing, { ...told, bytes: record })
+    addListed(listing, { ...listed, bytes: record })
   }
   if (next !== undefined) {
-    listing.waiting.set(from, scene.nowMs + LIST_MS)
+    listing.waiting.set(from, context.nowMs + LIST_MS)
     const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
     return [{ type: 'send', to: from, message }]
   }
   listing.waiting.delete(from)
-  listing.heard.push(from)
+  listing.responders.push(from)
   if (listing.waiting.size > 0) return []
   state.listings.delete(token)
-  return [listed(listing, scene, [])]
+  return [listed(listing, context, [])]
 }
 
 /**
@@ -239,9 +240,9 @@ function verifyListed(
   { verified }: Listings,
   table: RefTable,
   listing: Listing,
-  told: RefEntryBytes
+  reported: RefEntryBytes
 ): Listed | undefined {
-  const [known] = readEntry(told, table.network, table.crypto)
+  const [known] = readEntry(reported, table.network, table.crypto)
   if (known === undefined) return undefined
   if (!knownAcknowledged(known)) return void addPending(listing, known.record)
   const { id, owner, epoch, sequence, hash } = known.record

@@ -32,7 +32,7 @@ const id = hex(SHA256_BYTES)
 const digest = hex(DIGEST_BYTES)
 const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBytes, 64) })
 
-const REFUSALS = ['not-asked', 'stale', 'rival', 'unfounded', 'unproven'] as const
+const REFUSALS = ['not-a-voter', 'stale', 'rival', 'bad-ancestry', 'unproven'] as const
 
 const proposal = {
   token: varint,
@@ -56,11 +56,11 @@ export const REF_MESSAGES = {
   /** Refuses a vote, and returns the voter's entry. */
   'ref-refuse': tagged(82, { token: varint, why: oneOf(REFUSALS), entry: refEntryCodec }),
   /** Requests a node's entry for a ref. */
-  'ref-ask': tagged(83, { token: varint, id }),
-  'ref-told': tagged(84, { token: varint, id, entry: refEntryCodec }),
+  'ref-query': tagged(83, { token: varint, id }),
+  'ref-entry': tagged(84, { token: varint, id, entry: refEntryCodec }),
   /** Pushes an entry. With a `token`, the receiver confirms once it is durable. */
-  'ref-take': tagged(85, { token: optional(varint), entry: refEntryCodec }),
-  'ref-taken': tagged(86, { token: varint }),
+  'ref-push': tagged(85, { token: optional(varint), entry: refEntryCodec }),
+  'ref-push-ack': tagged(86, { token: varint }),
   /** Starts anti-entropy with a digest of the refs that both nodes carry. */
   'ref-compare': tagged(87, { digest }),
   /** Answers a digest mismatch with one page of per-ref digests. */
@@ -89,13 +89,13 @@ export const REF_MESSAGES = {
   }),
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
-  'ref-over': tagged(95, { token: varint, id, hash: id }),
-  'ref-over-too': tagged(96, { token: varint }),
+  'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
+  'ref-expiry-vote': tagged(96, { token: varint }),
   /** A proposal with its blocks. A voter answers as to `ref-propose`, any other holder with `ref-logged`. */
   'ref-inline': tagged(110, { ...proposal, blocks: list(inlineBlock, INLINE_BLOCKS_MAX) }),
   'ref-logged': tagged(111, { token: varint }),
-  /** Announces the commit of an inline record. `isPlaced`: its blocks are durable on all their holders. */
-  'ref-committed': tagged(112, { id, hash: id, receipts: list(refReceiptBytes, 64), isPlaced: bool }),
+  /** Announces the commit of an inline record. `isOnHolders`: its blocks are durable on all their holders. */
+  'ref-committed': tagged(112, { id, hash: id, receipts: list(refReceiptBytes, 64), isOnHolders: bool }),
   /** Reports whether the sender has the space for inline commits. */
   'ref-space': tagged(113, { hasSpace: bool, wantsReply: bool })
 }

@@ -10,7 +10,7 @@ import { confirm } from './confirmation.ts'
 import {
   announceInline,
   awaitsCopies,
-  noteInlineAnswer,
+  recordInlineAnswer,
   sendInline,
   startInlineWrite
 } from './inline-write.ts'
@@ -25,17 +25,17 @@ import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
 import { newUpdate, outcomeOf, toAsk, UPDATES_MAX, type Update, votersOf } from './rules/update.ts'
 import {
   type AfterKept,
-  keep,
+  persist,
   post,
   type RefAction,
+  type RefContext,
   type RefEvent,
-  type RefScene,
   type RefStage,
   type Refs,
   take,
   takeRecords
 } from './state.ts'
-import { holdRef, knownRef, livingCarriers, livingSlotCarriers, mayHaveMoreVoters } from './table.ts'
+import { holdRef, knownRef, mayHaveMoreVoters, onlineCarriers, onlineSlotCarriers } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 /** Reconfigurations started per scan. */
@@ -44,7 +44,11 @@ const RENEWALS_MAX = 8
 const RENEW_AGAIN_MS = 2_000
 const RENEW_AGAIN_MAX_MS = 60_000
 
-export function propose(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-propose' }): RefAction[] {
+export function propose(
+  refs: Refs,
+  context: RefStage,
+  event: RefEvent & { type: 'ref-propose' }
+): RefAction[] {
   const { request, record } = event
   if (refs.updates.size >= UPDATES_MAX) {
     const outcome = {
@@ -54,16 +58,16 @@ export function propose(refs: Refs, scene: RefStage, event: RefEvent & { type: '
     return [{ type: 'ref-updated', request, outcome }]
   }
   const held = holdRef(refs.table, record.id, true)
-  const taken = takeRecords(refs, scene, held, [{ record, receipts: new Map() }])
+  const taken = takeRecords(refs, context, held, [{ record, receipts: new Map() }])
   const known = recordsOf(held.entry).find((one) => one.record.hash === record.hash)
   const chain = chainOf(held.entry, record)
-  const about = { request, early: mayGoAhead(refs, record) }
-  const update = newUpdate(about, known ?? { record, receipts: new Map() }, chain, scene.nowMs)
+  const pending = { request, early: mayGoAhead(refs, record) }
+  const update = newUpdate(pending, known ?? { record, receipts: new Map() }, chain, context.nowMs)
   refs.updates.set(request, update)
-  const logged = event.blocks === undefined ? [] : startInlineWrite(refs, scene, update, event.blocks)
-  const voted = voteAtOnce(refs, scene, held, { record, chain })
-  const kept = keep(refs, held, { type: 'update', request, id: record.id, hash: record.hash, voted })
-  return [...taken, ...logged, ...kept, ...advance(refs, scene, update)]
+  const logged = event.blocks === undefined ? [] : startInlineWrite(refs, context, update, event.blocks)
+  const voted = voteAtOnce(refs, context, held, { record, chain })
+  const kept = persist(refs, held, { type: 'update', request, id: record.id, hash: record.hash, voted })
+  return [...taken, ...logged, ...kept, ...advance(refs, context, update)]
 }
 
 /**
@@ -74,38 +78,43 @@ function mayGoAhead({ table }: Refs, { owner, predecessors }: RefRecord): boolea
   return owner !== table.self || predecessors.length > 0
 }
 
-export function advance(refs: Refs, scene: RefStage, update: Update): RefAction[] {
+export function advance(refs: Refs, context: RefStage, update: Update): RefAction[] {
   const actions: RefAction[] = []
   const { record, request } = update
   if (refs.updates.get(request) !== update) return []
   const known = knownRef(refs.table, record.id)?.entry
-  const told = known && recordsOf(known).find((one) => one.record.hash === record.hash)
-  for (const [peer, receipt] of told?.receipts ?? []) update.receipts.set(peer, receipt)
+  const knownRecord = known && recordsOf(known).find((one) => one.record.hash === record.hash)
+  for (const [peer, receipt] of knownRecord?.receipts ?? []) update.receipts.set(peer, receipt)
   const write = refs.inline.writes.get(request)
   const { againAtMs } = update
-  const asked = toAsk(update, scene.nowMs)
+  const targets = toAsk(update, context.nowMs)
   if (write !== undefined && update.againAtMs !== againAtMs) {
     const proposal = proposalOf(update)
     const { self } = refs.table
-    actions.push(...sendInline(refs, scene, { update, write, proposal }))
+    actions.push(...sendInline(refs, context, { update, write, proposal }))
     const hasVoted = knownRef(refs.table, record.id)?.ballot.vote?.hash === record.hash
-    if (asked.includes(self) && (update.kept || !hasVoted)) actions.push(...post(refs, scene, self, proposal))
-  } else if (asked.length > 0) {
+    if (targets.includes(self) && (update.kept || !hasVoted))
+      actions.push(...post(refs, context, self, proposal))
+  } else if (targets.length > 0) {
     const proposal = proposalOf(update)
-    for (const to of asked) actions.push(...post(refs, scene, to, proposal))
+    for (const to of targets) actions.push(...post(refs, context, to, proposal))
   }
-  const isLiving = (peer: PeerId) => scene.holders.standing.get(peer)?.living === true
-  const voted = refs.updates.get(request) === update ? outcomeOf(update, scene.nowMs, isLiving) : undefined
-  const { outcome, actions: confirming } = confirm(refs, scene, update, voted)
+  const isOnline = (peer: PeerId) => context.holders.standing.get(peer)?.online === true
+  const voted = refs.updates.get(request) === update ? outcomeOf(update, context.nowMs, isOnline) : undefined
+  const { outcome, actions: confirming } = confirm(refs, context, update, voted)
   actions.push(...confirming)
   if (outcome === undefined) return actions
-  if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, scene, { update, write })) return actions
+  if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, context, { update, write }))
+    return actions
   refs.updates.delete(request)
   refs.inline.writes.delete(request)
   if (outcome.type === 'acknowledged') {
     refs.mine.add(record.id)
     const announced = write && announceInline(refs, { update, write })
-    actions.push(...(announced?.actions ?? []), ...tellCarriers(refs, scene, record.id, announced?.informed))
+    actions.push(
+      ...(announced?.actions ?? []),
+      ...pushToCarriers(refs, context, record.id, announced?.informed)
+    )
   } else refs.mine.delete(record.id)
   return [...actions, { type: 'ref-updated', request, outcome }]
 }
@@ -121,78 +130,78 @@ function proposalOf({
 }: Update): RefMessage & { type: 'ref-propose' } {
   const votes = [...receipts.values()].map(({ bytes }) => bytes)
   const own = votes.reduce((sum, { length }) => sum + length + 2, record.bytes.length)
-  const room = Math.min(ENTRY_BYTES_MAX, PROPOSAL_BYTES_MAX - own)
-  const chain = writeEntry({ id: record.id, best: undefined, rivals: [...past], forks: [] }, room).records
+  const bytesMax = Math.min(ENTRY_BYTES_MAX, PROPOSAL_BYTES_MAX - own)
+  const chain = writeEntry({ id: record.id, best: undefined, rivals: [...past], forks: [] }, bytesMax).records
   return { type: 'ref-propose', token: request, record: record.bytes, receipts: votes, chain }
 }
 
 export function onVote(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   { token, receipt: bytes }: RefMessage & { type: 'ref-vote' }
 ): RefAction[] {
   const update = refs.updates.get(token)
   const { table } = refs
-  noteInlineAnswer(refs, scene, from, token)
+  recordInlineAnswer(refs, context, from, token)
   const crypto = refs.inline.writes.has(token) ? withoutVerification(table.crypto) : table.crypto
   const receipt = readVote(bytes, table.network, crypto)
   if (receipt.voter !== from) return []
-  if (update === undefined) return onLateVote(refs, scene, receipt)
+  if (update === undefined) return onLateVote(refs, context, receipt)
   if (receipt.hash !== update.record.hash || !votersOf(update.record).includes(from)) return []
   update.receipts.set(from, receipt)
   const held = holdRef(table, update.record.id, true)
-  const taken = takeRecords(refs, scene, held, [
+  const taken = takeRecords(refs, context, held, [
     { record: update.record, receipts: new Map([[from, receipt]]) }
   ])
-  return [...taken, ...advance(refs, scene, update)]
+  return [...taken, ...advance(refs, context, update)]
 }
 
 /** A holder that does not vote has logged its blocks of an inline record. */
-export function onLogged(refs: Refs, scene: RefStage, from: PeerId, token: number): RefAction[] {
-  noteInlineAnswer(refs, scene, from, token)
+export function onLogged(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
+  recordInlineAnswer(refs, context, from, token)
   const update = refs.updates.get(token)
-  return update === undefined ? [] : advance(refs, scene, update)
+  return update === undefined ? [] : advance(refs, context, update)
 }
 
 /**
  * A vote that arrives after the commit. Once all are in, the carriers get them in one message, which is
  * several times cheaper than anti-entropy.
  */
-function onLateVote(refs: Refs, scene: RefStage, receipt: RefReceipt): RefAction[] {
+function onLateVote(refs: Refs, context: RefStage, receipt: RefReceipt): RefAction[] {
   const { table } = refs
   const { hash, voter } = receipt
-  const held = table.carried.get(table.recent.get(hash) ?? '')
+  const held = table.stored.get(table.recent.get(hash) ?? '')
   const best = held?.entry.best
   if (held === undefined || best?.record.hash !== hash || best.receipts.has(voter)) return []
   const voters = votersOf(best.record)
   if (!voters.includes(voter)) return []
-  const taken = takeRecords(refs, scene, held, [
+  const taken = takeRecords(refs, context, held, [
     { record: best.record, receipts: new Map([[voter, receipt]]) }
   ])
   if (!voters.every((peer) => best.receipts.has(peer))) return taken
   // A single late voter already has all other receipts.
   const isAlone = voters.length - majorityOf(voters) === 1
-  return [...taken, ...tellCarriers(refs, scene, held.entry.id, isAlone ? [voter] : [])]
+  return [...taken, ...pushToCarriers(refs, context, held.entry.id, isAlone ? [voter] : [])]
 }
 
 /** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
-function tellCarriers(
+function pushToCarriers(
   refs: Refs,
-  { holders }: RefScene,
+  { holders }: RefContext,
   id: string,
   but: readonly PeerId[] = []
 ): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
-  const to = livingCarriers(refs.table, holders, id).filter((peer) => !but.includes(peer))
+  const to = onlineCarriers(refs.table, holders, id).filter((peer) => !but.includes(peer))
   if (to.length === 0) return []
-  const message = { type: 'ref-take' as const, token: undefined, entry: writeEntry(entry) }
+  const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(entry) }
   return to.map((peer) => ({ type: 'send', to: peer, message }))
 }
 
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
-export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] {
+export function renewals(refs: Refs, { holders, nowMs }: RefContext): RefAction[] {
   const { table, updates, settled } = refs
   const versions = { table: table.version, view: holders.version, roster: refs.roster?.version ?? 0 }
   const isSameView = settled?.view === versions.view && settled.roster === versions.roster
@@ -200,7 +209,7 @@ export function renewals(refs: Refs, { holders, nowMs }: RefScene): RefAction[] 
   const busy = new Set([...updates.values()].map(({ record }) => record.id))
   const actions: RefAction[] = []
   let isSettled = busy.size === 0
-  for (const [id, { entry }] of table.carried) {
+  for (const [id, { entry }] of table.stored) {
     const record = entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
     if (!isDue(refs, holders, record)) {
@@ -245,13 +254,13 @@ function isDue({ table, upkeep, roster, directory }: Refs, holders: Holders, rec
       ? mayHaveMoreVoters(holders, record, isPin)
       : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
   if (!isNeeded) return false
-  return owner === table.self || livingSlotCarriers(table, holders, id)[0] === table.self
+  return owner === table.self || onlineSlotCarriers(table, holders, id)[0] === table.self
 }
 
 /** The local write of a proposed record has finished or failed. */
 export function onUpdateKept(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   after: AfterKept & { type: 'update' },
   { atMs, failed }: { atMs: number; failed?: string }
 ): RefAction[] {
@@ -259,10 +268,10 @@ export function onUpdateKept(
   const update = refs.updates.get(request)
   if (failed === undefined) {
     // The vote counts even if the update has ended meanwhile.
-    const taken = (voted ? releaseVote(refs, scene, after, atMs)?.taken : undefined) ?? []
+    const taken = (voted ? releaseVote(refs, context, after, atMs)?.taken : undefined) ?? []
     if (update === undefined) return taken
     update.kept = true
-    return [...taken, ...advance(refs, scene, update)]
+    return [...taken, ...advance(refs, context, update)]
   }
   if (update === undefined) return []
   refs.updates.delete(request)
@@ -276,13 +285,13 @@ export function onUpdateKept(
 
 export function onRefused(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   message: RefMessage & { type: 'ref-refuse' }
 ): RefAction[] {
   const update = refs.updates.get(message.token)
   if (update === undefined) return []
-  const taken = take(refs, scene, update.record.id, message.entry)
+  const taken = take(refs, context, update.record.id, message.entry)
   update.refusals.set(from, message.why)
-  return [...taken, ...advance(refs, scene, update)]
+  return [...taken, ...advance(refs, context, update)]
 }

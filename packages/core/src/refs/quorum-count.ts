@@ -15,7 +15,7 @@ import { directoryRecord, knownRef, slotCarriers } from './table.ts'
  */
 export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
   const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.living === true
+  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   const undecided = rivals
     .flatMap(({ record }) => record.voters)
     .find((group) => !hasMajorities([group], isOnline))

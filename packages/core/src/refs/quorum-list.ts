@@ -10,15 +10,17 @@ import type { Refs } from './state.ts'
 import { directoryRecord } from './table.ts'
 
 /** Whether these nodes together know every name. This node's directory record must be the latest. */
-export function knowEveryName(refs: Refs, heard: ReadonlySet<PeerId>): boolean {
+export function knowEveryName(refs: Refs, responders: ReadonlySet<PeerId>): boolean {
   if (refs.roster === undefined) return true
   const directory = directoryRecord(refs.table)
   const registrars = directory === undefined ? [] : registrarGroups(directory)
   const roster = isRosterInForce(refs) ? [[...refs.roster.nodes.keys()]] : []
-  return !isDirectoryUnknown(refs) && hasMajorities([...registrars, ...roster], (peer) => heard.has(peer))
+  return (
+    !isDirectoryUnknown(refs) && hasMajorities([...registrars, ...roster], (peer) => responders.has(peer))
+  )
 }
 
 /** Whether voters outside these nodes may have committed a later record of the name. */
-export function mayBeSuperseded(record: RefRecord, heard: ReadonlySet<PeerId>): boolean {
-  return isListed(record) && !hasMajorities([record.electorate], (peer) => heard.has(peer))
+export function mayBeSuperseded(record: RefRecord, responders: ReadonlySet<PeerId>): boolean {
+  return isListed(record) && !hasMajorities([record.electorate], (peer) => responders.has(peer))
 }

@@ -5,7 +5,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { onlineMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
@@ -18,8 +18,8 @@ import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/d
 import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
 import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
-import { askAgainAt, LOOK_AGAIN_MS, PATIENCE_MS } from './rules/update.ts'
-import { type QuorumRead, type RefAction, type RefEvent, type RefScene, type Refs, take } from './state.ts'
+import { askAgainAt, QUORUM_TIMEOUT_MS, RECHECK_MS } from './rules/update.ts'
+import { type QuorumRead, type RefAction, type RefContext, type RefEvent, type Refs, take } from './state.ts'
 import {
   carriersOf,
   copiesOf,
@@ -27,8 +27,8 @@ import {
   electorateOf,
   firstVoters,
   knownRef,
-  livingCarriers,
   mayBeBehind,
+  onlineCarriers,
   slotCarriers
 } from './table.ts'
 
@@ -50,44 +50,49 @@ const OWN_KNOWN_MS = 10_000
 /** Concurrent reads and drafts. */
 const GATHERS_MAX = 1_024
 
-export function read(refs: Refs, scene: RefScene, event: RefEvent & { type: 'ref-read' }): RefAction[] {
+export function read(refs: Refs, context: RefContext, event: RefEvent & { type: 'ref-read' }): RefAction[] {
   const { request, id, latest } = event
-  const known = refs.table.carried.get(id)
-  if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isCarrier(refs, scene, id)) {
-    return [{ type: 'ref-read-over', request, entry: known.entry, quorum: false, begun: [] }]
+  const known = refs.table.stored.get(id)
+  if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isCarrier(refs, context, id)) {
+    return [{ type: 'ref-read-finished', request, entry: known.entry, quorum: false, begun: [] }]
   }
-  if (!latest && event.own === true && known === undefined && knowsOwn(refs, scene)) {
-    return [{ type: 'ref-read-over', request, entry: noEntry(id), quorum: false, begun: [] }]
+  if (!latest && event.own === true && known === undefined && knowsOwn(refs, context)) {
+    return [{ type: 'ref-read-finished', request, entry: noEntry(id), quorum: false, begun: [] }]
   }
-  return gather(refs, scene, { request, id, latest, want: undefined })
+  return gather(refs, context, { request, id, latest, want: undefined })
 }
 
 /** Whether this node has every ref that it owns. An owner carries its refs regardless of placement. */
-function knowsOwn({ startedMs, voter }: Refs, { nowMs, apart, young }: RefScene): boolean {
+function knowsOwn({ startedMs, voter }: Refs, { nowMs, apart, young }: RefContext): boolean {
   return !apart && !young && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
 }
 
 const noEntry = (id: string): RefEntry => ({ id, best: undefined, rivals: [], forks: [] })
 
-function isCarrier({ table }: Refs, { holders }: RefScene, id: string): boolean {
+function isCarrier({ table }: Refs, { holders }: RefContext, id: string): boolean {
   return carriersOf(table, holders, id).includes(table.self)
 }
 
-export function draft(refs: Refs, scene: RefScene, event: RefEvent & { type: 'ref-draft' }): RefAction[] {
+export function draft(refs: Refs, context: RefContext, event: RefEvent & { type: 'ref-draft' }): RefAction[] {
   const { request, want } = event
   const id = refId(want, refs.table.crypto.sha256)
   const entry = knownRef(refs.table, id)?.entry
   const isCurrent = refs.mine.has(id) && entry?.best !== undefined && entry.rivals.length === 0
   // All nodes are asked about a missing directory when its first record is registered.
   if (isCurrent || (id === refs.directory?.id && entry?.best === undefined)) {
-    return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, entry ?? noEntry(id), want) }]
+    return [{ type: 'ref-drafted', request, draft: drafted(refs, context, entry ?? noEntry(id), want) }]
   }
-  return gather(refs, scene, { request, id, latest: true, want })
+  return gather(refs, context, { request, id, latest: true, want })
 }
 
-function drafted(refs: Refs, scene: RefScene, entry: RefEntry, want: RefWant): Draft | { type: 'unknown' } {
-  if (entry.id === refs.directory?.id) return draftDirectory(refs, scene, entry, want)
-  const { holders } = scene
+function drafted(
+  refs: Refs,
+  context: RefContext,
+  entry: RefEntry,
+  want: RefWant
+): Draft | { type: 'unknown' } {
+  if (entry.id === refs.directory?.id) return draftDirectory(refs, context, entry, want)
+  const { holders } = context
   const { network, replicas } = refs.table
   const { roster } = refs
   const { id, best, rivals } = entry
@@ -106,51 +111,58 @@ function drafted(refs: Refs, scene: RefScene, entry: RefEntry, want: RefWant): D
 
 function gather(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   ask: Pick<QuorumRead, 'request' | 'id' | 'latest' | 'want'>
 ): RefAction[] {
-  const { nowMs } = scene
+  const { nowMs } = context
   const times = {
     againAtMs: nowMs + ASK_AGAIN_MS,
     startedMs: nowMs,
     untilMs: nowMs + GATHER_MS,
-    widenAtMs: ask.latest ? nowMs + rtoMs(refs.pace, LATE_MS, ASK_AGAIN_MS) : undefined
+    widenAtMs: ask.latest ? nowMs + rtoMs(refs.rto, LATE_MS, ASK_AGAIN_MS) : undefined
   }
   const open: QuorumRead = {
-    ...{ ...ask, ...times, asked: new Map(), heard: new Set(), abstained: new Set(), own: 'checking' },
-    isCarrier: isCarrier(refs, scene, ask.id) || refs.table.carried.has(ask.id)
+    ...{
+      ...ask,
+      ...times,
+      requestedAt: new Map(),
+      responders: new Set(),
+      abstained: new Set(),
+      own: 'checking'
+    },
+    isCarrier: isCarrier(refs, context, ask.id) || refs.table.stored.has(ask.id)
   }
-  if (refs.gathers.size >= GATHERS_MAX) return over(refs, scene, open, false)
+  if (refs.gathers.size >= GATHERS_MAX) return over(refs, context, open, false)
   refs.gathers.set(ask.request, open)
-  countSelf(refs, scene, open)
-  const marks = open.own === 'checking' ? announce(refs, scene) : []
-  return [...marks, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
+  countSelf(refs, context, open)
+  const marks = open.own === 'checking' ? announce(refs, context) : []
+  return [...marks, ...askMore(refs, context, open), ...finishGather(refs, context, open, true)]
 }
 
 /** Counts this node's own entry by the same rule as a peer's answer. Returns whether that has changed. */
-function countSelf(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
+function countSelf(refs: Refs, context: RefContext, open: QuorumRead): boolean {
   const before = open.own
-  open.own = eligibilityFor(refs, scene, open.id)
-  if (open.own === 'counts' && open.isCarrier) open.heard.add(refs.table.self)
-  else open.heard.delete(refs.table.self)
+  open.own = eligibilityFor(refs, context, open.id)
+  if (open.own === 'counts' && open.isCarrier) open.responders.add(refs.table.self)
+  else open.responders.delete(refs.table.self)
   return open.own !== before
 }
 
 /** Asks the nodes that should know the ref, by what has been learned so far. */
-function askMore(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
-  const { id, asked } = open
-  const { holders, nowMs } = scene
-  const should = livingCarriers(refs.table, holders, id)
+function askMore(refs: Refs, context: RefContext, open: QuorumRead): RefAction[] {
+  const { id, requestedAt } = open
+  const { holders, nowMs } = context
+  const should = onlineCarriers(refs.table, holders, id)
   if (isAbsent(refs, open)) {
-    const living = new Set(livingMembers(holders))
+    const online = new Set(onlineMembers(holders))
     const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
     first.push(...startLookup(refs, open))
-    should.push(...first.filter((peer) => living.has(peer) && peer !== refs.table.self))
+    should.push(...first.filter((peer) => online.has(peer) && peer !== refs.table.self))
   }
-  const others = [...new Set(should)].filter((peer) => !asked.has(peer))
-  const next = fewest(refs, scene, open, others) ?? others
-  for (const peer of next) asked.set(peer, nowMs)
-  return next.map((to) => question(refs, open, to))
+  const others = [...new Set(should)].filter((peer) => !requestedAt.has(peer))
+  const next = fewest(refs, context, open, others) ?? others
+  for (const peer of next) requestedAt.set(peer, nowMs)
+  return next.map((to) => query(refs, open, to))
 }
 
 /**
@@ -164,21 +176,21 @@ function startLookup({ table }: Refs, open: QuorumRead): PeerId[] {
   if (open.lookup?.under === directory.hash) return registrars
   open.lookup = { under: directory.hash, answered: new Set() }
   for (const peer of registrars.filter((one) => one !== table.self)) {
-    open.asked.delete(peer)
-    open.heard.delete(peer)
+    open.requestedAt.delete(peer)
+    open.responders.delete(peer)
   }
   return registrars
 }
 
-function question(refs: Refs, open: QuorumRead, to: PeerId): RefAction {
+function query(refs: Refs, open: QuorumRead, to: PeerId): RefAction {
   const { id, request: token, lookup } = open
-  const message: RefMessage = isLookedUpAt(refs, open, to)
+  const message: RefMessage = needsLookupAt(refs, open, to)
     ? { type: 'ref-lookup', token, id, under: lookup?.under }
-    : { type: 'ref-ask', token, id }
+    : { type: 'ref-query', token, id }
   return { type: 'send', to, message }
 }
 
-function isLookedUpAt(refs: Refs, open: QuorumRead, peer: PeerId): boolean {
+function needsLookupAt(refs: Refs, open: QuorumRead, peer: PeerId): boolean {
   const directory = directoryRecord(refs.table)
   return directory !== undefined && isAbsent(refs, open) && isRegistrar(directory, peer)
 }
@@ -194,13 +206,13 @@ function isLookupOutdated(refs: Refs, open: QuorumRead): boolean {
  */
 function fewest(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   open: QuorumRead,
   others: readonly PeerId[]
 ): readonly PeerId[] | undefined {
   if (open.widenAtMs === undefined || isAbsent(refs, open)) return undefined
-  const group = votersNow(refs, scene, open.id)
-  const sure = group.filter((peer) => open.heard.has(peer) || open.asked.has(peer)).length
+  const group = votersNow(refs, context, open.id)
+  const sure = group.filter((peer) => open.responders.has(peer) || open.requestedAt.has(peer)).length
   const missing = Math.max(0, majorityOf(group) - sure)
   const voters = others.filter((peer) => group.includes(peer))
   if (voters.length < missing) return undefined
@@ -208,70 +220,72 @@ function fewest(
 }
 
 /** The current configuration, as far as is known. */
-function votersNow({ table }: Refs, { holders }: RefScene, id: string): readonly PeerId[] {
+function votersNow({ table }: Refs, { holders }: RefContext, id: string): readonly PeerId[] {
   return knownRef(table, id)?.entry.best?.record.electorate ?? slotCarriers(table, holders, id)
 }
 
 /** Asks all remaining nodes, because one of the first is late. */
-function widen(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
+function widen(refs: Refs, context: RefContext, open: QuorumRead): RefAction[] {
   open.widenAtMs = undefined
-  for (const [peer, askedMs] of open.asked) {
-    if (!open.heard.has(peer)) raiseLatency(refs.loads, peer, scene.nowMs - askedMs)
+  for (const [peer, requestedMs] of open.requestedAt) {
+    if (!open.responders.has(peer)) raiseLatency(refs.loads, peer, context.nowMs - requestedMs)
   }
-  return askMore(refs, scene, open)
+  return askMore(refs, context, open)
 }
 
 /** Ends a read, asks again, or extends the wait for slow voters that are online. */
-export function gatherTick(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
-  const { nowMs, holders } = scene
-  const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, scene, open) : []
-  if (isLookupOutdated(refs, open)) more.push(...askMore(refs, scene, open))
-  if (countSelf(refs, scene, open)) more.push(...finishGather(refs, scene, open, true))
+export function gatherTick(refs: Refs, context: RefContext, open: QuorumRead): RefAction[] {
+  const { nowMs, holders } = context
+  const more = open.widenAtMs !== undefined && nowMs >= open.widenAtMs ? widen(refs, context, open) : []
+  if (isLookupOutdated(refs, open)) more.push(...askMore(refs, context, open))
+  if (countSelf(refs, context, open)) more.push(...finishGather(refs, context, open, true))
   if (!refs.gathers.has(open.request)) return more
   if (nowMs >= open.untilMs) {
-    const isLate = (peer: PeerId) => !hasAnswered(open, peer) && holders.standing.get(peer)?.living === true
-    const isPending = open.own === 'checking' || [...open.asked.keys()].some(isLate)
-    const mayCome = open.latest && !isQuorum(refs, scene, open) && isPending
-    if (!mayCome || nowMs >= open.startedMs + PATIENCE_MS) return finishGather(refs, scene, open, false)
-    open.untilMs = nowMs + LOOK_AGAIN_MS
+    const isLate = (peer: PeerId) => !hasAnswered(open, peer) && holders.standing.get(peer)?.online === true
+    const isPending = open.own === 'checking' || [...open.requestedAt.keys()].some(isLate)
+    const mayCome = open.latest && !isQuorum(refs, context, open) && isPending
+    if (!mayCome || nowMs >= open.startedMs + QUORUM_TIMEOUT_MS)
+      return finishGather(refs, context, open, false)
+    open.untilMs = nowMs + RECHECK_MS
   }
-  return nowMs >= open.againAtMs ? [...more, ...askAgain(refs, scene, open)] : more
+  return nowMs >= open.againAtMs ? [...more, ...askAgain(refs, context, open)] : more
 }
 
-const hasAnswered = ({ heard, abstained }: QuorumRead, peer: PeerId) => heard.has(peer) || abstained.has(peer)
+const hasAnswered = ({ responders, abstained }: QuorumRead, peer: PeerId) =>
+  responders.has(peer) || abstained.has(peer)
 
-function askAgain(refs: Refs, scene: RefScene, open: QuorumRead): RefAction[] {
-  const { nowMs } = scene
-  if (!open.latest && isQuorum(refs, scene, open)) return finishGather(refs, scene, open, false)
-  const { asked, heard } = open
+function askAgain(refs: Refs, context: RefContext, open: QuorumRead): RefAction[] {
+  const { nowMs } = context
+  if (!open.latest && isQuorum(refs, context, open)) return finishGather(refs, context, open, false)
+  const { requestedAt, responders } = open
   open.againAtMs = askAgainAt(open, ASK_AGAIN_MS, nowMs)
-  const silent = [...asked.keys()].filter((peer) => !heard.has(peer))
-  return [...silent.map((to) => question(refs, open, to)), ...askMore(refs, scene, open)]
+  const silent = [...requestedAt.keys()].filter((peer) => !responders.has(peer))
+  return [...silent.map((to) => query(refs, open, to)), ...askMore(refs, context, open)]
 }
 
-export function onTold(
+export function onEntryReply(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   from: PeerId,
-  message: RefMessage & { type: 'ref-told' | 'ref-looked-up' }
+  message: RefMessage & { type: 'ref-entry' | 'ref-lookup-reply' }
 ): RefAction[] {
   const open = refs.gathers.get(message.token % ABSTAINED)
-  const askedMs = open?.asked.get(from)
-  if (open === undefined || open.id !== message.id || askedMs === undefined) return []
-  const taken = take(refs, scene, message.id, message.entry)
+  const requestedMs = open?.requestedAt.get(from)
+  if (open === undefined || open.id !== message.id || requestedMs === undefined) return []
+  const taken = take(refs, context, message.id, message.entry)
   if (!hasAnswered(open, from)) {
-    recordLatency(refs.loads, from, scene.nowMs - askedMs)
-    recordGap(refs.pace, scene.nowMs - askedMs)
+    recordLatency(refs.loads, from, context.nowMs - requestedMs)
+    recordGap(refs.rto, context.nowMs - requestedMs)
   }
-  const isLookedUp = message.type === 'ref-looked-up' && message.under === open.lookup?.under
+  const isLookupReply = message.type === 'ref-lookup-reply' && message.under === open.lookup?.under
   if (isAbstention(message.token)) open.abstained.add(from)
   else {
     open.abstained.delete(from)
-    if (isLookedUp) open.lookup?.answered.add(from)
-    if (isLookedUp || !isLookedUpAt(refs, open, from)) open.heard.add(from)
+    if (isLookupReply) open.lookup?.answered.add(from)
+    if (isLookupReply || !needsLookupAt(refs, open, from)) open.responders.add(from)
   }
-  countSelf(refs, scene, open)
-  return [...taken, ...askMore(refs, scene, open), ...finishGather(refs, scene, open, true)]
+  countSelf(refs, context, open)
+  return [...taken, ...askMore(refs, context, open), ...finishGather(refs, context, open, true)]
 }
 
 /** Whether the read must prove that the ref does not exist. */
@@ -286,10 +300,10 @@ export function rosterVoters({ roster, table }: Refs, id: string): readonly Peer
 }
 
 /** Whether too few nodes of the slot are silent to have committed a first record with max(3, N) voters. */
-function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, open: QuorumRead): boolean {
-  const { id, heard, own } = open
+function excludesSmallQuorum({ table }: Refs, { holders }: RefContext, open: QuorumRead): boolean {
+  const { id, responders, own } = open
   const voters = firstVoters(table, holders, id)
-  const silent = voters.filter((peer) => !heard.has(peer)).length + (own === 'counts' ? 0 : 1)
+  const silent = voters.filter((peer) => !responders.has(peer)).length + (own === 'counts' ? 0 : 1)
   return silent < majorityOf(voters.slice(0, copiesOf(table, undefined)))
 }
 
@@ -297,15 +311,15 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefScene, open: Quoru
  * Whether a majority of the current voters has answered or, for an unknown ref, enough nodes to rule out a
  * committed first record.
  */
-function isQuorum(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
-  if (isAbsent(refs, open)) return !scene.apart && provesAbsence(refs, scene, open)
-  return hasMajorities([votersNow(refs, scene, open.id)], (peer) => open.heard.has(peer))
+function isQuorum(refs: Refs, context: RefContext, open: QuorumRead): boolean {
+  if (isAbsent(refs, open)) return !context.apart && provesAbsence(refs, context, open)
+  return hasMajorities([votersNow(refs, context, open.id)], (peer) => open.responders.has(peer))
 }
 
-function provesAbsence(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
+function provesAbsence(refs: Refs, context: RefContext, open: QuorumRead): boolean {
   const { table } = refs
-  const { id, heard, lookup } = open
-  if (refs.roster === undefined) return excludesSmallQuorum(refs, scene, open)
+  const { id, responders, lookup } = open
+  if (refs.roster === undefined) return excludesSmallQuorum(refs, context, open)
   if (isDirectoryUnknown(refs) || isLookupOutdated(refs, open)) return false
   const directory = directoryRecord(table)
   const registrars = directory === undefined ? [] : registrarGroups(directory)
@@ -314,66 +328,69 @@ function provesAbsence(refs: Refs, scene: RefScene, open: QuorumRead): boolean {
   // A registrar may know only the proposal of a name that its voters have long since committed.
   const voters = (knownRef(table, id)?.entry.rivals ?? []).flatMap(({ record }) => record.voters)
   const first = isRosterInForce(refs) ? [firstConfiguration(refs.roster, id, table.replicas)] : []
-  return hasMajorities([...voters, ...first], (peer) => isSelf(peer) || heard.has(peer))
+  return hasMajorities([...voters, ...first], (peer) => isSelf(peer) || responders.has(peer))
 }
 
-function finishGather(refs: Refs, scene: RefScene, open: QuorumRead, mayWait: boolean): RefAction[] {
-  const { id, request, latest, asked, heard } = open
-  if (mayWait && scene.young && open.want === undefined && isAbsent(refs, open)) return []
+function finishGather(refs: Refs, context: RefContext, open: QuorumRead, mayWait: boolean): RefAction[] {
+  const { id, request, latest, requestedAt, responders } = open
+  if (mayWait && context.young && open.want === undefined && isAbsent(refs, open)) return []
   if (mayWait && isDirectoryUnknown(refs) && isAbsent(refs, open)) return []
-  const quorum = isQuorum(refs, scene, open)
+  const quorum = isQuorum(refs, context, open)
   // An abstention may be over in a moment, so a read that needs the vote waits as for a missing answer.
   const needsMore = latest && !quorum && open.want?.recover !== true
-  const isDone = (peer: PeerId) => (needsMore ? heard.has(peer) : hasAnswered(open, peer))
+  const isDone = (peer: PeerId) => (needsMore ? responders.has(peer) : hasAnswered(open, peer))
   const isOwnPending = needsMore && (open.own === 'checking' || refs.voter.isBehind)
-  const all = [...asked.keys()].every(isDone) && !isOwnPending
+  const all = [...requestedAt.keys()].every(isDone) && !isOwnPending
   const held = knownRef(refs.table, id)
-  const found = held?.entry.best !== undefined && [...asked.keys()].some((peer) => hasAnswered(open, peer))
+  const found =
+    held?.entry.best !== undefined && [...requestedAt.keys()].some((peer) => hasAnswered(open, peer))
   // Version 0.1.0 gave names fewer voters, so a bare majority does not cut short the wait for online nodes.
-  const isSure = quorum && (!isAbsent(refs, open) || excludesSmallQuorum(refs, scene, open))
+  const isSure = quorum && (!isAbsent(refs, open) || excludesSmallQuorum(refs, context, open))
   const isEnough = latest ? isSure : found && !mayBeBehind(held)
   if (mayWait && !all && !isEnough) return []
   if (mayWait && isSplit(refs, open)) {
-    const more = open.widenAtMs === undefined ? [] : widen(refs, scene, open)
+    const more = open.widenAtMs === undefined ? [] : widen(refs, context, open)
     if (more.length > 0 || !all) return more
   }
   refs.gathers.delete(request)
   if (held !== undefined) held.reopened = false
-  return over(refs, scene, open, quorum)
+  return over(refs, context, open, quorum)
 }
 
 /** Whether several rivals may have been committed, so that more voters must be asked. */
-function isSplit({ table }: Refs, { id, latest, want, heard }: QuorumRead): boolean {
+function isSplit({ table }: Refs, { id, latest, want, responders }: QuorumRead): boolean {
   const entry = knownRef(table, id)?.entry
-  return latest && want === undefined && entry !== undefined && maybeAcknowledged(entry, heard).length > 1
+  return (
+    latest && want === undefined && entry !== undefined && maybeAcknowledged(entry, responders).length > 1
+  )
 }
 
-function over(refs: Refs, scene: RefScene, open: QuorumRead, quorum: boolean): RefAction[] {
-  const { request, id, want, latest, heard } = open
+function over(refs: Refs, context: RefContext, open: QuorumRead, quorum: boolean): RefAction[] {
+  const { request, id, want, latest, responders } = open
   const entry = knownRef(refs.table, id)?.entry ?? noEntry(id)
   if (want === undefined) {
-    const begun = latest ? maybeAcknowledged(entry, heard) : []
-    return [{ type: 'ref-read-over', request, entry, quorum, begun }]
+    const begun = latest ? maybeAcknowledged(entry, responders) : []
+    return [{ type: 'ref-read-finished', request, entry, quorum, begun }]
   }
-  if (!mayDraft(refs, scene, entry, { want, quorum }))
+  if (!mayDraft(refs, context, entry, { want, quorum }))
     return [{ type: 'ref-drafted', request, draft: { type: 'unknown' } }]
-  const basis = quorum && isAbandoned(entry, heard) ? { ...entry, rivals: [] } : entry
-  return [{ type: 'ref-drafted', request, draft: drafted(refs, scene, basis, want) }]
+  const basis = quorum && isAbandoned(entry, responders) ? { ...entry, rivals: [] } : entry
+  return [{ type: 'ref-drafted', request, draft: drafted(refs, context, basis, want) }]
 }
 
 /**
  * Whether the only rival is an inline record for which none of a quorum has voted. It is not committed and
  * its blocks may be lost, so the next record competes with it instead of finishing it.
  */
-function isAbandoned({ rivals: [rival, other] }: RefEntry, heard: ReadonlySet<PeerId>): boolean {
+function isAbandoned({ rivals: [rival, other] }: RefEntry, responders: ReadonlySet<PeerId>): boolean {
   if (rival === undefined || other !== undefined || !isInline(rival.record)) return false
-  return ![...heard].some((peer) => rival.receipts.has(peer))
+  return ![...responders].some((peer) => rival.receipts.has(peer))
 }
 
 /** Refuses a draft that could mistake an existing ref for a new one. */
 function mayDraft(
   { table }: Refs,
-  { apart }: RefScene,
+  { apart }: RefContext,
   { best, rivals }: RefEntry,
   { want, quorum }: { want: RefWant; quorum: boolean }
 ): boolean {

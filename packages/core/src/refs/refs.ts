@@ -38,7 +38,7 @@ import { onCommitted, onInline } from './inline-voter.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advance, onLogged, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
-import { draft, gatherTick, onTold, read } from './quorum-read.ts'
+import { draft, gatherTick, onEntryReply, read } from './quorum-read.ts'
 import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import {
   onBoot,
@@ -57,11 +57,11 @@ import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { nextOf } from './rules/update.ts'
 import {
-  keepDue,
+  persistDue,
   post,
   type RefAction,
+  type RefContext,
   type RefEvent,
-  type RefScene,
   type RefStage,
   type Refs,
   take,
@@ -72,13 +72,13 @@ import { onPropose, onVoteKept } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
-const RENEW_LOOK_MS = 2_000
+const RENEW_POLL_MS = 2_000
 
 export interface RefOptions {
   network: string
   /** Boot counter, including this start. */
   boot: number
-  /** The bytes of the last `keep-boot`. */
+  /** The bytes of the last `persist-boot`. */
   voter?: Uint8Array | undefined
   /** Set if the storage has lost state, to the boot in which that was found. The node then catches up. */
   restored?: number | undefined
@@ -119,17 +119,17 @@ export function createRefs(
     updates: new Map(),
     gathers: new Map(),
     loads: new Map(),
-    pace: createRtoEstimator(),
+    rto: createRtoEstimator(),
     kept: new Map(),
     unkept: new Map(),
     mine: new Set(),
     nextToken: 1,
-    renewAtMs: nowMs + RENEW_LOOK_MS,
+    renewAtMs: nowMs + RENEW_POLL_MS,
     renewals: new Map(),
     settled: undefined
   }
   for (const state of options.states) loadRef(refs.table, state)
-  for (const { entry } of refs.table.carried.values()) {
+  for (const { entry } of refs.table.stored.values()) {
     const voters = entry.best?.record.electorate ?? []
     if (voters.includes(table.self))
       for (const peer of voters) if (peer !== table.self) witnessOf(refs.voter, peer)
@@ -162,120 +162,131 @@ export function bestRef({ table }: Refs, id: string): RefRecord | undefined {
   return knownRef(table, id)?.entry.best?.record
 }
 
-export function onRefEvent(refs: Refs, outer: RefScene, event: RefEvent): RefAction[] {
-  const scene = stageOf(refs, outer)
+export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefAction[] {
+  const context = stageOf(refs, outer)
   switch (event.type) {
     case 'ref-read':
-      return read(refs, scene, event)
+      return read(refs, context, event)
     case 'ref-draft':
-      return draft(refs, scene, event)
+      return draft(refs, context, event)
     case 'ref-propose':
-      return registerAndPropose(refs, scene, event)
+      return registerAndPropose(refs, context, event)
     case 'ref-finish':
-      return watchInline(refs, scene, event.request, event.record)
+      return watchInline(refs, context, event.request, event.record)
     case 'ref-space':
       refs.inline.hasSpace = event.hasSpace
       return []
     case 'ref-list':
-      return startListing(refs.spread, refs.table, spreadScene(refs, scene), event)
-    case 'ref-kept':
-      setClock(refs.upkeep, event.atMs, scene.nowMs)
-      return kept(refs, scene, event)
-    case 'ref-tidied':
-      onTidied(refs.upkeep, event, scene.nowMs)
+      return startListing(refs.spread, refs.table, spreadContext(refs, context), event)
+    case 'ref-persisted':
+      setClock(refs.upkeep, event.atMs, context.nowMs)
+      return kept(refs, context, event)
+    case 'ref-collected':
+      onTidied(refs.upkeep, event, context.nowMs)
       return []
     case 'forks-claimed':
-      onForksClaimed(refs.upkeep, event, scene.nowMs)
+      onForksClaimed(refs.upkeep, event, context.nowMs)
       return []
     case 'ref-forget-nodes':
       for (const id of event.ids) {
-        const isOnline = scene.holders.standing.get(id)?.living === true
+        const isOnline = context.holders.standing.get(id)?.online === true
         if (refs.roster !== undefined && !isOnline) removeFromRoster(refs.roster, id)
       }
       return []
     case 'ref-clock':
-      setClock(refs.upkeep, event.atMs, scene.nowMs)
+      setClock(refs.upkeep, event.atMs, context.nowMs)
       return []
   }
 }
 
 /** Handles a ref message. One with an invalid signature is dropped, whoever sent it. */
-export function onRefMessage(refs: Refs, scene: RefScene, from: PeerId, message: RefMessage): RefAction[] {
+export function onRefMessage(
+  refs: Refs,
+  context: RefContext,
+  from: PeerId,
+  message: RefMessage
+): RefAction[] {
   try {
-    return receive(refs, stageOf(refs, scene), from, message)
+    return receive(refs, stageOf(refs, context), from, message)
   } catch (error) {
     if (CairnError.is(error)) return []
     throw error
   }
 }
 
-function stageOf(refs: Refs, scene: RefScene): RefStage {
-  const stage: RefStage = { ...scene, receive: (from, message) => receive(refs, stage, from, message) }
+function stageOf(refs: Refs, context: RefContext): RefStage {
+  const stage: RefStage = { ...context, receive: (from, message) => receive(refs, stage, from, message) }
   return stage
 }
 
 /**
  * This node can confirm no expiry and is no source for an adoption, and drops no name before it has a floor.
  */
-const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-over', 'ref-names', 'ref-taken']
+const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-expiry-poll', 'ref-names', 'ref-push-ack']
 
-function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage): RefAction[] {
-  if (message.type === 'ref-taken' && isConfirmationToken(message.token))
-    return onStored(refs, scene, from, message.token)
-  if (message.type === 'ref-told' && isConfirmationToken(message.token)) {
-    const { update, actions } = onShown(refs, scene, from, message)
-    return update === undefined ? actions : [...actions, ...advance(refs, scene, update)]
+function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessage): RefAction[] {
+  if (message.type === 'ref-push-ack' && isConfirmationToken(message.token))
+    return onStored(refs, context, from, message.token)
+  if (message.type === 'ref-entry' && isConfirmationToken(message.token)) {
+    const { update, actions } = onShown(refs, context, from, message)
+    return update === undefined ? actions : [...actions, ...advance(refs, context, update)]
   }
-  if ((message.type === 'ref-told' || message.type === 'ref-listed') && isCatchUpToken(message.token))
-    return onCopied(refs, scene, from, message)
+  if ((message.type === 'ref-entry' || message.type === 'ref-listed') && isCatchUpToken(message.token))
+    return onCopied(refs, context, from, message)
   if (refs.voter.isBehind && IGNORED_WHILE_BEHIND.includes(message.type)) return []
   switch (message.type) {
     case 'ref-propose':
-      return onPropose(refs, scene, from, message)
+      return onPropose(refs, context, from, message)
     case 'ref-vote':
-      return onVote(refs, scene, from, message)
+      return onVote(refs, context, from, message)
     case 'ref-refuse':
-      return onRefused(refs, scene, from, message)
+      return onRefused(refs, context, from, message)
     case 'ref-inline':
-      return onInline(refs, scene, from, message)
+      return onInline(refs, context, from, message)
     case 'ref-logged':
-      return onLogged(refs, scene, from, message.token)
+      return onLogged(refs, context, from, message.token)
     case 'ref-committed':
-      return onCommitted(refs, scene, message)
+      return onCommitted(refs, context, message)
     case 'ref-space':
       return onSpace(refs, from, message)
-    case 'ref-ask':
-      return onAsk(refs, scene, from, message)
+    case 'ref-query':
+      return onAsk(refs, context, from, message)
     case 'ref-list': {
-      const isOver = isCatchUpToken(message.token) ? () => false : spreadScene(refs, scene).isOver
-      return onList(refs, scene, { from, message }, isOver)
+      const isOver = isCatchUpToken(message.token) ? () => false : spreadContext(refs, context).isOver
+      return onList(refs, context, { from, message }, isOver)
     }
-    case 'ref-told':
-      if (refs.inline.waits.has(message.token)) return take(refs, scene, message.id, message.entry)
-      return onTold(refs, scene, from, message)
+    case 'ref-entry':
+      if (refs.inline.waits.has(message.token)) return take(refs, context, message.id, message.entry)
+      return onEntryReply(refs, context, from, message)
     case 'ref-boot':
-      return onBoot(refs, scene, from, message)
+      return onBoot(refs, context, from, message)
     case 'ref-booted':
-      return onBooted(refs, scene, from, message)
+      return onBooted(refs, context, from, message)
     case 'ref-mark':
-      return onMark(refs, scene, from, message)
+      return onMark(refs, context, from, message)
     case 'ref-marked':
-      return onMarked(refs, scene, from, message)
-    case 'ref-take': {
+      return onMarked(refs, context, from, message)
+    case 'ref-push': {
       const { token, entry } = message
       const after = token === undefined ? undefined : ({ type: 'taken', to: from, token } as const)
-      return takeUnasked(refs, scene, entry, after)
+      return takeUnasked(refs, context, entry, after)
     }
-    case 'ref-over':
-    case 'ref-over-too':
-      return onRefGcMessage(refs.upkeep, refs.table, scene, from, message)
+    case 'ref-expiry-poll':
+    case 'ref-expiry-vote':
+      return onRefGcMessage(refs.upkeep, refs.table, context, from, message)
     case 'ref-listed':
-    case 'ref-taken':
+    case 'ref-push-ack':
     case 'ref-compare':
     case 'ref-page':
     case 'ref-next':
     case 'ref-want': {
-      const actions = onAntiEntropyMessage(refs.spread, refs.table, spreadScene(refs, scene), from, message)
+      const actions = onAntiEntropyMessage(
+        refs.spread,
+        refs.table,
+        spreadContext(refs, context),
+        from,
+        message
+      )
       for (const { id } of actions.filter((action) => action.type === 'drop-ref')) {
         refs.mine.delete(id)
         refs.renewals.delete(id)
@@ -285,67 +296,67 @@ function receive(refs: Refs, scene: RefStage, from: PeerId, message: RefMessage)
     default:
       return refs.directory === undefined
         ? []
-        : receiveForDirectory(refs, scene, refs.directory, { from, message })
+        : receiveForDirectory(refs, context, refs.directory, { from, message })
   }
 }
 
 function receiveForDirectory(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage }
 ): RefAction[] {
   switch (message.type) {
     case 'ref-lookup':
-      return onLookup(refs, scene, directory, { from, message })
+      return onLookup(refs, context, directory, { from, message })
     case 'ref-register':
-      return onRegister(refs, scene, directory, { from, message })
-    case 'ref-looked-up':
+      return onRegister(refs, context, directory, { from, message })
+    case 'ref-lookup-reply':
       return [
-        ...take(refs, scene, directory.id, message.directory),
-        ...onRegistered(refs, scene, directory, { from, message }),
-        ...onTold(refs, scene, from, message)
+        ...take(refs, context, directory.id, message.directory),
+        ...onRegistered(refs, context, directory, { from, message }),
+        ...onEntryReply(refs, context, from, message)
       ]
     case 'ref-find-directory':
-      return post(refs, scene, from, onFindDirectory(refs, scene, directory))
+      return post(refs, context, from, onFindDirectory(refs, context, directory))
     case 'ref-no-directory':
       onNoDirectory(directory, from, message)
       return []
     case 'ref-names':
-      return onNames(refs, scene, directory, { from, message })
+      return onNames(refs, context, directory, { from, message })
     case 'ref-named':
-      return onNamed(refs, scene, directory, { from, message })
+      return onNamed(refs, context, directory, { from, message })
     case 'ref-adopted':
-      return onAdopted(refs, scene, directory, { from, message })
+      return onAdopted(refs, context, directory, { from, message })
   }
 }
 
 /** Runs what is due: read timeouts, retransmissions, reconfiguration, garbage collection and anti-entropy. */
-export function refsTick(refs: Refs, outer: RefScene): RefAction[] {
-  const scene = stageOf(refs, outer)
-  const { nowMs } = scene
-  const actions = [...catchUpTick(refs, scene), ...rollbackCheckTick(refs, scene)]
-  for (const update of [...refs.updates.values()]) actions.push(...advance(refs, scene, update))
-  for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, scene, request, wait))
-  for (const gather of [...refs.gathers.values()]) actions.push(...gatherTick(refs, scene, gather))
+export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
+  const context = stageOf(refs, outer)
+  const { nowMs } = context
+  const actions = [...catchUpTick(refs, context), ...rollbackCheckTick(refs, context)]
+  for (const update of [...refs.updates.values()]) actions.push(...advance(refs, context, update))
+  for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, context, request, wait))
+  for (const gather of [...refs.gathers.values()]) actions.push(...gatherTick(refs, context, gather))
   if (nowMs >= refs.renewAtMs) {
-    refs.renewAtMs = nowMs + RENEW_LOOK_MS
-    actions.push(...renewals(refs, scene))
-    const { standing } = scene.holders
+    refs.renewAtMs = nowMs + RENEW_POLL_MS
+    actions.push(...renewals(refs, context))
+    const { standing } = context.holders
     for (const peer of refs.loads.keys()) if (!standing.has(peer)) forgetLoad(refs.loads, peer)
     const { shared } = refs.spread
     for (const peer of shared.keys()) if (!standing.has(peer)) shared.delete(peer)
   }
-  if (refs.directory !== undefined) actions.push(...nameDirectoryTick(refs, scene, refs.directory))
-  actions.push(...refGcTick(refs.upkeep, refs.table, scene))
-  actions.push(...keepDue(refs, nowMs))
-  return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadScene(refs, scene))]
+  if (refs.directory !== undefined) actions.push(...nameDirectoryTick(refs, context, refs.directory))
+  actions.push(...refGcTick(refs.upkeep, refs.table, context))
+  actions.push(...persistDue(refs, nowMs))
+  return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadContext(refs, context))]
 }
 
-function spreadScene(refs: Refs, scene: RefScene) {
+function spreadContext(refs: Refs, context: RefContext) {
   const { upkeep, table } = refs
-  const { holders, nowMs } = scene
-  const eligibility = () => eligibilityToList(refs, scene)
+  const { holders, nowMs } = context
+  const eligibility = () => eligibilityToList(refs, context)
   return { holders, nowMs, eligibility, isOver: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
 }
 
@@ -358,20 +369,20 @@ export function refsDeadline(refs: Refs): number {
   for (const { askAtMs } of refs.inline.waits.values()) next = Math.min(next, askAtMs)
   next = Math.min(next, rollbackCheckDeadline(refs), catchUpDeadline(refs))
   if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
-  const [keepAtMs = next] = refs.unkept.values()
-  return Math.min(next, keepAtMs)
+  const [persistAtMs = next] = refs.unkept.values()
+  return Math.min(next, persistAtMs)
 }
 
-function kept(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-kept' }): RefAction[] {
+function kept(refs: Refs, context: RefStage, event: RefEvent & { type: 'ref-persisted' }): RefAction[] {
   const after = refs.kept.get(event.token)
   refs.kept.delete(event.token)
   if (after === undefined) return []
   switch (after.type) {
     case 'taken':
       if (event.failed !== undefined) return []
-      return post(refs, scene, after.to, { type: 'ref-taken', token: after.token })
+      return post(refs, context, after.to, { type: 'ref-push-ack', token: after.token })
     case 'reply':
-      return event.failed === undefined ? post(refs, scene, after.to, after.message) : []
+      return event.failed === undefined ? post(refs, context, after.to, after.message) : []
     case 'directory':
       if (refs.directory !== undefined && event.failed === undefined) refs.directory.durable = after.hash
       return []
@@ -379,10 +390,10 @@ function kept(refs: Refs, scene: RefStage, event: RefEvent & { type: 'ref-kept' 
       onAdoptionKept(refs, after.hash, event.failed === undefined)
       return []
     case 'voter':
-      return onVoterSaved(refs, scene, after, event.failed === undefined)
+      return onVoterSaved(refs, context, after, event.failed === undefined)
     case 'update':
-      return onUpdateKept(refs, scene, after, event)
+      return onUpdateKept(refs, context, after, event)
     case 'vote':
-      return event.failed === undefined ? onVoteKept(refs, scene, after, event.atMs) : []
+      return event.failed === undefined ? onVoteKept(refs, context, after, event.atMs) : []
   }
 }

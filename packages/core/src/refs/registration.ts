@@ -15,14 +15,14 @@ import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.t
 import type { RefRecord } from './rules/record.ts'
 import {
   askAgainAt,
-  PATIENCE_MS,
   PROPOSE_AGAIN_MS,
   PROPOSE_TIMEOUT_MS,
+  QUORUM_TIMEOUT_MS,
   UPDATES_MAX,
   type UpdateOutcome
 } from './rules/update.ts'
-import { keep, post, type RefAction, type RefStage, type Refs, take, takeRecords } from './state.ts'
-import { directoryRecord, holdRef, knownRef, readTold } from './table.ts'
+import { persist, post, type RefAction, type RefStage, type Refs, take, takeRecords } from './state.ts'
+import { directoryRecord, holdRef, knownRef, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
 const DIRECTORY_BYTES_MAX = 20 * 1024
@@ -30,33 +30,34 @@ export const NO_ENTRY: RefEntryBytes = { records: [] }
 
 /** The directory record with its receipts, for a message. */
 export function directoryBytes({ table }: Refs, { id }: NameDirectory): RefEntryBytes {
-  const best = table.carried.get(id)?.entry.best
+  const best = table.stored.get(id)?.entry.best
   return writeEntry({ id, best, rivals: [], forks: [] }, DIRECTORY_BYTES_MAX)
 }
 
 /** Proposes a record, after registering it if it would create a name. */
 export function registerAndPropose(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   proposal: Registration['proposal']
 ): RefAction[] {
   const { directory } = refs
   const { request, record } = proposal
-  if (directory === undefined || !createsName(refs, directory, record)) return propose(refs, scene, proposal)
+  if (directory === undefined || !createsName(refs, directory, record))
+    return propose(refs, context, proposal)
   if (directory.registrations.size >= UPDATES_MAX) {
     const reason = `this node is already creating ${UPDATES_MAX} names`
     return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
   }
-  const { nowMs } = scene
+  const { nowMs } = context
   const open: Registration = {
     proposal,
     under: undefined,
-    heard: new Set(),
+    responders: new Set(),
     startedMs: nowMs,
     againAtMs: nowMs
   }
   directory.registrations.set(request, open)
-  return advanceRegistration(refs, scene, directory, open)
+  return advanceRegistration(refs, context, directory, open)
 }
 
 function createsName({ table }: Refs, directory: NameDirectory, record: RefRecord): boolean {
@@ -67,19 +68,19 @@ function createsName({ table }: Refs, directory: NameDirectory, record: RefRecor
 /** Completes a registration, gives it up, or asks the registrars that have not answered. */
 export function advanceRegistration(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   directory: NameDirectory,
   open: Registration
 ): RefAction[] {
   const { table, roster } = refs
-  const { proposal, heard, startedMs } = open
+  const { proposal, responders, startedMs } = open
   const { request, record } = proposal
-  const { nowMs, holders } = scene
+  const { nowMs, holders } = context
   if (directory.registrations.get(request) !== open) return []
   const current = directoryRecord(table)
   if (current?.hash !== open.under) {
     // A registrar that answered under an earlier record may have adopted more names since.
-    heard.clear()
+    responders.clear()
     open.under = current?.hash
     open.againAtMs = nowMs
   }
@@ -88,19 +89,19 @@ export function advanceRegistration(
   const end = (outcome: UpdateOutcome | undefined): RefAction[] => {
     directory.registrations.delete(request)
     return outcome === undefined
-      ? propose(refs, scene, proposal)
+      ? propose(refs, context, proposal)
       : [{ type: 'ref-updated', request, outcome }]
   }
   const { best, rivals = [] } = knownRef(table, record.id)?.entry ?? {}
   const refused: UpdateOutcome = { type: 'refused', record, receipts: [], refusals: [] }
   if (best !== undefined) return end(best.record.hash === record.hash ? undefined : refused)
-  if (hasMajorities(groups, (peer) => heard.has(peer))) {
+  if (hasMajorities(groups, (peer) => responders.has(peer))) {
     return end(rivals.every((rival) => includesVoters(record, rival.record)) ? undefined : refused)
   }
   if (nowMs < open.againAtMs) return []
-  const silent = [...new Set(groups.flat())].filter((peer) => !heard.has(peer))
-  const mayCome = hasMajorities(groups, (peer) => holders.standing.get(peer)?.living === true)
-  if (nowMs >= startedMs + (mayCome ? PATIENCE_MS : PROPOSE_TIMEOUT_MS)) {
+  const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
+  const mayCome = hasMajorities(groups, (peer) => holders.standing.get(peer)?.online === true)
+  if (nowMs >= startedMs + (mayCome ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
   }
   open.againAtMs = askAgainAt(open, PROPOSE_AGAIN_MS, nowMs)
@@ -110,7 +111,7 @@ export function advanceRegistration(
     directory: directoryBytes(refs, directory),
     entry: { records: [{ record: record.bytes, receipts: [] }] }
   }
-  return silent.flatMap((to) => post(refs, scene, to, message))
+  return silent.flatMap((to) => post(refs, context, to, message))
 }
 
 function includesVoters(record: RefRecord, rival: RefRecord): boolean {
@@ -124,13 +125,13 @@ export function onLookup(
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup' } }
 ): RefAction[] {
   return afterCheck(refs, outer, {
-    eligibility: (scene) => eligibilityFor(refs, scene, message.id),
-    respond: (scene, counts) => post(refs, scene, from, lookedUp(refs, directory, message, counts))
+    eligibility: (context) => eligibilityFor(refs, context, message.id),
+    respond: (context, counts) => post(refs, context, from, lookupReply(refs, directory, message, counts))
   })
 }
 
 /** A registrar's answer to a lookup. */
-function lookedUp(
+function lookupReply(
   refs: Refs,
   directory: NameDirectory,
   { token, id, under }: { token: number; id: string; under: string | undefined },
@@ -139,7 +140,7 @@ function lookedUp(
   const entry = knownRef(refs.table, id)?.entry
   const isSame = directoryRecord(refs.table)?.hash === under
   return {
-    type: 'ref-looked-up',
+    type: 'ref-lookup-reply',
     ...{ token: counts ? token : token + ABSTAINED, id, under },
     directory: isSame ? NO_ENTRY : directoryBytes(refs, directory),
     entry: entry === undefined ? NO_ENTRY : writeEntry(entry, ENTRY_BYTES_MAX - DIRECTORY_BYTES_MAX)
@@ -149,28 +150,28 @@ function lookedUp(
 /** Stores a record as a rival, without voting for it, and answers once it is durable. */
 export function onRegister(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-register' } }
 ): RefAction[] {
   const { table } = refs
-  const actions = take(refs, scene, directory.id, message.directory)
-  const under = readTold(table, message.directory)[0]?.record.hash
-  const [known] = readTold(table, message.entry)
+  const actions = take(refs, context, directory.id, message.directory)
+  const under = verifyEntry(table, message.directory)[0]?.record.hash
+  const [known] = verifyEntry(table, message.entry)
   if (known === undefined) return actions
   // A node that forgot in a crash that it is a registrar would hand the name over and drop it.
   const hash = directoryRecord(table)?.hash
   if (hash !== undefined && hash !== directory.durable) {
-    actions.push(...keep(refs, holdRef(table, directory.id, true), { type: 'directory', hash }))
+    actions.push(...persist(refs, holdRef(table, directory.id, true), { type: 'directory', hash }))
   }
   const { id } = known.record
   const held = holdRef(table, id, true)
-  actions.push(...takeRecords(refs, scene, held, [known]))
-  const stored = afterCheck(refs, scene, {
+  actions.push(...takeRecords(refs, context, held, [known]))
+  const stored = afterCheck(refs, context, {
     eligibility: (now) => eligibilityFor(refs, now, id),
     respond(_now, counts) {
-      const reply = lookedUp(refs, directory, { token: message.token, id, under }, counts)
-      return keep(refs, held, { type: 'reply', to: from, message: reply })
+      const reply = lookupReply(refs, directory, { token: message.token, id, under }, counts)
+      return persist(refs, held, { type: 'reply', to: from, message: reply })
     }
   })
   return [...actions, ...stored]
@@ -178,13 +179,13 @@ export function onRegister(
 
 export function onRegistered(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   directory: NameDirectory,
-  { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-looked-up' } }
+  { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup-reply' } }
 ): RefAction[] {
   const open = directory.registrations.get(message.token)
   if (open?.proposal.record.id !== message.id) return []
-  const taken = take(refs, scene, message.id, message.entry)
-  if (message.under === open.under) open.heard.add(from)
-  return [...taken, ...advanceRegistration(refs, scene, directory, open)]
+  const taken = take(refs, context, message.id, message.entry)
+  if (message.under === open.under) open.responders.add(from)
+  return [...taken, ...advanceRegistration(refs, context, directory, open)]
 }

@@ -5,17 +5,17 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
-import { livingMembers } from '../placement/holders.ts'
+import { onlineMembers } from '../placement/holders.ts'
 import { hasLost, REST_WAIT_MS } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
-import { includesMark, MARKS_MAX, markStatement, noteBoot, withMark } from './rules/rollback-detection.ts'
+import { includesMark, MARKS_MAX, markStatement, recordBoot, withMark } from './rules/rollback-detection.ts'
 import { askAgainAt } from './rules/update.ts'
 import {
   type AfterKept,
   type DeferredRequest,
-  keepSoon,
+  persistSoon,
   type RefAction,
-  type RefScene,
+  type RefContext,
   type RefStage,
   type Refs
 } from './state.ts'
@@ -44,32 +44,32 @@ const DEFERRED_MS = 4_000
 /** Calls `respond` once the check has ended, which is usually at once. */
 export function afterCheck(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   request: Pick<DeferredRequest, 'eligibility' | 'respond'>
 ): RefAction[] {
-  const eligibility = request.eligibility(scene)
-  if (eligibility !== 'checking') return request.respond(scene, eligibility === 'counts')
+  const eligibility = request.eligibility(context)
+  if (eligibility !== 'checking') return request.respond(context, eligibility === 'counts')
   if (refs.deferred.length < DEFERRED_MAX)
-    refs.deferred.push({ ...request, untilMs: scene.nowMs + DEFERRED_MS })
-  return announce(refs, scene)
+    refs.deferred.push({ ...request, untilMs: context.nowMs + DEFERRED_MS })
+  return announce(refs, context)
 }
 
-function resumeDeferred(refs: Refs, scene: RefStage): RefAction[] {
+function resumeDeferred(refs: Refs, context: RefStage): RefAction[] {
   return refs.deferred.splice(0).flatMap((request) => {
-    const eligibility = request.eligibility(scene)
-    if (eligibility !== 'checking') return request.respond(scene, eligibility === 'counts')
-    if (scene.nowMs < request.untilMs) refs.deferred.push(request)
+    const eligibility = request.eligibility(context)
+    if (eligibility !== 'checking') return request.respond(context, eligibility === 'counts')
+    if (context.nowMs < request.untilMs) refs.deferred.push(request)
     return []
   })
 }
 
-export function rollbackCheckTick(refs: Refs, scene: RefStage): RefAction[] {
+export function rollbackCheckTick(refs: Refs, context: RefStage): RefAction[] {
   const { voter } = refs
-  if (voter.hasVoted && scene.nowMs >= voter.markAtMs) {
+  if (voter.hasVoted && context.nowMs >= voter.markAtMs) {
     voter.hasVoted = false
     if (voter.witnesses.size > 0) advanceMark(voter)
   }
-  return [...announce(refs, scene), ...resumeDeferred(refs, scene)]
+  return [...announce(refs, context), ...resumeDeferred(refs, context)]
 }
 
 export function rollbackCheckDeadline({ voter }: Refs): number {
@@ -78,21 +78,21 @@ export function rollbackCheckDeadline({ voter }: Refs): number {
 }
 
 /** Writes the state if it has changed, and sends the latest durable mark to the witnesses that lack it. */
-export function announce(refs: Refs, scene: RefScene): RefAction[] {
+export function announce(refs: Refs, context: RefContext): RefAction[] {
   const { voter, table, roster } = refs
-  const { holders, nowMs } = scene
-  const actions = save(refs, scene)
+  const { holders, nowMs } = context
+  const actions = save(refs, context)
   if (voter.view === holders.version && nowMs < voter.announceAtMs) return actions
   if (roster !== undefined && holders.standing.size <= ALL_WITNESS_NODES) {
-    for (const peer of livingMembers(holders)) if (peer !== table.self) witnessOf(voter, peer)
+    for (const peer of onlineMembers(holders)) if (peer !== table.self) witnessOf(voter, peer)
   }
   voter.view = holders.version
   voter.announceAtMs = Number.POSITIVE_INFINITY
   if (voter.announcement === undefined) return actions
   for (const [to, witness] of voter.witnesses) {
-    if (holders.standing.get(to)?.living !== true) continue
+    if (holders.standing.get(to)?.online !== true) continue
     if (nowMs >= witness.sendAtMs) {
-      const message = announcementFor(refs, scene, to, witness)
+      const message = announcementFor(refs, context, to, witness)
       witness.firstSentMs ??= nowMs
       witness.sendAtMs = askAgainAt({ startedMs: witness.firstSentMs }, REST_WAIT_MS, nowMs)
       if (message === undefined) Object.assign(witness, ANSWERED)
@@ -106,16 +106,21 @@ export function announce(refs: Refs, scene: RefScene): RefAction[] {
 const ANSWERED = { hasAnswered: true, sendAtMs: Number.POSITIVE_INFINITY }
 
 /** An older node stores boot counters per name. The directory is the one name that every node has. */
-function announcementFor(refs: Refs, scene: RefScene, to: PeerId, witness: Witness): RefMessage | undefined {
+function announcementFor(
+  refs: Refs,
+  context: RefContext,
+  to: PeerId,
+  witness: Witness
+): RefMessage | undefined {
   const { announcement, boot, start } = refs.voter
-  if (witness.hasMarks || scene.supports(to, 'voter-marks')) {
+  if (witness.hasMarks || context.supports(to, 'voter-marks')) {
     return { type: 'ref-mark', ...(announcement as Announcement) }
   }
   const id = refs.directory?.id
   return id === undefined || witness.hasAnswered ? undefined : { type: 'ref-boot', id, boot, start }
 }
 
-function save(refs: Refs, { nowMs }: RefScene): RefAction[] {
+function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
   const { voter } = refs
   if (voter.isSaving || nowMs < voter.saveAtMs) return []
   voter.isSaving = true
@@ -124,19 +129,19 @@ function save(refs: Refs, { nowMs }: RefScene): RefAction[] {
   const token = refs.nextToken++
   refs.kept.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
   return [
-    { type: 'keep-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter), isBehind }
+    { type: 'persist-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter), isBehind }
   ]
 }
 
 /** A witness that cannot write answers too: it cannot vote either, but its peers need it for reads. */
 export function onVoterSaved(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   { history, isBehind, replies }: AfterKept & { type: 'voter' },
   isDurable: boolean
 ): RefAction[] {
   const { voter, table } = refs
-  const { nowMs } = scene
+  const { nowMs } = context
   const mark = latestMark({ history })
   voter.isSaving = false
   if (!isDurable) voter.saveAtMs = nowMs + SAVE_AGAIN_MS
@@ -147,13 +152,13 @@ export function onVoterSaved(
     voter.announceAtMs = nowMs
     for (const witness of voter.witnesses.values()) witness.sendAtMs = nowMs
   }
-  return [...replies, ...rollbackCheckTick(refs, scene)]
+  return [...replies, ...rollbackCheckTick(refs, context)]
 }
 
 /** Stores a peer's mark if its history includes the previous one. Answers with the previous one. */
 export function onMark(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   from: PeerId,
   { history, signature, isBehind }: RefMessage & { type: 'ref-mark' }
 ): RefAction[] {
@@ -167,7 +172,7 @@ export function onMark(
     witness.sendAtMs = voter.announceAtMs = 0
   witness.hasMarks = true
   const reply = { type: 'send', to: from, message: { type: 'ref-marked', mark, previous } } as const
-  if (previous !== undefined && !includesMark(history, previous)) return [reply, ...announce(refs, scene)]
+  if (previous !== undefined && !includesMark(history, previous)) return [reply, ...announce(refs, context)]
   witness.isBehind = isBehind
   if (previous?.start !== mark.start || previous.count !== mark.count) {
     voter.marks.delete(from)
@@ -176,12 +181,12 @@ export function onMark(
   }
   voter.saveAtMs = 0
   markReplies.push(reply)
-  return announce(refs, scene)
+  return announce(refs, context)
 }
 
 export function onMarked(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   { mark, previous }: RefMessage & { type: 'ref-marked' }
 ): RefAction[] {
@@ -201,13 +206,13 @@ export function onMarked(
   }
   witness.hasAnswered = true
   if (mark.count === latestMark(voter.announcement).count) Object.assign(witness, ANSWERED)
-  return rollbackCheckTick(refs, scene)
+  return rollbackCheckTick(refs, context)
 }
 
 /** An older witness has answered with the highest boot counter that it had seen. */
 export function onBooted(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   { id, boot }: RefMessage & { type: 'ref-booted' }
 ): RefAction[] {
@@ -219,21 +224,21 @@ export function onBooted(
     advanceMark(voter, boot)
   }
   Object.assign(witness, ANSWERED)
-  return rollbackCheckTick(refs, scene)
+  return rollbackCheckTick(refs, context)
 }
 
 /** Answers an older voter with the boot counter last seen from it, and the highest sequence known here. */
 export function onBoot(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   from: PeerId,
   { id, boot, start }: RefMessage & { type: 'ref-boot' }
 ): RefAction[] {
   // The sender derives its floor from the sequence.
   if (hasLost(refs, id) && id !== refs.directory?.id) return []
-  const held = refs.table.carried.get(id)
-  const known = held === undefined ? 0 : noteBoot(held.ballot, from, { boot, start })
+  const held = refs.table.stored.get(id)
+  const known = held === undefined ? 0 : recordBoot(held.ballot, from, { boot, start })
   const sequence = Math.max(held?.ballot.vote?.sequence ?? 0, held?.entry.best?.record.sequence ?? 0)
-  if (held !== undefined && boot > known) keepSoon(refs, scene, held)
+  if (held !== undefined && boot > known) persistSoon(refs, context, held)
   return [{ type: 'send', to: from, message: { type: 'ref-booted', id, boot: known, sequence } }]
 }

@@ -9,14 +9,14 @@ import { evictOldest } from '../base/lru.ts'
 import type { Member } from '../membership/member.ts'
 import type { KeptMember } from '../membership/state.ts'
 import { order } from '../placement/placement.ts'
-import { type PlacedMember, weightOf } from '../placement/rendezvous.ts'
+import { type PlacementMember, weightOf } from '../placement/rendezvous.ts'
 import { hasFeature } from './features.ts'
 
 /** Limit on roster nodes, and on remembered removals. The largest network that Cairn supports. */
 const ROSTER_MAX = 10_000
 
 export interface NodeRoster {
-  readonly nodes: Map<PeerId, PlacedMember>
+  readonly nodes: Map<PeerId, PlacementMember>
   /** Nodes that left or were forgotten. Gossip that they are dead does not put them back on the roster. */
   readonly removed: Set<PeerId>
   /** Nodes that last ran a version without the directory of names. */
@@ -72,6 +72,6 @@ export function rosterOrder({ nodes }: NodeRoster, slot: number): PeerId[] {
   return order(slot, [...nodes.values()])
 }
 
-function add({ nodes }: NodeRoster, node: PlacedMember): void {
+function add({ nodes }: NodeRoster, node: PlacementMember): void {
   if (nodes.has(node.id) || nodes.size < ROSTER_MAX) nodes.set(node.id, node)
 }

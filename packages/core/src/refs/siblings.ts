@@ -17,7 +17,7 @@ import { mayHaveMoreVoters } from './table.ts'
 const ROUND_LEAST_MS = 5_000
 const ROUND_MOST_MS = 3_600_000
 
-export interface SiblingScene {
+export interface SiblingContext {
   readonly self: PeerId
   readonly siblings: readonly PeerId[]
   readonly holders: Holders
@@ -28,19 +28,19 @@ export function siblingRoundMs(rules: SeatRules): number {
   return Math.min(ROUND_MOST_MS, Math.max(ROUND_LEAST_MS, checkIntervalMs({ rules })))
 }
 
-const isOffline = ({ standing }: Holders, peer: PeerId): boolean => standing.get(peer)?.living !== true
+const isOffline = ({ standing }: Holders, peer: PeerId): boolean => standing.get(peer)?.online !== true
 
 /**
  * Whether this node must claim the blocks of a name. While its owner is online, they are charged to the owner
  * alone. This node's own names count too, because an offline sibling may have written their latest state.
  */
-export function needsRenewal({ self, siblings, holders }: SiblingScene, owner: PeerId): boolean {
+export function needsRenewal({ self, siblings, holders }: SiblingContext, owner: PeerId): boolean {
   if (owner === self) return siblings.some((peer) => isOffline(holders, peer))
   return siblings.includes(owner) && isOffline(holders, owner)
 }
 
 /** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */
-export function needsVotersFromSibling({ siblings, holders }: SiblingScene, record: RefRecord): boolean {
+export function needsVotersFromSibling({ siblings, holders }: SiblingContext, record: RefRecord): boolean {
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
   // A reconfiguration would restart a lifetime.
   if (record.lifetimeMs > 0 || standsAlone(record) !== undefined) return false

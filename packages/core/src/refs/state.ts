@@ -27,8 +27,8 @@ import {
   knownRef,
   learn,
   type RefTable,
-  readTold,
-  stateBytes
+  stateBytes,
+  verifyEntry
 } from './table.ts'
 import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
 
@@ -36,7 +36,7 @@ import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
  * Write-back delay for learned records, which can be fetched again, ms. By then all receipts have arrived,
  * even under load, so a new name costs one more write instead of five.
  */
-const KEEP_TOLD_MS = 5_000
+const WRITE_BACK_MS = 5_000
 
 export type RefEvent =
   /** Reads a ref by id. `latest` makes it a quorum read. `own`: this node's key owns the ref. */
@@ -54,10 +54,10 @@ export type RefEvent =
   | { type: 'ref-space'; hasSpace: boolean }
   /** Lists the refs that any node carries, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
-  /** The state of a `keep-ref` or `keep-boot` is on disk, or could not be written. */
-  | { type: 'ref-kept'; token: number; atMs: number; failed?: string }
-  /** The work of a `tidy-ref` is done, or failed. */
-  | ({ type: 'ref-tidied' } & Tidied)
+  /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
+  | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
+  /** The work of a `collect-ref` is done, or failed. */
+  | ({ type: 'ref-collected' } & Tidied)
   | ({ type: 'forks-claimed' } & ForksClaimed)
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
@@ -69,20 +69,26 @@ export type RefAction =
   | UpkeepAction
   | InlineAction
   /**
-   * Replace the ref's stored state. With `awaited`, answer `ref-kept` once it is durable; otherwise the write
-   * may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
+   * Replace the ref's stored state. With `awaited`, answer `ref-persisted` once it is durable; otherwise the
+   * write may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
    */
-  | { type: 'keep-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
+  | { type: 'persist-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
   /**
    * Store the boot counter and the voter state once all earlier ref writes are durable, and answer
-   * `ref-kept`. The next start increments the counter.
+   * `ref-persisted`. The next start increments the counter.
    */
-  | { type: 'keep-boot'; token: number; boot: number; bytes: Uint8Array; isBehind: boolean }
+  | { type: 'persist-boot'; token: number; boot: number; bytes: Uint8Array; isBehind: boolean }
   /**
    * `begun`: rivals that silent voters may have committed. Before answering, a `latest` reader proposes a
    * single one again, or has several settled.
    */
-  | { type: 'ref-read-over'; request: number; entry: RefEntry; quorum: boolean; begun: readonly RefRecord[] }
+  | {
+      type: 'ref-read-finished'
+      request: number
+      entry: RefEntry
+      quorum: boolean
+      begun: readonly RefRecord[]
+    }
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
   /** The record cannot be finished from here until its blocks are stored. Store them, then propose it. */
@@ -99,8 +105,8 @@ export interface QuorumRead {
   readonly want: RefWant | undefined
   readonly latest: boolean
   /** When each node was first asked, ms. */
-  readonly asked: Map<PeerId, number>
-  readonly heard: Set<PeerId>
+  readonly requestedAt: Map<PeerId, number>
+  readonly responders: Set<PeerId>
   /** Nodes that have answered, but do not count. */
   readonly abstained: Set<PeerId>
   /** Whether this node's own entry counts, and whether the node should have one. */
@@ -127,8 +133,8 @@ export type AfterKept =
 
 /** A request that waits for the rollback check. */
 export interface DeferredRequest {
-  eligibility(scene: RefScene): Eligibility
-  respond(scene: RefStage, counts: boolean): RefAction[]
+  eligibility(context: RefContext): Eligibility
+  respond(context: RefStage, counts: boolean): RefAction[]
   readonly untilMs: number
 }
 
@@ -150,7 +156,7 @@ export interface Refs {
   readonly gathers: Map<number, QuorumRead>
   /** Each node's response time for reads, and the timeout estimate. */
   readonly loads: Loads
-  readonly pace: RtoEstimator
+  readonly rto: RtoEstimator
   readonly kept: Map<number, AfterKept>
   /** Refs with unwritten changes, and when each is to be written. */
   readonly unkept: Map<string, number>
@@ -165,7 +171,7 @@ export interface Refs {
 }
 
 /** The rest of the node's state that a step depends on. */
-export interface RefScene {
+export interface RefContext {
   holders: Holders
   nowMs: number
   /** Other nodes exist, but none has been reached since the start. */
@@ -177,64 +183,68 @@ export interface RefScene {
 }
 
 /** The scene inside this module, where a message to the node itself is delivered at once. */
-export interface RefStage extends RefScene {
+export interface RefStage extends RefContext {
   receive(from: PeerId, message: RefMessage): RefAction[]
 }
 
 /** Sends a message to a node, which may be this one. */
-export function post(refs: Refs, scene: RefStage, to: PeerId, message: RefMessage): RefAction[] {
-  return to === refs.table.self ? scene.receive(to, message) : [{ type: 'send', to, message }]
+export function post(refs: Refs, context: RefStage, to: PeerId, message: RefMessage): RefAction[] {
+  return to === refs.table.self ? context.receive(to, message) : [{ type: 'send', to, message }]
 }
 
-export function keep(refs: Refs, held: HeldRef, after?: AfterKept): RefAction[] {
+export function persist(refs: Refs, held: HeldRef, after?: AfterKept): RefAction[] {
   const token = refs.nextToken++
   refs.unkept.delete(held.entry.id)
   if (after !== undefined) refs.kept.set(token, after)
   const awaited = after !== undefined
   const barrier = after?.type === 'adopted' ? { barrier: true } : {}
-  return [{ type: 'keep-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited, ...barrier }]
+  return [{ type: 'persist-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited, ...barrier }]
 }
 
 /** Schedules a write that nobody waits for. */
-export function keepSoon({ unkept }: Refs, { nowMs }: Pick<RefScene, 'nowMs'>, { entry }: HeldRef): void {
-  if (!unkept.has(entry.id)) unkept.set(entry.id, nowMs + KEEP_TOLD_MS)
+export function persistSoon(
+  { unkept }: Refs,
+  { nowMs }: Pick<RefContext, 'nowMs'>,
+  { entry }: HeldRef
+): void {
+  if (!unkept.has(entry.id)) unkept.set(entry.id, nowMs + WRITE_BACK_MS)
 }
 
 /** The states that must still be written before the node stops. */
 export function unkeptRefs({ unkept, table }: Refs): { id: string; bytes: Uint8Array }[] {
-  const all = [...unkept.keys()].map((id) => table.carried.get(id))
+  const all = [...unkept.keys()].map((id) => table.stored.get(id))
   return all.flatMap((held) => (held === undefined ? [] : { id: held.entry.id, bytes: stateBytes(held) }))
 }
 
 /** Writes the states whose write-back delay has passed. */
-export function keepDue(refs: Refs, nowMs: number): RefAction[] {
+export function persistDue(refs: Refs, nowMs: number): RefAction[] {
   const actions: RefAction[] = []
   for (const [id, atMs] of refs.unkept) {
     if (atMs > nowMs) break // sorted by time
     refs.unkept.delete(id)
-    const held = refs.table.carried.get(id)
-    if (held !== undefined) actions.push(...keep(refs, held))
+    const held = refs.table.stored.get(id)
+    if (held !== undefined) actions.push(...persist(refs, held))
   }
   return actions
 }
 
 /** Merges a peer's entry for a ref that is known here or was requested. */
-export function take(refs: Refs, scene: RefScene, id: string, told: RefEntryBytes): RefAction[] {
-  if (told.records.length === 0) return []
+export function take(refs: Refs, context: RefContext, id: string, received: RefEntryBytes): RefAction[] {
+  if (received.records.length === 0) return []
   const { table } = refs
   const held = holdRef(table, id, false)
-  return takeRecords(refs, scene, held, readPeerEntry(refs, told))
+  return takeRecords(refs, context, held, readPeerEntry(refs, received))
 }
 
 /** Merges records and schedules their write. */
 export function takeRecords(
   refs: Refs,
-  scene: Pick<RefScene, 'nowMs'>,
+  context: Pick<RefContext, 'nowMs'>,
   held: HeldRef,
   records: readonly KnownRef[]
 ): RefAction[] {
   const news = learnRecords(refs, held, records)
-  if (news !== undefined && held.carried) keepSoon(refs, scene, held)
+  if (news !== undefined && held.stored) persistSoon(refs, context, held)
   return news ?? []
 }
 
@@ -276,26 +286,26 @@ function restoreVote({ table, voter, roster }: Refs, held: HeldRef, records: rea
 /** Merges a pushed entry, and starts to carry the ref if this node should. */
 export function takeUnasked(
   refs: Refs,
-  scene: RefScene,
-  told: RefEntryBytes,
+  context: RefContext,
+  received: RefEntryBytes,
   after: AfterKept | undefined
 ): RefAction[] {
   const { table } = refs
-  const records = readPeerEntry(refs, told)
+  const records = readPeerEntry(refs, received)
   const id = records[0]?.record.id
   if (id === undefined) return []
   const known = knownRef(table, id) ?? holdRef(table, id, false)
-  const taken = takeRecords(refs, scene, known, records)
-  const wasCarried = known.carried
-  if (!wasCarried && !isStoredBy(table, scene.holders, id, table.self)) return taken
+  const taken = takeRecords(refs, context, known, records)
+  const wasStored = known.stored
+  if (!wasStored && !isStoredBy(table, context.holders, id, table.self)) return taken
   const held = holdRef(table, id, true)
-  if (after !== undefined) return [...taken, ...keep(refs, held, after)]
-  if (!wasCarried) keepSoon(refs, scene, held)
+  if (after !== undefined) return [...taken, ...persist(refs, held, after)]
+  if (!wasStored) persistSoon(refs, context, held)
   return taken
 }
 
 /** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */
 function readPeerEntry({ table, roster }: Refs, entry: RefEntryBytes): KnownRef[] {
-  const records = readTold(table, entry)
+  const records = verifyEntry(table, entry)
   return roster === undefined ? records : markForks(records)
 }

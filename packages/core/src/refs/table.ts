@@ -10,7 +10,7 @@ import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
-import { actingHolders, type Holders, livingMembers, onlyCounted } from '../placement/holders.ts'
+import { actingHolders, type Holders, onlineMembers, onlyCounted } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { type Ballot, BOOTS_MAX, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
 import { isListedEntry, isRegistrar } from './rules/directory.ts'
@@ -49,7 +49,7 @@ export interface HeldRef {
   readonly entry: RefEntry
   readonly ballot: Ballot
   /** Whether it is on this node's disk. */
-  carried: boolean
+  stored: boolean
   /** This node's signed vote, withheld until it is durable. */
   pendingVote?: RefReceipt | undefined
   /** Whether this is only the state from disk: no other node has been asked since the start. */
@@ -67,7 +67,7 @@ export interface RefTable {
   readonly replicas: number
   /** The id of the ref that names the directory's registrars. Undefined if there can be no directory. */
   readonly directoryId?: string | undefined
-  readonly carried: Map<string, HeldRef>
+  readonly stored: Map<string, HeldRef>
   readonly read: Map<string, HeldRef>
   /** Ref ids by the hashes of recent records. */
   readonly recent: Map<string, string>
@@ -80,14 +80,14 @@ export interface RefTable {
 export function createRefTable(
   options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId'>
 ): RefTable {
-  const none = { carried: new Map(), read: new Map(), recent: new Map() }
+  const none = { stored: new Map(), read: new Map(), recent: new Map() }
   return { ...options, ...none, version: 0, order: undefined }
 }
 
 /** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
 export function loadRef(table: RefTable, bytes: Uint8Array): void {
   const held = readState(bytes, table)
-  table.carried.set(held.entry.id, held)
+  table.stored.set(held.entry.id, held)
   table.version++
   table.order = undefined
 }
@@ -103,7 +103,7 @@ function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'
   mergeEntry(entry, records, state.vote?.hash)
   const boots = new Map(state.boots.map(({ peer, boot }) => [peer as PeerId, boot]))
   const ballot = { ...newBallot(), vote: state.vote, floor: state.floor, boots }
-  return { entry, ballot, carried: true, reopened: true }
+  return { entry, ballot, stored: true, reopened: true }
 }
 
 /**
@@ -113,10 +113,10 @@ function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'
 export function joinStates(
   one: Uint8Array,
   other: Uint8Array,
-  about: Pick<RefTable, 'network' | 'crypto'>
+  options: Pick<RefTable, 'network' | 'crypto'>
 ): Uint8Array {
-  const held = readState(one, about)
-  const { entry, ballot } = readState(other, about)
+  const held = readState(one, options)
+  const { entry, ballot } = readState(other, options)
   const { vote, floor, boots } = held.ballot
   const isLater = vote === undefined || (ballot.vote !== undefined && compareRefs(ballot.vote, vote) > 0)
   held.ballot.vote = isLater ? ballot.vote : vote
@@ -149,15 +149,15 @@ export function recordsInState(
 }
 
 /** Encodes a ref's state for the disk, including the pending vote. */
-export function stateBytes({ entry, ballot, pendingVote: sealed }: HeldRef): Uint8Array {
+export function stateBytes({ entry, ballot, pendingVote }: HeldRef): Uint8Array {
   const { vote, floor, boots } = ballot
-  const noted = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
+  const recorded = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
   return encode(refStateCodec, {
     version: REF_STATE_VERSION,
-    entry: writeEntry(sealed === undefined ? entry : withVote(entry, sealed)),
+    entry: writeEntry(pendingVote === undefined ? entry : withVote(entry, pendingVote)),
     vote,
     floor,
-    boots: noted
+    boots: recorded
   })
 }
 
@@ -174,19 +174,19 @@ export function mayBeBehind({ entry, reopened = false }: HeldRef): boolean {
   return reopened && entry.rivals.length > 0
 }
 
-export function knownRef({ carried, read }: RefTable, id: string): HeldRef | undefined {
-  return carried.get(id) ?? read.get(id)
+export function knownRef({ stored, read }: RefTable, id: string): HeldRef | undefined {
+  return stored.get(id) ?? read.get(id)
 }
 
 /**
  * Verifies a peer's entry, skipping the records that are already known.
  * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
  */
-export function readTold(table: RefTable, told: RefEntryBytes): KnownRef[] {
+export function verifyEntry(table: RefTable, received: RefEntryBytes): KnownRef[] {
   const { network, crypto } = table
-  const [first] = told.records
+  const [first] = received.records
   const id = first && idOf(table, first.record)
-  return readEntry(told, network, crypto, id === undefined ? undefined : knownRef(table, id)?.entry)
+  return readEntry(received, network, crypto, id === undefined ? undefined : knownRef(table, id)?.entry)
 }
 
 function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): string {
@@ -196,21 +196,21 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 /**
  * Returns the ref, adding it to the table if necessary. `carry` stores it on disk. @throws CairnError FULL
  */
-export function holdRef(table: RefTable, id: string, isCarried: boolean): HeldRef {
-  const carry = isCarried || id === table.directoryId
+export function holdRef(table: RefTable, id: string, isStored: boolean): HeldRef {
+  const carry = isStored || id === table.directoryId
   const known = knownRef(table, id)
-  if (known !== undefined && (known.carried || !carry)) return known
-  const held = known ?? { entry: emptyEntry(id), ballot: newBallot(), carried: carry }
+  if (known !== undefined && (known.stored || !carry)) return known
+  const held = known ?? { entry: emptyEntry(id), ballot: newBallot(), stored: carry }
   if (!carry) {
     table.read.set(id, held)
     evictOldest(table.read, READ_REFS_MAX)
     return held
   }
-  if (table.carried.size >= REFS_MAX && id !== table.directoryId)
+  if (table.stored.size >= REFS_MAX && id !== table.directoryId)
     throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} refs`)
   table.read.delete(id)
-  held.carried = true
-  table.carried.set(id, held)
+  held.stored = true
+  table.stored.set(id, held)
   table.version++
   table.order = undefined
   return held
@@ -218,13 +218,13 @@ export function holdRef(table: RefTable, id: string, isCarried: boolean): HeldRe
 
 /** Stops carrying a ref after its handover. */
 export function dropRef(table: RefTable, id: string): void {
-  table.carried.delete(id)
+  table.stored.delete(id)
   table.version++
   table.order = undefined
 }
 
-export function carriedIds(table: RefTable): readonly string[] {
-  table.order ??= [...table.carried.keys()].sort()
+export function storedIds(table: RefTable): readonly string[] {
+  table.order ??= [...table.stored.keys()].sort()
   return table.order
 }
 
@@ -236,7 +236,7 @@ export function learn(table: RefTable, held: HeldRef, more: readonly KnownRef[])
     table.recent.set(record.hash, record.id)
     evictOldest(table.recent, RECENT_MAX)
   }
-  if (changed && held.carried) table.version++
+  if (changed && held.stored) table.version++
   return changed
 }
 
@@ -256,8 +256,8 @@ export function slotCarriers(table: RefTable, holders: Holders, id: string): rea
 }
 
 /** The online holders of the ref's slot. */
-export function livingSlotCarriers(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return slotCarriers(table, holders, id).filter((peer) => holders.standing.get(peer)?.living === true)
+export function onlineSlotCarriers(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
+  return slotCarriers(table, holders, id).filter((peer) => holders.standing.get(peer)?.online === true)
 }
 
 /**
@@ -277,8 +277,8 @@ export function carriersOf(table: RefTable, holders: Holders, id: string): reado
 }
 
 /** The latest committed record of the directory that this node knows. */
-export function directoryRecord({ carried, directoryId }: RefTable): RefRecord | undefined {
-  return directoryId === undefined ? undefined : carried.get(directoryId)?.entry.best?.record
+export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | undefined {
+  return directoryId === undefined ? undefined : stored.get(directoryId)?.entry.best?.record
 }
 
 /**
@@ -307,16 +307,16 @@ export function electorateOf(
   const wanted = seatsOf(replicas)
   if (holders.placement.size === 0) return []
   const order = (count: number) => votersIn(holders, refSlot(id), count)
-  const living = (count: number) => order(count).filter((peer) => isAlive(holders, peer))
-  const near = living(wanted + LIMITS.standIns)
-  const named = (near.length < wanted ? living(holders.placement.size) : near).slice(0, wanted)
+  const online = (count: number) => order(count).filter((peer) => isAlive(holders, peer))
+  const near = online(wanted + LIMITS.standIns)
+  const named = (near.length < wanted ? online(holders.placement.size) : near).slice(0, wanted)
   if (named.length === wanted || named.length % 2 === 1) return named
   const away = [...order(holders.placement.size), ...before].find((peer) => !named.includes(peer))
   return away === undefined || named.length === 0 ? named : [...named, away]
 }
 
 const seatsOf = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
-const isAlive = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.living === true
+const isAlive = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
 
 /**
  * Whether `electorateOf` would give more online voters, after a failure or a join. With `patient`, a voter
@@ -328,7 +328,7 @@ export function mayHaveMoreVoters(
   patient: boolean
 ): boolean {
   const left = electorate.filter((peer) => (patient ? holders.standing.has(peer) : isAlive(holders, peer)))
-  return left.length < Math.min(seatsOf(replicas), onlyCounted(holders, livingMembers(holders)).length)
+  return left.length < Math.min(seatsOf(replicas), onlyCounted(holders, onlineMembers(holders)).length)
 }
 
 /**
@@ -340,7 +340,7 @@ export function firstVoters(table: RefTable, holders: Holders, id: string): read
 }
 
 /** Online carriers other than this node. */
-export function livingCarriers(table: RefTable, holders: Holders, id: string): PeerId[] {
-  const living = new Set(livingMembers(holders))
-  return carriersOf(table, holders, id).filter((peer) => peer !== table.self && living.has(peer))
+export function onlineCarriers(table: RefTable, holders: Holders, id: string): PeerId[] {
+  const online = new Set(onlineMembers(holders))
+  return carriersOf(table, holders, id).filter((peer) => peer !== table.self && online.has(peer))
 }

@@ -14,32 +14,32 @@ import { type RefReceipt, signVote } from './rules/receipt.ts'
 import { compareRefs, isAcknowledged, type RefRecord } from './rules/record.ts'
 import {
   type AfterKept,
-  keep,
   learnRecords,
+  persist,
   post,
   type RefAction,
-  type RefScene,
+  type RefContext,
   type RefStage,
   type Refs,
   takeRecords
 } from './state.ts'
-import { type HeldRef, holdRef, learn, readTold } from './table.ts'
+import { type HeldRef, holdRef, learn, verifyEntry } from './table.ts'
 
 export function onPropose(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   from: PeerId,
   message: RefMessage & { type: 'ref-propose' }
 ): RefAction[] {
-  const told = [{ record: message.record, receipts: message.receipts }, ...message.chain]
-  const records = readTold(refs.table, { records: told })
-  return considerProposal(refs, scene, { from, token: message.token, records })
+  const received = [{ record: message.record, receipts: message.receipts }, ...message.chain]
+  const records = verifyEntry(refs.table, { records: received })
+  return considerProposal(refs, context, { from, token: message.token, records })
 }
 
 /** @param records the proposed record, then its predecessors */
 export function considerProposal(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   { from, token, records }: { from: PeerId; token: number; records: readonly KnownRef[] }
 ): RefAction[] {
   const { table } = refs
@@ -47,12 +47,12 @@ export function considerProposal(
   const { record } = first
   if (!record.voters.some((group) => group.includes(table.self))) return []
   const held = holdRef(table, record.id, true)
-  const taken = takeRecords(refs, scene, held, records)
+  const taken = takeRecords(refs, context, held, records)
   const request = { from, token, proposal: { record, chain } }
-  const answered = afterCheck(refs, scene, {
+  const answered = afterCheck(refs, context, {
     eligibility: (now) => checkIn(refs, now, record.voters),
     respond: (now, isChecked) =>
-      table.carried.get(record.id) === held ? answer(refs, now, held, { ...request, isChecked }) : []
+      table.stored.get(record.id) === held ? answer(refs, now, held, { ...request, isChecked }) : []
   })
   return [...taken, ...answered]
 }
@@ -74,7 +74,7 @@ function judgeRequest(refs: Refs, { entry, ballot }: HeldRef, request: VoteReque
 
 function answer(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   held: HeldRef,
   request: VoteRequest & { token: number }
 ): RefAction[] {
@@ -84,17 +84,17 @@ function answer(
   const judgement = judgeRequest(refs, held, request)
   if (judgement.type === 'refuse') {
     const refusal = { token, why: judgement.why, entry: writeEntry(entry) }
-    return post(refs, scene, from, { type: 'ref-refuse', ...refusal })
+    return post(refs, context, from, { type: 'ref-refuse', ...refusal })
   }
   const known = recordsOf(entry).find((one) => one.record.hash === record.hash)
   const receipt = known?.receipts.get(refs.table.self)
   if (receipt !== undefined) {
-    return post(refs, scene, from, { type: 'ref-vote', token, receipt: receipt.bytes })
+    return post(refs, context, from, { type: 'ref-vote', token, receipt: receipt.bytes })
   }
   const after = { type: 'vote', id: entry.id, hash: record.hash, to: from, token } as const
   if (judgement.type === 'again' && isUnderWay(refs, after)) return []
-  vote(refs, scene, held, known ?? { record, receipts: new Map() })
-  return keep(refs, held, after)
+  vote(refs, context, held, known ?? { record, receipts: new Map() })
+  return persist(refs, held, after)
 }
 
 /**
@@ -110,7 +110,7 @@ function isUnderWay({ kept, table }: Refs, after: AfterKept & { type: 'vote' }):
 }
 
 /** Votes and signs the receipt. Both go into the next write, and the receipt is withheld until then. */
-function vote(refs: Refs, { nowMs }: RefScene, held: HeldRef, known: KnownRef): void {
+function vote(refs: Refs, { nowMs }: RefContext, held: HeldRef, known: KnownRef): void {
   const { epoch, sequence, hash } = known.record
   const { self, network, crypto } = refs.table
   const { clock } = refs.upkeep
@@ -133,8 +133,8 @@ function overtake({ updates }: Refs, { entry }: HeldRef, by: RefRecord, nowMs: n
   for (const update of updates.values()) {
     const { record } = update
     if (record.id !== by.id || compareRefs(record, by) >= 0) continue
-    const told = recordsOf(entry).find((one) => one.record.hash === record.hash)
-    for (const [peer, receipt] of told?.receipts ?? []) update.receipts.set(peer, receipt)
+    const received = recordsOf(entry).find((one) => one.record.hash === record.hash)
+    for (const [peer, receipt] of received?.receipts ?? []) update.receipts.set(peer, receipt)
     if (isAcknowledged(record, update.receipts)) continue
     update.overtaken = true
     update.untilMs = nowMs
@@ -145,46 +145,46 @@ function overtake({ updates }: Refs, { entry }: HeldRef, by: RefRecord, nowMs: n
  * Votes for a local proposal if rollback detection is done, so that one write stores both. Returns whether it
  * voted.
  */
-export function voteAtOnce(refs: Refs, scene: RefScene, held: HeldRef, proposal: Proposal): boolean {
+export function voteAtOnce(refs: Refs, context: RefContext, held: HeldRef, proposal: Proposal): boolean {
   const { entry } = held
   const { record } = proposal
-  const isChecked = checkIn(refs, scene, record.voters) === 'counts'
+  const isChecked = checkIn(refs, context, record.voters) === 'counts'
   if (judgeRequest(refs, held, { from: refs.table.self, proposal, isChecked }).type !== 'vote') return false
   const known = recordsOf(entry).find((one) => one.record.hash === record.hash)
-  vote(refs, scene, held, known ?? { record, receipts: new Map() })
+  vote(refs, context, held, known ?? { record, receipts: new Map() })
   return true
 }
 
 /** Sends a vote that has become durable. */
 export function onVoteKept(
   refs: Refs,
-  scene: RefStage,
+  context: RefStage,
   after: AfterKept & { type: 'vote' },
   atMs: number
 ): RefAction[] {
-  const own = releaseVote(refs, scene, after, atMs)
+  const own = releaseVote(refs, context, after, atMs)
   if (own === undefined) return []
   const voted = { type: 'ref-vote', token: after.token, receipt: own.receipt.bytes } as const
-  return [...post(refs, scene, after.to, voted), ...own.taken]
+  return [...post(refs, context, after.to, voted), ...own.taken]
 }
 
 /** Releases this node's receipt for a record once the vote is durable. */
 export function releaseVote(
   refs: Refs,
-  scene: RefScene,
+  context: RefContext,
   { id, hash }: { id: string; hash: string },
   atMs: number
 ): { receipt: RefReceipt; taken: RefAction[] } | undefined {
-  const held = refs.table.carried.get(id)
+  const held = refs.table.stored.get(id)
   const known = held && recordsOf(held.entry).find(({ record }) => record.hash === hash)
   if (held === undefined || known === undefined) return undefined
   const { self, network, crypto } = refs.table
-  const { pendingVote: sealed } = held
+  const { pendingVote } = held
   const mine = (receipt: RefReceipt) => [{ record: known.record, receipts: new Map([[self, receipt]]) }]
-  if (sealed?.hash === hash) {
+  if (pendingVote?.hash === hash) {
     held.pendingVote = undefined // it is on disk now
-    return { receipt: sealed, taken: learnRecords(refs, held, mine(sealed)) ?? [] }
+    return { receipt: pendingVote, taken: learnRecords(refs, held, mine(pendingVote)) ?? [] }
   }
   const receipt = known.receipts.get(self) ?? signVote({ network, voter: self, hash, timeMs: atMs }, crypto)
-  return { receipt, taken: takeRecords(refs, scene, held, mine(receipt)) }
+  return { receipt, taken: takeRecords(refs, context, held, mine(receipt)) }
 }

@@ -8,16 +8,16 @@ import { type BlockKey, blockKeyCodec } from '../base/block.ts'
 import { bool, list, struct, type Tagged, tagged, u8, varint } from '../base/codec.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { peerIdCodec } from '../membership/member.ts'
-import { fromPlace, type Place } from '../placement/place.ts'
+import { fromPartition, type Partition } from '../placement/partition.ts'
 
 /** Placement groups per page. Most hold one or two blocks. */
-export const PLACES_MAX = 256
+export const PARTITIONS_MAX = 256
 
 export const AT_RISK_MESSAGES = {
   /** Requests the at-risk keys from placement group `from` onwards. */
-  'ask-doomed': tagged(34, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers), from: varint }),
+  'list-at-risk': tagged(34, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers), from: varint }),
   /** `next` is the cursor of the following page. A placement group with too many keys is truncated. */
-  'tell-doomed': tagged(35, {
+  'at-risk-page': tagged(35, {
     token: varint,
     keys: list(struct({ key: blockKeyCodec, size: varint, replicas: u8 }), LIMITS.inquiryKeys),
     more: bool,
@@ -37,7 +37,7 @@ export interface AtRiskKey {
 /** One page of the listing. The keys are undefined if the node did not answer. */
 export interface AtRiskPage {
   keys: readonly AtRiskKey[] | undefined
-  next: Place | undefined
+  next: Partition | undefined
 }
 
 /**
@@ -45,16 +45,16 @@ export interface AtRiskPage {
  * @param after the placement group that follows them
  */
 export function pageOf(
-  places: readonly Place[],
+  partitions: readonly Partition[],
   lists: readonly (readonly (Listed & { replicas: number })[])[],
-  after: Place | undefined
-): { keys: AtRiskKey[]; more: boolean; next: Place } {
+  after: Partition | undefined
+): { keys: AtRiskKey[]; more: boolean; next: Partition } {
   const keys: AtRiskKey[] = []
-  for (const [i, place] of places.entries()) {
-    const { replicas } = fromPlace(place)
+  for (const [i, partition] of partitions.entries()) {
+    const { replicas } = fromPartition(partition)
     const some = (lists[i] ?? []).filter((one) => one.replicas === replicas)
     if (keys.length > 0 && keys.length + some.length > LIMITS.inquiryKeys)
-      return { keys, more: true, next: place }
+      return { keys, more: true, next: partition }
     for (const { key, size } of some.slice(0, LIMITS.inquiryKeys)) keys.push({ key, size, replicas })
   }
   return { keys, more: after !== undefined, next: after ?? 0 }

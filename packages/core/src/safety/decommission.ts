@@ -8,7 +8,7 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, isUncounted, mayTake } from '../placement/holders.ts'
-import type { Place } from '../placement/place.ts'
+import type { Partition } from '../placement/partition.ts'
 import { isInSync } from './place-reports.ts'
 import { add, addShort, type Count, type ShortCount, takersIn } from './replica-count.ts'
 
@@ -21,7 +21,7 @@ export interface Departure {
   short: ShortCount[]
 }
 
-export interface DepartureScene {
+export interface DepartureContext {
   reconciler: Reconciler
   holders: Holders
   /** If several nodes leave at once, the first waits until the others cancel. */
@@ -30,46 +30,50 @@ export interface DepartureScene {
 
 /** @param silent nodes that did not confirm that they are staying */
 export function departureOf(
-  { reconciler, holders, isFirst }: DepartureScene,
+  { reconciler, holders, isFirst }: DepartureContext,
   silent: ReadonlySet<PeerId>
 ): Departure {
   const takers = takersIn(holders).filter((id) => id !== reconciler.self)
   const left: Count = { blocks: 0, bytes: 0 }
   const short: ShortCount[] = []
-  for (const [place, value] of reconciler.mine) {
-    if (confirmedHolders({ reconciler, holders }, place, value, silent) < value.replicas) add(left, value)
+  for (const [partition, value] of reconciler.mine) {
+    if (confirmedHolders({ reconciler, holders }, partition, value, silent) < value.replicas) add(left, value)
     if (takers.length >= value.replicas) continue
-    const copies = takers.length + fullHolders({ reconciler, holders }, place, value)
+    const copies = takers.length + fullHolders({ reconciler, holders }, partition, value)
     if (copies < value.replicas) addShort(short, copies, value)
   }
   const verdict = short.length > 0 && !isFirst ? 'stay' : left.blocks > 0 ? 'wait' : 'go'
   return { verdict, left, short: short.sort((a, b) => a.copies - b.copies) }
 }
 
-type Scene = Omit<DepartureScene, 'isFirst'>
+type Context = Omit<DepartureContext, 'isFirst'>
 
 /** Number of other counted holders that confirmed a whole placement group. */
 function confirmedHolders(
-  { reconciler, holders }: Scene,
-  place: Place,
+  { reconciler, holders }: Context,
+  partition: Partition,
   { slot, replicas }: SlotSummary,
   silent: ReadonlySet<PeerId>
 ): number {
-  const settled = reconciler.surplusPlaces.get(place)?.settled
+  const settled = reconciler.surplusPartitions.get(partition)?.settled
   if (settled === undefined) return 0
-  const told = (id: PeerId) => settled.has(id) && !silent.has(id) && !isUncounted(holders, id)
-  return actingHolders(holders, slot, replicas).filter(told).length
+  const hasConfirmed = (id: PeerId) => settled.has(id) && !silent.has(id) && !isUncounted(holders, id)
+  return actingHolders(holders, slot, replicas).filter(hasConfirmed).length
 }
 
 /**
  * Number of holders with full disks that retain the placement group. Once we are leaving, only they know how
  * much.
  */
-function fullHolders({ reconciler, holders }: Scene, place: Place, { slot, replicas }: SlotSummary): number {
+function fullHolders(
+  { reconciler, holders }: Context,
+  partition: Partition,
+  { slot, replicas }: SlotSummary
+): number {
   const isLeaving = !holders.standing.has(reconciler.self)
-  const keeps = (id: PeerId): boolean => {
+  const retains = (id: PeerId): boolean => {
     if (id === reconciler.self || mayTake(holders, id) || isUncounted(holders, id)) return false
-    return isLeaving || isInSync(reconciler, id, place)
+    return isLeaving || isInSync(reconciler, id, partition)
   }
-  return actingHolders(holders, slot, replicas).filter(keeps).length
+  return actingHolders(holders, slot, replicas).filter(retains).length
 }

@@ -8,10 +8,10 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, onlyCounted } from '../placement/holders.ts'
-import type { Place } from '../placement/place.ts'
+import type { Partition } from '../placement/partition.ts'
 
-interface LocalPlace {
-  place: Place
+interface LocalPartition {
+  partition: Partition
   value: SlotSummary
   /** The acting holders whose replicas count. */
   acting: readonly PeerId[]
@@ -29,34 +29,38 @@ interface Estimate {
   role: 'reporter' | 'duplicate' | 'observer'
 }
 
-export interface PlaceReport extends LocalPlace, Estimate {}
+export interface PartitionReport extends LocalPartition, Estimate {}
 
 /** The places that this node reports, as if the nodes in `without` were lost. */
-export function* reportedPlaces(
+export function* reportedPartitions(
   { reconciler: state, holders }: { reconciler: Reconciler; holders: Holders },
   without: ReadonlySet<PeerId>,
   nowMs = Number.POSITIVE_INFINITY
-): Generator<PlaceReport> {
-  const doubtful = doubtfulPlaces(state)
-  for (const [place, value] of state.mine) {
+): Generator<PartitionReport> {
+  const doubtful = doubtfulPartitions(state)
+  for (const [partition, value] of state.mine) {
     const all = actingHolders(holders, value.slot, value.replicas)
     const acting = onlyCounted(holders, all)
     if (acting.length < all.length && !acting.includes(state.self) && all.includes(state.self)) continue
-    const estimateOf = !acting.includes(state.self) ? ofSurplus : doubtful.has(place) ? ofDiverged : ofInSync
-    const local = { place, value, acting, changedMs: recentChangeMs(state, place, nowMs) }
+    const estimateOf = !acting.includes(state.self)
+      ? ofSurplus
+      : doubtful.has(partition)
+        ? ofDiverged
+        : ofInSync
+    const local = { partition, value, acting, changedMs: recentChangeMs(state, partition, nowMs) }
     const estimate = estimateOf(state, local, without)
     if (estimate !== undefined) yield Object.assign(local, estimate)
   }
 }
 
 /** Places that differ from a peer's, or have changed since the last comparison. Usually few. */
-function doubtfulPlaces({ peers }: Reconciler): Set<Place> {
-  const places = new Set<Place>()
+function doubtfulPartitions({ peers }: Reconciler): Set<Partition> {
+  const partitions = new Set<Partition>()
   for (const { differing, changed } of peers.values()) {
-    for (const place of differing.keys()) places.add(place)
-    for (const place of changed.keys()) places.add(place)
+    for (const partition of differing.keys()) partitions.add(partition)
+    for (const partition of changed.keys()) partitions.add(partition)
   }
-  return places
+  return partitions
 }
 
 export function countWithout(ids: readonly PeerId[], without: ReadonlySet<PeerId>): number {
@@ -66,7 +70,7 @@ export function countWithout(ids: readonly PeerId[], without: ReadonlySet<PeerId
 /** All holders are in sync, so the first one reports. */
 function ofInSync(
   { self }: Reconciler,
-  { value: { blocks, replicas }, acting }: LocalPlace,
+  { value: { blocks, replicas }, acting }: LocalPartition,
   without: ReadonlySet<PeerId>
 ): Estimate | undefined {
   if (acting[0] !== self) return undefined
@@ -77,11 +81,11 @@ function ofInSync(
 /** Surplus replicas are reported only if no holder is known to have any block of the place. */
 function ofSurplus(
   state: Reconciler,
-  { place, value: { blocks, replicas }, acting, changedMs }: LocalPlace,
+  { partition, value: { blocks, replicas }, acting, changedMs }: LocalPartition,
   without: ReadonlySet<PeerId>
 ): Estimate | undefined {
-  const settled = state.surplusPlaces.get(place)?.settled.size ?? 0
-  const has = (id: PeerId) => (state.peers.get(id)?.differing.get(place)?.blocks ?? 0) > 0
+  const settled = state.surplusPartitions.get(partition)?.settled.size ?? 0
+  const has = (id: PeerId) => (state.peers.get(id)?.differing.get(partition)?.blocks ?? 0) > 0
   if (settled > 0 || acting.some(has)) return undefined
   const copies = countWithout([state.self], without)
   const role = changedMs !== undefined && replicas > 1 ? 'duplicate' : 'reporter'
@@ -90,19 +94,19 @@ function ofSurplus(
 
 function ofDiverged(
   state: Reconciler,
-  { place, value: { blocks, replicas }, acting, changedMs }: LocalPlace,
+  { partition, value: { blocks, replicas }, acting, changedMs }: LocalPartition,
   without: ReadonlySet<PeerId>
 ): Estimate | undefined {
-  const known = acting.map((id) => (id === state.self ? blocks : blocksAt(state, id, place, blocks)))
+  const known = acting.map((id) => (id === state.self ? blocks : blocksAt(state, id, partition, blocks)))
   const most = Math.max(...known)
   const isReporter = acting[known.indexOf(most)] === state.self
   if (!isReporter && changedMs === undefined) return undefined
-  const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)
-  const inSync = acting.filter(isWhole)
+  const isComplete = (id: PeerId) => id === state.self || isInSync(state, id, partition)
+  const inSync = acting.filter(isComplete)
   const copies = countWithout(inSync, without)
   const isSuspect =
     inSync.length < Math.min(acting.length, replicas) ||
-    acting.some((id) => state.peers.get(id)?.changed.has(place))
+    acting.some((id) => state.peers.get(id)?.changed.has(partition))
   if (!isReporter) return isSuspect ? { below: 0, copies, isSuspect, role: 'observer' } : undefined
   // Blocks missing from the N-th best holder have fewer than N copies. If the counts are equal but the
   // blocks or claims differ, at least one block is affected.
@@ -114,12 +118,12 @@ function ofDiverged(
 }
 
 /** Whether the peer matched us for this place in the last anti-entropy round. */
-export function isInSync(state: Reconciler, id: PeerId, place: Place): boolean {
-  return state.peers.get(id)?.differing.has(place) === false
+export function isInSync(state: Reconciler, id: PeerId, partition: Partition): boolean {
+  return state.peers.get(id)?.differing.has(partition) === false
 }
 
 /** A peer's block count for a place: ours if in sync, else the count it reported, else 0. */
-function blocksAt(state: Reconciler, id: PeerId, place: Place, ours: number): number {
-  if (isInSync(state, id, place)) return ours
-  return state.peers.get(id)?.differing.get(place)?.blocks ?? 0
+function blocksAt(state: Reconciler, id: PeerId, partition: Partition, ours: number): number {
+  if (isInSync(state, id, partition)) return ours
+  return state.peers.get(id)?.differing.get(partition)?.blocks ?? 0
 }

@@ -10,10 +10,10 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
 import { writeOrder } from '../placement/holders.ts'
-import type { Place } from '../placement/place.ts'
+import type { Partition } from '../placement/partition.ts'
 import type { Writes } from '../transfer/write.ts'
-import type { PlaceReport } from './place-reports.ts'
-import { type Sample, type SampledBlock, type Tally, type TallyScene, tally } from './replica-count.ts'
+import type { PartitionReport } from './place-reports.ts'
+import { type Sample, type SampledBlock, type Tally, type TallyContext, tally } from './replica-count.ts'
 import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, selectSuspects } from './sampling.ts'
 
 /** Time for a write to reach all its holders, ms. Under load 99 % took 0.2 s, and the slowest 3.6 s. */
@@ -27,7 +27,7 @@ export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
 
 type Lists = readonly (readonly (Listed & { replicas: number })[])[]
 
-export interface RecountScene extends TallyScene {
+export interface RecountContext extends TallyContext {
   writes: Writes
 }
 
@@ -45,7 +45,7 @@ type RecountAction =
 
 interface Block extends SampledBlock {
   readonly key: BlockKey
-  readonly suspect: PlaceReport
+  readonly suspect: PartitionReport
   /** The latest time at which it can have been written. */
   readonly writtenMs: number
   /** The nodes that may have it, and those of them that have not answered. */
@@ -62,7 +62,7 @@ interface Recount {
   blocks: Block[] | undefined
   readonly inquiries: Map<number, { to: PeerId; blocks: readonly Block[] }>
   step:
-    | { type: 'listing'; token: number; suspects: readonly PlaceReport[]; lists?: Lists }
+    | { type: 'listing'; token: number; suspects: readonly PartitionReport[]; lists?: Lists }
     | { type: 'inquiring'; tokens: readonly number[]; untilMs: number }
     | { type: 'pausing' }
   /** When the last pass began to inquire. */
@@ -114,44 +114,46 @@ export function recountDeadline({ running, requests, resumeMs }: Recounts): numb
   return step.type === 'inquiring' ? step.untilMs : resumeMs
 }
 
-export function recountTick(state: Recounts, scene: RecountScene, nowMs: number): RecountAction[] {
-  if (state.running !== undefined && state.running.view !== scene.holders.version) {
+export function recountTick(state: Recounts, context: RecountContext, nowMs: number): RecountAction[] {
+  if (state.running !== undefined && state.running.view !== context.holders.version) {
     state.requests = [...state.running.requests, ...state.requests] // the holders have changed
     state.running = undefined
   }
   const { running } = state
   if (running === undefined) {
-    return state.requests.length > 0 && nowMs >= state.resumeMs ? start(state, scene, nowMs) : []
+    return state.requests.length > 0 && nowMs >= state.resumeMs ? start(state, context, nowMs) : []
   }
   const { step } = running
-  if (step.type === 'pausing') return nowMs < state.resumeMs ? [] : inquire(state, running, scene, nowMs)
+  if (step.type === 'pausing') return nowMs < state.resumeMs ? [] : inquire(state, running, context, nowMs)
   if (step.type === 'inquiring') {
     if (nowMs < step.untilMs && step.tokens.some((token) => running.inquiries.has(token))) return []
     const suspects = new Set(lacking(running).map(({ suspect }) => suspect))
-    return suspects.size === 0 ? conclude(state, running, scene, nowMs) : list(state, running, [...suspects])
+    return suspects.size === 0
+      ? conclude(state, running, context, nowMs)
+      : list(state, running, [...suspects])
   }
   if (step.lists === undefined) {
-    return nowMs < running.startedMs + RECOUNT_MS_MAX ? [] : conclude(state, running, scene, nowMs)
+    return nowMs < running.startedMs + RECOUNT_MS_MAX ? [] : conclude(state, running, context, nowMs)
   }
   const { lists } = step
   const claimed = step.suspects.map((suspect, i) => {
     return { suspect, listed: (lists[i] ?? []).filter(({ replicas }) => replicas === suspect.value.replicas) }
   })
   if (running.blocks === undefined) {
-    running.blocks = claimed.flatMap((one) => blocksOf(state, scene, one, nowMs))
-    return inquire(state, running, scene, nowMs)
+    running.blocks = claimed.flatMap((one) => blocksOf(state, context, one, nowMs))
+    return inquire(state, running, context, nowMs)
   }
   const keys = new Set(claimed.flatMap(({ listed }) => listed.map(({ key }) => key)))
   running.blocks = running.blocks.filter((block) => !isLacking(block) || keys.has(block.key))
-  if (isDecided(state, running)) return conclude(state, running, scene, nowMs)
+  if (isDecided(state, running)) return conclude(state, running, context, nowMs)
   running.step = { type: 'pausing' }
-  return recountTick(state, scene, nowMs)
+  return recountTick(state, context, nowMs)
 }
 
-function start(state: Recounts, scene: RecountScene, nowMs: number): RecountAction[] {
-  const selection = selectSuspects(scene, nowMs)
+function start(state: Recounts, context: RecountContext, nowMs: number): RecountAction[] {
+  const selection = selectSuspects(context, nowMs)
   const recount: Recount = {
-    ...{ requests: state.requests, selection, view: scene.holders.version, startedMs: nowMs },
+    ...{ requests: state.requests, selection, view: context.holders.version, startedMs: nowMs },
     ...{ blocks: undefined, inquiries: new Map(), step: { type: 'pausing' }, inquiredMs: nowMs }
   }
   state.requests = []
@@ -159,10 +161,10 @@ function start(state: Recounts, scene: RecountScene, nowMs: number): RecountActi
   const { suspects } = selection
   if (suspects.length > 0) return list(state, recount, suspects)
   recount.blocks = []
-  return conclude(state, recount, scene, nowMs)
+  return conclude(state, recount, context, nowMs)
 }
 
-function list({ tokens }: Recounts, recount: Recount, suspects: readonly PlaceReport[]): RecountAction[] {
+function list({ tokens }: Recounts, recount: Recount, suspects: readonly PartitionReport[]): RecountAction[] {
   const token = tokens.next++
   recount.step = { type: 'listing', token, suspects }
   const slots = suspects.map(({ value: { slot } }) => ({ slot, after: undefined }))
@@ -172,8 +174,8 @@ function list({ tokens }: Recounts, recount: Recount, suspects: readonly PlaceRe
 /** The blocks to look up, except those of a write through this node that is not yet acknowledged. */
 function blocksOf(
   { short }: Recounts,
-  { reconciler: { self }, holders, writes }: RecountScene,
-  { suspect, listed }: { suspect: PlaceReport; listed: readonly Listed[] },
+  { reconciler: { self }, holders, writes }: RecountContext,
+  { suspect, listed }: { suspect: PartitionReport; listed: readonly Listed[] },
   nowMs: number
 ): Block[] {
   const { value, acting } = suspect
@@ -209,14 +211,13 @@ function lacking({ blocks = [] }: Recount): Block[] {
   return blocks.filter(isLacking)
 }
 
-function inquire(state: Recounts, recount: Recount, scene: RecountScene, nowMs: number): RecountAction[] {
-  const questions = lacking(recount).flatMap((block) => {
+function inquire(state: Recounts, recount: Recount, context: RecountContext, nowMs: number): RecountAction[] {
+  const rpc = lacking(recount).flatMap((block) => {
     return block.targets.filter((to) => !block.holders.has(to)).map((to) => ({ to, block }))
   })
-  if (questions.length === 0) return conclude(state, recount, scene, nowMs)
+  if (rpc.length === 0) return conclude(state, recount, context, nowMs)
   const byPeer = new Map<PeerId, Block[]>()
-  for (const { to, block } of questions)
-    if (byPeer.get(to)?.push(block) === undefined) byPeer.set(to, [block])
+  for (const { to, block } of rpc) if (byPeer.get(to)?.push(block) === undefined) byPeer.set(to, [block])
   const actions: RecountAction[] = []
   const tokens: number[] = []
   for (const [to, all] of byPeer) {
@@ -252,16 +253,21 @@ function fewestCopies(blocks: readonly Block[]): number {
   return blocks.reduce((least, { holders }) => Math.min(least, holders.size), Number.POSITIVE_INFINITY)
 }
 
-function conclude(state: Recounts, recount: Recount, scene: RecountScene, nowMs: number): RecountAction[] {
+function conclude(
+  state: Recounts,
+  recount: Recount,
+  context: RecountContext,
+  nowMs: number
+): RecountAction[] {
   const short = lacking(recount)
   state.running = undefined
   state.resumeMs = Math.max(state.resumeMs, nowMs + PAUSE_MS)
   state.short = new Map(short.map(({ key, writtenMs }) => [key, writtenMs]))
   state.silent = new Set(short.flatMap(({ unanswered }) => [...unanswered]))
-  const sample = sampleOf(recount, scene.reconciler.self)
+  const sample = sampleOf(recount, context.reconciler.self)
   const tallies = new Map<string, Tally>()
   return recount.requests.map(({ from, token, without }) => {
-    const own = tallies.get(without.join()) ?? tally(scene, { nowMs, without: new Set(without), sample })
+    const own = tallies.get(without.join()) ?? tally(context, { nowMs, without: new Set(without), sample })
     tallies.set(without.join(), own)
     return { type: 'recounted', to: from, token, tally: own }
   })
@@ -269,13 +275,14 @@ function conclude(state: Recounts, recount: Recount, scene: RecountScene, nowMs:
 
 function sampleOf({ selection, blocks }: Recount, self: PeerId): Sample | undefined {
   if (blocks === undefined) return undefined
-  const places = new Map(selection.suspects.map(({ place }): [Place, Block[]] => [place, []]))
-  for (const block of blocks) places.get(block.suspect.place)?.push(block)
-  const shortages = [...places.values()].map((some) => fewestCopies(some.filter(isLacking)))
+  const partitions = new Map(selection.suspects.map(({ partition }): [Partition, Block[]] => [partition, []]))
+  for (const block of blocks) partitions.get(block.suspect.partition)?.push(block)
+  const shortages = [...partitions.values()].map((some) => fewestCopies(some.filter(isLacking)))
   // An observer adds only the lacking blocks of which it is the first holder. The reporter may not have them.
   const isFirst = ({ holders, suspect }: Block) => suspect.acting.find((id) => holders.has(id)) === self
-  for (const { place, role } of selection.suspects) {
-    if (role === 'observer') places.set(place, places.get(place)?.filter(isLacking).filter(isFirst) ?? [])
+  for (const { partition, role } of selection.suspects) {
+    if (role === 'observer')
+      partitions.set(partition, partitions.get(partition)?.filter(isLacking).filter(isFirst) ?? [])
   }
-  return { places, copiesMin: copiesAssumed(selection, shortages.filter(Number.isFinite)) }
+  return { partitions, copiesMin: copiesAssumed(selection, shortages.filter(Number.isFinite)) }
 }

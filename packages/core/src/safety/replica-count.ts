@@ -3,18 +3,18 @@
  * nodes' tallies add up. A tally is a pessimistic estimate, unless a recount supplies a sample of the stores.
  */
 
-import { turnMs } from '../anti-entropy/scheduler.ts'
+import { roundWaitMs } from '../anti-entropy/scheduler.ts'
 import type { Reconciler } from '../anti-entropy/state.ts'
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { type Holders, livingMembers, mayTake, vacantInMs } from '../placement/holders.ts'
-import type { Place } from '../placement/place.ts'
+import { type Holders, mayTake, onlineMembers, vacantInMs } from '../placement/holders.ts'
+import type { Partition } from '../placement/partition.ts'
 import type { Fetches } from '../transfer/fetch.ts'
 import { rateOf } from '../transfer/throughput.ts'
-import { countWithout, type PlaceReport, reportedPlaces } from './place-reports.ts'
+import { countWithout, type PartitionReport, reportedPartitions } from './place-reports.ts'
 import { etaOf } from './repair-eta.ts'
 
 export interface Count {
@@ -43,7 +43,7 @@ export interface Tally extends Count {
 }
 
 /** The core state from which a tally is computed. */
-export interface TallyScene {
+export interface TallyContext {
   reconciler: Reconciler
   holders: Holders
   fetches: Fetches
@@ -58,7 +58,7 @@ export interface SampledBlock {
 /** The result of a recount. */
 export interface Sample {
   /** For each place that was read, the claimed blocks that this node reports. */
-  readonly places: ReadonlyMap<Place, readonly SampledBlock[]>
+  readonly partitions: ReadonlyMap<Partition, readonly SampledBlock[]>
   /** The fewest replicas to assume for the other suspect places. Infinite if they are sound. */
   readonly copiesMin: number
 }
@@ -88,29 +88,29 @@ const wireCodec = struct({
 })
 
 export const tallyCodec: Codec<Tally> = {
-  write(out, { enough, ...told }) {
+  write(out, { enough, ...report }) {
     const behind = enough.map((one) => ({ ...one, copies: ENOUGH + one.copies }))
-    wireCodec.write(out, { ...told, short: [...told.short, ...behind] })
+    wireCodec.write(out, { ...report, short: [...report.short, ...behind] })
   },
   read(from) {
-    const told = wireCodec.read(from)
-    const behind = told.short.filter(({ copies }) => copies >= ENOUGH)
-    if (told.short.slice(told.short.length - behind.length).some(({ copies }) => copies < ENOUGH)) {
+    const report = wireCodec.read(from)
+    const behind = report.short.filter(({ copies }) => copies >= ENOUGH)
+    if (report.short.slice(report.short.length - behind.length).some(({ copies }) => copies < ENOUGH)) {
       throw new CairnError('BAD_MESSAGE', 'malformed message: replica counts are out of order')
     }
     const enough = behind.map((one) => ({ ...one, copies: one.copies - ENOUGH }))
-    return { ...told, short: told.short.filter(({ copies }) => copies < ENOUGH), enough }
+    return { ...report, short: report.short.filter(({ copies }) => copies < ENOUGH), enough }
   }
 }
 
 /** This node's share of the network's tally. */
-export function tally(scene: TallyScene, { nowMs, without = NOBODY, sample }: TallyOptions): Tally {
-  const { holders, fetches } = scene
+export function tally(context: TallyContext, { nowMs, without = NOBODY, sample }: TallyOptions): Tally {
+  const { holders, fetches } = context
   const total = emptyTally()
   total.wanted = fetches.wants.byKey.size
   total.rate = rateOf(fetches.repaired, nowMs)
   total.waitMs = vacantInMs(holders, nowMs)
-  for (const report of reportedPlaces(scene, without, nowMs)) {
+  for (const report of reportedPartitions(context, without, nowMs)) {
     const { value, isSuspect, role } = report
     const short = isSuspect && sample !== undefined ? recounted(report, sample, without) : estimated(report)
     if (isSuspect && short.length === 0) add(total.unconfirmed, value)
@@ -131,15 +131,15 @@ export function tally(scene: TallyScene, { nowMs, without = NOBODY, sample }: Ta
   return total
 }
 
-function estimated({ value, below, copies }: PlaceReport): ShortCount[] {
+function estimated({ value, below, copies }: PartitionReport): ShortCount[] {
   return below === 0 ? [] : [{ copies, ...portion(value, below) }]
 }
 
 /** The under-replicated blocks of a suspect place, according to a sample. */
-function recounted(report: PlaceReport, sample: Sample, without: ReadonlySet<PeerId>): ShortCount[] {
-  const { place, value, acting, below } = report
+function recounted(report: PartitionReport, sample: Sample, without: ReadonlySet<PeerId>): ShortCount[] {
+  const { partition, value, acting, below } = report
   const left = countWithout(acting, without)
-  const blocks = sample.places.get(place)
+  const blocks = sample.partitions.get(partition)
   const short: ShortCount[] = []
   const counted = { blocks: 0, bytes: 0 }
   const count = (copies: number, amount: Count): void => {
@@ -165,9 +165,11 @@ function remainder(all: Count, part: Count): Count {
  * Sorted placement groups in which some blocks would have no holder left. Surplus replicas and mirrors are
  * not counted; the caller looks them up by key.
  */
-export function atRiskPlaces(scene: TallyScene, without: ReadonlySet<PeerId>): Place[] {
-  const lost = [...reportedPlaces(scene, without)].filter(({ below, copies }) => below > 0 && copies === 0)
-  return lost.map(({ place }) => place).sort((a, b) => a - b)
+export function atRiskPartitions(context: TallyContext, without: ReadonlySet<PeerId>): Partition[] {
+  const lost = [...reportedPartitions(context, without)].filter(
+    ({ below, copies }) => below > 0 && copies === 0
+  )
+  return lost.map(({ partition }) => partition).sort((a, b) => a - b)
 }
 
 function emptyTally(): Tally {
@@ -219,7 +221,7 @@ export function addTallies(tallies: readonly Tally[]): Tally {
 
 /** Online nodes that accept new blocks. */
 export function takersIn(holders: Holders): PeerId[] {
-  return livingMembers(holders).filter((id) => mayTake(holders, id))
+  return onlineMembers(holders).filter((id) => mayTake(holders, id))
 }
 
 /** Repair ETA in ms. Undefined if too few nodes accept blocks. */
@@ -235,9 +237,9 @@ export function safeInMs(
     add(making, { blocks: blocks * lacking, bytes: bytes * lacking })
   }
   if (making.blocks > 0 && able < config.replicas) return undefined
-  const living = livingMembers(holders).length
+  const online = onlineMembers(holders).length
   // Each node holds SLOTS * N / nodes slots, and shares each with N - 1 peers.
-  const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, living)
-  const compareMs = config.settleMs + 2 * turnMs(config, Math.min(living - 1, sharing))
+  const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, online)
+  const compareMs = config.settleMs + 2 * roundWaitMs(config, Math.min(online - 1, sharing))
   return etaOf({ ...making, rate, able, waitMs, compareMs })
 }

@@ -1,13 +1,13 @@
 /** Choice of the suspect places that a recount reads, and the conclusion for those that it does not read. */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type PlaceReport, reportedPlaces } from './place-reports.ts'
-import type { TallyScene } from './replica-count.ts'
+import { type PartitionReport, reportedPartitions } from './place-reports.ts'
+import type { TallyContext } from './replica-count.ts'
 
 /** Blocks per recount: four inquiries to each holder. */
 export const SAMPLE_BLOCKS_MAX = 4 * LIMITS.inquiryKeys
 
 export interface Selection {
-  suspects: PlaceReport[]
+  suspects: PartitionReport[]
   /** More unread places differ than the recent writes can explain, as during a repair. */
   isUnexplained: boolean
 }
@@ -16,14 +16,14 @@ export interface Selection {
  * Half of the sample goes to the places that did not change recently, fewest replicas first. A real shortage
  * is among them once its writes have aged, however many new writes there are. The rest is spread evenly.
  */
-export function selectSuspects(scene: TallyScene, nowMs: number): Selection {
-  const scatter = ({ place }: PlaceReport): number => Math.imul(place ^ nowMs, 0x9e3779b1) >>> 0
-  const all = [...reportedPlaces(scene, new Set(), nowMs)].filter(({ isSuspect }) => isSuspect)
+export function selectSuspects(context: TallyContext, nowMs: number): Selection {
+  const scatter = ({ partition }: PartitionReport): number => Math.imul(partition ^ nowMs, 0x9e3779b1) >>> 0
+  const all = [...reportedPartitions(context, new Set(), nowMs)].filter(({ isSuspect }) => isSuspect)
   all.sort((a, b) => scatter(a) - scatter(b))
   const old = all.filter(({ changedMs }) => changedMs === undefined).sort((a, b) => a.copies - b.copies)
-  const chosen = new Set<PlaceReport>()
+  const chosen = new Set<PartitionReport>()
   let blocks = 0
-  const choose = (suspects: readonly PlaceReport[], blocksMax: number): void => {
+  const choose = (suspects: readonly PartitionReport[], blocksMax: number): void => {
     for (const one of suspects) {
       if (chosen.has(one) || blocks + one.value.blocks > blocksMax) continue
       chosen.add(one)
@@ -34,7 +34,7 @@ export function selectSuspects(scene: TallyScene, nowMs: number): Selection {
   choose(all, SAMPLE_BLOCKS_MAX)
   // A place also differs while a peer has summarised a change and this node has not.
   const unread = old.filter((one) => !chosen.has(one)).length
-  return { suspects: [...chosen], isUnexplained: unread > scene.reconciler.recent.size }
+  return { suspects: [...chosen], isUnexplained: unread > context.reconciler.recent.size }
 }
 
 /**

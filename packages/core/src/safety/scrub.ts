@@ -12,8 +12,8 @@ const SCRUB_STATES = ['running', 'done', 'refused'] as const
 
 export const SCRUB_MESSAGES = {
   /** Starts the scrub, or polls its progress. */
-  'ask-scrub': tagged(120, { run }),
-  'tell-scrub': tagged(121, {
+  'scrub-request': tagged(120, { run }),
+  'scrub-progress': tagged(121, {
     run,
     state: oneOf(SCRUB_STATES),
     blocks: varint,

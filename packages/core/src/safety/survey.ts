@@ -17,13 +17,13 @@ import {
   type Tokens
 } from '../base/store-requests.ts'
 import { peerIdCodec } from '../membership/member.ts'
-import { fromPlace, type Place } from '../placement/place.ts'
-import { type AtRiskMessage, type AtRiskPage, PLACES_MAX, pageOf } from './at-risk.ts'
+import { fromPartition, type Partition } from '../placement/partition.ts'
+import { type AtRiskMessage, type AtRiskPage, PARTITIONS_MAX, pageOf } from './at-risk.ts'
 import {
   createRecounts,
   onRecountAnswer,
   RECOUNT_MS_MAX,
-  type RecountScene,
+  type RecountContext,
   type Recounts,
   recountDeadline,
   recountTick
@@ -66,14 +66,14 @@ export type SurveyMessage = Tagged<typeof SURVEY_MESSAGES>
 
 type Message = SurveyMessage | AtRiskMessage
 type MessageOf<K extends Message['type']> = Extract<Message, { type: K }>
-type Answer = MessageOf<'tally' | 'inquired' | 'tell-doomed'>
+type Answer = MessageOf<'tally' | 'inquired' | 'at-risk-page'>
 
 export type SurveyEvent =
   /** Local requests for the network's tally, or for the holders of some blocks. */
   | { type: 'survey'; request: number; without?: readonly PeerId[]; verified?: boolean }
   | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
-  /** Asks one node which blocks would have no holder left. Answered by `doomed`. */
-  | { type: 'ask-doomed'; request: number; of: PeerId; without: readonly PeerId[]; from: Place }
+  /** Asks one node which blocks would have no holder left. Answered by `at-risk-listed`. */
+  | { type: 'list-at-risk'; request: number; of: PeerId; without: readonly PeerId[]; from: Partition }
 
 export type SurveyAction =
   | { type: 'send'; to: PeerId; message: Message }
@@ -81,10 +81,10 @@ export type SurveyAction =
   | { type: 'list-slots'; token: number; slots: { slot: number; after: undefined }[]; limit: number }
   | { type: 'surveyed'; request: number; tally: Tally; silent: PeerId[] }
   | { type: 'inquired'; request: number; holders: Map<BlockKey, PeerId[]>; silent: PeerId[] }
-  | ({ type: 'doomed'; request: number } & AtRiskPage)
+  | ({ type: 'at-risk-listed'; request: number } & AtRiskPage)
 
 /** An open query and the answers received so far. */
-interface Question {
+interface Query {
   /** The type of message that answers it. */
   readonly by: Answer['type']
   readonly waiting: Set<PeerId>
@@ -106,19 +106,19 @@ interface FromStore {
 
 export interface Surveys {
   readonly self: PeerId
-  readonly open: Map<number, Question>
+  readonly open: Map<number, Query>
   /** Peers' queries that are waiting for the store. */
   readonly lookups: StoreRequests<FromStore, undefined, SurveyAction>
   readonly recounts: Recounts
 }
 
 /** The sources of this node's own answers, and the peers to query. */
-export interface SurveyScene {
+export interface SurveyContext {
   others: readonly PeerId[]
   nowMs: number
   tallyOf(without: readonly PeerId[]): Tally
   /** Sorted placement groups that would have no holder left. */
-  doomedOf(without: readonly PeerId[]): readonly Place[]
+  atRiskOf(without: readonly PeerId[]): readonly Partition[]
 }
 
 export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
@@ -126,14 +126,14 @@ export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
   return { self, open: new Map(), lookups, recounts: createRecounts(lookups.tokens) }
 }
 
-export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyEvent): SurveyAction[] {
+export function startSurvey(surveys: Surveys, context: SurveyContext, event: SurveyEvent): SurveyAction[] {
   const { request } = event
-  const { others, nowMs } = scene
+  const { others, nowMs } = context
   const strangers = Math.max(0, others.length - CONNECTED_MEMBERS)
   const untilMs = nowMs + SURVEY_TIMEOUT_MS + strangers * CONNECTING_MS
   if (event.type === 'inquire') {
     const keys = checkLength(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
-    return ask(surveys, scene, [...others, surveys.self], {
+    return ask(surveys, context, [...others, surveys.self], {
       ...{ by: 'inquired', untilMs, message: { type: 'inquiry', keys } },
       end: (answers, silent) => ({ type: 'inquired', request, holders: holdersOf(keys, answers), silent })
     })
@@ -141,7 +141,7 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
   const without = checkLength(event.without ?? [], LIMITS.lossMembers, 'members lost')
   if (event.type === 'survey') {
     const flags = AND_ENOUGH + (event.verified === true ? VERIFIED : 0)
-    return ask(surveys, scene, [...others, surveys.self], {
+    return ask(surveys, context, [...others, surveys.self], {
       ...{ by: 'tally', untilMs, flags, message: { type: 'survey', without } },
       end: (answers, silent) => {
         const tally = addTallies([...answers.values()].map((one) => one.tally))
@@ -150,17 +150,17 @@ export function startSurvey(surveys: Surveys, scene: SurveyScene, event: SurveyE
     })
   }
   const { of, from } = event
-  return ask(surveys, scene, [of], {
+  return ask(surveys, context, [of], {
     ...{
-      by: 'tell-doomed',
+      by: 'at-risk-page',
       untilMs: nowMs + PAGE_TIMEOUT_MS,
-      message: { type: 'ask-doomed', without, from }
+      message: { type: 'list-at-risk', without, from }
     },
     end: (answers) => {
       const page = answers.get(of)
       // A cursor that does not advance would loop forever.
       const next = page?.more && page.next > from ? page.next : undefined
-      return { type: 'doomed', request, keys: page?.keys, next }
+      return { type: 'at-risk-listed', request, keys: page?.keys, next }
     }
   })
 }
@@ -174,26 +174,26 @@ type WithoutToken<M> = M extends unknown ? Omit<M, 'token'> : never
 
 function ask<K extends Answer['type']>(
   surveys: Surveys,
-  scene: SurveyScene,
+  context: SurveyContext,
   members: readonly PeerId[],
-  question: {
+  query: {
     by: K
     untilMs: number
     flags?: number
-    message: WithoutToken<MessageOf<'survey' | 'inquiry' | 'ask-doomed'>>
+    message: WithoutToken<MessageOf<'survey' | 'inquiry' | 'list-at-risk'>>
     end: (answers: ReadonlyMap<PeerId, MessageOf<K>>, silent: PeerId[]) => SurveyAction
   }
 ): SurveyAction[] {
   const { self, open, lookups } = surveys
-  const { message: asked, by, untilMs, flags = 0 } = question
-  const end = question.end as Question['end'] // `by` admits only answers of this type
+  const { message: request, by, untilMs, flags = 0 } = query
+  const end = query.end as Query['end'] // `by` admits only answers of this type
   if (open.size >= SURVEYS_MAX) return [end(new Map(), [...members])]
   const token = lookups.tokens.next++ + flags
-  const message = { ...asked, token } as Message
+  const message = { ...request, token } as Message
   const progress = { waiting: new Set(members), recounting: new Set<PeerId>(), isExtended: false }
   open.set(token, { by, ...progress, answers: new Map(), untilMs, end })
   const actions = members.flatMap((to): SurveyAction[] =>
-    to === self ? onSurveyMessage(surveys, scene, self, message) : [{ type: 'send', to, message }]
+    to === self ? onSurveyMessage(surveys, context, self, message) : [{ type: 'send', to, message }]
   )
   return [...actions, ...finish(surveys, token, false)]
 }
@@ -201,14 +201,14 @@ function ask<K extends Answer['type']>(
 /** Handles a peer's query, or its answer to one of ours. */
 export function onSurveyMessage(
   surveys: Surveys,
-  scene: Pick<SurveyScene, 'tallyOf' | 'doomedOf'>,
+  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf'>,
   from: PeerId,
   message: Message
 ): SurveyAction[] {
   const { token } = message
   const { lookups, self } = surveys
   if (message.type === 'survey') {
-    const all = scene.tallyOf(message.without)
+    const all = context.tallyOf(message.without)
     const tally = token >= AND_ENOUGH ? all : { ...all, enough: [] }
     const isDoubtful = tally.short.length > 0 || tally.unconfirmed.blocks > 0
     const { requests } = surveys.recounts
@@ -217,12 +217,12 @@ export function onSurveyMessage(
     return sendAnswer(surveys, from, { type: 'tally', token: token + (recounts ? PROVISIONAL : 0), tally })
   }
   if (message.type === 'inquired') onRecountAnswer(surveys.recounts, from, message)
-  if (message.type !== 'inquiry' && message.type !== 'ask-doomed') return onAnswer(surveys, from, message)
+  if (message.type !== 'inquiry' && message.type !== 'list-at-risk') return onAnswer(surveys, from, message)
   if (lookups.open.size >= SURVEYS_MAX && from !== self) return []
   if (message.type === 'inquiry') {
     const { keys } = message
-    const look = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
-    return requestFromStore(lookups, look, ({ found }) => {
+    const lookup = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
+    return requestFromStore(lookups, lookup, ({ found }) => {
       return sendAnswer(surveys, from, {
         type: 'inquired',
         token,
@@ -230,17 +230,17 @@ export function onSurveyMessage(
       })
     })
   }
-  const left = scene.doomedOf(message.without).filter((place) => place >= message.from)
-  const places = left.slice(0, PLACES_MAX)
+  const left = context.atRiskOf(message.without).filter((partition) => partition >= message.from)
+  const partitions = left.slice(0, PARTITIONS_MAX)
   const answer = ({ lists = [] }: Pick<FromStore, 'lists'>) => {
     return sendAnswer(surveys, from, {
-      type: 'tell-doomed',
+      type: 'at-risk-page',
       token,
-      ...pageOf(places, lists, left[PLACES_MAX])
+      ...pageOf(partitions, lists, left[PARTITIONS_MAX])
     })
   }
-  if (places.length === 0) return answer({})
-  const slots = places.map((place) => ({ slot: fromPlace(place).slot, after: undefined }))
+  if (partitions.length === 0) return answer({})
+  const slots = partitions.map((partition) => ({ slot: fromPartition(partition).slot, after: undefined }))
   const list = (own: number): SurveyAction => {
     return { type: 'list-slots', token: own, slots, limit: LIMITS.inquiryKeys }
   }
@@ -254,17 +254,17 @@ function sendAnswer(surveys: Surveys, to: PeerId, message: Answer): SurveyAction
 function onAnswer(surveys: Surveys, from: PeerId, answer: Answer): SurveyAction[] {
   const isProvisional = answer.token >= PROVISIONAL
   const token = answer.token - (isProvisional ? PROVISIONAL : 0)
-  const question = surveys.open.get(token)
-  if (question?.by !== answer.type) return []
-  if (!question.waiting.delete(from) && (isProvisional || !question.recounting.delete(from))) return []
-  if (isProvisional) question.recounting.add(from)
-  question.answers.set(from, answer)
+  const query = surveys.open.get(token)
+  if (query?.by !== answer.type) return []
+  if (!query.waiting.delete(from) && (isProvisional || !query.recounting.delete(from))) return []
+  if (isProvisional) query.recounting.add(from)
+  query.answers.set(from, answer)
   return finish(surveys, token, false)
 }
 
 /** Advances the recount, and sends the final answers that it yields. */
-export function answerRecounts(surveys: Surveys, scene: RecountScene, nowMs: number): SurveyAction[] {
-  return recountTick(surveys.recounts, scene, nowMs).flatMap((action) => {
+export function answerRecounts(surveys: Surveys, context: RecountContext, nowMs: number): SurveyAction[] {
+  return recountTick(surveys.recounts, context, nowMs).flatMap((action) => {
     if (action.type !== 'recounted') return [action]
     return sendAnswer(surveys, action.to, { type: 'tally', token: action.token, tally: action.tally })
   })
@@ -282,10 +282,10 @@ export function surveysForget(surveys: Surveys, peer: PeerId): SurveyAction[] {
 /** Finishes the surveys that have timed out. */
 export function surveysTick(surveys: Surveys, nowMs: number): SurveyAction[] {
   const late = [...surveys.open].filter(([, { untilMs }]) => untilMs <= nowMs)
-  return late.flatMap(([token, question]) => {
-    if (question.isExtended || question.recounting.size === 0) return finish(surveys, token, true)
-    question.isExtended = true
-    question.untilMs += FINAL_TIMEOUT_MS
+  return late.flatMap(([token, query]) => {
+    if (query.isExtended || query.recounting.size === 0) return finish(surveys, token, true)
+    query.isExtended = true
+    query.untilMs += FINAL_TIMEOUT_MS
     return []
   })
 }
@@ -295,12 +295,12 @@ export function surveysDeadline({ open, recounts }: Surveys): number {
 }
 
 function finish({ open }: Surveys, token: number, late: boolean): SurveyAction[] {
-  const question = open.get(token)
-  if (question === undefined) return []
-  const { waiting, recounting, isExtended } = question
+  const query = open.get(token)
+  if (query === undefined) return []
+  const { waiting, recounting, isExtended } = query
   if (!late && (recounting.size > 0 || (waiting.size > 0 && !isExtended))) return []
   open.delete(token)
-  return [question.end(question.answers, [...waiting, ...recounting])]
+  return [query.end(query.answers, [...waiting, ...recounting])]
 }
 
 function holdersOf(

@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { type Runtime, sleep, type Task } from '../base/task.ts'
-import { type Holders, livingMembers } from '../placement/holders.ts'
+import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
@@ -13,7 +13,7 @@ import { PIN_MARK } from '../refs/rules/record.ts'
 import type { Refs } from '../refs/state.ts'
 
 /** Interval between checks, and the time without progress after which the node gives up, ms. */
-const LOOK_MS = 200
+const POLL_MS = 200
 const STALL_MS = 60_000
 
 interface Name {
@@ -39,12 +39,12 @@ type Node = { readonly refs: Refs; readonly holders: Holders }
 /** Returns the names that still need this node. If there are any, it must stay. */
 export function* handOverVotes(node: Node, ports: VoteHandoverPorts): Task<Name[]> {
   const { runtime } = ports
-  for (let least = Number.POSITIVE_INFINITY, untilMs = 0; ; yield* sleep(runtime, LOOK_MS)) {
-    const asked = livingMembers(node.holders)
+  for (let least = Number.POSITIVE_INFINITY, untilMs = 0; ; yield* sleep(runtime, POLL_MS)) {
+    const peers = onlineMembers(node.holders)
     const silent = [...(yield* ports.inquire()), ...catchingUp(node.refs)]
     const names = namesNeeding(
       node,
-      asked.filter((peer) => !silent.includes(peer))
+      peers.filter((peer) => !silent.includes(peer))
     )
     if (names.length < least) [least, untilMs] = [names.length, runtime.nowMs() + STALL_MS]
     // Only its owner can reconfigure a name that has a key of its own.
@@ -61,13 +61,13 @@ export function* handOverVotes(node: Node, ports: VoteHandoverPorts): Task<Name[
  * then need the old voters to learn of it. So it takes two records to replace a voter.
  */
 function namesNeeding({ refs, holders }: Node, staying: readonly PeerId[]): Name[] {
-  const { self, carried } = refs.table
+  const { self, stored } = refs.table
   // The last node takes the network with it.
   if ([...(refs.roster?.nodes.keys() ?? [])].every((peer) => peer === self)) return []
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.living === true
+  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   const isStaying = (peer: PeerId) => peer !== self && isOnline(peer) && staying.includes(peer)
   const isGone = (peer: PeerId) => peer !== self && refs.roster?.removed.has(peer) === true
-  return [...carried.values()].flatMap(({ entry }) => {
+  return [...stored.values()].flatMap(({ entry }) => {
     const known = entry.best === undefined ? recordsOf(entry) : [entry.best, ...entry.rivals]
     const record = known[0]?.record
     if (record === undefined || record.metadata.some(({ key }) => key === PIN_MARK)) return []

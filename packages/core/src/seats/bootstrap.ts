@@ -19,7 +19,7 @@ const ANSWER_MOST_MS = 30_000
 /** Members that one source may list. Twice the design size. */
 const NAMED_MAX = 20_000
 
-interface Scene {
+interface Context {
   self: PeerId
   /** All other live members. */
   others: readonly PeerId[]
@@ -29,7 +29,7 @@ interface Scene {
 
 export interface Bootstrap {
   /** The members asked, with their replies so far. */
-  readonly asked: Map<PeerId, { seats: Voucher[]; absences: Absence[]; whole: boolean }>
+  readonly replies: Map<PeerId, { seats: Voucher[]; absences: Absence[]; complete: boolean }>
   /** Whether this is a resync of a running member that has fallen behind. */
   readonly isAgain: boolean
   untilMs: number
@@ -37,21 +37,21 @@ export interface Bootstrap {
 }
 
 export function createBootstrap(isAgain = false): Bootstrap {
-  return { asked: new Map(), isAgain, untilMs: Number.NEGATIVE_INFINITY, waitMs: ANSWER_MS }
+  return { replies: new Map(), isAgain, untilMs: Number.NEGATIVE_INFINITY, waitMs: ANSWER_MS }
 }
 
 /** Runs the bootstrap, retrying with other members if too few reply or agree. Returns true when done. */
 export function bootstrapTick(
   learning: Bootstrap,
   seats: Seats,
-  { self, others, random, emit }: Scene,
+  { self, others, random, emit }: Context,
   nowMs: number
 ): boolean {
-  const { asked, isAgain } = learning
-  const answers = [...asked.values()].filter(({ whole }) => whole)
+  const { replies, isAgain } = learning
+  const answers = [...replies.values()].filter(({ complete }) => complete)
   const lists = answers.map((one) => one.seats).filter((list) => list.length > 0)
   const isOver = nowMs >= learning.untilMs
-  if (lists.length > 0 && (isOver ? 2 * answers.length > asked.size : answers.length === asked.size)) {
+  if (lists.length > 0 && (isOver ? 2 * answers.length > replies.size : answers.length === replies.size)) {
     // Unseated members can provoke a resync, so it requires two thirds, like a panel.
     const needed = isAgain ? Math.ceil((2 * lists.length) / 3) : undefined
     const agreed = agreeOn(lists, ({ knownMs }) => knownMs, needed)
@@ -64,16 +64,16 @@ export function bootstrapTick(
       takeSeats(seats, agreed, nowMs)
       return true
     }
-    asked.clear() // retry: a member that knows no seats accepts no vouchers, so it would never learn any
+    replies.clear() // retry: a member that knows no seats accepts no vouchers, so it would never learn any
   }
   if (!isOver || others.length === 0) return false
-  const isNew = ![...seats.vouched.keys()].some((id) => id !== self)
-  const sources = isNew ? others : others.filter((id) => seats.vouched.has(id))
-  asked.clear()
+  const isNew = ![...seats.attested.keys()].some((id) => id !== self)
+  const sources = isNew ? others : others.filter((id) => seats.attested.has(id))
+  replies.clear()
   learning.untilMs = nowMs + learning.waitMs
   learning.waitMs = Math.min(2 * learning.waitMs, ANSWER_MOST_MS)
   for (const to of shuffle(random, [...sources]).slice(0, isAgain ? seats.rules.witnesses : SOURCES)) {
-    asked.set(to, { seats: [], absences: [], whole: false })
+    replies.set(to, { seats: [], absences: [], complete: false })
     emit({ type: 'send', to, message: { type: 'ask-seats' } })
   }
   return false
@@ -81,25 +81,25 @@ export function bootstrapTick(
 
 /** Handles one page of a source's seat list. */
 export function onSeats(
-  { asked }: Bootstrap,
+  { replies }: Bootstrap,
   from: PeerId,
   { seats, last }: { seats: readonly Voucher[]; last: boolean }
 ): void {
-  const answer = asked.get(from)
-  if (answer === undefined || answer.whole) return
+  const answer = replies.get(from)
+  if (answer === undefined || answer.complete) return
   answer.seats.push(...seats.slice(0, NAMED_MAX - answer.seats.length))
-  answer.whole = last
+  answer.complete = last
 }
 
 /** Handles a source's list of offline owners. Older versions send none. */
-export function onAbsences({ asked }: Bootstrap, from: PeerId, told: readonly Absence[]): void {
-  const answer = asked.get(from)
-  if (answer !== undefined) answer.absences.push(...told.slice(0, NAMED_MAX - answer.absences.length))
+export function onAbsences({ replies }: Bootstrap, from: PeerId, reported: readonly Absence[]): void {
+  const answer = replies.get(from)
+  if (answer !== undefined) answer.absences.push(...reported.slice(0, NAMED_MAX - answer.absences.length))
 }
 
 /** The offline owners and their times, by majority of the sources that listed any. */
-export function absencesLearned({ asked }: Bootstrap): Absence[] {
-  const lists = [...asked.values()].map(({ absences }) => absences).filter(({ length }) => length > 0)
+export function absencesLearned({ replies }: Bootstrap): Absence[] {
+  const lists = [...replies.values()].map(({ absences }) => absences).filter(({ length }) => length > 0)
   return agreeOn(lists, ({ awayMs }) => awayMs)
 }
 
@@ -112,12 +112,12 @@ function agreeOn<T extends { id: PeerId }>(
   const named = new Map<PeerId, T[]>()
   for (const list of lists) {
     for (const one of new Map(list.map((each) => [each.id, each])).values()) {
-      const said = named.get(one.id)
-      if (said === undefined) named.set(one.id, [one])
-      else said.push(one)
+      const vouchers = named.get(one.id)
+      if (vouchers === undefined) named.set(one.id, [one])
+      else vouchers.push(one)
     }
   }
   return [...named.values()]
-    .filter((said) => said.length >= needed)
-    .map((said) => said.sort((a, b) => order(a) - order(b))[Math.floor(said.length / 2)] as T)
+    .filter((vouchers) => vouchers.length >= needed)
+    .map((vouchers) => vouchers.sort((a, b) => order(a) - order(b))[Math.floor(vouchers.length / 2)] as T)
 }

@@ -34,12 +34,12 @@ const PAGE_COPIES_MAX = 1_024
 /** Remembered deletions. At the limit, deletion pauses until the oldest expire. */
 const DROPPED_MAX = 65_536
 /** Check intervals for which a deletion is remembered: the slowest holder starts one later, then scans. */
-const DROPPED_LOOKS = 4
+const DROPPED_CHECKS = 4
 
 export interface LeaseExpiry {
   readonly leases: Leases
   /** Counter of checks, which schedules the periodic full scan. */
-  looks: number
+  checks: number
   /** The scan's next slot. Undefined between scans. */
   fromSlot: number | undefined
   /** The token of the pending page. */
@@ -53,11 +53,11 @@ export interface LeaseExpiry {
 }
 
 /** This module's view of the rest of the node. */
-export interface ExpiryScene {
+export interface ExpiryContext {
   readonly self: PeerId
   readonly holders: Holders
   readonly sha256: Crypto['sha256']
-  lives(id: PeerId): boolean
+  isOnline(id: PeerId): boolean
   /** Since when a member is known, ms. */
   knownSinceMs(id: PeerId): number | undefined
   /** All other live members. */
@@ -67,81 +67,81 @@ export interface ExpiryScene {
 }
 
 export function createLeaseExpiry(rules: SeatRules, nowMs: number): LeaseExpiry {
-  const none = { looks: 0, fromSlot: undefined, listing: undefined, pageDueMs: nowMs, nextToken: 1 }
+  const none = { checks: 0, fromSlot: undefined, listing: undefined, pageDueMs: nowMs, nextToken: 1 }
   return { leases: createLeases(rules, nowMs), ...none, dropped: new Map(), going: new Set() }
 }
 
 export function expiryDeadline({ leases, fromSlot, listing, pageDueMs }: LeaseExpiry): number {
-  const lookMs = leases.lookedMs + checkIntervalMs(leases)
-  return fromSlot === undefined || listing !== undefined ? lookMs : Math.min(lookMs, pageDueMs)
+  const checkMs = leases.checkedMs + checkIntervalMs(leases)
+  return fromSlot === undefined || listing !== undefined ? checkMs : Math.min(checkMs, pageDueMs)
 }
 
-export function expiryTick(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): SeatAction[] {
-  const { leases } = lapses
-  const isDue = nowMs >= leases.lookedMs + checkIntervalMs(leases)
-  return [...(isDue ? checkLeases(lapses, scene, nowMs) : []), ...scanNextPage(lapses, nowMs)]
+export function expiryTick(expiry: LeaseExpiry, context: ExpiryContext, nowMs: number): SeatAction[] {
+  const { leases } = expiry
+  const isDue = nowMs >= leases.checkedMs + checkIntervalMs(leases)
+  return [...(isDue ? checkLeases(expiry, context, nowMs) : []), ...scanNextPage(expiry, nowMs)]
 }
 
 /** Reports expired leases to all members, and starts a scan of the store unless one is running. */
-function checkLeases(lapses: LeaseExpiry, scene: ExpiryScene, nowMs: number): SeatAction[] {
-  const { leases, dropped } = lapses
-  advanceLeases(leases, { isTogether: scene.isTogether() }, nowMs)
+function checkLeases(expiry: LeaseExpiry, context: ExpiryContext, nowMs: number): SeatAction[] {
+  const { leases, dropped } = expiry
+  advanceLeases(leases, { isTogether: context.isTogether() }, nowMs)
   for (const [key, { untilMs }] of dropped) {
     if (untilMs > nowMs) break
     dropped.delete(key)
   }
   const owners = expiredToReport(leases, nowMs)
   // Scan once per lease in any case: an owner may have stored data without ever being a member.
-  const isWalkDue = owners.length > 0 || lapses.looks++ % CHECKS_PER_LEASE === 0
-  if (isWalkDue && lapses.fromSlot === undefined) Object.assign(lapses, { fromSlot: 0, pageDueMs: nowMs })
+  const isWalkDue = owners.length > 0 || expiry.checks++ % CHECKS_PER_LEASE === 0
+  if (isWalkDue && expiry.fromSlot === undefined) Object.assign(expiry, { fromSlot: 0, pageDueMs: nowMs })
   if (owners.length === 0) return []
-  return scene.others().map((to) => ({ type: 'send', to, message: { type: 'lapsed', owners } }))
+  return context.others().map((to) => ({ type: 'send', to, message: { type: 'leases-expired', owners } }))
 }
 
-function scanNextPage(lapses: LeaseExpiry, nowMs: number): SeatAction[] {
-  const { leases, fromSlot, listing, pageDueMs } = lapses
+function scanNextPage(expiry: LeaseExpiry, nowMs: number): SeatAction[] {
+  const { leases, fromSlot, listing, pageDueMs } = expiry
   if (fromSlot === undefined || listing !== undefined || nowMs < pageDueMs) return []
-  const token = lapses.nextToken++
+  const token = expiry.nextToken++
   const next = fromSlot + PAGE_SLOTS
   const dueMs = nowMs + (checkIntervalMs(leases) * PAGE_SLOTS) / SLOTS / WALK_PART
-  Object.assign(lapses, { listing: token, fromSlot: next < SLOTS ? next : undefined, pageDueMs: dueMs })
+  Object.assign(expiry, { listing: token, fromSlot: next < SLOTS ? next : undefined, pageDueMs: dueMs })
   const by = allExpired(leases, nowMs)
   return [{ type: 'list-owned', token, fromSlot, slots: PAGE_SLOTS, by, limit: PAGE_COPIES_MAX }]
 }
 
 /** Handles a page of block owners. An offline owner that was not tracked yet starts its lease now. */
 export function onOwned(
-  lapses: LeaseExpiry,
-  scene: ExpiryScene,
+  expiry: LeaseExpiry,
+  context: ExpiryContext,
   event: OwnedEvent,
   nowMs: number
 ): SeatAction[] {
-  if (event.token !== lapses.listing) return []
-  lapses.listing = undefined
-  const { leases, dropped, going } = lapses
+  if (event.token !== expiry.listing) return []
+  expiry.listing = undefined
+  const { leases, dropped, going } = expiry
   for (const id of event.owners) {
-    if (scene.lives(id)) continue
-    ownerWent(leases, id, scene.knownSinceMs(id) ?? nowMs, nowMs)
+    if (context.isOnline(id)) continue
+    ownerWent(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
     ownerClaims(leases, id, nowMs)
   }
   for (const { owners } of event.copies) {
     if (owners.length > 0 && owners.every((id) => isExpired(leases, id, nowMs)))
       ownersAlone(leases, owners, nowMs)
   }
-  const room = Math.max(0, DROPPED_MAX - dropped.size)
-  const copies = event.copies.filter((copy) => mayDelete(leases, scene, copy, nowMs)).slice(0, room)
-  const untilMs = nowMs + DROPPED_LOOKS * checkIntervalMs(leases)
+  const available = Math.max(0, DROPPED_MAX - dropped.size)
+  const copies = event.copies.filter((copy) => mayDelete(leases, context, copy, nowMs)).slice(0, available)
+  const untilMs = nowMs + DROPPED_CHECKS * checkIntervalMs(leases)
   for (const { key, claims } of copies) {
     dropped.delete(key)
-    dropped.set(key, { claims: claimsDigest(claims, scene.sha256), untilMs })
+    dropped.set(key, { claims: claimsDigest(claims, context.sha256), untilMs })
     going.add(key)
   }
-  return copies.length === 0 ? [] : [{ type: 'drop-lapsed', copies }]
+  return copies.length === 0 ? [] : [{ type: 'drop-expired', copies }]
 }
 
 function mayDelete(
   leases: Leases,
-  { self, holders }: ExpiryScene,
+  { self, holders }: ExpiryContext,
   { key, replicas, owners }: OwnedCopy,
   nowMs: number
 ): boolean {
@@ -150,7 +150,7 @@ function mayDelete(
   return owners.length > 0 && owners.every((owner) => isExpired(leases, owner, nowMs) && isAgreed(owner))
 }
 
-/** Handles the store's reply to `drop-lapsed`, whether or not it deleted the replicas. */
+/** Handles the store's reply to `drop-expired`, whether or not it deleted the replicas. */
 export function onDropped({ going }: LeaseExpiry, keys: readonly BlockKey[]): void {
   for (const key of keys) going.delete(key)
 }

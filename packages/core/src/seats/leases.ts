@@ -6,7 +6,7 @@
  * adopts the majority count of a few peers.
  */
 import type { PeerId } from '../base/block.ts'
-import { type Absence, LAPSED_MAX } from './messages.ts'
+import { type Absence, EXPIRED_MAX } from './messages.ts'
 import type { SeatRules } from './rules.ts'
 
 /** Tracked offline owners. Twice the design size. */
@@ -32,14 +32,14 @@ export interface Leases {
   readonly rules: SeatRules
   readonly away: Map<PeerId, Away>
   /** Expired leases reported by each peer, restricted to those that have expired here too. */
-  readonly said: Map<PeerId, { readonly over: ReadonlySet<PeerId>; readonly untilMs: number }>
+  readonly reported: Map<PeerId, { readonly over: ReadonlySet<PeerId>; readonly untilMs: number }>
   /** Sets of expired owners that alone claim some local block, with the time when the last went offline. */
   readonly ripe: Map<string, { readonly owners: readonly PeerId[]; lastMs: number; untilMs: number }>
-  lookedMs: number
+  checkedMs: number
 }
 
 export function createLeases(rules: SeatRules, nowMs: number): Leases {
-  return { rules, away: new Map(), said: new Map(), ripe: new Map(), lookedMs: nowMs }
+  return { rules, away: new Map(), reported: new Map(), ripe: new Map(), checkedMs: nowMs }
 }
 
 /** The interval between lease checks, ms. */
@@ -102,14 +102,14 @@ export function ownersAlone(leases: Leases, claiming: readonly PeerId[], nowMs: 
 export function expiredToReport(leases: Leases, nowMs: number): PeerId[] {
   const over = allExpired(leases, nowMs)
   const known = new Set(over)
-  const told = new Set<PeerId>()
+  const reported = new Set<PeerId>()
   for (const { owners } of [...leases.ripe.values()].sort((a, b) => a.lastMs - b.lastMs)) {
-    const more = owners.filter((id) => !told.has(id))
-    if (told.size + more.length > LAPSED_MAX || !more.every((id) => known.has(id))) continue
-    for (const id of more) told.add(id)
+    const more = owners.filter((id) => !reported.has(id))
+    if (reported.size + more.length > EXPIRED_MAX || !more.every((id) => known.has(id))) continue
+    for (const id of more) reported.add(id)
   }
-  for (const id of over) if (told.size < LAPSED_MAX) told.add(id)
-  return [...told]
+  for (const id of over) if (reported.size < EXPIRED_MAX) reported.add(id)
+  return [...reported]
 }
 
 /**
@@ -118,27 +118,27 @@ export function expiredToReport(leases: Leases, nowMs: number): PeerId[] {
  * deletion needs all of them to agree.
  */
 export function advanceLeases(leases: Leases, { isTogether }: { isTogether: boolean }, nowMs: number): void {
-  const { away, said, ripe, rules, lookedMs } = leases
-  leases.lookedMs = nowMs
+  const { away, reported, ripe, rules, checkedMs } = leases
+  leases.checkedMs = nowMs
   for (const [id, one] of away) {
-    const missedMs = isTogether ? 0 : nowMs - Math.max(lookedMs, one.sinceMs)
+    const missedMs = isTogether ? 0 : nowMs - Math.max(checkedMs, one.sinceMs)
     one.knownSinceMs += missedMs
     one.sinceMs += missedMs
     const neededMs = Math.max(one.claimedMs, one.sinceMs + leaseMs(rules, one.sinceMs - one.knownSinceMs))
     if (nowMs - neededMs >= rules.leaseLeastMs) away.delete(id)
   }
-  for (const [id, { untilMs }] of said) if (untilMs <= nowMs) said.delete(id)
+  for (const [id, { untilMs }] of reported) if (untilMs <= nowMs) reported.delete(id)
   for (const [name, { untilMs }] of ripe) if (untilMs <= nowMs) ripe.delete(name)
 }
 
 /** Records a peer's report of expired leases. */
 export function onExpiryReport(leases: Leases, from: PeerId, owners: readonly PeerId[], nowMs: number): void {
   const over = new Set(owners.filter((id) => isExpired(leases, id, nowMs)))
-  leases.said.set(from, { over, untilMs: nowMs + REPORT_TTL_CHECKS * checkIntervalMs(leases) })
+  leases.reported.set(from, { over, untilMs: nowMs + REPORT_TTL_CHECKS * checkIntervalMs(leases) })
 }
 
-export function hasReportedExpiry({ said }: Leases, by: PeerId, owner: PeerId): boolean {
-  return said.get(by)?.over.has(owner) === true
+export function hasReportedExpiry({ reported }: Leases, by: PeerId, owner: PeerId): boolean {
+  return reported.get(by)?.over.has(owner) === true
 }
 
 /** The offline times of all tracked owners, for peers and for persistence. */

@@ -23,7 +23,7 @@ export const VOUCHERS_PER_MESSAGE = 512
 const RANGE_BYTES_MAX = 24
 
 /** Expired leases per report, which is one message. Later reports carry the rest. */
-export const LAPSED_MAX = 1_000
+export const EXPIRED_MAX = 1_000
 
 const rangeText = text(RANGE_BYTES_MAX)
 /** A range as `rangeOf` writes it. */
@@ -65,17 +65,17 @@ export const REPORTS_BYTES = 60_000
 /** Each report takes at least 60 bytes. */
 const REPORTS_MAX = 1_000
 
-const said = {
+const fields = {
   by: peerIdCodec,
   /** The witness's incarnation, and the report's sequence number within its run. */
-  life: incarnationCodec,
+  incarnation: incarnationCodec,
   number: varint,
   /** The encoded vouchers. A report arrives several times, and is decoded only once. */
   vouchers: bytes(REPORTS_BYTES)
 }
-export const unsignedReportCodec = struct(said)
+export const unsignedReportCodec = struct(fields)
 /** A witness's vouchers, signed so that others can forward them. */
-const reportCodec = struct({ ...said, signature: signatureCodec })
+const reportCodec = struct({ ...fields, signature: signatureCodec })
 export type Report = Readonly<Decoded<typeof reportCodec>>
 /** Upper bound on a report's size without its vouchers. */
 export const REPORT_BYTES = 160
@@ -96,7 +96,7 @@ export const SEAT_MESSAGES = {
   'ask-seats': tagged(141, {}),
   seats: tagged(142, { seats: vouchersCodec, last: bool }),
   /** Reports the owners whose leases have expired. */
-  lapsed: tagged(143, { owners: list(peerIdCodec, LAPSED_MAX) }),
+  'leases-expired': tagged(143, { owners: list(peerIdCodec, EXPIRED_MAX) }),
   /** In a large network: forwarded reports of witnesses. */
   reports: tagged(145, { reports: list(reportCodec, REPORTS_MAX) }),
   /** The offline owners as counted by the sender. Sent before `seats`. */
@@ -115,7 +115,7 @@ export type SeatAction =
    */
   | { type: 'list-owned'; token: number; fromSlot: number; slots: number; by: PeerId[]; limit: number }
   /** Delete each replica whose claims are unchanged. Reply `gone` with all keys. */
-  | { type: 'drop-lapsed'; copies: OwnedCopy[] }
+  | { type: 'drop-expired'; copies: OwnedCopy[] }
 
 /** A local replica and its owners. */
 export interface OwnedCopy {

@@ -17,11 +17,11 @@ export interface Witness {
 /** @param seated oldest first. The first live member of each range is its witness. */
 export function witnessesAmong(
   seated: Iterable<readonly [PeerId, { readonly range: string }]>,
-  lives: (id: PeerId) => boolean
+  isOnline: (id: PeerId) => boolean
 ): Witness[] {
   const found = new Map<string, Witness>()
   for (const [id, { range }] of seated) {
-    if (!found.has(range) && lives(id)) found.set(range, { id, range, seed: hashId(range).low })
+    if (!found.has(range) && isOnline(id)) found.set(range, { id, range, seed: hashId(range).low })
   }
   return [...found.values()]
 }

@@ -19,7 +19,7 @@ const DEVIATIONS = 4
 const BLOCKS_MORE = 8
 
 /** A holder's inputs to a quota decision. */
-export interface QuotaScene {
+export interface QuotaContext {
   readonly rules: SeatRules
   readonly seating: Seating
   readonly self: PeerId
@@ -37,7 +37,7 @@ export function chargeOf(size: number): number {
 
 /** An owner's network-wide quota in bytes of content, before replication. */
 export function quotaOf(
-  { rules, seating, replicas }: Omit<QuotaScene, 'self' | 'capacity' | 'charged'>,
+  { rules, seating, replicas }: Omit<QuotaContext, 'self' | 'capacity' | 'charged'>,
   owner: PeerId
 ): number {
   const counted = (seating.members.get(owner)?.weight ?? 0) * WEIGHT_QUANTUM_BYTES
@@ -45,13 +45,13 @@ export function quotaOf(
 }
 
 /** This member's share of an owner's quota, bytes. */
-export function quotaHere(scene: QuotaScene, owner: PeerId): number {
-  const { seating, self, replicas } = scene
+export function quotaHere(context: QuotaContext, owner: PeerId): number {
+  const { seating, self, replicas } = context
   let total = 0
   for (const { weight } of seating.members.values()) total += weight
   const own = seating.members.get(self)?.weight ?? 0
   const part = total === 0 ? 0 : Math.min(1, (ELDER_FACTOR * replicas * own) / total)
-  const blocks = (quotaOf(scene, owner) * part) / BLOCK_BYTES
+  const blocks = (quotaOf(context, owner) * part) / BLOCK_BYTES
   return (blocks + DEVIATIONS * rootOf(blocks) + BLOCKS_MORE) * BLOCK_BYTES
 }
 
@@ -63,11 +63,12 @@ function rootOf(value: number): number {
 }
 
 /** The reason to refuse `charge` more bytes from an owner. Undefined if they are within its quota. */
-export function overQuota(scene: QuotaScene, owner: PeerId, charge: number): string | undefined {
-  const { seating, self, charged, rules, capacity } = scene
+export function overQuota(context: QuotaContext, owner: PeerId, charge: number): string | undefined {
+  const { seating, self, charged, rules, capacity } = context
   if (owner === self) return undefined
-  if ((charged.get(owner) ?? 0) + charge > quotaHere(scene, owner)) {
-    return `the owner has reached its quota of ${Math.floor(quotaOf(scene, owner) / 1e6)} MB in this network`
+  if ((charged.get(owner) ?? 0) + charge > quotaHere(context, owner)) {
+    const megabytes = Math.floor(quotaOf(context, owner) / 1e6)
+    return `the owner has reached its quota of ${megabytes} MB in this network`
   }
   if (seating.members.has(owner)) return undefined
   let strangers = charge

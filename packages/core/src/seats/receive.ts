@@ -10,7 +10,7 @@ import {
   type Voucher
 } from './messages.ts'
 import { onReport } from './reports.ts'
-import { byAge, hearVouchers, takeSeats } from './seats.ts'
+import { byAge, receiveVouchers, takeSeats } from './seats.ts'
 import type { Rounds } from './state.ts'
 
 /** Minimum interval between replies to one member's `ask-seats`, ms, because the reply is much larger. */
@@ -26,12 +26,12 @@ export function onSeatMessage(
 ): SeatAction[] {
   switch (message.type) {
     case 'vouchers':
-      hearVouchers(rounds.seats, from, message.vouchers, nowMs)
+      receiveVouchers(rounds.seats, from, message.vouchers, nowMs)
       return []
     case 'reports':
       for (const one of message.reports) {
         const found = onReport(rounds.reports, rounds.seats, one, { crypto: rounds.crypto, nowMs })
-        if (found.length > 0) hearVouchers(rounds.seats, one.by, found, nowMs)
+        if (found.length > 0) receiveVouchers(rounds.seats, one.by, found, nowMs)
       }
       return []
     case 'ask-seats':
@@ -45,15 +45,15 @@ export function onSeatMessage(
     case 'absences':
       if (rounds.learning !== undefined) onAbsences(rounds.learning, from, message.absences)
       return []
-    case 'lapsed':
-      onExpiryReport(rounds.lapses.leases, from, message.owners, nowMs)
+    case 'leases-expired':
+      onExpiryReport(rounds.leaseExpiry.leases, from, message.owners, nowMs)
       return []
   }
 }
 
 /** Sends absences first, because the last page of seats completes the reply. */
 function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
-  const away = absences(rounds.lapses.leases, nowMs)
+  const away = absences(rounds.leaseExpiry.leases, nowMs)
   const messages: SeatMessage[] = [
     ...(away.length === 0 ? [] : pagesOf(away)).map(
       (page) => ({ type: 'absences', absences: page }) as const
@@ -67,7 +67,7 @@ function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
 
 /** All vouched members, for peers and for persistence. */
 export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
-  return byAge(seats.vouched).map(([id, { sinceMs, range }]) => {
+  return byAge(seats.attested).map(([id, { sinceMs, range }]) => {
     return { id, knownMs: Math.round(nowMs - sinceMs), range }
   })
 }
@@ -78,20 +78,20 @@ export function restoreSeats(
   { seats: kept, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
   nowMs: number
 ): void {
-  takeAbsences(rounds.lapses.leases, away, nowMs)
+  takeAbsences(rounds.leaseExpiry.leases, away, nowMs)
   if (kept.length === 0 || rounds.learning === undefined) return
   takeSeats(rounds.seats, kept, nowMs)
   // A founder that nobody has joined yet must not bootstrap from unseated members.
-  if ([...rounds.seats.vouched.keys()].every((id) => id === rounds.self) && rounds.seats.vouched.size > 0) {
+  if ([...rounds.seats.attested.keys()].every((id) => id === rounds.self) && rounds.seats.attested.size > 0) {
     rounds.learning = undefined
   }
   rounds.endMs = nowMs // so that they apply at once
 }
 
-export function pagesOf<T>(told: readonly T[]): T[][] {
-  const pages: T[][] = [told.slice(0, VOUCHERS_PER_MESSAGE)]
-  for (let at = VOUCHERS_PER_MESSAGE; at < told.length; at += VOUCHERS_PER_MESSAGE) {
-    pages.push(told.slice(at, at + VOUCHERS_PER_MESSAGE))
+export function pagesOf<T>(items: readonly T[]): T[][] {
+  const pages: T[][] = [items.slice(0, VOUCHERS_PER_MESSAGE)]
+  for (let at = VOUCHERS_PER_MESSAGE; at < items.length; at += VOUCHERS_PER_MESSAGE) {
+    pages.push(items.slice(at, at + VOUCHERS_PER_MESSAGE))
   }
   return pages
 }

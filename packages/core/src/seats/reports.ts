@@ -52,7 +52,7 @@ const DOMAIN = toUtf8('cairn/vouchers/1\n')
 
 /** The latest report accepted from a witness. */
 interface LatestReport {
-  life: number
+  incarnation: number
   number: number
   /** Reports accepted in this round. */
   taken: number
@@ -61,7 +61,7 @@ interface LatestReport {
 export interface Reports {
   /** Reports that this member has made in this run. */
   made: number
-  readonly heard: Map<PeerId, LatestReport>
+  readonly received: Map<PeerId, LatestReport>
   /** Members that reported in this round but have no seat in our view. */
   readonly unseated: Set<PeerId>
   /** Reports to forward at `passMs`. */
@@ -73,7 +73,7 @@ export interface Reports {
 export function createReports(): Reports {
   return {
     made: 0,
-    heard: new Map(),
+    received: new Map(),
     unseated: new Set(),
     waiting: [],
     passMs: Number.POSITIVE_INFINITY,
@@ -83,32 +83,32 @@ export function createReports(): Reports {
 
 /** Whether a voucher must be published in this round, because it is new or due for repetition. */
 export function mustPublish(
-  { vouched }: Pick<Seats, 'vouched'>,
+  { attested }: Pick<Seats, 'attested'>,
   { id, range }: Voucher,
   { lengthMs, nowMs }: { lengthMs: number; nowMs: number }
 ): boolean {
-  const known = vouched.get(id)
+  const known = attested.get(id)
   if (known === undefined || known.range !== range) return true
   const round = Math.floor((nowMs - known.sinceMs) / lengthMs)
   return round < FIRST_ROUNDS || round % REPEAT_ROUNDS < REPEATED_ROUNDS
 }
 
-/** Signs this member's vouchers and queues them for gossip. @param life its incarnation */
+/** Signs this member's vouchers and queues them for gossip. @param incarnation its incarnation */
 export function report(
   reports: Reports,
   vouchers: readonly Voucher[],
-  { by, life, crypto }: { by: PeerId; life: number; crypto: Pick<Crypto, 'sign'> },
+  { by, incarnation, crypto }: { by: PeerId; incarnation: number; crypto: Pick<Crypto, 'sign'> },
   nowMs: number
 ): void {
   for (let at = 0; at < vouchers.length; at += VOUCHERS_PER_MESSAGE) {
     const some = encode(vouchersCodec, vouchers.slice(at, at + VOUCHERS_PER_MESSAGE))
-    const said = { by, life, number: ++reports.made, vouchers: some }
-    wait(reports, { ...said, signature: crypto.sign(statementOf(said)) }, nowMs)
+    const statement = { by, incarnation, number: ++reports.made, vouchers: some }
+    wait(reports, { ...statement, signature: crypto.sign(statementOf(statement)) }, nowMs)
   }
 }
 
-function statementOf(said: Omit<Report, 'signature'>): Uint8Array {
-  return concat([DOMAIN, encode(unsignedReportCodec, said)])
+function statementOf(statement: Omit<Report, 'signature'>): Uint8Array {
+  return concat([DOMAIN, encode(unsignedReportCodec, statement)])
 }
 
 function wait(reports: Reports, one: Report, nowMs: number): void {
@@ -124,16 +124,16 @@ export function onReport(
   one: Report,
   { crypto, nowMs }: { crypto: Pick<Crypto, 'verify'>; nowMs: number }
 ): Voucher[] {
-  const { by, life, number, signature } = one
+  const { by, incarnation, number, signature } = one
   if (!seated.has(by)) {
     if (reports.unseated.size < UNSEATED_MAX) reports.unseated.add(by)
     return []
   }
-  const last = reports.heard.get(by) ?? { life: 0, number: 0, taken: 0 }
-  const isLater = life > last.life || (life === last.life && number > last.number)
+  const last = reports.received.get(by) ?? { incarnation: 0, number: 0, taken: 0 }
+  const isLater = incarnation > last.incarnation || (incarnation === last.incarnation && number > last.number)
   if (!isLater || last.taken >= TAKEN_A_ROUND) return []
   if (!crypto.verify(by, statementOf(one), signature)) return []
-  reports.heard.set(by, { life, number, taken: last.taken + 1 })
+  reports.received.set(by, { incarnation, number, taken: last.taken + 1 })
   const vouchers = vouchersIn(one)
   if (vouchers.length > 0) wait(reports, one, nowMs)
   return vouchers
@@ -151,12 +151,12 @@ function vouchersIn({ vouchers }: Report): Voucher[] {
 
 /** Resets the per-round state, and forgets witnesses that lost their seats. */
 export function renewReports(reports: Reports, { seated }: Seats, lengthMs: number): void {
-  const { heard, unseated } = reports
+  const { received, unseated } = reports
   unseated.clear()
   reports.gatherMs = Math.min(GATHER_MOST_MS, lengthMs / GATHER_PART)
-  for (const [by, one] of heard) {
+  for (const [by, one] of received) {
     if (seated.has(by)) one.taken = 0
-    else heard.delete(by)
+    else received.delete(by)
   }
 }
 
@@ -169,23 +169,23 @@ export function forwardReports(
   if (nowMs < reports.passMs) return []
   const pages = pagesOf(reports.waiting)
   Object.assign(reports, { waiting: [], passMs: Number.POSITIVE_INFINITY })
-  const told = shuffle(random, [...near()]).slice(0, FANOUT)
+  const targets = shuffle(random, [...near()]).slice(0, FANOUT)
   return pages.flatMap((page) => {
     const message = { type: 'reports', reports: page } as const // shared, so that it is encoded once
-    return told.map((to): SeatAction => ({ type: 'send', to, message }))
+    return targets.map((to): SeatAction => ({ type: 'send', to, message }))
   })
 }
 
 function pagesOf(waiting: readonly Report[]): Report[][] {
   const pages: Report[][] = []
-  let room = 0
+  let available = 0
   for (const one of waiting) {
     const length = REPORT_BYTES + one.vouchers.length
-    if (length > room) {
+    if (length > available) {
       pages.push([])
-      room = REPORTS_BYTES
+      available = REPORTS_BYTES
     }
-    room -= length
+    available -= length
     pages.at(-1)?.push(one)
   }
   return pages

@@ -11,9 +11,9 @@ const ROUND_A_MEMBER_MS = 300
  * The length and remaining time of the current round. Rounds are aligned to the oldest member's arrival, so
  * that all members end them together; one that recomputed seats late would not know the new panels.
  */
-export function roundAt({ rules, vouched }: Seats, nowMs: number): { lengthMs: number; leftMs: number } {
-  const ageMs = nowMs - (byAge(vouched)[0]?.[1].sinceMs ?? nowMs)
-  const leastMs = Math.max(vouched.size * ROUND_A_MEMBER_MS, ageMs / YOUNG_PART)
+export function roundAt({ rules, attested }: Seats, nowMs: number): { lengthMs: number; leftMs: number } {
+  const ageMs = nowMs - (byAge(attested)[0]?.[1].sinceMs ?? nowMs)
+  const leastMs = Math.max(attested.size * ROUND_A_MEMBER_MS, ageMs / YOUNG_PART)
   let lengthMs = ROUND_LEAST_MS
   // by doubling, so that members with slightly different counts share most round boundaries
   while (lengthMs < leastMs && lengthMs < rules.roundMs) lengthMs *= 2

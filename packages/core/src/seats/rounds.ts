@@ -3,20 +3,20 @@
  * publishes the results; at the end it recomputes the seats from the vouchers it received.
  */
 import type { PeerId } from '../base/block.ts'
-import { isLiving, type Member } from '../membership/member.ts'
+import { isOnline, type Member } from '../membership/member.ts'
 import { BEHIND_ROUTER } from '../membership/reachability.ts'
 import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { rangeOf } from './address-ranges.ts'
 import { absencesLearned, type Bootstrap, bootstrapTick, createBootstrap } from './bootstrap.ts'
-import { type ExpiryScene, expiryDeadline, expiryTick, onOwned, ownerIsBack } from './lease-expiry.ts'
+import { type ExpiryContext, expiryDeadline, expiryTick, onOwned, ownerIsBack } from './lease-expiry.ts'
 import { leaseMs, ownerWent, takeAbsences } from './leases.ts'
 import type { OwnedEvent, SeatAction } from './messages.ts'
 import { panelOf, witnessesAmong } from './panel.ts'
 import { forwardReports, renewReports } from './reports.ts'
 import { roundAt } from './round-timing.ts'
 import { dutiesOf, endRound, forget, meet, type Seats } from './seats.ts'
-import { knownSinceMs, REACH_GAP_MS, type Rounds, type SeatScene } from './state.ts'
+import { knownSinceMs, REACH_GAP_MS, type Rounds, type SeatContext } from './state.ts'
 import { seatingOf } from './weights.ts'
 import { onReached, publishVouchers, stillToReach } from './witness.ts'
 
@@ -30,11 +30,11 @@ const LEARN_GAP_MS = 200
 export function seatingFor({ seats, self }: Rounds, members: readonly Member[], nowMs: number): Seating {
   const known = new Map(members.map((member) => [member.id, member]))
   const capacityOf = (id: PeerId) => known.get(id)?.capacity ?? 0
-  const lives = (id: PeerId) => isLiving(known.get(id)?.state ?? 'dead')
-  const seating = seatingOf(seats, { capacityOf, lives }, nowMs)
-  for (const [id, placed] of seating.members) {
+  const isUp = (id: PeerId) => isOnline(known.get(id)?.state ?? 'dead')
+  const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, nowMs)
+  for (const [id, member] of seating.members) {
     // At most one of N replicas is placed on undialable members.
-    if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...placed, zone: BEHIND_ROUTER })
+    if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...member, zone: BEHIND_ROUTER })
   }
   if (seating.members.has(self) || seating.newcomers.has(self)) return seating
   const own = { id: self, weight: 1, zone: undefined }
@@ -43,7 +43,7 @@ export function seatingFor({ seats, self }: Rounds, members: readonly Member[], 
 
 /** Applies a new or changed member record. */
 export function meetMember(rounds: Rounds, { id, addresses, state }: Member, nowMs: number): void {
-  const { seats, lapses, reached } = rounds
+  const { seats, leaseExpiry, reached } = rounds
   reached.delete(id) // its address may have changed
   meet(
     seats,
@@ -51,8 +51,8 @@ export function meetMember(rounds: Rounds, { id, addresses, state }: Member, now
     addresses.map(rangeOf).find((range) => range !== undefined),
     nowMs
   )
-  if (isLiving(state)) ownerIsBack(lapses, id, nowMs)
-  else ownerWent(lapses.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
+  if (isOnline(state)) ownerIsBack(leaseExpiry, id, nowMs)
+  else ownerWent(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
 }
 
 /** The lease that this member's data would have if it went offline now, ms. */
@@ -65,53 +65,53 @@ export function forgetMember({ seats }: Rounds, id: PeerId): void {
 }
 
 export function roundsDeadline(rounds: Rounds): number {
-  const { learning, duties, reaching, found, tellMs, nextMs, endMs, lapses, reports } = rounds
+  const { learning, duties, reaching, found, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
   const isBusy = learning !== undefined || duties.length > 0
   const isReady = found.length > 0 && duties.length === 0 && reaching.size === 0
-  const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? tellMs : endMs, reports.passMs)
-  return Math.min(dueMs, expiryDeadline(lapses), ...reaching.values())
+  const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.passMs)
+  return Math.min(dueMs, expiryDeadline(leaseExpiry), ...reaching.values())
 }
 
-export function roundsTick(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction[] {
+export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
   // Computed lazily, because this function runs for every event.
   const others = (): PeerId[] =>
-    scene.members().flatMap(({ id, state }) => (id !== rounds.self && isLiving(state) ? [id] : []))
+    context.members().flatMap(({ id, state }) => (id !== rounds.self && isOnline(state) ? [id] : []))
   const actions =
     rounds.learning === undefined
       ? []
-      : askOthers(rounds, scene, { learning: rounds.learning, others }, nowMs)
+      : askOthers(rounds, context, { learning: rounds.learning, others }, nowMs)
   for (const [peer, untilMs] of rounds.reaching) {
-    if (nowMs >= untilMs) onReached(rounds, scene, { peer, address: undefined }, nowMs)
+    if (nowMs >= untilMs) onReached(rounds, context, { peer, address: undefined }, nowMs)
   }
   const isOver = nowMs >= rounds.endMs
-  if (isOver || (nowMs >= rounds.tellMs && rounds.duties.length === 0 && rounds.reaching.size === 0)) {
-    actions.push(...publishVouchers(rounds, scene, others, nowMs))
+  if (isOver || (nowMs >= rounds.announceMs && rounds.duties.length === 0 && rounds.reaching.size === 0)) {
+    actions.push(...publishVouchers(rounds, context, others, nowMs))
   }
-  if (isOver) actions.push(...beginRound(rounds, scene, nowMs))
-  const near = () => scene.near() ?? others()
+  if (isOver) actions.push(...beginRound(rounds, context, nowMs))
+  const near = () => context.near() ?? others()
   actions.push(...forwardReports(rounds.reports, { near, random: rounds.random }, nowMs))
-  if (nowMs >= expiryDeadline(rounds.lapses)) {
-    actions.push(...expiryTick(rounds.lapses, expiryScene(rounds, scene, others), nowMs))
+  if (nowMs >= expiryDeadline(rounds.leaseExpiry)) {
+    actions.push(...expiryTick(rounds.leaseExpiry, expiryContext(rounds, context, others), nowMs))
   }
   const peer = nowMs >= rounds.nextMs ? rounds.duties.pop() : undefined
   if (peer === undefined) return actions
   rounds.nextMs = nowMs + rounds.gapMs
   rounds.reaching.set(peer, nowMs + rounds.reachMs)
-  return [...actions, { type: 'reach', peer, addresses: scene.memberOf(peer)?.addresses ?? [] }]
+  return [...actions, { type: 'reach', peer, addresses: context.memberOf(peer)?.addresses ?? [] }]
 }
 
-function expiryScene(
+function expiryContext(
   { self, seats }: Rounds,
-  { holders, sha256, memberOf }: SeatScene,
+  { holders, sha256, memberOf }: SeatContext,
   others: () => readonly PeerId[]
-): ExpiryScene {
-  const lives = (id: PeerId) => id === self || isLiving(memberOf(id)?.state ?? 'dead')
+): ExpiryContext {
+  const isUp = (id: PeerId) => id === self || isOnline(memberOf(id)?.state ?? 'dead')
   return {
-    ...{ self, holders, sha256, lives, others },
+    ...{ self, holders, sha256, isOnline: isUp, others },
     knownSinceMs: (id) => knownSinceMs(seats, id),
     isTogether() {
       const seated = [...seats.seated.keys()]
-      return others().length > 0 && 2 * seated.filter(lives).length >= seated.length
+      return others().length > 0 && 2 * seated.filter(isUp).length >= seated.length
     }
   }
 }
@@ -119,13 +119,13 @@ function expiryScene(
 /** Handles the reply to `list-owned`. */
 export function onOwnedListed(
   rounds: Rounds,
-  scene: SeatScene,
+  context: SeatContext,
   event: OwnedEvent,
   nowMs: number
 ): SeatAction[] {
   return onOwned(
-    rounds.lapses,
-    expiryScene(rounds, scene, () => []),
+    rounds.leaseExpiry,
+    expiryContext(rounds, context, () => []),
     event,
     nowMs
   )
@@ -133,7 +133,7 @@ export function onOwnedListed(
 
 function askOthers(
   rounds: Rounds,
-  scene: SeatScene,
+  context: SeatContext,
   { learning, others }: { learning: Bootstrap; others: () => readonly PeerId[] },
   nowMs: number
 ): SeatAction[] {
@@ -149,50 +149,52 @@ function askOthers(
       nowMs
     )
   ) {
-    const away = absencesLearned(learning).filter(({ id }) => !isLiving(scene.memberOf(id)?.state ?? 'dead'))
-    if (!learning.isAgain) takeAbsences(rounds.lapses.leases, away, nowMs)
+    const away = absencesLearned(learning).filter(
+      ({ id }) => !isOnline(context.memberOf(id)?.state ?? 'dead')
+    )
+    if (!learning.isAgain) takeAbsences(rounds.leaseExpiry.leases, away, nowMs)
     rounds.learning = undefined
     // The seats apply at once. A running round continues: otherwise its vouchers would be missing in the next
     // round, and this member would again conclude that it has fallen behind.
-    if (learning.isAgain) placeAnew(rounds, scene, nowMs)
+    if (learning.isAgain) applySeating(rounds, context, nowMs)
     else rounds.endMs = nowMs
   }
   return actions
 }
 
 /** Applies the seating only if it changed. Otherwise every round would restart placement and anti-entropy. */
-function placeAnew(rounds: Rounds, { holders, members }: SeatScene, nowMs: number): void {
+function applySeating(rounds: Rounds, { holders, members }: SeatContext, nowMs: number): void {
   const seating = seatingFor(rounds, members(), nowMs)
   if (!isSameSeating(holders.seating, seating)) seatMembers(holders, seating, members(), nowMs)
 }
 
-function beginRound(rounds: Rounds, scene: SeatScene, nowMs: number): SeatAction[] {
-  const { memberOf, near } = scene
+function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
+  const { memberOf, near } = context
   const { seats, self } = rounds
-  const lives = (id: PeerId) => isLiving(memberOf(id)?.state ?? 'dead')
-  endRound(seats, lives, nowMs)
-  const unseated = [...rounds.reports.unseated].filter((id) => lives(id) && !seats.seated.has(id)).length
+  const isUp = (id: PeerId) => isOnline(memberOf(id)?.state ?? 'dead')
+  endRound(seats, isUp, nowMs)
+  const unseated = [...rounds.reports.unseated].filter((id) => isUp(id) && !seats.seated.has(id)).length
   const isBehind = near() !== undefined && unseated > Math.max(BEHIND_LEAST, seats.seated.size / BEHIND_PART)
   if (isBehind) rounds.learning ??= createBootstrap(true)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
   // With less than half a round left, vouchers would arrive too late.
-  const duties = 2 * leftMs < lengthMs ? [] : dutiesOf(seats, self, lives)
-  rounds.duties = stillToReach(rounds, scene, duties, nowMs)
+  const duties = 2 * leftMs < lengthMs ? [] : dutiesOf(seats, self, isUp)
+  rounds.duties = stillToReach(rounds, context, duties, nowMs)
   rounds.gapMs = Math.min(REACH_GAP_MS, leftMs / 4 / (rounds.duties.length + 1))
-  rounds.tellMs = nowMs + leftMs / 4
-  placeAnew(rounds, scene, nowMs)
+  rounds.announceMs = nowMs + leftMs / 4
+  applySeating(rounds, context, nowMs)
   renewReports(rounds.reports, seats, lengthMs)
   // Greet once more after being vouched for: other members may lack the votes of witnesses that had not met
   // it.
-  const isNew = !rounds.wasVouched
-  rounds.wasVouched = seats.vouched.has(self)
+  const isNew = !rounds.wasAttested
+  rounds.wasAttested = seats.attested.has(self)
   // In a small network, all members already know each other.
-  return isNew && near() !== undefined ? greetPanel(seats, self, lives) : []
+  return isNew && near() !== undefined ? greetPanel(seats, self, isUp) : []
 }
 
 /** Connects to this member's panel, so that its witnesses learn of it. */
-function greetPanel(seats: Seats, self: PeerId, lives: (id: PeerId) => boolean): SeatAction[] {
-  const panel = panelOf(self, witnessesAmong(seats.seated, lives), seats.rules)
+function greetPanel(seats: Seats, self: PeerId, isOnline: (id: PeerId) => boolean): SeatAction[] {
+  const panel = panelOf(self, witnessesAmong(seats.seated, isOnline), seats.rules)
   return panel.map((to) => ({ type: 'send', to, message: { type: 'vouchers', vouchers: [] } }))
 }

@@ -85,7 +85,7 @@ export function checkSeatRules(rules: SeatRules): SeatRules {
     const value = rules[name]
     if (Number.isInteger(value) && value >= least && value <= most) continue
     const bounds = `from ${shown(name, least)} to ${shown(name, most)}`
-    throw refused(`${wordOf(name)} must be a whole number ${bounds}, not ${shown(name, value)}`)
+    throw refused(`${ruleNameOf(name)} must be a whole number ${bounds}, not ${shown(name, value)}`)
   }
   checkOrder(rules, 'roundMs', 'ageingMs')
   checkOrder(rules, 'leaseLeastMs', 'leaseMostMs')
@@ -94,12 +94,12 @@ export function checkSeatRules(rules: SeatRules): SeatRules {
 
 function checkOrder(rules: SeatRules, less: keyof SeatRules, more: keyof SeatRules): void {
   if (rules[less] <= rules[more]) return
-  const [low, high] = [less, more].map((name) => `${wordOf(name)} (${shown(name, rules[name])})`)
+  const [low, high] = [less, more].map((name) => `${ruleNameOf(name)} (${shown(name, rules[name])})`)
   throw refused(`${low} must not be above ${high}`)
 }
 
 /** A rule's name as written after `--rule`: `range-members`. */
-function wordOf(name: keyof SeatRules): string {
+function ruleNameOf(name: keyof SeatRules): string {
   return name.replace(/(Ms|Bytes|Percent)$/, '').replace(/[A-Z]/g, (char) => `-${char.toLowerCase()}`)
 }
 

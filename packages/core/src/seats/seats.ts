@@ -9,7 +9,7 @@ import { panelOf, quorumOf, type Witness, witnessesAmong } from './panel.ts'
 import type { SeatRules } from './rules.ts'
 
 /** A panel's decision about a member. It stands until a panel decides otherwise. */
-export interface Vouched {
+export interface Attestation {
   readonly sinceMs: number
   readonly range: string
 }
@@ -24,11 +24,11 @@ export interface Seats {
   readonly rules: SeatRules
   /** All known members, in the order in which newcomers are examined. */
   readonly met: Map<PeerId, Met>
-  readonly vouched: Map<PeerId, Vouched>
+  readonly attested: Map<PeerId, Attestation>
   /** The vouched members that have a seat, oldest first. Changes once a round. */
-  seated: ReadonlyMap<PeerId, Vouched>
+  seated: ReadonlyMap<PeerId, Attestation>
   /** The vouchers of this round: by member, and then by witness. */
-  readonly heard: Map<PeerId, Map<PeerId, { sinceMs: number; range: string | undefined }>>
+  readonly received: Map<PeerId, Map<PeerId, { sinceMs: number; range: string | undefined }>>
 }
 
 type IsAlive = (id: PeerId) => boolean
@@ -45,14 +45,14 @@ const ACCUSERS_LEAST = 5
  */
 const NEWCOMERS_LEAST = 64
 
-/** @param vouched the network's agreed members, or only its founder */
+/** @param attested the network's agreed members, or only its founder */
 export function createSeats(
   rules: SeatRules,
-  vouched: Iterable<readonly [PeerId, Vouched]>,
+  attested: Iterable<readonly [PeerId, Attestation]>,
   nowMs: number
 ): Seats {
-  const agreed = new Map(vouched)
-  const seats = { rules, met: new Map(agreed), vouched: agreed, seated: new Map(), heard: new Map() }
+  const agreed = new Map(attested)
+  const seats = { rules, met: new Map(agreed), attested: agreed, seated: new Map(), received: new Map() }
   return Object.assign(seats, { seated: seatedAt(seats, nowMs) })
 }
 
@@ -65,32 +65,32 @@ export function meet({ met }: Seats, id: PeerId, range: string | undefined, nowM
 
 /** Replaces the vouched members with a list from peers or from the previous run. */
 export function takeSeats(seats: Seats, known: readonly Voucher[], nowMs: number): void {
-  seats.vouched.clear()
+  seats.attested.clear()
   for (const { id, knownMs, range } of known) {
     if (range === undefined) continue
     const one = { sinceMs: nowMs - knownMs, range }
-    seats.vouched.set(id, one)
+    seats.attested.set(id, one)
     if (!seats.met.has(id)) seats.met.set(id, one)
   }
   seats.seated = seatedAt(seats, nowMs)
 }
 
 /** Removes a member that left, or was offline for so long that it would return as a new one. */
-export function forget({ met, vouched, heard }: Seats, id: PeerId): void {
+export function forget({ met, attested, received }: Seats, id: PeerId): void {
   met.delete(id)
-  vouched.delete(id)
-  heard.delete(id)
+  attested.delete(id)
+  received.delete(id)
 }
 
 /** The members that panels examine: all vouched ones, and the first newcomers of each range. */
-export function candidates({ met, vouched, seated, rules }: Seats, lives: IsAlive): PeerId[] {
-  const found = [...vouched.keys()].filter(lives)
+export function candidates({ met, attested, seated, rules }: Seats, isOnline: IsAlive): PeerId[] {
+  const found = [...attested.keys()].filter(isOnline)
   const most = found.length + Math.max(NEWCOMERS_LEAST, seated.size)
   const inRange = new Map<string, number>()
-  for (const { range } of vouched.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)
+  for (const { range } of attested.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)
   for (const [id, { range }] of met) {
     if (found.length >= most) break
-    if (range === undefined || vouched.has(id) || !lives(id)) continue
+    if (range === undefined || attested.has(id) || !isOnline(id)) continue
     const before = inRange.get(range) ?? 0
     if (before >= rules.rangeMembers) continue
     inRange.set(range, before + 1)
@@ -100,20 +100,20 @@ export function candidates({ met, vouched, seated, rules }: Seats, lives: IsAliv
 }
 
 /** The members that `self` must examine and report on in this round. */
-export function dutiesOf(seats: Seats, self: PeerId, lives: IsAlive): PeerId[] {
-  const witnesses = witnessesAmong(seats.seated, lives)
+export function dutiesOf(seats: Seats, self: PeerId, isOnline: IsAlive): PeerId[] {
+  const witnesses = witnessesAmong(seats.seated, isOnline)
   if (!witnesses.some(({ id }) => id === self)) return []
-  return candidates(seats, lives).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
+  return candidates(seats, isOnline).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
 }
 
 /** Builds the voucher for an examined member. */
-export function vouchFor(
-  { met, vouched }: Seats,
+export function buildVoucher(
+  { met, attested }: Seats,
   id: PeerId,
   range: string | undefined,
   nowMs: number
 ): Voucher {
-  const sinceMs = vouched.get(id)?.sinceMs ?? met.get(id)?.sinceMs ?? nowMs
+  const sinceMs = attested.get(id)?.sinceMs ?? met.get(id)?.sinceMs ?? nowMs
   return { id, knownMs: Math.round(nowMs - sinceMs), range }
 }
 
@@ -124,46 +124,46 @@ const UNMET_MAX = 20_000
  * Records a witness's vouchers. Its last voucher for a member in a round counts. In a large network, this is
  * how most newcomers first become known.
  */
-export function hearVouchers(
-  { seated, heard, met }: Seats,
+export function receiveVouchers(
+  { seated, received, met }: Seats,
   witness: PeerId,
   vouchers: readonly Voucher[],
   nowMs: number
 ): void {
   if (!seated.has(witness)) return
   for (const { id, knownMs, range } of vouchers) {
-    if (id === witness || (!met.has(id) && !heard.has(id) && heard.size >= UNMET_MAX)) continue
-    const said = heard.get(id) ?? new Map()
-    heard.set(id, said)
-    said.set(witness, { sinceMs: nowMs - knownMs, range })
+    if (id === witness || (!met.has(id) && !received.has(id) && received.size >= UNMET_MAX)) continue
+    const vouchers = received.get(id) ?? new Map()
+    received.set(id, vouchers)
+    vouchers.set(witness, { sinceMs: nowMs - knownMs, range })
   }
 }
 
 /** Ends a round: applies the panels' decisions and recomputes the seats. */
-export function endRound(seats: Seats, lives: IsAlive, nowMs: number): void {
-  const witnesses = witnessesAmong(seats.seated, lives)
-  for (const [id, said] of seats.heard) judge(seats, id, { said, witnesses })
-  seats.heard.clear()
+export function endRound(seats: Seats, isOnline: IsAlive, nowMs: number): void {
+  const witnesses = witnessesAmong(seats.seated, isOnline)
+  for (const [id, vouchers] of seats.received) judge(seats, id, { vouchers, witnesses })
+  seats.received.clear()
   seats.seated = seatedAt(seats, nowMs)
 }
 
 type Vouchers = ReadonlyMap<PeerId, { sinceMs: number; range: string | undefined }>
 
 function judge(
-  { vouched, met, rules }: Seats,
+  { attested, met, rules }: Seats,
   id: PeerId,
-  { said, witnesses }: { said: Vouchers; witnesses: readonly Witness[] }
+  { vouchers, witnesses }: { vouchers: Vouchers; witnesses: readonly Witness[] }
 ): void {
   const panel = panelOf(id, witnesses, rules)
-  const votes = panel.flatMap((witness) => said.get(witness) ?? [])
+  const votes = panel.flatMap((witness) => vouchers.get(witness) ?? [])
   const needed = quorumOf(panel)
   const agreed = votes.find(({ range }) => votes.filter((vote) => vote.range === range).length >= needed)
   if (agreed === undefined) return
   const { range } = agreed
   // An agreed age is final, so that no later panel can make a member older.
-  if (range !== undefined) vouched.set(id, { sinceMs: vouched.get(id)?.sinceMs ?? medianOf(votes), range })
-  else if (!vouched.has(id) || panel.length >= ACCUSERS_LEAST) {
-    vouched.delete(id)
+  if (range !== undefined) attested.set(id, { sinceMs: attested.get(id)?.sinceMs ?? medianOf(votes), range })
+  else if (!attested.has(id) || panel.length >= ACCUSERS_LEAST) {
+    attested.delete(id)
     sendBack(met, id)
   }
 }
@@ -182,8 +182,8 @@ function medianOf(votes: readonly { sinceMs: number }[]): number {
 }
 
 /** Sorts vouched members, oldest first. */
-export function byAge(vouched: ReadonlyMap<PeerId, Vouched>): [PeerId, Vouched][] {
-  return [...vouched].sort(([a, x], [b, y]) => x.sinceMs - y.sinceMs || (a < b ? -1 : 1))
+export function byAge(attested: ReadonlyMap<PeerId, Attestation>): [PeerId, Attestation][] {
+  return [...attested].sort(([a, x], [b, y]) => x.sinceMs - y.sinceMs || (a < b ? -1 : 1))
 }
 
 /**
@@ -191,11 +191,14 @@ export function byAge(vouched: ReadonlyMap<PeerId, Vouched>): [PeerId, Vouched][
  * the network's age when it joined: the founder is seated at once, and a swarm that arrives after a day waits
  * a day.
  */
-function seatedAt({ rules, vouched }: Pick<Seats, 'rules' | 'vouched'>, nowMs: number): Map<PeerId, Vouched> {
-  const all = byAge(vouched)
+function seatedAt(
+  { rules, attested }: Pick<Seats, 'rules' | 'attested'>,
+  nowMs: number
+): Map<PeerId, Attestation> {
+  const all = byAge(attested)
   const oldestMs = nowMs - (all[0]?.[1].sinceMs ?? nowMs)
   const inRange = new Map<string, number>()
-  const seated = new Map<PeerId, Vouched>()
+  const seated = new Map<PeerId, Attestation>()
   for (const [id, one] of all) {
     const knownMs = nowMs - one.sinceMs
     if (knownMs < rules.ageingMs && 2 * knownMs < oldestMs) break // all others are younger

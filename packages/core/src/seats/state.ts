@@ -23,21 +23,21 @@ export interface Rounds {
   readonly random: Random
   readonly seats: Seats
   /** Deletion of blocks with expired leases. */
-  readonly lapses: LeaseExpiry
+  readonly leaseExpiry: LeaseExpiry
   /** The running bootstrap. Undefined once the seats are known. */
   learning: Bootstrap | undefined
   /** Members still to be dialled in this round, and the deadlines of dials in progress. */
   duties: PeerId[]
   readonly reaching: Map<PeerId, number>
   /** Whether this member was vouched for when the round began. */
-  wasVouched: boolean
+  wasAttested: boolean
   /** The ranges at which members were recently reached, with an expiry. */
   readonly reached: Map<PeerId, { readonly range: string; readonly untilMs: number }>
   /** When each member's `ask-seats` was last answered. */
   readonly answered: Map<PeerId, number>
-  /** This round's vouchers, held until `tellMs` so that the other members have begun the round too. */
+  /** This round's vouchers, held until `announceMs` so that the other members have begun the round too. */
   found: Voucher[]
-  tellMs: number
+  announceMs: number
   /** State of report gossip in a large network. */
   readonly reports: Reports
   readonly crypto: Pick<Crypto, 'sign' | 'verify'>
@@ -49,7 +49,7 @@ export interface Rounds {
 }
 
 /** This module's view of the rest of the node. */
-export interface SeatScene {
+export interface SeatContext {
   readonly holders: Holders
   readonly sha256: Crypto['sha256']
   members(): readonly Member[]
@@ -68,8 +68,8 @@ export function createRounds(
   options: Pick<Rounds, 'self' | 'random' | 'crypto' | 'reachMs'> & { founds: boolean },
   nowMs: number
 ): Rounds {
-  const { founds, ...given } = options
-  const { self } = given
+  const { founds, ...rest } = options
+  const { self } = rest
   const seats = createSeats(rules, founds ? [[self, { sinceMs: nowMs, range: NOWHERE }]] : [], nowMs)
   meet(seats, self, undefined, nowMs)
   const learning = founds ? undefined : createBootstrap()
@@ -79,18 +79,18 @@ export function createRounds(
     reached: new Map(),
     answered: new Map(),
     found: [],
-    tellMs: nowMs,
-    wasVouched: false,
+    announceMs: nowMs,
+    wasAttested: false,
     nextMs: nowMs,
     gapMs: REACH_GAP_MS
   }
-  const lapses = createLeaseExpiry(rules, nowMs)
+  const leaseExpiry = createLeaseExpiry(rules, nowMs)
   const reports = createReports()
   const endMs = nowMs + roundAt(seats, nowMs).leftMs
-  return { ...given, seats, lapses, learning, reports, ...none, endMs }
+  return { ...rest, seats, leaseExpiry, learning, reports, ...none, endMs }
 }
 
 /** Since when a member is known: the agreed time, or else the locally observed one. */
-export function knownSinceMs({ vouched, met }: Seats, id: PeerId): number | undefined {
-  return (vouched.get(id) ?? met.get(id))?.sinceMs
+export function knownSinceMs({ attested, met }: Seats, id: PeerId): number | undefined {
+  return (attested.get(id) ?? met.get(id))?.sinceMs
 }

@@ -4,10 +4,10 @@
  * later arrivals can never hold all replicas of anything.
  */
 import type { PeerId } from '../base/block.ts'
-import { type PlacedMember, weightOf } from '../placement/rendezvous.ts'
+import { type PlacementMember, weightOf } from '../placement/rendezvous.ts'
 import type { Seating } from '../placement/seating.ts'
 import type { SeatRules } from './rules.ts'
-import { byAge, type Seats, type Vouched } from './seats.ts'
+import { type Attestation, byAge, type Seats } from './seats.ts'
 
 /** Maximum doublings of a member's weight. The cap on its range applies long before. */
 const DOUBLINGS_MAX = 30
@@ -16,21 +16,21 @@ interface Known {
   /** A member's advertised capacity, bytes. */
   capacityOf: (id: PeerId) => number
   /** Elders are chosen among live members, because a dead one cannot hold the replica that must survive. */
-  lives: (id: PeerId) => boolean
+  isOnline: (id: PeerId) => boolean
 }
 
-export function seatingOf(seats: Seats, { capacityOf, lives }: Known, nowMs: number) {
+export function seatingOf(seats: Seats, { capacityOf, isOnline }: Known, nowMs: number) {
   const { seated, rules } = seats
   const weights = new Map<PeerId, number>()
   for (const [id, { sinceMs }] of seated) {
     weights.set(id, weightOf(countedBytes(rules, { offered: capacityOf(id), knownMs: nowMs - sinceMs })))
   }
   const members = capped(seated, weights, weightOf(rules.rangeBytes))
-  const newcomers = new Map<PeerId, PlacedMember>()
+  const newcomers = new Map<PeerId, PlacementMember>()
   for (const [id, { range }] of newcomersOf(seats)) {
     newcomers.set(id, { id, weight: weightOf(Math.min(capacityOf(id), rules.startBytes)), zone: range })
   }
-  const elders = eldersOf([...members.values()].filter(({ id }) => lives(id)))
+  const elders = eldersOf([...members.values()].filter(({ id }) => isOnline(id)))
   return { members, newcomers, elders } satisfies Seating
 }
 
@@ -45,15 +45,15 @@ function countedBytes(
 
 /** The placed members, oldest first. Weights in a range above the cap are scaled down proportionally. */
 function capped(
-  seated: ReadonlyMap<PeerId, Vouched>,
+  seated: ReadonlyMap<PeerId, Attestation>,
   weights: ReadonlyMap<PeerId, number>,
   most: number
-): Map<PeerId, PlacedMember> {
+): Map<PeerId, PlacementMember> {
   const sums = new Map<string, number>()
   for (const [id, { range }] of seated) {
     sums.set(range, (sums.get(range) ?? 0) + (weights.get(id) as number))
   }
-  const members = new Map<PeerId, PlacedMember>()
+  const members = new Map<PeerId, PlacementMember>()
   for (const [id, { range }] of seated) {
     const sum = sums.get(range) as number
     const own = weights.get(id) as number
@@ -64,7 +64,7 @@ function capped(
 }
 
 /** The oldest members that have half of the weight together. @param members the oldest first */
-function eldersOf(members: readonly PlacedMember[]): Set<PeerId> {
+function eldersOf(members: readonly PlacementMember[]): Set<PeerId> {
   let total = 0
   for (const { weight } of members) total += weight
   const elders = new Set<PeerId>()
@@ -78,10 +78,10 @@ function eldersOf(members: readonly PlacedMember[]): Set<PeerId> {
 }
 
 /** Vouched members that are too young for a seat, limited to the free seats of their range. */
-function newcomersOf({ seated, vouched, rules }: Seats): [PeerId, Vouched][] {
+function newcomersOf({ seated, attested, rules }: Seats): [PeerId, Attestation][] {
   const inRange = new Map<string, number>()
   for (const { range } of seated.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)
-  return byAge(vouched).filter(([id, { range }]) => {
+  return byAge(attested).filter(([id, { range }]) => {
     if (seated.has(id)) return false
     const before = inRange.get(range) ?? 0
     inRange.set(range, before + 1)

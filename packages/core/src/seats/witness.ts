@@ -9,8 +9,8 @@ import type { SeatAction } from './messages.ts'
 import { pagesOf } from './receive.ts'
 import { mustPublish, report } from './reports.ts'
 import { roundAt } from './round-timing.ts'
-import { hearVouchers, vouchFor } from './seats.ts'
-import type { Rounds, SeatScene } from './state.ts'
+import { buildVoucher, receiveVouchers } from './seats.ts'
+import type { Rounds, SeatContext } from './state.ts'
 
 /**
  * A young network has many short rounds, so a successful dial is reused for this fraction of a full-length
@@ -20,56 +20,56 @@ const REACHED_PART = 3 / 4
 
 export function onReached(
   rounds: Rounds,
-  scene: SeatScene,
+  context: SeatContext,
   { peer, address }: { peer: PeerId; address: string | undefined },
   nowMs: number
 ): void {
   if (!rounds.reaching.delete(peer)) return
-  const range = address !== undefined && isGood(scene, peer) ? rangeOf(address) : undefined
+  const range = address !== undefined && isGood(context, peer) ? rangeOf(address) : undefined
   const untilMs = nowMs + rounds.seats.rules.roundMs * REACHED_PART
   if (range !== undefined) rounds.reached.set(peer, { range, untilMs })
-  rounds.found.push(vouchFor(rounds.seats, peer, range, nowMs))
+  rounds.found.push(buildVoucher(rounds.seats, peer, range, nowMs))
 }
 
-function isGood({ isSound, holders }: SeatScene, peer: PeerId): boolean {
+function isGood({ isSound, holders }: SeatContext, peer: PeerId): boolean {
   return isSound(peer) && !isDistrusted(holders, peer)
 }
 
 /** Vouches for recently reached members, and returns those that must be dialled. */
 export function stillToReach(
   rounds: Rounds,
-  scene: SeatScene,
+  context: SeatContext,
   duties: readonly PeerId[],
   nowMs: number
 ): PeerId[] {
   const { reached, found, seats } = rounds
   for (const [id, { untilMs }] of reached) if (untilMs <= nowMs) reached.delete(id)
   return duties.filter((id) => {
-    const range = isGood(scene, id) ? reached.get(id)?.range : undefined
-    if (range !== undefined) found.push(vouchFor(seats, id, range, nowMs))
+    const range = isGood(context, id) ? reached.get(id)?.range : undefined
+    if (range !== undefined) found.push(buildVoucher(seats, id, range, nowMs))
     return range === undefined
   })
 }
 
 export function publishVouchers(
   rounds: Rounds,
-  { near, memberOf }: SeatScene,
+  { near, memberOf }: SeatContext,
   others: () => readonly PeerId[],
   nowMs: number
 ): SeatAction[] {
   const { found, seats, self, crypto } = rounds
   if (found.length === 0) return []
   rounds.found = []
-  hearVouchers(seats, self, found, nowMs)
+  receiveVouchers(seats, self, found, nowMs)
   if (near() !== undefined) {
     const { lengthMs } = roundAt(seats, nowMs)
     const news = found.filter((voucher) => mustPublish(seats, voucher, { lengthMs, nowMs }))
-    report(rounds.reports, news, { by: self, life: memberOf(self)?.incarnation ?? 0, crypto }, nowMs)
+    report(rounds.reports, news, { by: self, incarnation: memberOf(self)?.incarnation ?? 0, crypto }, nowMs)
     return []
   }
-  const told = others()
+  const targets = others()
   return pagesOf(found).flatMap((vouchers) => {
     const message = { type: 'vouchers', vouchers } as const
-    return told.map((to): SeatAction => ({ type: 'send', to, message }))
+    return targets.map((to): SeatAction => ({ type: 'send', to, message }))
   })
 }

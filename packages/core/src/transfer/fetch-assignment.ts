@@ -80,13 +80,13 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
 function copiesOf({ config, self }: Fetches, holders: Holders, known: Want, nowMs: number): number {
   const { sources, sinceMs, key, replicas } = known
   if (sources.size !== 1) return Math.max(2, sources.size)
-  const isLiving = (id: PeerId) => id !== self && holders.standing.get(id)?.living === true
-  const others = holders.placement.order(slotOf(key), replicas).filter(isLiving).length
+  const isOnline = (id: PeerId) => id !== self && holders.standing.get(id)?.online === true
+  const others = holders.placement.order(slotOf(key), replicas).filter(isOnline).length
   return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2
 }
 
 function assign(fetches: Fetches, holders: Holders, known: Want, pass: AssignmentPass): void {
-  const { key, read, repair, replicas, pending, asked } = known
+  const { key, read, repair, replicas, pending, requestedFrom } = known
   if (pending.size > 0 && (read ? !allSilent(known) : isUnderWay(known))) return
   if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
     pass.actions.push(...forget(fetches, known, false)) // another holder came back, or this member is full
@@ -101,9 +101,9 @@ function assign(fetches: Fetches, holders: Holders, known: Want, pass: Assignmen
     }
     return // all candidates are busy, so wait for the next reply
   }
-  if (read) countAsked(fetches, known)
+  if (read) countRequest(fetches, known)
   else chargeLimit(fetches.throttle, known.size, fetches.config.repairBytesPerSecond, pass.nowMs)
-  asked.add(from)
+  requestedFrom.add(from)
   unready(fetches.wants, known)
   const purpose = repair ? 'repair' : 'read'
   reserveWindow(fetches, { from, purpose, bytes: known.size }, pass.nowMs)
@@ -114,15 +114,15 @@ function assign(fetches: Fetches, holders: Holders, known: Want, pass: Assignmen
   else batch.wants.push(known)
 }
 
-function countAsked({ hedge, asked }: Fetches, { pending }: Want): void {
+function countRequest({ hedge, requestCounts }: Fetches, { pending }: Want): void {
   const [first] = pending.values()
   if (first === undefined) {
-    asked.first++
+    requestCounts.first++
     recordPrimary(hedge, 1)
   } else if (first.hedged) {
-    asked.hedged++
+    requestCounts.hedged++
     recordHedge(hedge, 1)
-  } else asked.again++
+  } else requestCounts.again++
 }
 
 function allSilent({ pending }: Want): boolean {

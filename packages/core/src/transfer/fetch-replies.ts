@@ -24,16 +24,17 @@ export function onFetched(
   if (transfer === undefined || !transfer.keys.has(got.key)) return []
   const load = loadOf(fetches.loads, transfer.from)
   const tookMs = nowMs - transfer.startedMs
-  if (transfer.heardMs === undefined) recordLatency(fetches.loads, transfer.from, tookMs)
+  if (transfer.lastReplyMs === undefined) recordLatency(fetches.loads, transfer.from, tookMs)
   if (transfer.purpose === 'read') {
     const quietMs = nowMs - quietSinceMs(fetches.loads, transfer)
-    if (transfer.heardMs === undefined) recordFirstReply(fetches.hedge, quietMs)
-    recordGap(fetches.readPace, quietMs)
+    if (transfer.lastReplyMs === undefined) recordFirstReply(fetches.hedge, quietMs)
+    recordGap(fetches.readRto, quietMs)
     adaptWindow(load.window, { tookMs, underWay: load.reading }, LIMITS.fetchWindow, nowMs)
   }
-  if (transfer.purpose === 'repair') recordGap(fetches.pace, nowMs - (transfer.heardMs ?? transfer.startedMs))
-  transfer.heardMs = nowMs
-  load.heardMs = nowMs
+  if (transfer.purpose === 'repair')
+    recordGap(fetches.rto, nowMs - (transfer.lastReplyMs ?? transfer.startedMs))
+  transfer.lastReplyMs = nowMs
+  load.lastReplyMs = nowMs
   const known = release(fetches, transfer, got.key, nowMs)
   if (known === undefined) return []
   if (got.outcome === 'held') return arrived(fetches, known, transfer, nowMs)
@@ -58,14 +59,14 @@ function arrived(fetches: Fetches, known: Want, transfer: Transfer, nowMs: numbe
   return []
 }
 
-export function onFetchEnded(
+export function onFetchEnd(
   fetches: Fetches,
-  ended: { transfer: number; reason: string | undefined },
+  result: { transfer: number; reason: string | undefined },
   nowMs: number
 ): void {
-  const transfer = fetches.transfers.get(ended.transfer)
+  const transfer = fetches.transfers.get(result.transfer)
   if (transfer !== undefined)
-    abortTransfer(fetches, transfer, { outcome: 'failed', reason: ended.reason }, nowMs)
+    abortTransfer(fetches, transfer, { outcome: 'failed', reason: result.reason }, nowMs)
 }
 
 export function abortTransfer(
@@ -87,7 +88,7 @@ export function abortTransfer(
 /** Requests a late transfer's blocks from another member too. The first delivery wins. */
 export function bypassLate(fetches: Fetches, transfer: Transfer, nowMs: number): void {
   leaveWindow(fetches, transfer)
-  raiseLatency(fetches.loads, transfer.from, nowMs - (transfer.heardMs ?? transfer.startedMs))
+  raiseLatency(fetches.loads, transfer.from, nowMs - (transfer.lastReplyMs ?? transfer.startedMs))
   for (const key of transfer.keys.keys()) {
     const known = fetches.wants.byKey.get(key)
     if (known?.pending.get(transfer.from) === transfer) queueWant(fetches.wants, known, nowMs)
@@ -104,7 +105,7 @@ export function fetchForget(fetches: Fetches, peer: PeerId, nowMs: number): Fetc
     actions.push({ type: 'cancel-fetch', transfer: transfer.id })
   }
   for (const known of fetches.wants.byKey.values()) {
-    if (known.toldBy === peer) known.toldBy = undefined
+    if (known.reportedBy === peer) known.reportedBy = undefined
     if (known.sources.delete(peer) && known.rank !== undefined) queueWant(fetches.wants, known, nowMs)
   }
   forgetLoad(fetches.loads, peer)

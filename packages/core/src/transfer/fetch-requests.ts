@@ -33,13 +33,13 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
     known.replicas = replicas
     if (known.size === SIZE_UNKNOWN_BYTES) known.size = Math.min(request.size ?? known.size, BLOCK_BYTES_MAX)
     // A member that already failed us cannot shorten the backoff by reporting the block again.
-    const isNew = source === undefined || !known.asked.has(source)
+    const isNew = source === undefined || !known.requestedFrom.has(source)
     if (isNew) known.notBeforeMs = Math.min(known.notBeforeMs, request.notBeforeMs)
   } else if (!known.read) {
     known.read = true
     known.notBeforeMs = nowMs
     known.deadlineMs = nowMs + fetches.config.readTimeoutMs
-    known.asked = new Set(known.pending.keys())
+    known.requestedFrom = new Set(known.pending.keys())
     known.resting = false
     known.tried = []
   }
@@ -49,22 +49,35 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
 
 function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | undefined {
   const { key, purpose, replicas, source, size = SIZE_UNKNOWN_BYTES } = request
-  if (purpose === 'repair' && !hasRepairRoom(fetches, source)) return undefined // anti-entropy finds it again
-  const none = { asked: new Set<PeerId>(), pending: new Map<PeerId, Transfer>(), tried: [] }
+  // Anti-entropy finds it again.
+  if (purpose === 'repair' && !hasRepairCapacity(fetches, source)) return undefined
+  const none = { requestedFrom: new Set<PeerId>(), pending: new Map<PeerId, Transfer>(), tried: [] }
   const never = { notBeforeMs: Number.POSITIVE_INFINITY, deadlineMs: Number.POSITIVE_INFINITY }
   const flags = { read: false, repair: false, resting: false, attempts: 0 }
-  const places = { rank: undefined, dueMs: undefined }
-  const about = { key, replicas, size: Math.min(size, BLOCK_BYTES_MAX), sources: new Set<PeerId>() }
-  const known: Want = { ...about, sinceMs: nowMs, toldBy: source, ...none, ...never, ...flags, ...places }
+  const queuePositions = { rank: undefined, dueMs: undefined }
+  const want = { key, replicas, size: Math.min(size, BLOCK_BYTES_MAX), sources: new Set<PeerId>() }
+  const known: Want = {
+    ...want,
+    sinceMs: nowMs,
+    reportedBy: source,
+    ...none,
+    ...never,
+    ...flags,
+    ...queuePositions
+  }
   fetches.wants.byKey.set(key, known)
-  if (source !== undefined) loadOf(fetches.loads, source).told++
+  if (source !== undefined) loadOf(fetches.loads, source).reported++
   return known
 }
 
 /** Whether the repair queue accepts more blocks reported by this member. */
-export function hasRepairRoom({ wants, loads }: Fetches, source: PeerId | undefined, blocks = 1): boolean {
+export function hasRepairCapacity(
+  { wants, loads }: Fetches,
+  source: PeerId | undefined,
+  blocks = 1
+): boolean {
   if (wants.byKey.size + blocks > LIMITS.repairQueue) return false
-  return source === undefined || (loads.get(source)?.told ?? 0) + blocks <= LIMITS.repairQueuePerSource
+  return source === undefined || (loads.get(source)?.reported ?? 0) + blocks <= LIMITS.repairQueuePerSource
 }
 
 /** Removes the want for a block that is now stored. */
@@ -87,9 +100,9 @@ export function unread(fetches: Fetches, key: BlockKey, nowMs: number): FetchAct
 
 /** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
 export function forget(fetches: Fetches, known: Want, found: boolean): FetchAction[] {
-  const { key, pending, toldBy, read, tried } = known
+  const { key, pending, reportedBy, read, tried } = known
   dropWant(fetches.wants, known)
-  if (toldBy !== undefined) loadOf(fetches.loads, toldBy).told--
+  if (reportedBy !== undefined) loadOf(fetches.loads, reportedBy).reported--
   const actions: FetchAction[] = []
   for (const transfer of pending.values()) {
     if (isNeeded(fetches, transfer)) continue
@@ -97,7 +110,7 @@ export function forget(fetches: Fetches, known: Want, found: boolean): FetchActi
     fetches.wakeMs = 0 // window space is free, so schedule at once
     actions.push({ type: 'cancel-fetch', transfer: transfer.id })
   }
-  if (read) actions.push({ type: 'read-over', key, found, tried })
+  if (read) actions.push({ type: 'read-finished', key, found, tried })
   return actions
 }
 
@@ -117,11 +130,11 @@ export function endRead(fetches: Fetches, known: Want, found: boolean, nowMs: nu
   known.deadlineMs = Number.POSITIVE_INFINITY
   known.tried = []
   if (found) {
-    known.asked = new Set(known.pending.keys())
+    known.requestedFrom = new Set(known.pending.keys())
     fetches.wakeMs = nowMs
   } else if (known.pending.size === 0) backOff(fetches, known, nowMs)
   queueWant(fetches.wants, known, nowMs)
-  return [{ type: 'read-over', key, found, tried }]
+  return [{ type: 'read-finished', key, found, tried }]
 }
 
 export function giveUp(fetches: Fetches, known: Want, nowMs: number): FetchAction[] {

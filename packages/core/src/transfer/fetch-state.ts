@@ -10,8 +10,8 @@ import { createWants, type Tried, type Wants } from './want-list.ts'
 
 export type FetchAction =
   /**
-   * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-ended`. `yields`:
-   * the source may give its clients priority.
+   * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-finished`.
+   * `yields`: the source may give its clients priority.
    */
   | {
       type: 'fetch-blocks'
@@ -23,7 +23,7 @@ export type FetchAction =
     }
   | { type: 'cancel-fetch'; transfer: number }
   /** A read has ended: the reader got the bytes, or no member delivered them. */
-  | { type: 'read-over'; key: BlockKey; found: boolean; tried: Tried[] }
+  | { type: 'read-finished'; key: BlockKey; found: boolean; tried: Tried[] }
 
 export interface Fetches extends Transfers {
   readonly config: DataConfig
@@ -31,23 +31,23 @@ export interface Fetches extends Transfers {
   readonly wants: Wants
   /** Repair throughput. */
   readonly repaired: Meter
-  readonly pace: RtoEstimator
+  readonly rto: RtoEstimator
   readonly hedge: Hedge
   /** Estimator of the gap between replies to reads. */
-  readonly readPace: RtoEstimator
+  readonly readRto: RtoEstimator
   /** Counts of blocks requested for reads in this run. */
-  readonly asked: { first: number; hedged: number; again: number }
+  readonly requestCounts: { first: number; hedged: number; again: number }
   readonly throttle: RepairThrottle
   /** No want may start before this. */
   wakeMs: number
 }
 
 export function createFetches(self: PeerId, config: DataConfig): Fetches {
-  const rates = { repaired: createMeter(), pace: createRtoEstimator(), throttle: createRepairThrottle() }
+  const rates = { repaired: createMeter(), rto: createRtoEstimator(), throttle: createRepairThrottle() }
   const late = {
     hedge: createHedge(),
-    readPace: createRtoEstimator(),
-    asked: { first: 0, hedged: 0, again: 0 }
+    readRto: createRtoEstimator(),
+    requestCounts: { first: 0, hedged: 0, again: 0 }
   }
   const wakeMs = Number.POSITIVE_INFINITY
   return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...late, wakeMs }

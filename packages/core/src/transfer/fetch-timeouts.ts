@@ -10,7 +10,9 @@ import { type RtoEstimator, rtoMs } from './rto.ts'
 import type { Transfer } from './transfers.ts'
 
 /** The fields of a transfer that timeouts depend on. */
-export type Asked = Pick<Transfer, 'from' | 'purpose' | 'startedMs' | 'heardMs'> & { keys: { size: number } }
+export type TransferTiming = Pick<Transfer, 'from' | 'purpose' | 'startedMs' | 'lastReplyMs'> & {
+  keys: { size: number }
+}
 
 /** The current timeouts, ms. */
 export interface FetchTimeouts {
@@ -21,7 +23,7 @@ export interface FetchTimeouts {
   readonly repairMs: number
   /** The delay after which a repair also asks another member. */
   readonly lateMs: number
-  readonly givenUpMs: number
+  readonly abandonMs: number
 }
 
 interface Pacing {
@@ -29,57 +31,60 @@ interface Pacing {
   readonly loads: Loads
   readonly hedge: Hedge
   /** Estimators of the gap between replies, for reads and for repairs. */
-  readonly readPace: RtoEstimator
-  readonly pace: RtoEstimator
+  readonly readRto: RtoEstimator
+  readonly rto: RtoEstimator
 }
 
 /** Maximum timeout multiplier for a member that is busy replying to other transfers. */
 const BUSY_FACTOR = 5
 
 /** Computes the current timeouts, which change with every reply. */
-export function currentTimeouts({ config, loads, hedge, readPace, pace }: Pacing): FetchTimeouts {
+export function currentTimeouts({ config, loads, hedge, readRto, rto }: Pacing): FetchTimeouts {
   const { hedgeAfterMs, readTimeoutMs, repairHedgeMs, fetchTimeoutMs } = config
-  const unknown = readPace.meanMs === undefined
+  const unknown = readRto.meanMs === undefined
   return {
     loads,
     hedge,
-    readMs: unknown ? hedgeAfterMs : rtoMs(readPace, hedgeAfterMs, readTimeoutMs / 4),
+    readMs: unknown ? hedgeAfterMs : rtoMs(readRto, hedgeAfterMs, readTimeoutMs / 4),
     repairMs: hedgeAfterMs,
-    lateMs: rtoMs(pace, repairHedgeMs, fetchTimeoutMs / 2),
-    givenUpMs: fetchTimeoutMs
+    lateMs: rtoMs(rto, repairHedgeMs, fetchTimeoutMs / 2),
+    abandonMs: fetchTimeoutMs
   }
 }
 
 /** Since when a member has replied to neither this transfer nor any other. */
-export function quietSinceMs(loads: Loads, { from, startedMs }: Asked): number {
-  return Math.max(startedMs, loads.get(from)?.heardMs ?? 0)
+export function quietSinceMs(loads: Loads, { from, startedMs }: TransferTiming): number {
+  return Math.max(startedMs, loads.get(from)?.lastReplyMs ?? 0)
 }
 
 /** When to ask another member too. A read without any reply yet may be hedged sooner. */
-export function silentAtMs(lateness: FetchTimeouts, asked: Asked): number {
-  const { purpose, heardMs, keys } = asked
-  const failedMs = failedAtMs(lateness, asked)
-  if (purpose !== 'read' || heardMs !== undefined) return failedMs
+export function silentAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
+  const { purpose, lastReplyMs, keys } = transfer
+  const failedMs = failedAtMs(lateness, transfer)
+  if (purpose !== 'read' || lastReplyMs !== undefined) return failedMs
   const waitMs = hedgeAfter(lateness.hedge, keys.size)
-  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(lateness.loads, asked) + waitMs)
+  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(lateness.loads, transfer) + waitMs)
 }
 
 /** When the member counts as silent. If all members are slow, as on a slow link, this is later. */
-export function failedAtMs(lateness: FetchTimeouts, asked: Asked): number {
-  return waitUntilMs(lateness, asked, asked.purpose === 'read' ? lateness.readMs : lateness.repairMs)
+export function failedAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
+  return waitUntilMs(lateness, transfer, transfer.purpose === 'read' ? lateness.readMs : lateness.repairMs)
 }
 
 /** When a repair counts as late. Reads never do: they ask another member when the first is silent. */
-export function lateAtMs(lateness: FetchTimeouts, asked: Asked): number {
-  if (asked.purpose === 'read') return Number.POSITIVE_INFINITY
-  return waitUntilMs(lateness, asked, lateness.lateMs)
+export function lateAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
+  if (transfer.purpose === 'read') return Number.POSITIVE_INFINITY
+  return waitUntilMs(lateness, transfer, lateness.lateMs)
 }
 
-export function givenUpAtMs({ givenUpMs }: FetchTimeouts, { startedMs, heardMs }: Asked): number {
-  return (heardMs ?? startedMs) + givenUpMs
+export function abandonAtMs(
+  { abandonMs }: FetchTimeouts,
+  { startedMs, lastReplyMs }: TransferTiming
+): number {
+  return (lastReplyMs ?? startedMs) + abandonMs
 }
 
-function waitUntilMs({ loads }: FetchTimeouts, asked: Asked, waitMs: number): number {
-  const { startedMs, heardMs } = asked
-  return Math.min(quietSinceMs(loads, asked) + waitMs, (heardMs ?? startedMs) + BUSY_FACTOR * waitMs)
+function waitUntilMs({ loads }: FetchTimeouts, transfer: TransferTiming, waitMs: number): number {
+  const { startedMs, lastReplyMs } = transfer
+  return Math.min(quietSinceMs(loads, transfer) + waitMs, (lastReplyMs ?? startedMs) + BUSY_FACTOR * waitMs)
 }

@@ -7,13 +7,13 @@ import type { Holders } from '../placement/holders.ts'
 import { assignWants } from './fetch-assignment.ts'
 import { abortTransfer, bypassLate } from './fetch-replies.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
-import { currentTimeouts, failedAtMs, givenUpAtMs, lateAtMs, silentAtMs } from './fetch-timeouts.ts'
+import { abandonAtMs, currentTimeouts, failedAtMs, lateAtMs, silentAtMs } from './fetch-timeouts.ts'
 import { raiseLatency } from './peer-load.ts'
 import { updateThrottle } from './repair-throttle.ts'
 import { wantsDeadline } from './want-list.ts'
 
-export { fetchForget, onFetchEnded, onFetched } from './fetch-replies.ts'
-export { hasRepairRoom, unread, unwant, type WantRequest, want } from './fetch-requests.ts'
+export { fetchForget, onFetchEnd, onFetched } from './fetch-replies.ts'
+export { hasRepairCapacity, unread, unwant, type WantRequest, want } from './fetch-requests.ts'
 export { createFetches, type FetchAction, type Fetches } from './fetch-state.ts'
 
 /** Starts fetches, hedges silent transfers and cancels those that timed out. */
@@ -22,7 +22,7 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
   updateThrottle(fetches.throttle, fetches.repairing > 0, nowMs)
   const lateness = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
-    if (nowMs >= givenUpAtMs(lateness, transfer)) {
+    if (nowMs >= abandonAtMs(lateness, transfer)) {
       abortTransfer(fetches, transfer, { outcome: 'silent', reason: 'no answer in time' }, nowMs)
       actions.push({ type: 'cancel-fetch', transfer: transfer.id })
     } else if (!transfer.silent && nowMs >= silentAtMs(lateness, transfer)) {
@@ -44,7 +44,7 @@ export function fetchDeadline(fetches: Fetches): number {
   let next = Math.min(fetches.wakeMs, wantsDeadline(fetches.wants))
   const lateness = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
-    next = Math.min(next, transfer.silent ? givenUpAtMs(lateness, transfer) : silentAtMs(lateness, transfer))
+    next = Math.min(next, transfer.silent ? abandonAtMs(lateness, transfer) : silentAtMs(lateness, transfer))
     if (!transfer.late) next = Math.min(next, lateAtMs(lateness, transfer))
   }
   return next

@@ -13,11 +13,11 @@ interface Load {
   /** The limit on outstanding blocks for reads. */
   readonly window: Window
   /** The time of its last reply, or of the request that ended its idle period. */
-  heardMs: number
+  lastReplyMs: number
   /** Smoothed time from a request to its first block, ms (RFC 6298's 1/8). Undefined before the first. */
   latencyMs: number | undefined
   /** Queued repairs that it reported, counted against its share of the repair queue. */
-  told: number
+  reported: number
 }
 
 export type Loads = Map<PeerId, Load>
@@ -25,7 +25,7 @@ export type Loads = Map<PeerId, Load>
 export function loadOf(loads: Loads, peer: PeerId): Load {
   let load = loads.get(peer)
   if (load === undefined) {
-    const none = { pending: 0, reading: 0, heardMs: 0, latencyMs: undefined, told: 0 }
+    const none = { pending: 0, reading: 0, lastReplyMs: 0, latencyMs: undefined, reported: 0 }
     load = { ...none, window: createWindow() }
     loads.set(peer, load)
   }

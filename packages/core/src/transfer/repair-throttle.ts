@@ -36,7 +36,7 @@ export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean 
 }
 
 /** Records a client read or write. */
-export function noteServed(throttle: RepairThrottle, nowMs: number): void {
+export function recordServed(throttle: RepairThrottle, nowMs: number): void {
   // time spent unthrottled does not count towards the pause
   if (!isBusy(throttle, nowMs) && throttle.sinceMs !== undefined) throttle.sinceMs = nowMs
   throttle.busyUntilMs = nowMs + BUSY_MS

@@ -45,7 +45,7 @@ function candidatesFor(
   holders: Holders,
   known: Want
 ): { sources: PeerId[]; acting: PeerId[] } {
-  const fresh = (peer: PeerId) => peer !== self && !known.asked.has(peer)
+  const fresh = (peer: PeerId) => peer !== self && !known.requestedFrom.has(peer)
   const acting = actingHolders(holders, slotOf(known.key), known.replicas)
   return {
     sources: [...known.sources].filter(fresh),
@@ -55,7 +55,7 @@ function candidatesFor(
 
 /** For reads: members after the first N. */
 function pastHolders({ self }: Asker, holders: Holders, known: Want, first: readonly PeerId[]): PeerId[] {
-  const fresh = (peer: PeerId) => peer !== self && !known.asked.has(peer) && !first.includes(peer)
+  const fresh = (peer: PeerId) => peer !== self && !known.requestedFrom.has(peer) && !first.includes(peer)
   return readOrder(holders, slotOf(known.key)).filter(fresh)
 }
 
@@ -75,7 +75,7 @@ function nearestFree(asker: Asker, known: Want, peers: readonly PeerId[]): PeerI
 
 /** Until when a member counts as still working on its outstanding requests. */
 function answersUntilMs({ loads, config }: Asker, peer: PeerId): number {
-  return (loads.get(peer)?.heardMs ?? 0) + config.hedgeAfterMs
+  return (loads.get(peer)?.lastReplyMs ?? 0) + config.hedgeAfterMs
 }
 
 /** Reads and repairs each have their own window, so that neither can starve the other. */

@@ -15,14 +15,14 @@ export function createRtoEstimator(): RtoEstimator {
 }
 
 /** Records the time since the transfer's previous block, or since the request for its first block. */
-export function recordGap(pace: RtoEstimator, tookMs: number): void {
-  if (pace.meanMs === undefined) {
-    pace.meanMs = tookMs
-    pace.devMs = tookMs / 2
+export function recordGap(rto: RtoEstimator, tookMs: number): void {
+  if (rto.meanMs === undefined) {
+    rto.meanMs = tookMs
+    rto.devMs = tookMs / 2
     return
   }
-  pace.devMs += (Math.abs(tookMs - pace.meanMs) - pace.devMs) / 4
-  pace.meanMs += (tookMs - pace.meanMs) / 8
+  rto.devMs += (Math.abs(tookMs - rto.meanMs) - rto.devMs) / 4
+  rto.meanMs += (tookMs - rto.meanMs) / 8
 }
 
 /** The timeout before the first sample, as a multiple of the minimum. An estimate. */

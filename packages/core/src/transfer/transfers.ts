@@ -16,7 +16,7 @@ export interface Transfer {
   purpose: FetchPurpose
   startedMs: number
   /** The time of its last reply. Undefined before the first. */
-  heardMs: number | undefined
+  lastReplyMs: number | undefined
   /** It was silent for so long that its reads were also sent to another member. */
   silent: boolean
   /** That happened before the timeout, so it counts as a hedge. */
@@ -45,7 +45,7 @@ export function reserveWindow(
   nowMs: number
 ): void {
   const load = loadOf(state.loads, from)
-  if (load.pending === 0) load.heardMs = nowMs
+  if (load.pending === 0) load.lastReplyMs = nowMs
   load.pending++
   if (purpose === 'read') load.reading++
   else {
@@ -61,7 +61,7 @@ export function beginTransfer(
   nowMs: number
 ): Transfer {
   const id = state.nextTransfer++
-  const times = { startedMs: nowMs, heardMs: undefined, silent: false, hedged: false, late: false }
+  const times = { startedMs: nowMs, lastReplyMs: undefined, silent: false, hedged: false, late: false }
   const transfer: Transfer = { id, from, keys, purpose, ...times }
   state.transfers.set(id, transfer)
   return transfer

@@ -35,8 +35,8 @@ export interface Want {
   /** When it was first wanted. */
   readonly sinceMs: number
   /** The first member that reported it, whose share of the repair queue it uses. */
-  toldBy: PeerId | undefined
-  asked: Set<PeerId>
+  reportedBy: PeerId | undefined
+  requestedFrom: Set<PeerId>
   pending: Map<PeerId, Transfer>
   tried: Tried[]
   /** Earliest fetch time: the block may still be in flight, or its last holder may return. */
@@ -80,7 +80,7 @@ export function queueWant(wants: Wants, known: Want, nowMs: number): void {
   }
   if (known.resting) {
     known.resting = false
-    known.asked.clear()
+    known.requestedFrom.clear()
   }
   const rank = known.sources.size
   for (let i = wants.ready.length; i <= rank; i++) wants.ready[i] = new Set()

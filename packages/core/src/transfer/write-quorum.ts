@@ -12,13 +12,13 @@ export type Ack = 'all' | 'quorum' | 'one'
 export const FULL_MARK = 'full: '
 
 /** The state of a write to one member. A `broken` transfer is retried if no other member is left. */
-export type Asked = 'pending' | 'held' | 'broken' | 'failed'
+export type AttemptState = 'pending' | 'held' | 'broken' | 'failed'
 
 export interface BlockWrite {
   key: BlockKey
   wanted: number
   /** One map per block rather than a set per state: thousands of small blocks are in flight at once. */
-  asked: Map<PeerId, Asked>
+  attempts: Map<PeerId, AttemptState>
   failures: string[]
   absent: boolean
   /** Whether the bytes are sent with the claim. If so, `absent` is not a valid reply. */
@@ -55,14 +55,14 @@ export function writeTargets(
 /** The receipts that `ack` requires, capped at the number of write targets. */
 export function neededFor(holders: Holders, put: Purpose, block: BlockWrite): number {
   const { wanted } = block
-  const asked = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
-  const living = writeTargets(holders, put, block).length
-  return Math.max(1, Math.min(asked, living))
+  const required = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
+  const online = writeTargets(holders, put, block).length
+  return Math.max(1, Math.min(required, online))
 }
 
 /** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */
 export function verdict(holders: Holders, put: Purpose, block: BlockWrite): 'done' | 'wait' | 'resend' {
-  const { wanted, absent, asked } = block
+  const { wanted, absent, attempts } = block
   const receipts = countOf(block, 'held')
   if (receipts >= wanted) return 'done'
   // A member that has just joined a public network is still learning the seats.
@@ -73,7 +73,7 @@ export function verdict(holders: Holders, put: Purpose, block: BlockWrite): 'don
   if (receipts >= neededFor(holders, put, block)) return 'done'
   if (isPending) return 'wait'
   if (put.resends >= LIMITS.resends) return 'done'
-  return writeTargets(holders, put, block).some((peer) => asked.get(peer) === 'broken') ? 'resend' : 'done'
+  return writeTargets(holders, put, block).some((peer) => attempts.get(peer) === 'broken') ? 'resend' : 'done'
 }
 
 /** Formats `PEER: disk full`, unless the reason already starts with the peer. */
@@ -87,8 +87,8 @@ export function shortfallReason(holders: Holders, block: BlockWrite): string {
   return isFullEverywhere(holders) ? `${FULL_MARK}no node accepts new blocks` : 'waiting for a member'
 }
 
-export function countOf({ asked }: BlockWrite, state: Asked): number {
+export function countOf({ attempts }: BlockWrite, state: AttemptState): number {
   let count = 0
-  for (const one of asked.values()) if (one === state) count++
+  for (const one of attempts.values()) if (one === state) count++
   return count
 }

@@ -21,11 +21,11 @@ const SILENT_MS = 5_000
 export interface WriteTimeouts {
   readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs'>
   /** Each member's last reply to any transfer. A member working through a backlog is not silent. */
-  readonly heardMs: Map<PeerId, number>
+  readonly lastReplyMs: Map<PeerId, number>
   /** The last reply from any remote member. */
-  lastHeardMs: number
+  lastRemoteReplyMs: number
   /** Estimator of the current response time. */
-  readonly pace: RtoEstimator
+  readonly rto: RtoEstimator
   /** Each member's recent peak response time, ms, and the median of these. */
   readonly slowMs: Map<PeerId, number>
   usualMs: number
@@ -40,22 +40,22 @@ export interface Awaited {
 }
 
 export function createWriteTimeouts(config: WriteTimeouts['config']): WriteTimeouts {
-  const maps = { heardMs: new Map(), slowMs: new Map(), passed: new Map() }
-  return { config, ...maps, lastHeardMs: 0, usualMs: 0, pace: createRtoEstimator() }
+  const maps = { lastReplyMs: new Map(), slowMs: new Map(), passed: new Map() }
+  return { config, ...maps, lastRemoteReplyMs: 0, usualMs: 0, rto: createRtoEstimator() }
 }
 
 /**
  * Records a reply. Replies of the local store (`isSelf`) say nothing about the network and are not sampled.
  */
-export function noteReply(silence: WriteTimeouts, awaited: Awaited, isSelf: boolean, nowMs: number): void {
+export function recordReply(silence: WriteTimeouts, awaited: Awaited, isSelf: boolean, nowMs: number): void {
   const { to } = awaited
   if (!isSelf) {
     const tookMs = nowMs - quietSinceMs(silence, awaited)
-    recordGap(silence.pace, tookMs)
-    noteSlow(silence, to, tookMs)
-    silence.lastHeardMs = nowMs
+    recordGap(silence.rto, tookMs)
+    recordSlow(silence, to, tookMs)
+    silence.lastRemoteReplyMs = nowMs
   }
-  silence.heardMs.set(to, nowMs)
+  silence.lastReplyMs.set(to, nowMs)
   silence.passed.delete(to)
 }
 
@@ -69,8 +69,8 @@ export function isBypassed({ passed }: WriteTimeouts, peer: PeerId, nowMs: numbe
   return nowMs < (passed.get(peer) ?? Number.NEGATIVE_INFINITY) + SILENT_MS
 }
 
-export function forgetWriteTimeouts({ heardMs, slowMs, passed }: WriteTimeouts, peer: PeerId): void {
-  for (const known of [heardMs, slowMs, passed]) known.delete(peer)
+export function forgetWriteTimeouts({ lastReplyMs, slowMs, passed }: WriteTimeouts, peer: PeerId): void {
+  for (const known of [lastReplyMs, slowMs, passed]) known.delete(peer)
 }
 
 /**
@@ -80,16 +80,16 @@ export function forgetWriteTimeouts({ heardMs, slowMs, passed }: WriteTimeouts, 
 export function silentAtMs(silence: WriteTimeouts, awaited: Awaited, isLast: boolean): number {
   const { standInLeastMs, standInAfterMs } = silence.config
   const sinceMs = quietSinceMs(silence, awaited)
-  const isUs = !isLast && silence.lastHeardMs <= sinceMs
-  const waitMs = isUs ? standInAfterMs : rtoMs(silence.pace, standInLeastMs, standInAfterMs)
+  const isUs = !isLast && silence.lastRemoteReplyMs <= sinceMs
+  const waitMs = isUs ? standInAfterMs : rtoMs(silence.rto, standInLeastMs, standInAfterMs)
   return sinceMs + Math.max(waitMs, Math.min(SLOW_FACTOR * silence.usualMs, SLOW_MOST_MS))
 }
 
-function quietSinceMs({ heardMs }: WriteTimeouts, { to, startedMs }: Awaited): number {
-  return Math.max(startedMs, heardMs.get(to) ?? 0)
+function quietSinceMs({ lastReplyMs }: WriteTimeouts, { to, startedMs }: Awaited): number {
+  return Math.max(startedMs, lastReplyMs.get(to) ?? 0)
 }
 
-function noteSlow(silence: WriteTimeouts, peer: PeerId, tookMs: number): void {
+function recordSlow(silence: WriteTimeouts, peer: PeerId, tookMs: number): void {
   const { slowMs } = silence
   slowMs.set(peer, Math.max(tookMs, SLOW_KEPT * (slowMs.get(peer) ?? 0)))
   const all = [...slowMs.values()].sort((a, b) => a - b)

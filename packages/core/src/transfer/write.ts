@@ -23,7 +23,7 @@ import {
   forgetWriteTimeouts,
   isBypassed,
   markBypassed,
-  noteReply,
+  recordReply,
   silentAtMs,
   type WriteTimeouts
 } from './write-timeouts.ts'
@@ -34,9 +34,11 @@ export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
 export type WriteAction =
   /** Send these blocks, or only their claims if the put has no bytes for them. Reply with `answered`. */
   | { type: 'send-blocks'; transfer: number; put: number; to: PeerId; keys: BlockKey[] }
-  /** The put's result is final, though transfers may continue. Its bytes can be released after `put-over`. */
+  /**
+   * The put's result is final, though transfers may continue. Its bytes can be released after `put-finished`.
+   */
   | { type: 'put-settled'; put: number; blocks: SettledBlock[] }
-  | { type: 'put-over'; put: number; late: number[] }
+  | { type: 'put-finished'; put: number; late: number[] }
 
 export interface SettledBlock {
   key: BlockKey
@@ -114,7 +116,7 @@ export function startPut(
   const blocks = new Map<BlockKey, BlockWrite>()
   for (const { key, replicas, bytes = false } of request.entries) {
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
-    const none = { asked: new Map(), failures: [], absent: false, takers: [], takersVersion: -1 }
+    const none = { attempts: new Map(), failures: [], absent: false, takers: [], takersVersion: -1 }
     blocks.set(key, { key, wanted, bytes, ...none })
   }
   const put: Put = {
@@ -147,13 +149,13 @@ export function onAnswered(
   const transfer = writes.transfers.get(answer.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  noteReply(writes.silence, transfer, transfer.to === writes.self, nowMs)
+  recordReply(writes.silence, transfer, transfer.to === writes.self, nowMs)
   writes.lagging.delete(transfer.to)
   const touched: BlockWrite[] = []
   for (const { key, outcome, reason } of answer.items) {
     const block = put.blocks.get(key)
     if (block === undefined || !transfer.keys.delete(key)) continue
-    block.asked.set(transfer.to, outcome === 'held' ? 'held' : 'failed')
+    block.attempts.set(transfer.to, outcome === 'held' ? 'held' : 'failed')
     if (outcome === 'absent' && !block.bytes) block.absent = true
     else if (outcome !== 'held') block.failures.push(failureOf(transfer.to, reason ?? outcome))
     touched.push(block)
@@ -163,21 +165,21 @@ export function onAnswered(
 }
 
 /** Handles the end of a transfer: sends its unanswered blocks to other members. */
-export function onSendEnded(
+export function onSendEnd(
   writes: Writes,
   holders: Holders,
-  ended: { transfer: number; reason: string },
+  result: { transfer: number; reason: string },
   nowMs: number
 ): WriteAction[] {
-  const transfer = writes.transfers.get(ended.transfer)
+  const transfer = writes.transfers.get(result.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
   const left = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
   for (const block of left) {
-    block.asked.set(transfer.to, 'broken')
-    block.failures.push(failureOf(transfer.to, ended.reason))
+    block.attempts.set(transfer.to, 'broken')
+    block.failures.push(failureOf(transfer.to, result.reason))
   }
-  dropTransfer(writes, put, ended.transfer)
+  dropTransfer(writes, put, result.transfer)
   return advance(writes, holders, put, left, nowMs)
 }
 
@@ -186,7 +188,7 @@ export function writesForget(writes: Writes, holders: Holders, peer: PeerId, now
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
   forgetWriteTimeouts(writes.silence, peer)
   writes.lagging.delete(peer)
-  return dead.flatMap((transfer) => onSendEnded(writes, holders, { transfer, reason: 'died' }, nowMs))
+  return dead.flatMap((transfer) => onSendEnd(writes, holders, { transfer, reason: 'died' }, nowMs))
 }
 
 /** Cancels a put. No further member is asked, and its bytes can be released. */
@@ -196,7 +198,7 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
   const late = [...put.transfers]
   for (const transfer of late) writes.transfers.delete(transfer)
   writes.puts.delete(id)
-  return [{ type: 'put-over', put: id, late }]
+  return [{ type: 'put-finished', put: id, late }]
 }
 
 /** Starts fallbacks for silent members, retries broken transfers and expires puts. */
@@ -236,8 +238,8 @@ function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number
   if (isDue) {
     put.resends++
     put.resendAtMs = Number.POSITIVE_INFINITY
-    for (const { asked } of open) {
-      for (const [peer, state] of asked) if (state === 'broken') asked.delete(peer)
+    for (const { attempts } of open) {
+      for (const [peer, state] of attempts) if (state === 'broken') attempts.delete(peer)
     }
   }
   return advance(writes, holders, put, open, nowMs)
@@ -257,9 +259,9 @@ function expire(writes: Writes, holders: Holders, put: Put): WriteAction[] {
   for (const id of late) writes.transfers.delete(id)
   put.transfers.clear()
   for (const block of put.blocks.values()) {
-    for (const [peer, state] of block.asked) {
+    for (const [peer, state] of block.attempts) {
       if (state !== 'pending') continue
-      block.asked.set(peer, 'failed')
+      block.attempts.set(peer, 'failed')
       block.failures.push(`${peer}: no answer`)
     }
   }
@@ -305,7 +307,7 @@ function advance(
   const byPeer = new Map<PeerId, BlockKey[]>()
   for (const block of blocks) {
     for (const peer of nextTargets(writes, holders, { put, block, nowMs })) {
-      block.asked.set(peer, 'pending')
+      block.attempts.set(peer, 'pending')
       const keys = byPeer.get(peer)
       if (keys === undefined) byPeer.set(peer, [block.key])
       else keys.push(block.key)
@@ -339,7 +341,7 @@ function nextTargets(
 ): PeerId[] {
   if (block.absent && !put.ends) return [] // the caller must send the bytes first
   let hopeful = 0
-  for (const [peer, state] of block.asked) {
+  for (const [peer, state] of block.attempts) {
     if (state === 'held' || (state === 'pending' && !isSilent(writes, put, peer, block.key))) hopeful++
   }
   const targets: PeerId[] = []
@@ -348,7 +350,7 @@ function nextTargets(
   const able = [...writeTargets(holders, put, block)]
   // Fall back to the local store if no other member is reachable. Not for tombstones: it has no claim to end.
   if (!put.ends && !able.includes(writes.self) && mayTake(holders, writes.self)) able.push(writes.self)
-  const order = able.filter((peer) => !block.asked.has(peer))
+  const order = able.filter((peer) => !block.attempts.has(peer))
   for (const peer of order) if (!passed(peer) && hopeful++ < block.wanted) targets.push(peer)
   if (hopeful < block.wanted) targets.push(...order.filter(passed)) // last resort: bypassed members
   return targets
@@ -368,7 +370,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
     put.settled = true
     const blocks = [...put.blocks.values()].map((block) => ({
       key: block.key,
-      receipts: [...block.asked.keys()].filter((peer) => block.asked.get(peer) === 'held'),
+      receipts: [...block.attempts.keys()].filter((peer) => block.attempts.get(peer) === 'held'),
       wanted: block.wanted,
       needed: neededFor(holders, put, block),
       // An unreachable member may still have the claim that the tombstone is to end.
@@ -379,7 +381,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
   }
   if (put.settled && put.transfers.size === 0) {
     writes.puts.delete(put.id)
-    actions.push({ type: 'put-over', put: put.id, late })
+    actions.push({ type: 'put-finished', put: put.id, late })
   }
   return actions
 }

@@ -33,7 +33,7 @@ function network(names: string) {
     return { self: name as PeerId, network: 'ab', crypto: cryptoOf(name), nowMs, newSecret }
   }
   const admits = (name: string, peer: string) => isAdmitted(of(name), peer as PeerId)
-  const tell = (from: string, to: string): boolean => {
+  const report = (from: string, to: string): boolean => {
     if (!admits(from, to)) return false
     const merged = mergeLedger(of(to), decode(ledgerCodec, encode(ledgerCodec, of(from).ledger)), context(to))
     held.set(to, merged.admission)
@@ -53,8 +53,8 @@ function network(names: string) {
     /** The exchange of a handshake. Returns whether the two end up connected. */
     meet(a: string, b: string): boolean {
       if (!admits(a, b) || !admits(b, a)) return false
-      tell(b, a)
-      return tell(a, b) && tell(b, a)
+      report(b, a)
+      return report(a, b) && report(b, a)
     },
     members: (name: string) => [...(of(name).members ?? [])].sort().join(''),
     secrets: (name: string) => [

@@ -8,7 +8,7 @@ import {
   notifyNewerClaims,
   onClaimsTaken,
   onMoreClaims,
-  onNoticeLookedUp,
+  onNoticeLookupResult,
   type TakeOutcome
 } from '../../src/anti-entropy/claim-sync.ts'
 import type { Claimed } from '../../src/anti-entropy/messages.ts'
@@ -24,7 +24,7 @@ const CLAIM: Register = { claimant: 'aa'.repeat(33), sequence: 1, live: true }
 const DIGEST = 'ff'.repeat(8)
 
 /** Member 0 of three, each of which holds every slot at N = 3. */
-function scene() {
+function context() {
   const holders = holdersOf(3)
   const reconciler = createReconciler(peer(0), CONFIG, sha256, 0)
   return {
@@ -34,12 +34,13 @@ function scene() {
 }
 
 const claimed = (n: number, claims = DIGEST): Claimed => ({ key: keyIn(n), claims })
-const outcome = (n: number, said: TakeOutcome) => new Map([[keyIn(n), { outcome: said, replicas: 3 }]])
+const outcome = (n: number, statement: TakeOutcome) =>
+  new Map([[keyIn(n), { outcome: statement, replicas: 3 }]])
 
 const claiming = suite('claim sync')
 
 claiming('fetches differing claims with one request in flight per member', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   const many = Array.from({ length: LIMITS.claimsKeys + 1 }, (_, i) => claimed(i))
   claimsDiffer(state, peer(1), many)
   claimsDiffer(state, peer(2), [claimed(5, 'ee'.repeat(8))])
@@ -52,7 +53,7 @@ claiming('fetches differing claims with one request in flight per member', () =>
 })
 
 claiming('fetches claims that several members report from one, and from another if that fails', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   for (const from of [1, 2]) claimsDiffer(state, peer(from), [claimed(1)])
   assert.equal(
     claimSyncTick(state).map((action) => action.type === 'take-claims' && action.from),
@@ -68,22 +69,22 @@ claiming('fetches claims that several members report from one, and from another 
 })
 
 claiming('records claims as merged only after a complete transfer', () => {
-  for (const [said, taken] of [
+  for (const [statement, taken] of [
     ['taken', true],
     ['partly', undefined],
     ['failed', undefined]
   ] as const) {
-    const { state, around } = scene()
+    const { state, around } = context()
     claimsDiffer(state, peer(1), [claimed(1)])
     claimSyncTick(state)
-    onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, said) }, 0)
-    assert.is(peerOf(around.reconciler, peer(1)).claims.get(keyIn(1))?.taken, taken, said)
+    onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, statement) }, 0)
+    assert.is(peerOf(around.reconciler, peer(1)).claims.get(keyIn(1))?.taken, taken, statement)
     assert.is(around.fetches.wants.byKey.size, 0)
   }
 })
 
 claiming('claims from several responses count as merged if their digest matches, until a repair', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   const { claims } = peerOf(around.reconciler, peer(1))
   for (const [i, merged] of ['ee'.repeat(8), DIGEST].entries()) {
     claimsDiffer(state, peer(1), [claimed(1)])
@@ -97,7 +98,7 @@ claiming('claims from several responses count as merged if their digest matches,
 })
 
 claiming('fetches a collected block that has a live claim again', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   claimsDiffer(state, peer(1), [claimed(1)])
   claimSyncTick(state)
   onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, 'revived') }, 0)
@@ -105,28 +106,28 @@ claiming('fetches a collected block that has a live claim again', () => {
 })
 
 claiming('on a notice, fetches only unmerged claims on known blocks', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   const own = { held: true, replicas: 3, claims: [CLAIM] }
   const blocks = [claimed(1), claimed(2), claimed(3, claimsDigest([CLAIM], sha256)), claimed(4)]
   peerOf(around.reconciler, peer(1)).claims.set(keyIn(4), { digest: DIGEST, taken: true })
-  const [look] = onMoreClaims(state, peer(1), { type: 'more-claims', blocks })
-  assert.ok(look?.type === 'know-claims')
+  const [check] = onMoreClaims(state, peer(1), { type: 'more-claims', blocks })
+  assert.ok(check?.type === 'look-up-claims')
   const known = new Map([1, 3, 4].map((n) => [keyIn(n), own]))
-  onNoticeLookedUp(state, around.reconciler, { token: look.token, known })
+  onNoticeLookupResult(state, around.reconciler, { token: check.token, known })
   assert.equal([...(state.waiting.get(peer(1))?.keys() ?? [])], [keyIn(1)])
   claimSyncForget(state, peer(1))
   assert.equal(claimSyncTick(state), [])
 })
 
 claiming('a notice carries the digest of the local claims', () => {
-  const [said] = notifyNewerClaims(peer(1), [{ key: keyIn(1), claims: [CLAIM] }], sha256)
+  const [statement] = notifyNewerClaims(peer(1), [{ key: keyIn(1), claims: [CLAIM] }], sha256)
   const blocks = [claimed(1, claimsDigest([CLAIM], sha256))]
-  assert.equal(said, { type: 'send', to: peer(1), message: { type: 'more-claims', blocks } })
+  assert.equal(statement, { type: 'send', to: peer(1), message: { type: 'more-claims', blocks } })
   assert.equal(notifyNewerClaims(peer(1), [], sha256), [])
 })
 
 claiming('bounds queued fetches and pending notices', () => {
-  const { state } = scene()
+  const { state } = context()
   for (let i = 0; i < 100_000; i += 1_000) {
     claimsDiffer(
       state,
@@ -136,7 +137,7 @@ claiming('bounds queued fetches and pending notices', () => {
   }
   assert.is(state.waiting.get(peer(1))?.size, LIMITS.claimsQueue)
   for (let i = 0; i < 100; i++) onMoreClaims(state, peer(1), { type: 'more-claims', blocks: [claimed(1)] })
-  assert.is(state.told.size, LIMITS.claimsToldPerMember)
+  assert.is(state.notices.size, LIMITS.claimsToldPerMember)
 })
 
 claiming.run()

@@ -4,7 +4,7 @@ import type { CompareMessage } from '../../src/anti-entropy/messages.ts'
 import { reconcileRestart } from '../../src/anti-entropy/reconciler.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import { compareFor, drop, first, group, keep, type Node, store } from '../support/anti-entropy.ts'
+import { compareFor, drop, first, group, type Node, retain, store } from '../support/anti-entropy.ts'
 import { become, keyIn } from '../support/data.ts'
 
 const offering = suite('handoff')
@@ -13,10 +13,10 @@ offering('offers a surplus replica until its holders confirm it', () => {
   const four = group(4)
   const [holder] = actingHolders(first(four).holders, 8, 1)
   const stray = four.find(({ id }) => id !== holder) as Node
-  keep(stray, [{ key: keyIn(8), replicas: 1 }])
+  retain(stray, [{ key: keyIn(8), replicas: 1 }])
   const { nowMs } = compareFor(four, 20_000)
   assert.ok(four.find(({ id }) => id === holder)?.store.has(keyIn(8)))
-  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 1)
+  assert.is(stray.state.surplusPartitions.get(65_536 + 8)?.settled.size, 1)
   const { traffic } = compareFor(four, 20_000, { fromMs: nowMs })
   assert.not.ok(traffic.messages.some(({ type }) => type === 'offer'))
 })
@@ -27,7 +27,7 @@ offering('offers a confirmed replica again when the holder may have restarted', 
     const [id] = actingHolders(first(four).holders, 8, 1)
     const holder = four.find((one) => one.id === id) as Node
     const stray = four.find((one) => one.id !== id) as Node
-    keep(stray, [{ key: keyIn(8), replicas: 1 }])
+    retain(stray, [{ key: keyIn(8), replicas: 1 }])
     const { nowMs } = compareFor(four, 20_000)
     assert.ok(holder.store.has(keyIn(8)))
     drop(holder, keyIn(8)) // its disk was replaced during an outage too short to be detected
@@ -42,13 +42,13 @@ offering('a holder never confirms blocks that it lacks or has not listed', () =>
   const [id] = actingHolders(first(four).holders, 8, 1)
   const holder = four.find((one) => one.id === id) as Node
   const stray = four.find((one) => one.id !== id) as Node
-  keep(stray, [{ key: keyIn(8), replicas: 1 }])
+  retain(stray, [{ key: keyIn(8), replicas: 1 }])
   const { traffic } = compareFor(four, 20_000, { fetch: false })
   assert.ok(traffic.missing.length > 0)
-  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 0, 'it lacks the block')
-  keep(holder, [{ key: keyIn(8), replicas: 1 }])
+  assert.is(stray.state.surplusPartitions.get(65_536 + 8)?.settled.size, 0, 'it lacks the block')
+  retain(holder, [{ key: keyIn(8), replicas: 1 }])
   // The slot changes between two pages, so the reader misses a key that was added to the first.
-  for (let i = 0; i < DATA_LIMITS.pageKeys; i++) keep(stray, [{ key: keyIn(8, 10 + 2 * i), replicas: 1 }])
+  for (let i = 0; i < DATA_LIMITS.pageKeys; i++) retain(stray, [{ key: keyIn(8, 10 + 2 * i), replicas: 1 }])
   for (const [key, kept] of stray.store) store(holder, key, kept)
   let added = false
   compareFor(four, 20_000, {
@@ -57,31 +57,31 @@ offering('a holder never confirms blocks that it lacks or has not listed', () =>
     lost: (message) => {
       if (message.type === 'list' && message.slots[0]?.after !== undefined && !added) {
         added = true
-        keep(stray, [{ key: keyIn(8, 11), replicas: 1 }])
+        retain(stray, [{ key: keyIn(8, 11), replicas: 1 }])
       }
       return false
     }
   })
   assert.ok(added, 'a second page was requested')
-  assert.is(stray.state.surplusPlaces.get(65_536 + 8)?.settled.size, 0)
+  assert.is(stray.state.surplusPartitions.get(65_536 + 8)?.settled.size, 0)
 })
 
 offering('backs off from a holder that ignores offers, and offers nothing to a full one', () => {
   const four = group(4)
   const [holder] = actingHolders(first(four).holders, 8, 1)
   const stray = four.find(({ id }) => id !== holder) as Node
-  keep(stray, [{ key: keyIn(8), replicas: 1 }])
+  retain(stray, [{ key: keyIn(8), replicas: 1 }])
   const { traffic, nowMs } = compareFor(four, 60_000, { fetch: false })
-  const offers = (said: CompareMessage[]) => said.filter(({ type }) => type === 'offer').length
+  const offers = (statement: CompareMessage[]) => statement.filter(({ type }) => type === 'offer').length
   assert.ok(offers(traffic.messages) > 0 && offers(traffic.messages) < 20)
   for (const one of four) become(one.holders, Number(holder?.slice(5)), { full: true })
-  keep(stray, [{ key: keyIn(9), replicas: 1 }])
+  retain(stray, [{ key: keyIn(9), replicas: 1 }])
   const later = compareFor(four, 20_000, { fetch: false, fromMs: nowMs })
-  const told = later.traffic.messages
-    .filter((said) => said.type === 'offer')
+  const reported = later.traffic.messages
+    .filter((statement) => statement.type === 'offer')
     .flatMap(({ summaries }) => summaries)
   assert.not.ok(
-    told.some(({ slot }) => slot === 8 && !actingHolders(stray.holders, 8, 1).some((id) => id !== holder))
+    reported.some(({ slot }) => slot === 8 && !actingHolders(stray.holders, 8, 1).some((id) => id !== holder))
   )
 })
 

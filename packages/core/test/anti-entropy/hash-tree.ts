@@ -18,9 +18,9 @@ import { holdersOf, peer, sha256 } from '../support/data.ts'
 
 const TWO = holdersOf(2)
 
-function held(places: readonly { slot: number; replicas?: number; mark?: number }[]) {
+function held(partitions: readonly { slot: number; replicas?: number; mark?: number }[]) {
   const all = createHeld()
-  for (const { slot, replicas = 3, mark = 1 } of places) {
+  for (const { slot, replicas = 3, mark = 1 } of partitions) {
     const fingerprint = mark.toString(16).padStart(32, '0')
     hold(all, { slot, replicas, fingerprint, blocks: 1, bytes: 1 })
   }
@@ -35,8 +35,8 @@ function digestsOf(all: ReturnType<typeof held>, known = createPeer(peer(1)), ha
 const shared = suite('hash tree')
 
 shared('hashes do not depend on insertion order', () => {
-  const places = [{ slot: 5 }, { slot: 300 }, { slot: 5, replicas: 2 }, { slot: 65_535 }]
-  assert.equal(digestsOf(held(places)), digestsOf(held([...places].reverse())))
+  const partitions = [{ slot: 5 }, { slot: 300 }, { slot: 5, replicas: 2 }, { slot: 65_535 }]
+  assert.equal(digestsOf(held(partitions)), digestsOf(held([...partitions].reverse())))
 })
 
 shared('a different fingerprint, N or slot changes only the root and its group', () => {
@@ -57,18 +57,18 @@ shared('recomputes only stale groups', () => {
     hashes++
     return sha256(bytes)
   }
-  const look = () => digestsOf(all, known, counting).root
-  const before = look()
+  const check = () => digestsOf(all, known, counting).root
+  const before = check()
   hashes = 0
-  assert.is(look(), before)
+  assert.is(check(), before)
   assert.is(hashes, 0)
   known.outdated.add(1)
-  assert.is(look(), before)
+  assert.is(check(), before)
   assert.is(hashes, 1, 'only the group, because its digest is unchanged')
   hashes = 0
   for (const value of held([{ slot: 300, mark: 2 }]).mine.values()) hold(all, value)
   known.outdated.add(1)
-  assert.is.not(look(), before)
+  assert.is.not(check(), before)
   assert.is(hashes, 2, 'the group and the root')
 })
 
@@ -79,18 +79,18 @@ shared('reads each place once for all peers', () => {
   const state = { ...all, self: peer(0), sha256, peers: new Map([one, other].map((each) => [each.id, each])) }
   const { root } = digestsWith(state, three, one)
   assert.is(digestsWith(state, three, other).root, root, 'at N = 3, three members share every slot')
-  assert.is(state.placesRead, 500)
+  assert.is(state.partitionsRead, 500)
 })
 
 shared('a removed place no longer affects the hashes', () => {
   const all = held([{ slot: 5 }, { slot: 300 }])
   const known = createPeer(peer(1))
-  const look = () => digestsOf(all, known).root
-  look()
+  const check = () => digestsOf(all, known).root
+  check()
   for (const value of held([{ slot: 300 }]).mine.values()) hold(all, { ...value, blocks: 0 })
   known.outdated.add(1)
   known.digested = false
-  assert.is(look(), digestsOf(held([{ slot: 5 }])).root)
+  assert.is(check(), digestsOf(held([{ slot: 5 }])).root)
 })
 
 shared('a place is shared only if both members are acting holders', () => {
@@ -125,7 +125,7 @@ shared('resumes a partly examined group at the cursor', () => {
 })
 
 shared('truncates a message at a slot boundary and reports the covered spans', () => {
-  const places = Array.from({ length: 512 * 17 }, (_, i) => ({
+  const partitions = Array.from({ length: 512 * 17 }, (_, i) => ({
     slot: i % 512,
     replicas: 2 + Math.floor(i / 512)
   }))
@@ -133,8 +133,8 @@ shared('truncates a message at a slot boundary and reports the covered spans', (
     { from: 0, to: 255 },
     { from: 256, to: 511 }
   ]
-  const asked = { self: peer(0), peer: peer(1), spans: two }
-  const { spans, summaries, all } = summariesIn(held(places), TWO, asked)
+  const requested = { self: peer(0), peer: peer(1), spans: two }
+  const { spans, summaries, all } = summariesIn(held(partitions), TWO, requested)
   const cut = Math.floor(DATA_LIMITS.marksPerMessage / 17)
   assert.equal(spans, [
     { from: 0, to: 255 },
@@ -142,7 +142,7 @@ shared('truncates a message at a slot boundary and reports the covered spans', (
   ])
   assert.equal([summaries.length, all], [17 * cut, false])
   assert.is(cursorAfter(spans, 0), cut)
-  const rest = summariesIn(held(places), TWO, { ...asked, spans: [{ from: cut, to: 511 }] })
+  const rest = summariesIn(held(partitions), TWO, { ...requested, spans: [{ from: cut, to: 511 }] })
   assert.equal([rest.summaries.length, rest.all], [17 * (512 - cut), true])
 })
 
@@ -161,8 +161,8 @@ shared('rejects malformed spans', () => {
 })
 
 shared('finds the differing parts of a group and merges adjacent ones', () => {
-  const digests = (places: Parameters<typeof held>[0]) =>
-    partDigests(held(places), TWO, { self: peer(0), peer: peer(1), group: 1, sha256 })
+  const digests = (partitions: Parameters<typeof held>[0]) =>
+    partDigests(held(partitions), TWO, { self: peer(0), peer: peer(1), group: 1, sha256 })
   const mine = digests([{ slot: 256 }, { slot: 300 }, { slot: 511 }])
   const theirs = digests([{ slot: 257 }, { slot: 300 }, { slot: 290 }, { slot: 511, mark: 2 }])
   assert.equal(differingParts(1, { mine, theirs }, 0), [

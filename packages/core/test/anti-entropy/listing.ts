@@ -9,7 +9,7 @@ import {
   onListed,
   onListFailed,
   onListing,
-  onLookedUp,
+  onLookupResult,
   queueList,
   serveList,
   wasListed
@@ -21,7 +21,7 @@ import { toHex } from '../../src/base/bytes.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { keyIn, peer, sha256 } from '../support/data.ts'
 
-const PLACE = 3 * 65_536 + 9
+const OFFSET = 3 * 65_536 + 9
 const PRINT = 'ab'.repeat(16)
 const CLAIMS = '00'.repeat(8)
 const NOW = { mayAsk: true, nowMs: 0 }
@@ -29,29 +29,30 @@ const NOW = { mayAsk: true, nowMs: 0 }
 const entry = (i: number, slot = 9) => ({ key: keyIn(slot, i), size: 1, claims: CLAIMS })
 
 /** A node's state with these listings. */
-function sceneOf(listings = createListings(), others: readonly Peer[] = []) {
+function contextOf(listings = createListings(), others: readonly Peer[] = []) {
   return { ...createHeld(), listings, peers: new Map(others.map((other) => [other.id, other])) }
 }
 
-function page(said: Partial<Page> = {}): Page {
+function page(statement: Partial<Page> = {}): Page {
   const none = { after: undefined, next: undefined, entries: [entry(1), entry(2)] }
-  return { slot: 9, replicas: 3, fingerprint: PRINT, ...none, ...said }
+  return { slot: 9, replicas: 3, fingerprint: PRINT, ...none, ...statement }
 }
 
 /** A node that has requested the first page of slot 9. */
 function asking(offered = false) {
   const listings = createListings()
   const other = createPeer(peer(1))
-  queueList(other, { place: PLACE, blocks: 2 }, offered)
-  askListings(sceneOf(listings), other, NOW)
+  queueList(other, { partition: OFFSET, blocks: 2 }, offered)
+  askListings(contextOf(listings), other, NOW)
   const peerOf = () => other
   return {
     ...{ listings, other },
-    hear: (said: Page, nowMs = 0) => onListing(listings, other, { type: 'listing', pages: [said] }, nowMs),
+    receive: (statement: Page, nowMs = 0) =>
+      onListing(listings, other, { type: 'listing', pages: [statement] }, nowMs),
     lookedUp: (found: [BlockKey, string][], nowMs = 0) => {
       const [token] = listings.lookups.keys()
       const known = new Map(found.map(([key, claims]) => [key, { claims }]))
-      return onLookedUp(listings, peerOf, { token: token ?? -1, found: known }, nowMs)
+      return onLookupResult(listings, peerOf, { token: token ?? -1, found: known }, nowMs)
     }
   }
 }
@@ -60,7 +61,7 @@ const listing = suite('listing')
 
 listing('reports absent blocks as missing, and blocks with other claims as differing', () => {
   const one = asking()
-  one.hear(page({ entries: [entry(1), entry(2), entry(3)] }))
+  one.receive(page({ entries: [entry(1), entry(2), entry(3)] }))
   const [missing, differing] = one.lookedUp([
     [keyIn(9, 1), CLAIMS],
     [keyIn(9, 3), 'ff'.repeat(8)]
@@ -77,27 +78,27 @@ listing('reports absent blocks as missing, and blocks with other claims as diffe
 
 listing('does not list a slot again while its blocks are fetched, unless it changed', () => {
   const one = asking()
-  one.hear(page())
+  one.receive(page())
   one.lookedUp([], 100)
-  const isListed = (fingerprint: string, nowMs: number) => wasListed(one.other, PLACE, fingerprint, nowMs)
+  const isListed = (fingerprint: string, nowMs: number) => wasListed(one.other, OFFSET, fingerprint, nowMs)
   assert.ok(isListed(PRINT, 5_099))
   assert.not.ok(isListed(PRINT, 5_100), 'blocks that repair dropped are found again')
   assert.not.ok(isListed('cd'.repeat(16), 200))
-  const whole = asking()
-  whole.hear(page())
-  whole.lookedUp([1, 2].map((i) => [keyIn(9, i), CLAIMS]))
-  assert.not.ok(wasListed(whole.other, PLACE, PRINT, 0), 'no fetch is in progress')
+  const full = asking()
+  full.receive(page())
+  full.lookedUp([1, 2].map((i) => [keyIn(9, i), CLAIMS]))
+  assert.not.ok(wasListed(full.other, OFFSET, PRINT, 0), 'no fetch is in progress')
 })
 
 listing('requests pages in order, each once', () => {
   const one = asking()
-  assert.is(one.hear(page({ next: keyIn(9, 2) })).length, 1)
-  assert.equal(one.hear(page({ next: keyIn(9, 2) })), [], 'the same page again')
+  assert.is(one.receive(page({ next: keyIn(9, 2) })).length, 1)
+  assert.equal(one.receive(page({ next: keyIn(9, 2) })), [], 'the same page again')
   const [, next] = one.lookedUp([])
   assert.ok(next?.type === 'send' && next.message.type === 'list')
   assert.equal(next.message.slots, [{ slot: 9, replicas: 3, after: keyIn(9, 2), have: undefined }])
-  assert.equal(one.hear(page()), [], 'the first page again')
-  assert.is(one.hear(page({ after: keyIn(9, 2), entries: [entry(3)] })).length, 1)
+  assert.equal(one.receive(page()), [], 'the first page again')
+  assert.is(one.receive(page({ after: keyIn(9, 2), entries: [entry(3)] })).length, 1)
   one.lookedUp([])
   assert.is(one.other.listing.size, 0)
 })
@@ -112,7 +113,7 @@ listing('ignores a page that is unsorted, unsolicited or has an invalid cursor',
     page({ replicas: 2 }),
     page({ after: keyIn(9, 0) })
   ]
-  for (const [i, said] of bad.entries()) assert.equal(asking().hear(said), [], `page ${i}`)
+  for (const [i, statement] of bad.entries()) assert.equal(asking().receive(statement), [], `page ${i}`)
 })
 
 listing('stops a listing at the page limit', () => {
@@ -121,7 +122,7 @@ listing('stops a listing at the page limit', () => {
   let pages = 0
   for (; one.other.listing.size > 0; pages++) {
     const next = keyIn(9, pages + 1)
-    assert.is(one.hear(page({ after, next, entries: [] })).length, 1)
+    assert.is(one.receive(page({ after, next, entries: [] })).length, 1)
     one.lookedUp([])
     after = next
     assert.ok(pages <= DATA_LIMITS.pagesPerListing)
@@ -133,34 +134,34 @@ listing('stops a listing at the page limit', () => {
 listing('confirms an offer only if all pages had one fingerprint and nothing was missing', () => {
   const all: [BlockKey, string][] = [1, 2, 3].map((i) => [keyIn(9, i), CLAIMS])
   const good = asking(true)
-  good.hear(page())
+  good.receive(page())
   const [settled] = good.lookedUp(all)
   assert.ok(settled?.type === 'send' && settled.message.type === 'settled')
-  assert.is(good.other.covered.get(PLACE), PRINT)
+  assert.is(good.other.covered.get(OFFSET), PRINT)
   const lacking = asking(true)
-  lacking.hear(page())
+  lacking.receive(page())
   assert.not.ok(lacking.lookedUp(all.slice(1)).some(({ type }) => type === 'send'))
   const mixed = asking(true)
-  mixed.hear(page({ next: keyIn(9, 2) }))
+  mixed.receive(page({ next: keyIn(9, 2) }))
   mixed.lookedUp(all)
-  mixed.hear(page({ after: keyIn(9, 2), entries: [entry(3)], fingerprint: 'cd'.repeat(16) }))
+  mixed.receive(page({ after: keyIn(9, 2), entries: [entry(3)], fingerprint: 'cd'.repeat(16) }))
   assert.equal(mixed.lookedUp(all), [])
   assert.is(mixed.other.covered.size, 0)
 })
 
 listing('confirms an offer that arrives during a listing of the slot', () => {
   const one = asking(false)
-  assert.not.ok(queueList(one.other, { place: PLACE, blocks: 2 }, true))
-  one.hear(page())
+  assert.not.ok(queueList(one.other, { partition: OFFSET, blocks: 2 }, true))
+  one.receive(page())
   const answers = one.lookedUp([1, 2].map((i) => [keyIn(9, i), CLAIMS]))
   assert.ok(answers.some((action) => action.type === 'send' && action.message.type === 'settled'))
 })
 
 listing('expires a listing together with its lookup', () => {
   const one = asking()
-  one.hear(page(), 100)
+  one.receive(page(), 100)
   assert.is(listingDeadline(one.other), 5_100)
-  askListings(sceneOf(one.listings), one.other, { mayAsk: true, nowMs: 5_100 })
+  askListings(contextOf(one.listings), one.other, { mayAsk: true, nowMs: 5_100 })
   assert.is(one.other.listing.size, 0)
   assert.is(listingDeadline(one.other), Number.POSITIVE_INFINITY)
   assert.equal(one.lookedUp([]), [], 'a late reply from the store is ignored')
@@ -168,7 +169,7 @@ listing('expires a listing together with its lookup', () => {
 
 listing('discards the lookups of a dead member', () => {
   const one = asking()
-  one.hear(page())
+  one.receive(page())
   forgetListings(one.listings, one.other)
   assert.is(one.listings.lookups.size, 0)
 })
@@ -176,20 +177,22 @@ listing('discards the lookups of a dead member', () => {
 listing('bounds queued and running listings, and starts none while the repair queue is full', () => {
   const other = createPeer(peer(1))
   for (let slot = 0; slot < 2 * DATA_LIMITS.listQueue; slot++) {
-    queueList(other, { place: 3 * 65_536 + slot, blocks: 1 }, false)
+    queueList(other, { partition: 3 * 65_536 + slot, blocks: 1 }, false)
   }
   assert.is(other.toList.size, DATA_LIMITS.listQueue)
-  assert.equal(askListings(sceneOf(), other, { mayAsk: false, nowMs: 0 }), [])
-  const asked = slotsOf(askListings(sceneOf(), other, NOW))
-  assert.equal(asked, [DATA_LIMITS.slotsListed, DATA_LIMITS.slotsListed])
+  assert.equal(askListings(contextOf(), other, { mayAsk: false, nowMs: 0 }), [])
+  const requested = slotsOf(askListings(contextOf(), other, NOW))
+  assert.equal(requested, [DATA_LIMITS.slotsListed, DATA_LIMITS.slotsListed])
   assert.is(other.listing.size, DATA_LIMITS.listsPerMember)
-  assert.equal(askListings(sceneOf(), other, NOW), [])
+  assert.equal(askListings(contextOf(), other, NOW), [])
 })
 
 listing('a slot with many keys counts as one page', () => {
   const other = createPeer(peer(1))
-  for (let i = 0; i < 20; i++) queueList(other, { place: PLACE + i, blocks: 1e9 }, true)
-  assert.equal(slotsOf(askListings(sceneOf(), other, NOW)), [DATA_LIMITS.keysExpected / DATA_LIMITS.pageKeys])
+  for (let i = 0; i < 20; i++) queueList(other, { partition: OFFSET + i, blocks: 1e9 }, true)
+  assert.equal(slotsOf(askListings(contextOf(), other, NOW)), [
+    DATA_LIMITS.keysExpected / DATA_LIMITS.pageKeys
+  ])
 })
 
 function slotsOf(actions: ReturnType<typeof askListings>): number[] {
@@ -227,9 +230,9 @@ listing('a page lists only the requested N, but its cursor covers every N', () =
   const listings = createListings()
   const held = createHeld()
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 300, bytes: 300 }
-  held.mine.set(PLACE, value)
+  held.mine.set(OFFSET, value)
   serveList(listings, held, peer(1), ask(9))
-  held.mine.set(PLACE, { ...value, fingerprint: 'cd'.repeat(16) })
+  held.mine.set(OFFSET, { ...value, fingerprint: 'cd'.repeat(16) })
   const entries = Array.from({ length: DATA_LIMITS.pageKeys }, (_, i) => ({
     ...entry(i),
     replicas: 2 + (i % 2)
@@ -249,7 +252,7 @@ listing('packs pages into messages and omits those beyond the key limit', () => 
   }))
   serveList(listings, createHeld(), peer(1), { type: 'list', nonce: 0, slots })
   const lists = slots.map(({ slot }) => [{ ...entry(1, slot), replicas: 3 }])
-  const sent = pagesOf(onListed(sceneOf(listings), { token: 1, lists }))
+  const sent = pagesOf(onListed(contextOf(listings), { token: 1, lists }))
   assert.equal(
     sent.map((pages) => pages.length),
     [DATA_LIMITS.pagesPerMessage, DATA_LIMITS.pagesPerMessage]
@@ -258,7 +261,7 @@ listing('packs pages into messages and omits those beyond the key limit', () => 
   const many = slots.map(({ slot }) =>
     Array.from({ length: 200 }, (_, i) => ({ ...entry(i, slot), replicas: 3 }))
   )
-  const cut = pagesOf(onListed(sceneOf(listings), { token: 2, lists: many }))
+  const cut = pagesOf(onListed(contextOf(listings), { token: 2, lists: many }))
   assert.is(cut.flat().length, Math.floor(DATA_LIMITS.keysTold / 200))
   assert.ok(cut.every((pages) => pages.length === 2))
 })
@@ -266,7 +269,7 @@ listing('packs pages into messages and omits those beyond the key limit', () => 
 listing('sends no page if the store lists nothing for a non-empty slot', () => {
   const listings = createListings()
   const held = createHeld()
-  held.mine.set(PLACE, { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 1, bytes: 1 })
+  held.mine.set(OFFSET, { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 1, bytes: 1 })
   serveList(listings, held, peer(1), ask(9))
   assert.equal(onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [[]] }), [])
   assert.equal(
@@ -278,10 +281,10 @@ listing('sends no page if the store lists nothing for a non-empty slot', () => {
 
 listing('a member with most of a slot sends key marks and receives only the other keys', () => {
   const [one, other] = [createPeer(peer(0)), createPeer(peer(1))]
-  const asker = sceneOf(createListings(), [other])
+  const asker = contextOf(createListings(), [other])
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 5, bytes: 5 }
-  asker.mine.set(PLACE, value)
-  queueList(other, { place: PLACE, blocks: 6 }, false)
+  asker.mine.set(OFFSET, value)
+  queueList(other, { partition: OFFSET, blocks: 6 }, false)
   const [read] = askListings(asker, other, NOW)
   assert.ok(read?.type === 'list-slots')
   const all = Array.from({ length: 6 }, (_, i) => {
@@ -289,20 +292,20 @@ listing('a member with most of a slot sends key marks and receives only the othe
     return { key, size: 1, claims: CLAIMS, replicas: 3 }
   })
   const own = all.filter((_, i) => i !== 2).sort((a, b) => (a.key < b.key ? -1 : 1))
-  const [asked] = onListed(asker, { token: read.token, lists: [own] })
-  assert.ok(asked?.type === 'send' && asked.message.type === 'list')
-  assert.is(asked.message.slots[0]?.have?.length, 40)
-  const answerer = sceneOf(createListings(), [one])
-  one.differing.set(PLACE, value)
-  queueList(one, { place: PLACE, blocks: 5 }, false)
-  serveList(answerer.listings, answerer, peer(0), asked.message)
+  const [requested] = onListed(asker, { token: read.token, lists: [own] })
+  assert.ok(requested?.type === 'send' && requested.message.type === 'list')
+  assert.is(requested.message.slots[0]?.have?.length, 40)
+  const answerer = contextOf(createListings(), [one])
+  one.differing.set(OFFSET, value)
+  queueList(one, { partition: OFFSET, blocks: 5 }, false)
+  serveList(answerer.listings, answerer, peer(0), requested.message)
   const [[page] = []] = pagesOf(onListed(answerer, { token: 1, lists: [all] }))
   assert.equal(
     page?.entries.map(({ key }) => key),
     [all[2]?.key]
   )
   assert.equal(
-    [one.covered.get(PLACE), one.toList.size],
+    [one.covered.get(OFFSET), one.toList.size],
     [PRINT, 0],
     'the requester has no keys that the responder lacks'
   )
@@ -324,38 +327,38 @@ listing('marks depend on claims, and another nonce resolves a collision', () => 
 function withFullSlots(id: number, blockBytes: number): Peer {
   const other = createPeer(peer(id))
   for (let slot = 0; slot < 100; slot++) {
-    const place = 3 * 65_536 + slot
-    other.differing.set(place, {
+    const partition = 3 * 65_536 + slot
+    other.differing.set(partition, {
       slot,
       replicas: 3,
       blocks: 150,
       bytes: 150 * blockBytes,
       fingerprint: PRINT
     })
-    queueList(other, { place, blocks: 150 }, false)
+    queueList(other, { partition, blocks: 150 }, false)
   }
   return other
 }
 
 listing('expects no more keys from a member than the repair queue has space for', () => {
-  const [scene, other] = [sceneOf(), withFullSlots(1, 16)]
-  askListings(scene, other, NOW)
-  assert.equal(askListings(scene, other, NOW), [])
+  const [context, other] = [contextOf(), withFullSlots(1, 16)]
+  askListings(context, other, NOW)
+  assert.equal(askListings(context, other, NOW), [])
   assert.is(other.listing.size, Math.floor(DATA_LIMITS.keysExpected / 150))
 })
 
 listing('lists a slot of small blocks from one member only, unless it still differs afterwards', () => {
   for (const blockBytes of [16, 2 ** 20]) {
     const [one, two] = [withFullSlots(1, blockBytes), withFullSlots(2, blockBytes)]
-    const scene = sceneOf(createListings(), [one, two])
-    for (const other of [one, two]) askListings(scene, other, NOW)
+    const context = contextOf(createListings(), [one, two])
+    for (const other of [one, two]) askListings(context, other, NOW)
     assert.is(two.listing.size, one.listing.size)
-    assert.is(two.listing.has(PLACE), blockBytes > 16)
+    assert.is(two.listing.has(OFFSET), blockBytes > 16)
     two.listing.clear()
     two.toList.clear()
-    queueList(two, { place: PLACE, blocks: 150 }, false)
-    askListings(scene, two, NOW)
-    assert.equal([one.listing.has(PLACE), two.listing.has(PLACE)], [true, true])
+    queueList(two, { partition: OFFSET, blocks: 150 }, false)
+    askListings(context, two, NOW)
+    assert.equal([one.listing.has(OFFSET), two.listing.has(OFFSET)], [true, true])
   }
 })
 

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GROUP_SLOTS, GROUPS, groupOf } from '../../src/anti-entropy/messages.ts'
-import { fromPlace, placeOf } from '../../src/placement/place.ts'
+import { fromPartition, partitionOf } from '../../src/placement/partition.ts'
 
 const compare = suite('anti-entropy messages')
 
@@ -10,7 +10,7 @@ compare('a place round-trips through its number', () => {
   const slot = fc.integer({ min: 0, max: 65_535 })
   fc.assert(
     fc.property(slot, fc.integer({ min: 1, max: 32 }), (slot, replicas) => {
-      assert.equal(fromPlace(placeOf({ slot, replicas })), { slot, replicas })
+      assert.equal(fromPartition(partitionOf({ slot, replicas })), { slot, replicas })
     })
   )
 })

@@ -18,9 +18,9 @@ import {
   drop,
   first,
   group,
-  keep,
   type Node,
   node,
+  retain,
   type settle
 } from '../support/anti-entropy.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
@@ -28,7 +28,7 @@ import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 const second = (nodes: readonly Node[]) => nodes[1] as Node
 const FULL_DIGESTS = new Uint8Array(2_048).fill(255)
 
-function say(to: Node, from: number, message: CompareMessage, nowMs = 0) {
+function report(to: Node, from: number, message: CompareMessage, nowMs = 0) {
   return onCompareMessage(to.state, to.holders, { from: peer(from), mayAsk: true }, message, nowMs)
 }
 
@@ -47,7 +47,7 @@ const comparing = suite('reconciler')
 comparing('members in sync exchange under 200 bytes per round', () => {
   const two = group(2)
   for (const one of two)
-    keep(
+    retain(
       one,
       Array.from({ length: 1_000 }, (_, i) => ({ key: keyIn(i * 65) }))
     )
@@ -66,10 +66,10 @@ comparing('members in sync exchange under 200 bytes per round', () => {
 comparing('each member learns exactly what it lacks, at a cost proportional to the difference', () => {
   const two = group(2)
   const shared = Array.from({ length: 5_000 }, (_, i) => ({ key: keyIn(i * 13) }))
-  for (const one of two) keep(one, shared)
+  for (const one of two) retain(one, shared)
   const [onlyA, onlyB] = [keyIn(70, 5), keyIn(60_000, 5)]
-  keep(first(two), [{ key: onlyA }])
-  keep(second(two), [{ key: onlyB }])
+  retain(first(two), [{ key: onlyA }])
+  retain(second(two), [{ key: onlyB }])
   const { traffic } = compareFor(two, 5_000)
   assert.equal(
     traffic.missing.map(({ entries }) => entries.map(({ key }) => key)).sort(),
@@ -80,7 +80,7 @@ comparing('each member learns exactly what it lacks, at a cost proportional to t
 
 comparing('transfers a slot of several pages completely', () => {
   const two = group(2)
-  keep(
+  retain(
     first(two),
     Array.from({ length: 3 * DATA_LIMITS.pageKeys }, (_, i) => ({ key: keyIn(9, i) }))
   )
@@ -93,7 +93,7 @@ comparing('lists each replication factor of a slot separately', () => {
   const blocks = [1, 2, 3, 4].flatMap((replicas) =>
     [0, 1].map((i) => ({ key: keyIn(9, 10 * replicas + i), replicas }))
   )
-  keep(first(two), blocks)
+  retain(first(two), blocks)
   const { traffic } = compareFor(two, 5_000)
   for (const { replicas, entries } of traffic.missing) {
     for (const { key } of entries) assert.is(replicas, first(two).store.get(key)?.replicas)
@@ -108,15 +108,17 @@ comparing('eventually covers a group with more places than fit one message', () 
   const all = Array.from({ length: 256 * 12 }, (_, i) => {
     return { key: keyIn(i % 256, Math.floor(i / 256)), replicas: 3 + Math.floor(i / 256) }
   })
-  keep(first(two), all)
+  retain(first(two), all)
   const { traffic } = compareFor(two, 60_000)
   assert.is(second(two).store.size, all.length)
-  assert.ok(traffic.messages.some((said) => said.type === 'slots' && said.summaries.length > 1_000))
+  assert.ok(
+    traffic.messages.some((statement) => statement.type === 'slots' && statement.summaries.length > 1_000)
+  )
 })
 
 comparing('runs rounds back to back while differences remain', () => {
   const two = group(2)
-  keep(
+  retain(
     first(two),
     Array.from({ length: 64 }, (_, i) => ({ key: keyIn(i * 1_024) }))
   )
@@ -127,11 +129,11 @@ comparing('runs rounds back to back while differences remain', () => {
 comparing('unresolved differences in early groups do not starve later ones', () => {
   const two = group(2)
   // The second has blocks that the first will not fetch, in more groups than one round examines.
-  keep(
+  retain(
     second(two),
     Array.from({ length: 40 }, (_, i) => ({ key: keyIn(i * 256) }))
   )
-  keep(
+  retain(
     first(two),
     Array.from({ length: 10 }, (_, i) => ({ key: keyIn(50_000 + i * 256, 1) }))
   )
@@ -143,7 +145,7 @@ comparing('unresolved differences in early groups do not starve later ones', () 
 comparing('backs off from a difference that leads to no transfer', () => {
   const two = group(2)
   for (const one of two) become(one.holders, 1, { full: true })
-  keep(
+  retain(
     first(two),
     Array.from({ length: 100 }, (_, i) => ({ key: keyIn(i * 600) }))
   )
@@ -159,20 +161,20 @@ comparing('backs off from a difference that leads to no transfer', () => {
 
 comparing('the member with more blocks does not list a slot twice', () => {
   const two = group(2)
-  keep(
+  retain(
     first(two),
     Array.from({ length: 20 }, (_, i) => ({ key: keyIn(i * 256) }))
   )
-  keep(
+  retain(
     first(two),
     Array.from({ length: 20 }, (_, i) => ({ key: keyIn(i * 256, 1) }))
   )
-  keep(
+  retain(
     second(two),
     Array.from({ length: 20 }, (_, i) => ({ key: keyIn(i * 256) }))
   )
-  const lists = (said: CompareMessage[]) =>
-    said.reduce((sum, message) => sum + (message.type === 'list' ? message.slots.length : 0), 0)
+  const lists = (statement: CompareMessage[]) =>
+    statement.reduce((sum, message) => sum + (message.type === 'list' ? message.slots.length : 0), 0)
   const before = compareFor(two, 20_000, { fetch: false })
   const after = compareFor(two, 60_000, { fetch: false, fromMs: before.nowMs })
   const bySecond = after.traffic.missing.length
@@ -185,8 +187,8 @@ comparing('the member with more blocks does not list a slot twice', () => {
 comparing('finds a lost block again in a slot that was already covered', () => {
   const two = group(2)
   for (const one of two) become(one.holders, 1, { full: true }) // so that nothing changes there
-  keep(first(two), [{ key: keyIn(5, 1) }, { key: keyIn(5, 2) }])
-  keep(second(two), [{ key: keyIn(5, 1) }])
+  retain(first(two), [{ key: keyIn(5, 1) }, { key: keyIn(5, 2) }])
+  retain(second(two), [{ key: keyIn(5, 1) }])
   compareFor(two, 10_000, { fetch: false })
   assert.is(peerOf(first(two).state, peer(1)).covered.size, 1)
   drop(first(two), keyIn(5, 1))
@@ -196,14 +198,14 @@ comparing('finds a lost block again in a slot that was already covered', () => {
 
 comparing('fetches the differing claims of a full holder once, and notifies it of ours', () => {
   const two = group(2)
-  keep(first(two), [{ key: keyIn(5), claims: 'aa'.repeat(8) }])
-  keep(second(two), [{ key: keyIn(5), claims: 'bb'.repeat(8) }])
+  retain(first(two), [{ key: keyIn(5), claims: 'aa'.repeat(8) }])
+  retain(second(two), [{ key: keyIn(5), claims: 'bb'.repeat(8) }])
   become(first(two).holders, 0, { full: true })
   become(second(two).holders, 0, { full: true })
-  const told: Parameters<typeof settle>[3]['traffic']['told'] = []
+  const reported: Parameters<typeof settle>[3]['traffic']['reported'] = []
   const traffic = {
     messages: [],
-    told,
+    reported,
     bytes: 0,
     missing: [],
     differing: [] as Parameters<typeof settle>[3]['traffic']['differing']
@@ -214,22 +216,22 @@ comparing('fetches the differing claims of a full holder once, and notifies it o
   const taken = peerOf(second(two).state, peer(0)).claims.get(keyIn(5))
   assert.ok(taken !== undefined)
   if (taken !== undefined) taken.taken = true
-  keep(second(two), [{ key: keyIn(5), claims: 'cc'.repeat(8) }])
+  retain(second(two), [{ key: keyIn(5), claims: 'cc'.repeat(8) }])
   const before = traffic.differing.length
   compareFor(two, 60_000, { fetch: false, traffic, fromMs: 5_000 })
   assert.is(traffic.differing.length, before)
-  assert.ok(told.length > 0)
+  assert.ok(reported.length > 0)
   assert.equal(traffic.missing, [], 'and no block moves')
 })
 
 comparing('a change during a round is not counted as agreed', () => {
   const two = group(2)
-  for (const one of two) keep(one, [{ key: keyIn(5) }])
+  for (const one of two) retain(one, [{ key: keyIn(5) }])
   const [begun] = reconcileTick(first(two).state, first(two).holders, () => true, 0)
   assert.ok(begun?.type === 'send' && begun.message.type === 'compare')
   const { round } = begun.message as MessageOf<'compare'>
-  keep(first(two), [{ key: keyIn(6) }])
-  say(first(two), 1, { type: 'agree', round, still: false })
+  retain(first(two), [{ key: keyIn(6) }])
+  report(first(two), 1, { type: 'agree', round, still: false })
   const known = peerOf(first(two).state, peer(1))
   assert.is.not(known.agreedVersion, first(two).state.version)
   assert.ok(known.changed.size + known.differing.size > 0, 'the new block is unconfirmed')
@@ -237,7 +239,7 @@ comparing('a change during a round is not counted as agreed', () => {
 
 comparing('members with different views become quiescent, and agree once their views do', () => {
   const two = [node(0, holdersOf(5)), node(1, holdersOf(2))]
-  keep(
+  retain(
     first(two),
     Array.from({ length: 200 }, (_, i) => ({ key: keyIn(i * 300) }))
   )
@@ -255,11 +257,11 @@ comparing('converges despite message loss', () => {
   for (let seed = 1; seed <= 6; seed++) {
     const random = seeded(seed)
     const two = group(2)
-    keep(
+    retain(
       first(two),
       Array.from({ length: 50 }, (_, i) => ({ key: keyIn(i * 900) }))
     )
-    keep(
+    retain(
       second(two),
       Array.from({ length: 50 }, (_, i) => ({ key: keyIn(i * 901) }))
     )
@@ -270,7 +272,7 @@ comparing('converges despite message loss', () => {
 
 comparing('ignores unsolicited replies', () => {
   const two = group(2)
-  keep(
+  retain(
     first(two),
     Array.from({ length: 50 }, (_, i) => ({ key: keyIn(i * 900) }))
   )
@@ -295,35 +297,35 @@ comparing('ignores unsolicited replies', () => {
     { type: 'parts', round: 1, from: 0, groups: [{ group: 0, digests: FULL_DIGESTS.slice(0, 128) }] },
     { type: 'marks', round: 1, spans, marks: [{ slot: 1, replicas: 3, mark: 1 }], all: true },
     { type: 'groups', round: 1, digests: FULL_DIGESTS },
-    { type: 'slots', round: 1, spans, summaries, answer: true, whole: true },
-    { type: 'slots', round: 1, spans, summaries, answer: false, whole: true },
+    { type: 'slots', round: 1, spans, summaries, answer: true, complete: true },
+    { type: 'slots', round: 1, spans, summaries, answer: false, complete: true },
     { type: 'listing', pages: [listing] },
     { type: 'settled', summaries }
   ]
-  for (const message of messages) assert.equal(say(first(two), 1, message), [], message.type)
+  for (const message of messages) assert.equal(report(first(two), 1, message), [], message.type)
   assert.is(memoryOf(first(two).state), before)
 })
 
 comparing('ignores duplicate replies, so a peer cannot amplify a request', () => {
   const two = group(2)
-  keep(first(two), [{ key: keyIn(5) }])
+  retain(first(two), [{ key: keyIn(5) }])
   const begun = reconcileTick(first(two).state, first(two).holders, () => true, 0)[0]
   const { round } = (begun?.type === 'send' ? begun.message : {}) as MessageOf<'compare'>
-  assert.is(say(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 1)
-  assert.is(say(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 0)
+  assert.is(report(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 1)
+  assert.is(report(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 0)
   const marks: CompareMessage = { type: 'marks', round, spans: [], marks: [], all: true }
-  assert.is(say(first(two), 1, marks).length, 1)
-  assert.is(say(first(two), 1, marks).length, 0)
-  say(first(two), 1, { type: 'compare', round: 77, root: 'ab'.repeat(16), known: undefined })
+  assert.is(report(first(two), 1, marks).length, 1)
+  assert.is(report(first(two), 1, marks).length, 0)
+  report(first(two), 1, { type: 'compare', round: 77, root: 'ab'.repeat(16), known: undefined })
   const slots: CompareMessage = {
-    ...{ type: 'slots', round: 77, spans: [], summaries: [], answer: true, whole: false }
+    ...{ type: 'slots', round: 77, spans: [], summaries: [], answer: true, complete: false }
   }
   const parts: CompareMessage = { type: 'parts', round: 77, from: 0, groups: [] }
-  assert.is(say(first(two), 1, slots).length, 0, 'not yet')
-  assert.is(say(first(two), 1, parts).length, 1)
-  assert.is(say(first(two), 1, parts).length, 0)
-  assert.is(say(first(two), 1, slots).length, 1)
-  assert.is(say(first(two), 1, slots).length, 0)
+  assert.is(report(first(two), 1, slots).length, 0, 'not yet')
+  assert.is(report(first(two), 1, parts).length, 1)
+  assert.is(report(first(two), 1, parts).length, 0)
+  assert.is(report(first(two), 1, slots).length, 1)
+  assert.is(report(first(two), 1, slots).length, 0)
 })
 
 comparing('bounds the state of a peer that floods offers, and discards it when the peer dies', () => {
@@ -334,7 +336,7 @@ comparing('bounds the state of a peer that floods offers, and discards it when t
         const fingerprint = (nowMs + i).toString(16).padStart(32, '0')
         return { slot: (i * 36 + nowMs / 100) % 65_536, replicas: n, fingerprint, blocks: 1, bytes: 1 }
       })
-      say(one, 1, { type: 'offer', summaries }, nowMs)
+      report(one, 1, { type: 'offer', summaries }, nowMs)
     }
     reconcileTick(one.state, one.holders, () => true, nowMs)
     assert.ok(
@@ -350,8 +352,8 @@ comparing('expires an unanswered listing, even from a leaving member', () => {
   const [one] = group(2) as [Node]
   become(one.holders, 1, { state: 'leaving' })
   const value = { slot: 5, replicas: 3, fingerprint: 'ab'.repeat(16), blocks: 1, bytes: 1 }
-  const asked = say(one, 1, { type: 'offer', summaries: [value] })
-  assert.ok(asked[0]?.type === 'send' && asked[0].message.type === 'list')
+  const requested = report(one, 1, { type: 'offer', summaries: [value] })
+  assert.ok(requested[0]?.type === 'send' && requested[0].message.type === 'list')
   for (let nowMs = 0; nowMs < 20_000; nowMs += 100) {
     reconcileTick(one.state, one.holders, () => true, nowMs)
     assert.ok(reconcileDeadline(one.state) > nowMs, `at ${nowMs} nothing is overdue`)
@@ -371,8 +373,8 @@ comparing('two members converge from any initial state and become quiescent', ()
       const two = group(2)
       const keysOf = (some: typeof a) =>
         some.map(({ slot, i, n }) => ({ key: keyIn(slot * 31, i + 4 * n), replicas: n }))
-      keep(first(two), keysOf(a))
-      keep(second(two), keysOf(b))
+      retain(first(two), keysOf(a))
+      retain(second(two), keysOf(b))
       for (const at of gone) {
         const key = keysOf(a)[at]?.key
         if (key !== undefined && first(two).store.has(key) && second(two).store.has(key))
@@ -391,8 +393,8 @@ comparing('backs off from an unresolvable difference larger than one message', (
   const three = [0, 1, 2].map((n) => node(n, holdersOf(3))) as [Node, Node, Node]
   for (const { holders } of three) become(holders, 1, { full: true })
   const keys = Array.from({ length: 2 * DATA_LIMITS.slotsPerMessage }, (_, i) => ({ key: keyIn(i) }))
-  keep(three[0], keys)
-  keep(three[2], keys)
+  retain(three[0], keys)
+  retain(three[2], keys)
   const { nowMs } = compareFor(three, 20_000, { fetch: false })
   const { traffic } = compareFor(three, 60_000, { fetch: false, fromMs: nowMs })
   const rounds = traffic.messages.filter(({ type }) => type === 'compare').length
@@ -401,13 +403,13 @@ comparing('backs off from an unresolvable difference larger than one message', (
 
 comparing('clears a difference without a round on reaching the fingerprint that the peer reported', () => {
   const three = [0, 1, 2].map((n) => node(n, holdersOf(3))) as [Node, Node, Node]
-  for (const one of three) keep(one, [{ key: keyIn(5) }])
+  for (const one of three) retain(one, [{ key: keyIn(5) }])
   compareFor(three, 20_000)
-  keep(three[0], [{ key: keyIn(5, 1) }])
+  retain(three[0], [{ key: keyIn(5, 1) }])
   const { differing } = peerOf(three[1].state, peer(0))
   compareFor(three, 2_000, { fetch: false, fromMs: 20_000 })
   assert.is(differing.size, 1)
-  keep(three[1], [{ key: keyIn(5, 1) }])
+  retain(three[1], [{ key: keyIn(5, 1) }])
   assert.is(differing.size, 0)
 })
 

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CompareMessage } from '../../src/anti-entropy/messages.ts'
 import { invalidateCoverage } from '../../src/anti-entropy/reconciler.ts'
-import { compareFor, keep, type Node, node } from '../support/anti-entropy.ts'
+import { compareFor, type Node, node, retain } from '../support/anti-entropy.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const first = (nodes: readonly Node[]) => nodes[0] as Node
@@ -12,11 +12,11 @@ const second = (nodes: readonly Node[]) => nodes[1] as Node
 function two(lacking: readonly number[]): Node[] {
   const nodes = [node(0, holdersOf(2)), node(1, holdersOf(2))]
   const slots = Array.from({ length: 1_024 }, (_, i) => i * 64)
-  keep(
+  retain(
     first(nodes),
     slots.map((slot) => ({ key: keyIn(slot) }))
   )
-  keep(
+  retain(
     second(nodes),
     slots.filter((slot) => !lacking.includes(slot)).map((slot) => ({ key: keyIn(slot) }))
   )
@@ -39,8 +39,8 @@ rounds('reports a difference once while neither member changes', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   const { traffic } = compareFor(nodes, 20_000, { fromMs: 2_000, fetch: false })
-  const told = types(traffic.messages).filter((type) => type !== 'compare' && type !== 'agree')
-  assert.equal([...new Set(told)].sort(), ['list', 'listing'], 'but the slot is listed again')
+  const reported = types(traffic.messages).filter((type) => type !== 'compare' && type !== 'agree')
+  assert.equal([...new Set(reported)].sort(), ['list', 'listing'], 'but the slot is listed again')
   assert.ok(traffic.missing.length > 1)
 })
 
@@ -62,7 +62,7 @@ rounds('reports differences again after a local loss or a write on the peer', ()
   assert.is(second(nodes).state.peers.get(peer(0))?.known, undefined)
   const { traffic } = compareFor(nodes, 8_000, { fromMs: 2_000, fetch: false })
   assert.ok(types(traffic.messages).includes('slots'))
-  keep(first(nodes), [{ key: keyIn(20_000, 1) }])
+  retain(first(nodes), [{ key: keyIn(20_000, 1) }])
   compareFor(nodes, 16_000, { fromMs: 10_000 })
   assert.is(second(nodes).store.size, first(nodes).store.size)
 })
@@ -71,8 +71,8 @@ rounds('periodically refreshes the known differences', () => {
   const nodes = two([1_600])
   compareFor(nodes, 2_000, { fetch: false })
   const { traffic } = compareFor(nodes, 60_000, { fromMs: 2_000, fetch: false })
-  const told = traffic.messages.filter(({ type }) => type === 'slots').length
-  assert.ok(told >= 2 && told <= 16, `${told} times`)
+  const reported = traffic.messages.filter(({ type }) => type === 'slots').length
+  assert.ok(reported >= 2 && reported <= 16, `${reported} times`)
   assert.ok(CONFIG.compareIdleMs < 30_000)
 })
 

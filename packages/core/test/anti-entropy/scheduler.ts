@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nextPeer, turnAt, turnMs } from '../../src/anti-entropy/scheduler.ts'
+import { nextPeer, nextRoundAt, roundWaitMs } from '../../src/anti-entropy/scheduler.ts'
 import { createPeer, type Peer } from '../../src/anti-entropy/state.ts'
 import { CONFIG, peer } from '../support/data.ts'
 
@@ -13,9 +13,9 @@ const waited = (...ms: number[]): Peer[] =>
 const differs = (one: Peer | undefined) => one?.differing.set(1, undefined)
 const next = (peers: readonly Peer[]) => nextPeer(STATE, peers, NOW_MS)?.id
 
-const turns = suite('anti-entropy scheduler')
+const rounds = suite('anti-entropy scheduler')
 
-turns('prioritises a last replica, then the longest wait, weighted for differing peers', () => {
+rounds('prioritises a last replica, then the longest wait, weighted for differing peers', () => {
   const all = waited(5_000, 8_000, 2_500, 300)
   assert.is(next(all), peer(1))
   differs(all[2])
@@ -26,23 +26,23 @@ turns('prioritises a last replica, then the longest wait, weighted for differing
   assert.is(next(all), peer(3))
 })
 
-turns('respects the minimum interval even for a last replica', () => {
+rounds('respects the minimum interval even for a last replica', () => {
   const [one] = waited(100) as [Peer]
   differs(one)
   one.isLastHope = true
   assert.is(next([one]), undefined)
 })
 
-turns('the wait for a round grows with the number of peers', () => {
-  assert.is(turnMs(CONFIG, 4), CONFIG.compareChangedMs)
-  assert.is(turnMs(CONFIG, 400), 25_000)
+rounds('the wait for a round grows with the number of peers', () => {
+  assert.is(roundWaitMs(CONFIG, 4), CONFIG.compareChangedMs)
+  assert.is(roundWaitMs(CONFIG, 400), 25_000)
 })
 
-turns('pauses in proportion to the places read', () => {
-  const state = { nextTurnMs: 250, lastTurnMs: 0 }
-  assert.is(turnAt({ ...state, placesRead: 1_000 }), 250)
-  const rest = turnAt({ ...state, placesRead: 100_000 })
+rounds('pauses in proportion to the places read', () => {
+  const state = { nextRoundMs: 250, lastRoundMs: 0 }
+  assert.is(nextRoundAt({ ...state, partitionsRead: 1_000 }), 250)
+  const rest = nextRoundAt({ ...state, partitionsRead: 100_000 })
   assert.ok(rest > 5_000 && rest < 30_000, `${rest} ms`)
 })
 
-turns.run()
+rounds.run()

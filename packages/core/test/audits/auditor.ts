@@ -20,14 +20,14 @@ import { signHold, signProof } from '../../src/audits/statements.ts'
 import type { BlockKey } from '../../src/base/block.ts'
 import { seeded } from '../../src/base/random.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import { holdersOf, keyIn, peer, sealed, sha256 } from '../support/data.ts'
+import { encrypted, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
 const NETWORK = 'ab'.repeat(16)
 const SLOTS = 200
 const nonce = new Uint8Array(16).fill(4)
 
 /** Member 0, with one block in each of the first 200 slots that it is a holder of. */
-function scene(members = 3) {
+function context(members = 3) {
   const holders = holdersOf(members)
   const held = createHeld()
   for (let slot = 0; slot < SLOTS; slot++) {
@@ -35,21 +35,21 @@ function scene(members = 3) {
     if (!actingHolders(holders, slot, 3).includes(peer(0))) continue
     hold(held, value)
   }
-  const crypto = sealed(peer(0))
+  const crypto = encrypted(peer(0))
   const random = seeded(1)
   const audits = createAudits({ self: peer(0), network: NETWORK, crypto, random, intervalMs: 1_000 }, 0)
   const faults = createFaults(peer(0), NETWORK, crypto)
-  const view = (nowMs: number) => ({ holders, lives: () => true, nowMs })
+  const view = (nowMs: number) => ({ holders, isOnline: () => true, nowMs })
   return { holders, held, audits, faults, view }
 }
 
-type Scene = ReturnType<typeof scene>
+type Context = ReturnType<typeof context>
 
 const messagesIn = (actions: readonly AuditAction[]) =>
   actions.flatMap((action) => (action.type === 'send' ? [{ to: action.to, message: action.message }] : []))
 
 /** Runs an audit up to the `ask-hold` request. */
-function asked({ audits, held, holders }: Scene, atMs = 2_000) {
+function requested({ audits, held, holders }: Context, atMs = 2_000) {
   const [list] = auditsTick(audits, held, holders, atMs)
   assert.ok(list?.type === 'list-slots')
   const lists = list.slots.map(({ slot }) => [{ key: keyIn(slot), size: 10, claims: '', replicas: 3 }])
@@ -61,10 +61,10 @@ function asked({ audits, held, holders }: Scene, atMs = 2_000) {
 }
 
 /** Runs an audit up to the challenge. The prover attests all blocks, or the subset `some`. */
-function challenged(one: Scene, atMs = 2_000, some = (keys: BlockKey[]) => keys) {
-  const { to, token, keys } = asked(one, atMs)
-  const hold = { network: NETWORK, holder: to, auditor: peer(0), life: 1, upMs: 0, keys: some(keys) }
-  const message = { type: 'hold', token, signed: signHold(hold, sealed(to)) } as const
+function challenged(one: Context, atMs = 2_000, some = (keys: BlockKey[]) => keys) {
+  const { to, token, keys } = requested(one, atMs)
+  const hold = { network: NETWORK, holder: to, auditor: peer(0), runId: 1, upMs: 0, keys: some(keys) }
+  const message = { type: 'hold', token, signed: signHold(hold, encrypted(to)) } as const
   const actions = onHold(one.audits, one.faults, { from: to, message }, one.view(atMs))
   const make = actions.find(({ type }) => type === 'make-challenge')
   assert.ok(make?.type === 'make-challenge' && make.holder === to)
@@ -79,8 +79,8 @@ function challenged(one: Scene, atMs = 2_000, some = (keys: BlockKey[]) => keys)
   const ranges = sent.message.items
   const answer = (digestOf: (i: number) => Uint8Array | undefined, by = to) => {
     const proven = ranges.map((range, i) => ({ ...range, digest: digestOf(i) }))
-    const said = { network: NETWORK, holder: to, auditor: peer(0), nonce, items: proven }
-    const proof = { type: 'proof', token, signed: signProof(said, sealed(by)) } as const
+    const statement = { network: NETWORK, holder: to, auditor: peer(0), nonce, items: proven }
+    const proof = { type: 'proof', token, signed: signProof(statement, encrypted(by)) } as const
     return onProof(one.audits, one.faults, { from: to, message: proof }, one.view(atMs + 600))
   }
   return { to, ranges, answer, actions }
@@ -91,10 +91,10 @@ const recordOf = ({ records }: Audits, id: Parameters<Audits['records']['get']>[
 const auditing = suite('auditor')
 
 auditing('audits each member once per cycle, on shared blocks', () => {
-  const one = scene(6)
+  const one = context(6)
   const seen: string[] = []
   for (let i = 0; i < 5; i++) {
-    const { to, keys } = asked(one, 2_000 + 100_000 * i)
+    const { to, keys } = requested(one, 2_000 + 100_000 * i)
     seen.push(to)
     for (const key of keys) {
       const acting = actingHolders(one.holders, Number.parseInt(key.slice(4, 8), 16), 3)
@@ -108,7 +108,7 @@ auditing('audits each member once per cycle, on shared blocks', () => {
 })
 
 auditing('counts correct proofs and absent blocks separately', () => {
-  const one = scene()
+  const one = context()
   const { answer, to, ranges } = challenged(one)
   assert.equal(
     answer((i) => (i === 0 ? undefined : sha256(nonce))),
@@ -120,7 +120,7 @@ auditing('counts correct proofs and absent blocks separately', () => {
 })
 
 auditing('a wrong proof is evidence only if the prover signed it', () => {
-  const one = scene()
+  const one = context()
   const { answer, to } = challenged(one)
   assert.throws(() => answer(() => new Uint8Array(32), peer(2)), /invalid signature/)
   const actions = answer((i) => (i === 3 ? new Uint8Array(32) : sha256(nonce)))
@@ -129,24 +129,24 @@ auditing('a wrong proof is evidence only if the prover signed it', () => {
 })
 
 auditing('ignores a proof for a different challenge', () => {
-  const one = scene()
+  const one = context()
   const { to, ranges } = challenged(one)
   const token = one.audits.round?.token ?? 0
   const items = ranges.map((range) => ({ ...range, digest: new Uint8Array(32) }))
-  const said = { network: NETWORK, holder: to, auditor: peer(0), nonce, items }
+  const statement = { network: NETWORK, holder: to, auditor: peer(0), nonce, items }
   for (const other of [
-    { ...said, nonce: new Uint8Array(16) },
-    { ...said, auditor: peer(2) },
-    { ...said, items: items.slice(1) },
-    { ...said, items: items.map((item) => ({ ...item, offset: 0 })) }
+    { ...statement, nonce: new Uint8Array(16) },
+    { ...statement, auditor: peer(2) },
+    { ...statement, items: items.slice(1) },
+    { ...statement, items: items.map((item) => ({ ...item, offset: 0 })) }
   ]) {
-    const message = { type: 'proof', token, signed: signProof(other, sealed(to)) } as const
+    const message = { type: 'proof', token, signed: signProof(other, encrypted(to)) } as const
     assert.equal(onProof(one.audits, one.faults, { from: to, message }, one.view(3_000)), [])
   }
 })
 
 auditing('counts a timeout as silence, not as a fault', () => {
-  const one = scene()
+  const one = context()
   const { to } = challenged(one)
   const actions = auditsTick(one.audits, one.held, one.holders, 100_000)
   assert.not.ok(actions.some(({ type }) => type === 'fault'))
@@ -155,7 +155,7 @@ auditing('counts a timeout as silence, not as a fault', () => {
 })
 
 auditing('challenges only attested blocks, and notifies their other holders', () => {
-  const one = scene()
+  const one = context()
   const { ranges, actions, to } = challenged(one, 2_000, (keys) => keys.slice(0, 2))
   assert.is(ranges.length, 2)
   const witness = messagesIn(actions).filter(({ message }) => message.type === 'witness')
@@ -166,10 +166,10 @@ auditing('challenges only attested blocks, and notifies their other holders', ()
 })
 
 auditing('does not challenge blocks without an intact local replica', () => {
-  const one = scene()
-  const { to, token, keys } = asked(one)
-  const hold = { network: NETWORK, holder: to, auditor: peer(0), life: 1, upMs: 0, keys }
-  const message = { type: 'hold', token, signed: signHold(hold, sealed(to)) } as const
+  const one = context()
+  const { to, token, keys } = requested(one)
+  const hold = { network: NETWORK, holder: to, auditor: peer(0), runId: 1, upMs: 0, keys }
+  const message = { type: 'hold', token, signed: signHold(hold, encrypted(to)) } as const
   onHold(one.audits, one.faults, { from: to, message }, one.view(2_000))
   const items = keys.map((key) => ({ key, offset: 0, length: 1, digest: undefined }))
   onChallengeMade(one.audits, { token, nonce, items }, 2_000)
@@ -178,14 +178,14 @@ auditing('does not challenge blocks without an intact local replica', () => {
 })
 
 auditing('gives a caller the results, or silence on timeout, death or overload', () => {
-  const one = scene()
+  const one = context()
   const items = [{ key: keyIn(1), offset: 0, length: 1, digest: sha256(nonce) }]
   const ask = (request: number) => startChallenge(one.audits, { to: peer(1), nonce, items, request }, 0)
   const [sent] = messagesIn(ask(1))
   assert.ok(sent?.message.type === 'challenge')
   const { token } = sent.message
-  const said = { network: NETWORK, holder: peer(1), auditor: peer(0), nonce, items }
-  const message = { type: 'proof', token, signed: signProof(said, sealed(peer(1))) } as const
+  const statement = { network: NETWORK, holder: peer(1), auditor: peer(0), nonce, items }
+  const message = { type: 'proof', token, signed: signProof(statement, encrypted(peer(1))) } as const
   const got = onProof(one.audits, one.faults, { from: peer(1), message }, one.view(10))
   assert.equal(got, [{ type: 'challenged', request: 1, to: peer(1), answers: ['proven'] }])
   ask(2)
@@ -200,7 +200,7 @@ auditing('gives a caller the results, or silence on timeout, death or overload',
 })
 
 auditing('an idle member audits rarely, and resumes when it serves a client', () => {
-  const { audits: always, held, holders } = scene()
+  const { audits: always, held, holders } = context()
   const audits = { ...always, idle: { afterMs: 3_500, intervalMs: 20_000 } }
   const begun: number[] = []
   for (let s = 2; s <= 40; s++) {

@@ -5,47 +5,47 @@ import { signHold } from '../../src/audits/statements.ts'
 import { seeded } from '../../src/base/random.ts'
 import { coreDeadline, coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
-import type { LivingMember } from '../../src/membership/member.ts'
+import type { OnlineMember } from '../../src/membership/member.ts'
 import type { Core, CoreAction, CoreEvent } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
-import { keyIn, member, peer, sealed } from '../support/data.ts'
+import { encrypted, keyIn, member, peer } from '../support/data.ts'
 
 const KEY = keyIn(1)
 const NETWORK = '00'.repeat(16)
 
 function coreOf(): Core {
   const { addresses, capacity, zone, name, full, http, version } = member(0)
-  const facts = { addresses, capacity, zone, name, full, http, version }
-  const crypto = sealed(peer(0))
+  const metadata = { addresses, capacity, zone, name, full, http, version }
+  const crypto = encrypted(peer(0))
   // Disable probing, so that no member dies before the judgement.
   const config = { probeIntervalMs: 1e6, suspicionMinMs: 2e6 }
   const core = createCore(
-    { id: peer(0), life: 'a', facts, incarnation: 0, config, random: seeded(1), crypto },
+    { id: peer(0), life: 'a', facts: metadata, incarnation: 0, config, random: seeded(1), crypto },
     0
   )
   for (const n of [1, 2]) {
-    const rumours = [{ type: 'facts', member: member(n) as LivingMember } as const]
+    const rumours = [{ type: 'metadata', member: member(n) as OnlineMember } as const]
     on(core, { type: 'message', from: peer(n), message: { type: 'news', rumours } })
   }
   return core
 }
 
 const on = (core: Core, event: CoreEvent, nowMs = 0): CoreAction[] => coreStep(core, event, nowMs)
-const hear = (core: Core, message: Message, nowMs = 0) =>
+const receive = (core: Core, message: Message, nowMs = 0) =>
   on(core, { type: 'message', from: peer(1), message }, nowMs)
 
 /** Asks the core to attest a stored block. Returns the number of attested blocks. */
 function signsFor(core: Core, nowMs = 0): number {
-  const look = hear(core, { type: 'ask-hold', token: 1, keys: [KEY] }, nowMs).find(
+  const check = receive(core, { type: 'ask-hold', token: 1, keys: [KEY] }, nowMs).find(
     ({ type }) => type === 'look-up'
   )
-  assert.ok(look?.type === 'look-up')
+  assert.ok(check?.type === 'look-up')
   on(
     core,
     {
-      type: 'looked-up',
+      type: 'lookup-result',
 
-      token: look.token,
+      token: check.token,
       found: new Map([[KEY, { claims: '', held: true }]])
     },
     nowMs
@@ -81,7 +81,7 @@ audits('sends the retraction before fetching an attested block', () => {
 audits('ignores an unsigned statement', () => {
   const core = coreOf()
   for (const type of ['witness', 'accuse'] as const) {
-    assert.equal(hear(core, { type, signed: new Uint8Array(100) }), [])
+    assert.equal(receive(core, { type, signed: new Uint8Array(100) }), [])
   }
   assert.not.ok(isWatched(core.auditing.faults, peer(1), KEY))
 })
@@ -89,9 +89,9 @@ audits('ignores an unsigned statement', () => {
 audits('judges a request for an attested block at its deadline', () => {
   const core = coreOf()
   const { faults } = core.auditing
-  hear(core, { type: 'retract', token: 1, life: 7, upMs: 0, keys: [] })
-  const hold = { network: NETWORK, holder: peer(1), auditor: peer(2), life: 7, upMs: 1, keys: [KEY] }
-  hear(core, { type: 'witness', signed: signHold(hold, sealed(peer(1))) })
+  receive(core, { type: 'retract', token: 1, runId: 7, upMs: 0, keys: [] })
+  const hold = { network: NETWORK, holder: peer(1), auditor: peer(2), runId: 7, upMs: 1, keys: [KEY] }
+  receive(core, { type: 'witness', signed: signHold(hold, encrypted(peer(1))) })
   assert.ok(isWatched(faults, peer(1), KEY))
   on(core, { type: 'requested', from: peer(1), key: KEY }, 10)
   assert.is(faults.cases.length, 1)
@@ -102,8 +102,8 @@ audits('judges a request for an attested block at its deadline', () => {
     nowMs = Math.max(nowMs + 1, coreDeadline(core))
   ) {
     // the member must keep sending, or it is not judged
-    const told = hear(core, { type: 'retracted', token: 1 }, nowMs)
-    found = [...told, ...on(core, { type: 'tick' }, nowMs)].find(({ type }) => type === 'fault')
+    const reported = receive(core, { type: 'retracted', token: 1 }, nowMs)
+    found = [...reported, ...on(core, { type: 'tick' }, nowMs)].find(({ type }) => type === 'fault')
   }
   assert.ok(found?.type === 'fault' && found.peer === peer(1))
 })

@@ -6,7 +6,6 @@ import {
   type Faults,
   faultsDeadline,
   faultsForget,
-  faultsHeard,
   faultsTick,
   isWatched,
   JUDGE_AFTER_MS,
@@ -15,6 +14,7 @@ import {
   onRequested,
   onRetract,
   onWitness,
+  recordMessageFrom,
   resendFaults,
   type View,
   WATCH_MS
@@ -23,27 +23,27 @@ import type { AuditAction } from '../../src/audits/messages.ts'
 import { type Hold, readHold, signAccusation, signHold, signProof } from '../../src/audits/statements.ts'
 import { onStoreAnswer } from '../../src/base/store-requests.ts'
 import { actingHolders, isDistrusted } from '../../src/placement/holders.ts'
-import { holdersOf, keyIn, peer, sealed } from '../support/data.ts'
+import { encrypted, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const NETWORK = 'ab'.repeat(16)
 const KEY = keyIn(7)
 const D = peer(1)
 
 /** Member 0's view of the others. */
-function scene(self = 0) {
+function context(self = 0) {
   const holders = holdersOf(6)
-  const faults = createFaults(peer(self), NETWORK, sealed(peer(self)))
-  const view = (nowMs: number): View => ({ holders, lives: () => true, nowMs })
+  const faults = createFaults(peer(self), NETWORK, encrypted(peer(self)))
+  const view = (nowMs: number): View => ({ holders, isOnline: () => true, nowMs })
   return { faults, holders, view }
 }
 
-function said(upMs: number, { life = 1, keys = [KEY], auditor = peer(0) } = {}) {
-  const signed = signHold({ network: NETWORK, holder: D, auditor, life, upMs, keys }, sealed(D))
-  return { signed, hold: readHold(signed, NETWORK, sealed(peer(0))) as Hold }
+function statement(upMs: number, { runId = 1, keys = [KEY], auditor = peer(0) } = {}) {
+  const signed = signHold({ network: NETWORK, holder: D, auditor, runId, upMs, keys }, encrypted(D))
+  return { signed, hold: readHold(signed, NETWORK, encrypted(peer(0))) as Hold }
 }
 
-function tells(faults: Faults, upMs: number, more: Parameters<typeof said>[1] = {}): void {
-  const { hold, signed } = said(upMs, more)
+function reports(faults: Faults, upMs: number, more: Parameters<typeof statement>[1] = {}): void {
+  const { hold, signed } = statement(upMs, more)
   onHeld(faults, hold, signed, upMs)
 }
 
@@ -51,35 +51,35 @@ const found = (actions: readonly AuditAction[]) =>
   actions.flatMap((action) => (action.type === 'fault' ? [action.peer] : []))
 
 /** Judges a request made at 100 ms, with the member heard from just before the judgement. */
-function judged({ faults, view }: ReturnType<typeof scene>): AuditAction[] {
+function judged({ faults, view }: ReturnType<typeof context>): AuditAction[] {
   const atMs = 100 + JUDGE_AFTER_MS
-  faultsHeard(faults, D, atMs - 1)
+  recordMessageFrom(faults, D, atMs - 1)
   return faultsTick(faults, view(atMs))
 }
 
 const judging = suite('faults')
 
 judging('convicts a member that requests an attested block without a retraction', () => {
-  const one = scene()
-  tells(one.faults, 0)
+  const one = context()
+  reports(one.faults, 0)
   assert.ok(isWatched(one.faults, D, KEY) && !isWatched(one.faults, D, keyIn(8)))
   onRequested(one.faults, D, KEY, 100)
-  faultsHeard(one.faults, D, 99_000)
+  recordMessageFrom(one.faults, D, 99_000)
   assert.is(faultsDeadline(one.faults), 100 + JUDGE_AFTER_MS)
   assert.equal(faultsTick(one.faults, one.view(99 + JUDGE_AFTER_MS)), [])
   const actions = judged(one)
   assert.equal(found(actions), [D])
   assert.ok(isDistrusted(one.holders, D))
-  const told = actions.flatMap((action) => (action.type === 'send' ? [action.to] : []))
-  assert.equal(told.sort(), [1, 2, 3, 4, 5].map(peer), 'all others, the accused too')
+  const reported = actions.flatMap((action) => (action.type === 'send' ? [action.to] : []))
+  assert.equal(reported.sort(), [1, 2, 3, 4, 5].map(peer), 'all others, the accused too')
   assert.equal(judged(one), [], 'once')
 })
 
 judging('accepts a retraction before or after the request', () => {
   for (const first of [true, false]) {
-    const one = scene()
-    tells(one.faults, 0)
-    const retract = () => onRetract(one.faults, D, { keys: [KEY], life: 1, upMs: 50 }, 60)
+    const one = context()
+    reports(one.faults, 0)
+    const retract = () => onRetract(one.faults, D, { keys: [KEY], runId: 1, upMs: 50 }, 60)
     if (first) retract()
     onRequested(one.faults, D, KEY, 100)
     if (!first) retract()
@@ -88,57 +88,57 @@ judging('accepts a retraction before or after the request', () => {
 })
 
 judging('ignores a delayed statement that was already retracted', () => {
-  const one = scene()
-  onRetract(one.faults, D, { keys: [KEY], life: 1, upMs: 50 }, 50)
-  onWitness(one.faults, said(40, { auditor: peer(2) }).signed, 60)
+  const one = context()
+  onRetract(one.faults, D, { keys: [KEY], runId: 1, upMs: 50 }, 50)
+  onWitness(one.faults, statement(40, { auditor: peer(2) }).signed, 60)
   assert.not.ok(isWatched(one.faults, D, KEY))
-  onWitness(one.faults, said(51, { auditor: peer(2) }).signed, 60)
+  onWitness(one.faults, statement(51, { auditor: peer(2) }).signed, 60)
   assert.ok(isWatched(one.faults, D, KEY), 'a later statement counts')
 })
 
 judging('does not judge a member that is silent after its request', () => {
-  const { faults, view } = scene()
-  tells(faults, 0)
+  const { faults, view } = context()
+  reports(faults, 0)
   onRequested(faults, D, KEY, 100)
   for (let atMs = 1_000; atMs < 1_000_000; atMs += 10_000) assert.equal(faultsTick(faults, view(atMs)), [])
   assert.is(faultsDeadline(faults), Number.POSITIVE_INFINITY)
 })
 
 judging('does not judge a member that died or restarted', () => {
-  const dead = scene()
-  tells(dead.faults, 0)
+  const dead = context()
+  reports(dead.faults, 0)
   onRequested(dead.faults, D, KEY, 100)
-  faultsHeard(dead.faults, D, 70_000)
-  assert.equal(faultsTick(dead.faults, { ...dead.view(100 + JUDGE_AFTER_MS), lives: () => false }), [])
-  const forgotten = scene()
-  tells(forgotten.faults, 0)
+  recordMessageFrom(dead.faults, D, 70_000)
+  assert.equal(faultsTick(dead.faults, { ...dead.view(100 + JUDGE_AFTER_MS), isOnline: () => false }), [])
+  const forgotten = context()
+  reports(forgotten.faults, 0)
   onRequested(forgotten.faults, D, KEY, 100)
   faultsForget(forgotten.faults, D)
   assert.equal(judged(forgotten), [])
-  const reborn = scene()
-  tells(reborn.faults, 0)
+  const reborn = context()
+  reports(reborn.faults, 0)
   onRequested(reborn.faults, D, KEY, 100)
-  onRetract(reborn.faults, D, { keys: [], life: 2, upMs: 0 }, 200)
+  onRetract(reborn.faults, D, { keys: [], runId: 2, upMs: 0 }, 200)
   assert.equal(judged(reborn), [])
 })
 
 judging('a statement expires', () => {
-  const { faults } = scene()
-  tells(faults, 0)
+  const { faults } = context()
+  reports(faults, 0)
   onRequested(faults, D, KEY, WATCH_MS)
   assert.equal(faults.cases, [])
 })
 
 judging('accepts a forwarded statement only if it is current by the uptime of its signer', () => {
-  const { faults } = scene()
-  const passed = (upMs: number, nowMs: number, life = 1) => {
-    onWitness(faults, said(upMs, { auditor: peer(2), life }).signed, nowMs)
+  const { faults } = context()
+  const passed = (upMs: number, nowMs: number, runId = 1) => {
+    onWitness(faults, statement(upMs, { auditor: peer(2), runId }).signed, nowMs)
     const yes = isWatched(faults, D, KEY)
     faults.watched.clear()
     return yes
   }
   assert.not.ok(passed(0, 0), 'its uptime is unknown')
-  tells(faults, 1_000_000, { keys: [] })
+  reports(faults, 1_000_000, { keys: [] })
   assert.ok(passed(1_030_000, 1_030_000))
   assert.not.ok(passed(900_000, 1_030_000), 'old')
   assert.not.ok(passed(1_200_000, 1_030_000), 'not yet')
@@ -146,15 +146,15 @@ judging('accepts a forwarded statement only if it is current by the uptime of it
 })
 
 judging('accepts an accusation only after verifying it against the block', () => {
-  const { faults, view, holders } = scene()
+  const { faults, view, holders } = context()
   const proof = { key: KEY, offset: 0, length: 4, digest: new Uint8Array(32).fill(1) }
   const nonce = new Uint8Array(16)
   const evidence = signProof(
     { network: NETWORK, holder: D, auditor: peer(2), nonce, items: [proof] },
-    sealed(D)
+    encrypted(D)
   )
   const what = { network: NETWORK, accuser: peer(2), accused: D, kind: 'wrong-answer', key: KEY } as const
-  const signed = signAccusation({ ...what, evidence }, sealed(peer(2)))
+  const signed = signAccusation({ ...what, evidence }, encrypted(peer(2)))
   const ask = () => {
     const [action] = onAccuse(faults, signed, view(0))
     assert.ok(action?.type === 'prove' && action.anywhere && action.holder === D)
@@ -177,11 +177,11 @@ judging('accepts an accusation only after verifying it against the block', () =>
 })
 
 judging('accepts a limited number of unproven accusations, and only with a signed statement', () => {
-  const { faults, view, holders } = scene()
-  const crypto = sealed(peer(5))
+  const { faults, view, holders } = context()
+  const crypto = encrypted(peer(5))
   const accuse = (n: number, key = KEY, by = peer(n)) => {
-    const hold = { network: NETWORK, holder: by, auditor: peer(5), life: 1, upMs: 0, keys: [KEY] }
-    const evidence = signHold(hold, sealed(by))
+    const hold = { network: NETWORK, holder: by, auditor: peer(5), runId: 1, upMs: 0, keys: [KEY] }
+    const evidence = signHold(hold, encrypted(by))
     const what = { network: NETWORK, accuser: peer(5), accused: peer(n), kind: 'asked-for-it', key } as const
     return found(onAccuse(faults, signAccusation({ ...what, evidence }, crypto), view(0)))
   }
@@ -194,21 +194,21 @@ judging('accepts a limited number of unproven accusations, and only with a signe
 })
 
 judging('colluding accusers cannot convict a member in a public network', () => {
-  const { faults, view, holders } = scene()
+  const { faults, view, holders } = context()
   const members = new Map([...holders.standing.keys()].map((id) => [id, { id, weight: 1, zone: undefined }]))
   holders.seating = { members, elders: new Set(), newcomers: new Map() }
   for (const by of [2, 3, 4, 5]) {
     const accuser = peer(by)
     const what = { network: NETWORK, accuser, accused: D, kind: 'asked-for-it', key: KEY } as const
-    const signed = signAccusation({ ...what, evidence: said(0).signed }, sealed(accuser))
+    const signed = signAccusation({ ...what, evidence: statement(0).signed }, encrypted(accuser))
     assert.equal(onAccuse(faults, signed, view(0)), [])
   }
   assert.not.ok(isDistrusted(holders, D))
 })
 
 judging('resends known faults to a new member, and forgets them after a day', () => {
-  const { faults, view, holders } = scene()
-  const evidence = said(0).signed
+  const { faults, view, holders } = context()
+  const evidence = statement(0).signed
   convict(faults, view(0), { accused: D, kind: 'asked-for-it', key: KEY, evidence })
   assert.is(resendFaults(faults, peer(3)).length, 1)
   faultsTick(faults, view(86_400_000))

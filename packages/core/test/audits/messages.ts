@@ -22,7 +22,7 @@ const LARGEST: AuditMessage[] = [
     items: KEYS.map((key) => ({ key, offset: 2 ** 20, length: 16_384 }))
   },
   { type: 'proof', token: 1, signed },
-  { type: 'retract', token: 1, life: 2 ** 32 - 1, upMs: 123_456, keys: KEYS },
+  { type: 'retract', token: 1, runId: 2 ** 32 - 1, upMs: 123_456, keys: KEYS },
   { type: 'retracted', token: 1 },
   { type: 'accuse', signed: new Uint8Array(ACCUSATION_BYTES_MAX).fill(2) }
 ]

@@ -6,7 +6,7 @@ import { hintAsCall } from '../../src/base/hints.ts'
 const hints = suite('hints')
 
 hints('translates CLI commands to library calls', () => {
-  const told = [
+  const reported = [
     ['is the node running? `cairn start` starts one', 'is the node running? createNode({ home }) starts one'],
     [
       'cairn ref get photos/2024 shows them; cairn ref set --settle puts yours in their place',
@@ -17,7 +17,7 @@ hints('translates CLI commands to library calls', () => {
     ['wait for a member', 'wait for a member'],
     ['run the newer cairn that wrote it', 'run the newer cairn that wrote it']
   ] as const
-  for (const [hint, call] of told) assert.match(hintAsCall(hint), call)
+  for (const [hint, call] of reported) assert.match(hintAsCall(hint), call)
 })
 
 hints('an error has both hints, and its JSON carries the CLI one', () => {

@@ -20,7 +20,7 @@ import {
 import { sha256 } from '../support/data.ts'
 
 const HOLDER = '12D3KooWholder' as PeerId
-const FACTS = { network: '00112233445566778899aabbccddeeff', holder: HOLDER, timeMs: 1_795_000_000_000 }
+const METADATA = { network: '00112233445566778899aabbccddeeff', holder: HOLDER, timeMs: 1_795_000_000_000 }
 
 function holder(): Crypto {
   const pair = generateKeyPairSync('ed25519')
@@ -44,15 +44,15 @@ receipts('one signature covers a batch of any size and each of its blocks', () =
   const crypto = holder()
   for (const count of [1, 2, 3, 7, 8, 9, 64, 100]) {
     const all = items(count)
-    const whole = readReceipt(
-      encodeReceipt(signReceipt(FACTS, all, crypto)),
-      { network: FACTS.network, holder: HOLDER, items: all },
+    const full = readReceipt(
+      encodeReceipt(signReceipt(METADATA, all, crypto)),
+      { network: METADATA.network, holder: HOLDER, items: all },
       crypto
     )
     all.forEach((item, index) => {
-      const alone = readBlockReceipt(encodeBlockReceipt(cutReceipt(whole, all, index, sha256)), crypto)
+      const alone = readBlockReceipt(encodeBlockReceipt(cutReceipt(full, all, index, sha256)), crypto)
       assert.is(alone.item.key, item.key)
-      assert.is(alone.statement.timeMs, FACTS.timeMs)
+      assert.is(alone.statement.timeMs, METADATA.timeMs)
     })
   }
 })
@@ -61,12 +61,12 @@ receipts('verifies a stored receipt and its block list offline', () => {
   const crypto = holder()
   const all = items(5)
   const encoded = (of: typeof all) => encode(list(receiptItemCodec, 100), of)
-  const kept = { receipt: encodeReceipt(signReceipt(FACTS, all, crypto)), items: encoded(all) }
+  const kept = { receipt: encodeReceipt(signReceipt(METADATA, all, crypto)), items: encoded(all) }
   const open = openReceipt(kept, crypto)
   assert.equal(open.items, all)
   assert.equal(
     [open.receipt.statement.holder, open.receipt.statement.network, open.receipt.statement.timeMs],
-    [HOLDER, FACTS.network, FACTS.timeMs]
+    [HOLDER, METADATA.network, METADATA.timeMs]
   )
   const torn = kept.receipt.slice()
   torn[torn.length - 1] = (torn.at(-1) as number) ^ 1
@@ -88,8 +88,8 @@ receipts('verifies a stored receipt and its block list offline', () => {
 receipts('rejects a receipt for other blocks, or another order, holder or network', () => {
   const crypto = holder()
   const all = items(5)
-  const bytes = encodeReceipt(signReceipt(FACTS, all, crypto))
-  const good = { network: FACTS.network, holder: HOLDER, items: all }
+  const bytes = encodeReceipt(signReceipt(METADATA, all, crypto))
+  const good = { network: METADATA.network, holder: HOLDER, items: all }
   assert.ok(readReceipt(bytes, good, crypto))
   const refused = (expect: typeof good) =>
     assert.throws(
@@ -105,7 +105,7 @@ receipts('rejects a receipt for other blocks, or another order, holder or networ
 receipts('a block receipt with any byte changed is refused', () => {
   const crypto = holder()
   const all = items(6)
-  const bytes = encodeBlockReceipt(cutReceipt(signReceipt(FACTS, all, crypto), all, 4, sha256))
+  const bytes = encodeBlockReceipt(cutReceipt(signReceipt(METADATA, all, crypto), all, 4, sha256))
   for (let i = 0; i < bytes.length; i++) {
     const bad = bytes.slice()
     bad[i] = (bad[i] as number) ^ 1

@@ -14,14 +14,14 @@ import {
   exemptBlock,
   expediteCollection,
   onCollected,
-  onEnded,
   onCollectMessage as onMessage,
-  onQueryLookedUp
+  onQueryLookupResult,
+  onUnclaimed
 } from '../../src/gc/collect.ts'
 import type { CollectMessage } from '../../src/gc/messages.ts'
 import type { Copy } from '../../src/gc/release.ts'
-import { allEnded } from '../../src/gc/sweep.ts'
-import type { EndedCopy } from '../../src/gc/tombstones.ts'
+import { allUnclaimed } from '../../src/gc/sweep.ts'
+import type { TombstonedCopy } from '../../src/gc/tombstones.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
@@ -29,14 +29,14 @@ import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 const N = 3
 const onCollectMessage = (state: Collector, from: PeerId, message: CollectMessage, nowMs = 0) =>
   onMessage(state, from, message, nowMs)
-const LIFE = '01'.repeat(8)
-const ENDED: Register = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
-const LIVE: Register = { ...ENDED, claimant: 'bb'.repeat(33), live: true }
+const RUN_ID = '01'.repeat(8)
+const TOMBSTONE: Register = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
+const LIVE: Register = { ...TOMBSTONE, claimant: 'bb'.repeat(33), live: true }
 const { collectGraceMs, collectIntervalMs, collectTimeoutMs, collectedTellMs } = CONFIG
 const HOLDERS = holdersOf(4)
 const AROUND = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
 /** Gives the replicas recent tombstones. */
-const young = (copies: readonly Copy[]): EndedCopy[] => copies.map((one) => ({ ...one, forMs: 5_000 }))
+const young = (copies: readonly Copy[]): TombstonedCopy[] => copies.map((one) => ({ ...one, forMs: 5_000 }))
 
 /** A slot's acting holders. One of the four members is not among them. */
 const acting = (slot: number) => actingHolders(HOLDERS, slot, N)
@@ -47,21 +47,21 @@ const slotOfOthers = Array.from({ length: 100 }, (_, slot) => slot).find(
   (slot) => !acting(slot).includes(peer(0))
 ) as number
 
-const copy = (key = keyIn(slotOfMine), claims: readonly Register[] = [ENDED]): Copy => ({
+const copy = (key = keyIn(slotOfMine), claims: readonly Register[] = [TOMBSTONE]): Copy => ({
   key,
   replicas: N,
   claims
 })
 const listing = (actions: readonly CollectAction[], collected = false) =>
-  actions.find((action) => action.type === 'list-ended' && action.collected === collected) as
-    | (CollectAction & { type: 'list-ended' })
+  actions.find((action) => action.type === 'list-unclaimed' && action.collected === collected) as
+    | (CollectAction & { type: 'list-unclaimed' })
     | undefined
-const questions = (actions: readonly CollectAction[]) =>
-  actions.flatMap((action) => (action.type === 'send' && action.message.type === 'ended' ? [action] : []))
+const rpc = (actions: readonly CollectAction[]) =>
+  actions.flatMap((action) => (action.type === 'send' && action.message.type === 'gc-query' ? [action] : []))
 /** The number of blocks in a query. */
-function askedIn(message: CollectMessage): number {
-  if (message.type === 'ended-many') return message.groups.reduce((sum, { keys }) => sum + keys.length, 0)
-  return message.type === 'ended' ? message.copies.length : 0
+function requestedIn(message: CollectMessage): number {
+  if (message.type === 'gc-query-batch') return message.groups.reduce((sum, { keys }) => sum + keys.length, 0)
+  return message.type === 'gc-query' ? message.copies.length : 0
 }
 const collected = (actions: readonly CollectAction[]) =>
   actions.flatMap((action) => (action.type === 'collect' ? action.copies.map(({ key }) => key) : []))
@@ -77,10 +77,10 @@ function runTo(
   for (let nowMs = fromMs; nowMs <= untilMs; nowMs += collectIntervalMs) {
     const some = collectTick(state, holders, nowMs, members)
     actions.push(...some)
-    for (const list of some.filter((action) => action.type === 'list-ended')) {
+    for (const list of some.filter((action) => action.type === 'list-unclaimed')) {
       const listed = list.collected ? [] : young(copies)
       const found = { token: list.token, copies: listed, spent: [], next: undefined }
-      actions.push(...onEnded(state, AROUND, found, nowMs))
+      actions.push(...onUnclaimed(state, AROUND, found, nowMs))
     }
   }
   return actions
@@ -89,31 +89,37 @@ function runTo(
 /** The reaction to a query about a block on which we have the claims `known`. */
 function answers(
   known: readonly Register[] | undefined,
-  asked: readonly Register[],
+  requested: readonly Register[],
   { isHolder = true, forS = [] }: { isHolder?: boolean; forS?: number[] } = {}
 ) {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const claiming = createClaimSync()
-  const copies = [{ ...copy(), claims: [...asked] }]
-  const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round: 3, copies, forS })
-  assert.ok(look?.type === 'know-claims')
+  const copies = [{ ...copy(), claims: [...requested] }]
+  const [check] = onCollectMessage(state, peer(1), {
+    type: 'gc-query',
+    runId: RUN_ID,
+    round: 3,
+    copies,
+    forS
+  })
+  assert.ok(check?.type === 'look-up-claims')
   const found = new Map(known === undefined ? [] : [[copy().key, { held: true, replicas: N, claims: known }]])
   const at = { sha256, isHolder: () => isHolder }
-  const said = onQueryLookedUp(state, claiming, { token: look.token, known: found }, at)
-  const types = said.flatMap((action) => {
+  const statement = onQueryLookupResult(state, claiming, { token: check.token, known: found }, at)
+  const types = statement.flatMap((action) => {
     assert.ok(action.type === 'send')
     const { message } = action
-    return message.type === 'ended-too' && message.keys.length === 0 ? [] : [message.type]
+    return message.type === 'gc-agree' && message.keys.length === 0 ? [] : [message.type]
   })
   const ages = claimSyncTick(claiming).flatMap((action) =>
-    action.type === 'take-claims' ? [...action.endedForMs.values()] : []
+    action.type === 'take-claims' ? [...action.tombstoneAgeMs.values()] : []
   )
   return { types, asks: [...claiming.taking.values()].map(({ from }) => from), ages }
 }
 
-const agree = (round: number, life = LIFE): CollectMessage => ({
-  type: 'ended-too',
-  life,
+const agree = (round: number, runId = RUN_ID): CollectMessage => ({
+  type: 'gc-agree',
+  runId,
   round,
   keys: [copy().key]
 })
@@ -121,27 +127,27 @@ const agree = (round: number, life = LIFE): CollectMessage => ({
 const collect = suite('collecting')
 
 collect('queries an unclaimed block after the grace period, and deletes it on a quorum', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
-  assert.equal(questions(runTo(state, [copy()], collectGraceMs - collectIntervalMs)), [])
-  const asked = questions(
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
+  assert.equal(rpc(runTo(state, [copy()], collectGraceMs - collectIntervalMs)), [])
+  const requested = rpc(
     runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, { fromMs: collectGraceMs })
   )
   assert.equal(
-    asked.map(({ to }) => to),
+    requested.map(({ to }) => to),
     acting(slotOfMine).filter((id) => id !== peer(0))
   )
-  const [first] = asked
+  const [first] = requested
   assert.equal(onCollectMessage(state, peer(9), agree(1)), [], 'it was not asked')
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(2)), [], 'of another round')
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1, '02'.repeat(8))), [], 'of another run')
   assert.equal(collected(onCollectMessage(state, first?.to ?? peer(9), agree(1))), [copy().key])
   onCollected(state, [copy().key])
-  assert.is(state.asked.size + state.sweep.known.size, 0)
+  assert.is(state.queried.size + state.sweep.known.size, 0)
 })
 
 collect('a single member collects alone, but a possibly partitioned one waits', () => {
   for (const members of [1, 2]) {
-    const state = createCollector(peer(0), LIFE, CONFIG)
+    const state = createCollector(peer(0), RUN_ID, CONFIG)
     const at = { holders: holdersOf(1), members }
     const gone = collected(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs, at))
     assert.equal(gone, members === 1 ? [copy().key] : [], `${members} members`)
@@ -149,22 +155,22 @@ collect('a single member collects alone, but a possibly partitioned one waits', 
 })
 
 collect('a non-holder needs a majority of the holders', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const one = copy(keyIn(slotOfOthers))
   runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)
-  const said: CollectMessage = { type: 'ended-too', life: LIFE, round: 1, keys: [one.key] }
+  const statement: CollectMessage = { type: 'gc-agree', runId: RUN_ID, round: 1, keys: [one.key] }
   const [a, b] = acting(slotOfOthers)
-  assert.equal(onCollectMessage(state, a ?? peer(9), said), [])
-  assert.equal(onCollectMessage(state, a ?? peer(9), said), [], 'a duplicate counts once')
-  assert.equal(collected(onCollectMessage(state, b ?? peer(9), said)), [one.key])
+  assert.equal(onCollectMessage(state, a ?? peer(9), statement), [])
+  assert.equal(onCollectMessage(state, a ?? peer(9), statement), [], 'a duplicate counts once')
+  assert.equal(collected(onCollectMessage(state, b ?? peer(9), statement)), [one.key])
 })
 
 collect('a change of claims restarts or cancels the grace period', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   runTo(state, [copy()], collectGraceMs - 2 * collectIntervalMs)
-  const other = copy(copy().key, [ENDED, { ...LIVE, live: false }])
+  const other = copy(copy().key, [TOMBSTONE, { ...LIVE, live: false }])
   assert.equal(
-    questions(
+    rpc(
       runTo(state, [other], collectGraceMs + 2 * collectIntervalMs, {
         fromMs: collectGraceMs - collectIntervalMs
       })
@@ -176,64 +182,61 @@ collect('a change of claims restarts or cancels the grace period', () => {
 })
 
 collect('a put during a round exempts its block', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
-  const [first] = questions(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
+  const [first] = rpc(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
   exemptBlock(state, copy().key)
   assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1)), [])
 })
 
 collect('starts a new round after an unanswered one times out', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const startMs = collectGraceMs + collectIntervalMs
   runTo(state, [copy()], startMs)
-  assert.is(state.asked.size, 1)
+  assert.is(state.queried.size, 1)
   assert.ok(collectDeadline(state) <= startMs + collectTimeoutMs)
-  const again = questions(
+  const again = rpc(
     runTo(state, [copy()], startMs + 2 * collectTimeoutMs, { fromMs: startMs + collectTimeoutMs })
   )
-  assert.ok(again.some(({ message }) => message.type === 'ended' && message.round > 1))
+  assert.ok(again.some(({ message }) => message.type === 'gc-query' && message.round > 1))
 })
 
 collect('ignores a block that was deleted during the listing', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const [one, other] = [copy(), copy(keyIn(slotOfMine, 1))]
   runTo(state, [one, other], 0)
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs))
   assert.ok(list)
   onCollected(state, [one.key])
   const found = { token: list.token, copies: young([one, other]), spent: [], next: undefined }
-  onEnded(state, AROUND, found, collectIntervalMs)
+  onUnclaimed(state, AROUND, found, collectIntervalMs)
   assert.equal(
-    [...allEnded(state.sweep)].map(({ key }) => key),
+    [...allUnclaimed(state.sweep)].map(({ key }) => key),
     [other.key]
   )
   runTo(state, [one], 2 * collectIntervalMs, { fromMs: 2 * collectIntervalMs })
   assert.equal(
-    [...allEnded(state.sweep)].map(({ key }) => key),
+    [...allUnclaimed(state.sweep)].map(({ key }) => key),
     [one.key],
     'it was stored again'
   )
 })
 
 collect('gc --now skips the grace period', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   expediteCollection(state)
-  assert.ok(questions(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
+  assert.ok(rpc(runTo(state, [copy()], 2 * collectIntervalMs)).length > 0)
   runTo(state, [], 10 * collectIntervalMs, { fromMs: 3 * collectIntervalMs })
   const later = copy(keyIn(slotOfMine, 1))
-  assert.equal(
-    questions(runTo(state, [later], 20 * collectIntervalMs, { fromMs: 11 * collectIntervalMs })),
-    []
-  )
+  assert.equal(rpc(runTo(state, [later], 20 * collectIntervalMs, { fromMs: 11 * collectIntervalMs })), [])
 })
 
 collect('gc --now lists only changed slots, unless it made no progress', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const sinceAt = (nowMs: number): number | undefined => {
     const list = listing(collectTick(state, HOLDERS, nowMs))
     if (list === undefined) return undefined
     const found = { token: list.token, copies: [], spent: [], slots: [], next: undefined, version: 7 }
-    onEnded(state, AROUND, found, nowMs)
+    onUnclaimed(state, AROUND, found, nowMs)
     return list.since
   }
   assert.equal(
@@ -251,28 +254,36 @@ collect('gc --now lists only changed slots, unless it made no progress', () => {
 })
 
 collect('agrees on equal claims, fetches missing ones and reports additional ones', () => {
-  assert.equal(answers([ENDED], [ENDED]), { types: ['ended-too'], asks: [], ages: [] })
-  assert.equal(answers([ENDED, LIVE], [ENDED]), { types: ['more-claims'], asks: [], ages: [] })
+  assert.equal(answers([TOMBSTONE], [TOMBSTONE]), { types: ['gc-agree'], asks: [], ages: [] })
+  assert.equal(answers([TOMBSTONE, LIVE], [TOMBSTONE]), { types: ['more-claims'], asks: [], ages: [] })
   const asks = [peer(1)]
-  assert.equal(answers([{ ...ENDED, sequence: 1, live: true }], [ENDED]), { types: [], asks, ages: [] })
-  assert.equal(answers([LIVE], [ENDED]), { types: ['more-claims'], asks, ages: [] })
+  assert.equal(answers([{ ...TOMBSTONE, sequence: 1, live: true }], [TOMBSTONE]), {
+    types: [],
+    asks,
+    ages: []
+  })
+  assert.equal(answers([LIVE], [TOMBSTONE]), { types: ['more-claims'], asks, ages: [] })
 })
 
 collect('a holder without claims does not agree, but fetches the tombstones', () => {
-  assert.equal(answers(undefined, [ENDED]), { types: [], asks: [peer(1)], ages: [0] })
-  assert.equal(answers(undefined, [ENDED], { isHolder: false }), { types: [], asks: [], ages: [] })
+  assert.equal(answers(undefined, [TOMBSTONE]), { types: [], asks: [peer(1)], ages: [0] })
+  assert.equal(answers(undefined, [TOMBSTONE], { isHolder: false }), { types: [], asks: [], ages: [] })
 })
 
 collect('adopts broadcast tombstones with their age, unless they have expired', () => {
-  assert.equal(answers(undefined, [ENDED], { forS: [60] }), { types: [], asks: [peer(1)], ages: [60_000] })
+  assert.equal(answers(undefined, [TOMBSTONE], { forS: [60] }), {
+    types: [],
+    asks: [peer(1)],
+    ages: [60_000]
+  })
   const forS = [Math.ceil(CONFIG.keepEndedMs / 1_000)]
-  assert.equal(answers(undefined, [ENDED], { forS }), { types: [], asks: [], ages: [] })
-  const told = answers([{ ...ENDED, sequence: 1, live: true }], [ENDED], { forS })
-  assert.equal(told.asks, [peer(1)], 'a member with the live claim still fetches the tombstone')
+  assert.equal(answers(undefined, [TOMBSTONE], { forS }), { types: [], asks: [], ages: [] })
+  const reported = answers([{ ...TOMBSTONE, sequence: 1, live: true }], [TOMBSTONE], { forS })
+  assert.equal(reported.asks, [peer(1)], 'a member with the live claim still fetches the tombstone')
 })
 
 collect('drops expired tombstones instead of broadcasting them, on held blocks too', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
   assert.ok(list !== undefined)
   const [old, fresh, beside] = [0, 1, 2].map((i) => copy(keyIn(slotOfOthers, i))) as [Copy, Copy, Copy]
@@ -282,47 +293,47 @@ collect('drops expired tombstones instead of broadcasting them, on held blocks t
     { ...fresh, forMs: forMs - 1 }
   ]
   const spent = [{ ...beside, forMs }]
-  const actions = onEnded(state, AROUND, { token: list.token, copies, spent, next: undefined }, 0)
+  const actions = onUnclaimed(state, AROUND, { token: list.token, copies, spent, next: undefined }, 0)
   const dropped = actions.flatMap((action) => (action.type === 'forget-claims' ? action.copies : []))
   assert.equal(
     dropped.map(({ key }) => key),
     [old.key, beside.key]
   )
-  for (const { message } of questions(actions)) {
-    assert.ok(message.type === 'ended')
+  for (const { message } of rpc(actions)) {
+    assert.ok(message.type === 'gc-query')
     assert.equal([message.copies.map(({ key }) => key), message.forS], [[fresh.key], [forMs / 1_000 - 1]])
   }
 })
 
 const many = (count: number): Register[] =>
   Array.from({ length: count }, (_, i) => {
-    return { ...ENDED, claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50 }
+    return { ...TOMBSTONE, claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50 }
   })
 
 collect('collects a block with the maximum number of claims', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const copies = [copy(keyIn(slotOfMine), many(LIMITS.releaseClaims)), copy(keyIn(slotOfMine, 1), many(200))]
-  const asked = questions(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
+  const requested = rpc(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
   const others = acting(slotOfMine).filter((id) => id !== peer(0))
   for (const to of others) {
-    const messages = asked.filter((one) => one.to === to).map(({ message }) => message)
+    const messages = requested.filter((one) => one.to === to).map(({ message }) => message)
     assert.is(messages.length, 2, 'they do not fit one message')
     for (const message of messages) assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
   }
   const { round } = state
   const keys = copies.map(({ key }) => key)
-  const said: CollectMessage = { type: 'ended-too', life: LIFE, round, keys }
-  const gone = others.flatMap((id) => [1, 2].flatMap(() => onCollectMessage(state, id, said)))
+  const statement: CollectMessage = { type: 'gc-agree', runId: RUN_ID, round, keys }
+  const gone = others.flatMap((id) => [1, 2].flatMap(() => onCollectMessage(state, id, statement)))
   assert.equal(collected(gone), keys, 'in one write, once all have answered')
 })
 
 collect('a block with a quorum does not wait long for a silent member', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
-  const askedMs = collectGraceMs
-  const [first] = questions(runTo(state, [copy()], askedMs))
-  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1), askedMs), [])
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
+  const requestedMs = collectGraceMs
+  const [first] = rpc(runTo(state, [copy()], requestedMs))
+  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1), requestedMs), [])
   const dueMs = collectDeadline(state)
-  assert.ok(dueMs <= askedMs + CONFIG.collectHurryMs)
+  assert.ok(dueMs <= requestedMs + CONFIG.collectHurryMs)
   assert.equal(collected(collectTick(state, HOLDERS, dueMs)), [copy().key])
 })
 
@@ -331,26 +342,26 @@ collect('only one holder queries each block, and only possibly changed claims ar
   const ids = [0, 1, 2, 3].map(peer)
   const copiesOf = (id: PeerId) =>
     slots.filter((slot) => acting(slot).includes(id)).map((slot) => copy(keyIn(slot)))
-  const states = new Map(ids.map((id) => [id, createCollector(id, LIFE, CONFIG)]))
+  const states = new Map(ids.map((id) => [id, createCollector(id, RUN_ID, CONFIG)]))
   const gone = new Map(ids.map((id) => [id, [] as string[]]))
-  const counts = { asked: 0, lookedUp: 0 }
+  const counts = { requested: 0, lookedUp: 0 }
   const perform = (id: PeerId, actions: readonly CollectAction[], nowMs: number): void => {
     const state = states.get(id) as Collector
     for (const action of actions) {
-      if (action.type === 'know-claims') counts.lookedUp++
+      if (action.type === 'look-up-claims') counts.lookedUp++
       else if (action.type === 'collect') {
         const keys = action.copies.map(({ key }) => key)
         gone.get(id)?.push(...keys)
         onCollected(state, keys)
       } else if (action.type === 'send') {
-        counts.asked += askedIn(action.message)
+        counts.requested += requestedIn(action.message)
         perform(action.to, onMessage(states.get(action.to) as Collector, id, action.message, nowMs), nowMs)
-      } else if (action.type === 'list-ended') {
+      } else if (action.type === 'list-unclaimed') {
         const isFirst = !action.collected && nowMs === 0
         const copies = isFirst ? young(copiesOf(id)) : []
         const slots = isFirst ? undefined : []
         const listed = { token: action.token, copies, spent: [], slots, next: undefined }
-        perform(id, onEnded(state, AROUND, listed, nowMs), nowMs)
+        perform(id, onUnclaimed(state, AROUND, listed, nowMs), nowMs)
       }
     }
   }
@@ -365,33 +376,33 @@ collect('only one holder queries each block, and only possibly changed claims ar
         .sort()
     )
   }
-  assert.equal(counts, { asked: 2 * slots.length, lookedUp: 0 })
+  assert.equal(counts, { requested: 2 * slots.length, lookedUp: 0 })
 
-  const asked = createCollector(peer(1), LIFE, CONFIG)
+  const requested = createCollector(peer(1), RUN_ID, CONFIG)
   const one = copy()
-  runTo(asked, [one], 0)
+  runTo(requested, [one], 0)
   const copies = [{ ...one, claims: [...one.claims] }]
-  const question: CollectMessage = { type: 'ended', life: LIFE, round: 1, copies, forS: [] }
-  assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'send')
-  exemptBlock(asked, one.key)
-  assert.is(onMessage(asked, peer(0), question, 0)[0]?.type, 'know-claims')
+  const request: CollectMessage = { type: 'gc-query', runId: RUN_ID, round: 1, copies, forS: [] }
+  assert.is(onMessage(requested, peer(0), request, 0)[0]?.type, 'send')
+  exemptBlock(requested, one.key)
+  assert.is(onMessage(requested, peer(0), request, 0)[0]?.type, 'look-up-claims')
 })
 
 collect('broadcasts tombstones to the holders in bounded messages, and again when they change', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const claims = many(32)
   const copies = Array.from({ length: 70 }, (_, i) => copy(keyIn(slotOfOthers, i), claims))
   const list = listing(collectTick(state, HOLDERS, collectIntervalMs), true)
   assert.ok(list !== undefined)
   const listed = { token: list.token, copies: young(copies), spent: [], next: undefined }
-  const told = questions(onEnded(state, AROUND, listed, 0))
-  assert.equal([...new Set(told.map(({ to }) => to))], [...acting(slotOf(keyIn(slotOfOthers)))])
-  for (const { message } of told) {
+  const reported = rpc(onUnclaimed(state, AROUND, listed, 0))
+  assert.equal([...new Set(reported.map(({ to }) => to))], [...acting(slotOf(keyIn(slotOfOthers)))])
+  for (const { message } of reported) {
     assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
-    assert.ok(message.type === 'ended' && message.forS.every((s) => s === 5))
+    assert.ok(message.type === 'gc-query' && message.forS.every((s) => s === 5))
     assert.is(
-      message.type === 'ended' && message.forS.length,
-      message.type === 'ended' && message.copies.length
+      message.type === 'gc-query' && message.forS.length,
+      message.type === 'gc-query' && message.copies.length
     )
   }
   const atRest = runTo(state, [], collectedTellMs - 2 * collectIntervalMs, { fromMs: collectIntervalMs })
@@ -410,47 +421,58 @@ collect('broadcasts tombstones to the holders in bounded messages, and again whe
 })
 
 collect('broadcasts back off while holders are stable, but every pass expires tombstones', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const [old, fresh] = [copy(keyIn(slotOfOthers, 0)), copy(keyIn(slotOfOthers, 1))]
   const copies = [{ ...old, forMs: CONFIG.keepEndedMs }, ...young([fresh])]
-  const told: number[] = []
+  const reported: number[] = []
   for (let round = 0; round < 9; round++) {
     const nowMs = collectIntervalMs + round * (collectedTellMs + collectIntervalMs)
     const list = listing(collectTick(state, HOLDERS, nowMs), true)
     assert.ok(list !== undefined, `listed in round ${round}`)
-    const actions = onEnded(state, AROUND, { token: list.token, copies, spent: [], next: undefined }, nowMs)
+    const actions = onUnclaimed(
+      state,
+      AROUND,
+      { token: list.token, copies, spent: [], next: undefined },
+      nowMs
+    )
     assert.ok(actions.some(({ type }) => type === 'forget-claims'))
-    if (questions(actions).length > 0) told.push(round)
+    if (rpc(actions).length > 0) reported.push(round)
   }
-  assert.equal(told, [0, 1, 2, 4, 8])
+  assert.equal(reported, [0, 1, 2, 4, 8])
 })
 
 collect('a query always gets a reply, and a broadcast never does', () => {
   for (const round of [0, 1]) {
-    const state = createCollector(peer(0), LIFE, CONFIG)
-    const copies = [{ ...copy(), claims: [ENDED] }]
-    const [look] = onCollectMessage(state, peer(1), { type: 'ended', life: LIFE, round, copies, forS: [] })
-    assert.ok(look?.type === 'know-claims')
-    const found = { token: look.token, known: new Map() }
-    const said = onQueryLookedUp(state, createClaimSync(), found, { sha256, isHolder: () => true })
-    const none = { type: 'ended-too', life: LIFE, round, keys: [] } as const
-    assert.equal(said, round === 0 ? [] : [{ type: 'send', to: peer(1), message: none }])
+    const state = createCollector(peer(0), RUN_ID, CONFIG)
+    const copies = [{ ...copy(), claims: [TOMBSTONE] }]
+    const [check] = onCollectMessage(state, peer(1), {
+      type: 'gc-query',
+      runId: RUN_ID,
+      round,
+      copies,
+      forS: []
+    })
+    assert.ok(check?.type === 'look-up-claims')
+    const found = { token: check.token, known: new Map() }
+    const statement = onQueryLookupResult(state, createClaimSync(), found, { sha256, isHolder: () => true })
+    const none = { type: 'gc-agree', runId: RUN_ID, round, keys: [] } as const
+    assert.equal(statement, round === 0 ? [] : [{ type: 'send', to: peer(1), message: none }])
   }
 })
 
 collect('blocks without a quorum move to the end of the queue', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   expediteCollection(state)
   const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
-  const first = questions(runTo(state, copies, collectIntervalMs))
+  const first = rpc(runTo(state, copies, collectIntervalMs))
   const { round } = state
   for (const { to } of first) {
     assert.is(state.round, round)
-    onCollectMessage(state, to, { type: 'ended-too', life: LIFE, round, keys: [] })
+    onCollectMessage(state, to, { type: 'gc-agree', runId: RUN_ID, round, keys: [] })
   }
-  assert.is(state.asked.size, 0)
-  const [next] = questions(collectTick(state, HOLDERS, 2 * collectIntervalMs))
-  assert.ok(next?.message.type === 'ended')
+  assert.is(state.queried.size, 0)
+  const [next] = rpc(collectTick(state, HOLDERS, 2 * collectIntervalMs))
+  assert.ok(next?.message.type === 'gc-query')
   assert.is(next.message.copies[0]?.key, copies.at(-1)?.key)
 })
 
@@ -461,24 +483,24 @@ function countingDisk(count: number) {
   )
   const held = new Map(slots.slice(0, count).map((slot) => [slot, copy(keyIn(slot))]))
   const changedAt = new Map([...held.keys()].map((slot) => [slot, 1]))
-  const counts = { listed: 0, asked: 0, messages: 0 }
+  const counts = { listed: 0, requested: 0, messages: 0 }
   let version = 1
   const perform = (state: Collector, action: CollectAction, nowMs: number): CollectAction[] => {
-    if (action.type === 'list-ended') {
+    if (action.type === 'list-unclaimed') {
       const { token, since, collected } = action
       const slots = collected
         ? []
         : [...changedAt.keys()].filter((slot) => (changedAt.get(slot) ?? 0) > since)
       const copies = young(slots.flatMap((slot) => held.get(slot) ?? []))
       counts.listed += copies.length
-      return onEnded(state, AROUND, { token, copies, spent: [], slots, next: undefined, version }, nowMs)
+      return onUnclaimed(state, AROUND, { token, copies, spent: [], slots, next: undefined, version }, nowMs)
     }
-    if (action.type === 'send' && action.message.type === 'ended') {
-      const { life, round, copies } = action.message
+    if (action.type === 'send' && action.message.type === 'gc-query') {
+      const { runId, round, copies } = action.message
       counts.messages++
-      counts.asked += copies.length
+      counts.requested += copies.length
       const keys = copies.map(({ key }) => key)
-      return onCollectMessage(state, action.to, { type: 'ended-too', life, round, keys })
+      return onCollectMessage(state, action.to, { type: 'gc-agree', runId, round, keys })
     }
     if (action.type !== 'collect') return []
     const keys = action.copies.map(({ key }) => key)
@@ -494,7 +516,7 @@ function countingDisk(count: number) {
 
 collect('an unclaimed block is listed at most twice and queried once per holder', () => {
   const count = 1_000
-  const state = createCollector(peer(0), LIFE, CONFIG)
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
   const { held, counts, perform } = countingDisk(count)
   for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
     const actions = collectTick(state, HOLDERS, nowMs)
@@ -502,7 +524,7 @@ collect('an unclaimed block is listed at most twice and queried once per holder'
     nowMs = Math.max(nowMs + 1, collectDeadline(state))
   }
   assert.is(held.size, 0)
-  assert.is(counts.asked, 2 * count)
+  assert.is(counts.requested, 2 * count)
   assert.ok(counts.listed <= 2 * count, `${counts.listed} listed`)
   assert.ok(counts.messages <= (2 * count) / LIMITS.collectKeys + 32, `${counts.messages} messages`)
 })
@@ -513,7 +535,7 @@ function alike(count: number) {
     (slot) => acting(slot)[0] === peer(0) && acting(slot).includes(peer(1))
   )
   const copies = slots.slice(0, count).map((slot) => copy(keyIn(slot)))
-  const [asker, other] = [0, 1].map((n) => createCollector(peer(n), LIFE, CONFIG)) as [Collector, Collector]
+  const [asker, other] = [0, 1].map((n) => createCollector(peer(n), RUN_ID, CONFIG)) as [Collector, Collector]
   for (const state of [asker, other]) {
     expediteCollection(state)
     runTo(state, copies, 0)
@@ -521,43 +543,43 @@ function alike(count: number) {
   return { asker, other, copies }
 }
 /** The messages sent to one member. */
-const saidTo = (actions: readonly CollectAction[], to: PeerId) =>
+const reportedTo = (actions: readonly CollectAction[], to: PeerId) =>
   actions.flatMap((action) => (action.type === 'send' && action.to === to ? [action.message] : []))
 
 collect('a peer with batch support gets one query for many blocks and replies with a bitset', () => {
   const { asker, other, copies } = alike(500)
   const [startMs, againMs] = [1_000, 1_000 + collectTimeoutMs]
-  const first = saidTo(collectTick(asker, HOLDERS, startMs), peer(1))
-  const [empty] = first.filter(({ type }) => type === 'ended-many')
+  const first = reportedTo(collectTick(asker, HOLDERS, startMs), peer(1))
+  const [empty] = first.filter(({ type }) => type === 'gc-query-batch')
   assert.ok(first.length > 1 && empty !== undefined, 'the peer may run an older version')
-  assert.is(askedIn(empty), 0)
+  assert.is(requestedIn(empty), 0)
   for (const action of onCollectMessage(other, peer(0), empty, startMs)) {
     assert.ok(action.type === 'send')
     assert.equal(onCollectMessage(asker, peer(1), action.message, startMs), [])
   }
 
-  const next = saidTo(collectTick(asker, HOLDERS, againMs), peer(1))
+  const next = reportedTo(collectTick(asker, HOLDERS, againMs), peer(1))
   assert.equal(
     next.map(({ type }) => type),
-    ['ended-many']
+    ['gc-query-batch']
   )
-  const [question] = next as [CollectMessage & { type: 'ended-many' }]
-  const keys = question.groups.flatMap((group) => group.keys)
-  assert.is(question.groups.length, 1, 'shared claims are sent once')
-  assert.ok(keys.length > LIMITS.collectPerMember && encodeMessage(question).length < 36 * keys.length)
+  const [request] = next as [CollectMessage & { type: 'gc-query-batch' }]
+  const keys = request.groups.flatMap((group) => group.keys)
+  assert.is(request.groups.length, 1, 'shared claims are sent once')
+  assert.ok(keys.length > LIMITS.collectPerMember && encodeMessage(request).length < 36 * keys.length)
 
   const claimed = keys[9] as BlockKey
   exemptBlock(other, claimed) // forces a store lookup of its claims
-  const [look] = onCollectMessage(other, peer(0), question, againMs)
-  assert.ok(look?.type === 'know-claims')
-  assert.equal(look.keys, [claimed])
-  const known = new Map([[claimed, { held: true, replicas: N, claims: [ENDED, LIVE] }]])
-  const about = { token: look.token, known }
-  const said = onQueryLookedUp(other, createClaimSync(), about, { sha256, isHolder: () => true })
-  const types = said.map((action) => (action.type === 'send' ? action.message.type : action.type))
-  assert.equal(types, ['ended-same', 'more-claims'])
-  const answer = said.flatMap((action) =>
-    action.type === 'send' && action.message.type === 'ended-same' ? [action.message] : []
+  const [check] = onCollectMessage(other, peer(0), request, againMs)
+  assert.ok(check?.type === 'look-up-claims')
+  assert.equal(check.keys, [claimed])
+  const known = new Map([[claimed, { held: true, replicas: N, claims: [TOMBSTONE, LIVE] }]])
+  const options = { token: check.token, known }
+  const statement = onQueryLookupResult(other, createClaimSync(), options, { sha256, isHolder: () => true })
+  const types = statement.map((action) => (action.type === 'send' ? action.message.type : action.type))
+  assert.equal(types, ['gc-agree-batch', 'more-claims'])
+  const answer = statement.flatMap((action) =>
+    action.type === 'send' && action.message.type === 'gc-agree-batch' ? [action.message] : []
   )[0] as CollectMessage
   for (let twice = 0; twice < 2; twice++) onCollectMessage(asker, peer(1), answer, againMs)
   const gone = collected(collectTick(asker, HOLDERS, againMs + CONFIG.collectHurryMs))
@@ -570,22 +592,22 @@ collect('falls back to the old query form for a peer that stops answering batche
   asker.many.by.set(peer(1), 2)
   const types = (round: number) => {
     const actions = collectTick(asker, HOLDERS, 1_000 + round * collectTimeoutMs)
-    return saidTo(actions, peer(1)).map(({ type }) => type)
+    return reportedTo(actions, peer(1)).map(({ type }) => type)
   }
-  assert.equal(types(0), ['ended-many'])
-  assert.equal(types(1), ['ended', 'ended-many'])
-  assert.equal(types(2), ['ended'], 'probes are infrequent')
+  assert.equal(types(0), ['gc-query-batch'])
+  assert.equal(types(1), ['gc-query', 'gc-query-batch'])
+  assert.equal(types(2), ['gc-query'], 'probes are infrequent')
 })
 
 collect('bounds pending queries, per member and in total', () => {
-  const state = createCollector(peer(0), LIFE, CONFIG)
-  const copies = [{ ...copy(), claims: [ENDED] }]
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
+  const copies = [{ ...copy(), claims: [TOMBSTONE] }]
   const ask = (from: number) =>
-    onCollectMessage(state, peer(from), { type: 'ended', life: LIFE, round: 1, copies, forS: [] })
+    onCollectMessage(state, peer(from), { type: 'gc-query', runId: RUN_ID, round: 1, copies, forS: [] })
   for (let i = 0; i < 100; i++) ask(1)
-  assert.is(state.questions.size, LIMITS.releaseChecksPerMember)
+  assert.is(state.queries.size, LIMITS.releaseChecksPerMember)
   for (let i = 0; i < 100; i++) ask(2 + i)
-  assert.is(state.questions.size, LIMITS.releaseChecks)
+  assert.is(state.queries.size, LIMITS.releaseChecks)
 })
 
 collect.run()

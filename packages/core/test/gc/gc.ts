@@ -20,18 +20,18 @@ import { createFetches } from '../../src/transfer/fetch.ts'
 import { createWrites } from '../../src/transfer/write.ts'
 import { become, CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
-const LIFE = '01'.repeat(8)
-const ENDED = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
-const copy = { key: keyIn(1), replicas: 1, claims: [ENDED] }
+const RUN_ID = '01'.repeat(8)
+const TOMBSTONE = { claimant: 'aa'.repeat(33), sequence: 2, live: false }
+const copy = { key: keyIn(1), replicas: 1, claims: [TOMBSTONE] }
 
-function scene(members = 3) {
+function context(members = 3) {
   const around = {
     reconciler: createReconciler(peer(0), CONFIG, sha256, 0),
     holders: holdersOf(members),
     fetches: createFetches(peer(0), CONFIG),
     writes: createWrites(peer(0), CONFIG)
   }
-  return { state: createGc(peer(0), LIFE, CONFIG), around }
+  return { state: createGc(peer(0), RUN_ID, CONFIG), around }
 }
 
 const test = suite('garbage collection')
@@ -42,41 +42,41 @@ test('recognises its own events', () => {
 })
 
 test('never promises a block that is about to be collected, even if verified', () => {
-  const { state, around } = scene(1)
-  const copies = [{ ...copy, claims: [{ ...ENDED, live: true }] }]
-  const release = { type: 'release', life: LIFE, attempt: 1, copies } as const
+  const { state, around } = context(1)
+  const copies = [{ ...copy, claims: [{ ...TOMBSTONE, live: true }] }]
+  const release = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
   const [verify] = onGcMessage(state, around, peer(1), release, 0)
   assert.ok(verify?.type === 'verify-copies')
   onGcEvent(state, around, { type: 'collect-now' }, 0)
-  const list = gcTick(state, around, 0).find((one) => one.type === 'list-ended' && !one.collected)
-  assert.ok(list?.type === 'list-ended')
+  const list = gcTick(state, around, 0).find((one) => one.type === 'list-unclaimed' && !one.collected)
+  assert.ok(list?.type === 'list-unclaimed')
   const listed = { copies: [{ ...copy, forMs: 0 }], spent: [], next: undefined }
-  const ended = { type: 'ended', token: list.token, ...listed } as const
-  onGcEvent(state, around, ended, 0)
+  const tombstoned = { type: 'unclaimed-listed', token: list.token, ...listed } as const
+  onGcEvent(state, around, tombstoned, 0)
   const [going] = gcTick(state, around, CONFIG.collectIntervalMs).filter(({ type }) => type === 'collect')
   assert.ok(going !== undefined, 'a single member needs no agreement')
   const known = new Map([[copy.key, { held: true, replicas: 1, claims: copies[0]?.claims ?? [] }]])
-  const said = onGcEvent(state, around, { type: 'verified', token: verify.token, known }, 0)
-  assert.not(said.some((one) => one.type === 'send' && one.message.type === 'promise'))
+  const statement = onGcEvent(state, around, { type: 'verified', token: verify.token, known }, 0)
+  assert.not(statement.some((one) => one.type === 'send' && one.message.type === 'promise'))
 })
 
 test('cancels the release of a needed block, and tracks deletions in progress', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
   assert.not(isBeingReleased(state, copy.key))
   cancelDeletion(state, [copy.key])
   assert.is(state.surplus.releases.copies.size, 0)
   openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
-  const promise: GcMessage = { type: 'promise', life: LIFE, attempt: 2, keys: [copy.key] }
+  const promise: GcMessage = { type: 'promise', runId: RUN_ID, attempt: 2, keys: [copy.key] }
   const [go] = onGcMessage(state, around, peer(1), promise, 0)
-  assert.is(go?.type, 'let-go')
+  assert.is(go?.type, 'trim')
   assert.ok(isBeingReleased(state, copy.key))
   onGcEvent(state, around, { type: 'gone', keys: [copy.key] }, 0)
   assert.not(isBeingReleased(state, copy.key))
 })
 
 test('fetches no claims from a member that is gone', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
   gcForget(state, peer(1))
   onLost(state, copy.key)
@@ -85,7 +85,7 @@ test('fetches no claims from a member that is gone', () => {
 })
 
 test('a leaving member merges no claims, so that its handoff stays valid', () => {
-  const { state, around } = scene()
+  const { state, around } = context()
   const takes = () => gcTick(state, around, 0).some(({ type }) => type === 'take-claims')
   onDiffering(state, peer(1), [{ key: copy.key, claims: 'ff'.repeat(8) }])
   become(around.holders, 0, { state: 'leaving' })

@@ -32,19 +32,19 @@ const others = [1, 2, 3].map(peer)
 const copy = (n: number, more: Partial<Copy> = {}): Copy => {
   return { key: keyIn(n), replicas: 2, claims: [CLAIM], ...more }
 }
-const lifeOf = (n: number) => n.toString(16).padStart(16, '0')
-const releases = () => createReleases(peer(0), lifeOf(1), CONFIG)
+const runIdOf = (n: number) => n.toString(16).padStart(16, '0')
+const releases = () => createReleases(peer(0), runIdOf(1), CONFIG)
 const sent = (actions: readonly ReleaseAction[]) =>
   actions.flatMap((action) => (action.type === 'send' ? [action] : []))
 const gone = (actions: readonly ReleaseAction[]) =>
-  actions.flatMap((action) => (action.type === 'let-go' ? action.copies.map(({ key }) => key) : []))
-const promise = (attempt: number, keys: BlockKey[], life = 1): ReleaseMessage & { type: 'promise' } => {
-  return { type: 'promise', life: lifeOf(life), attempt, keys }
+  actions.flatMap((action) => (action.type === 'trim' ? action.copies.map(({ key }) => key) : []))
+const promise = (attempt: number, keys: BlockKey[], runId = 1): ReleaseMessage & { type: 'promise' } => {
+  return { type: 'promise', runId: runIdOf(runId), attempt, keys }
 }
 const request = (copies: readonly Copy[]): ReleaseMessage & { type: 'release' } => {
   return {
     type: 'release',
-    life: lifeOf(4),
+    runId: runIdOf(4),
     attempt: 9,
     copies: copies.map((one) => ({ ...one, claims: [...one.claims] }))
   }
@@ -104,7 +104,7 @@ asks('asks all other holders, under a new attempt number each time', () => {
     messages.map(({ to }) => to),
     others
   )
-  assert.ok(messages.every(({ message }) => message.life === lifeOf(1) && message.attempt === 1))
+  assert.ok(messages.every(({ message }) => message.runId === runIdOf(1) && message.attempt === 1))
   const again = sent(openAttempt(state, [{ copy: copy(2), others }], 0))
   assert.is(again[0]?.message.attempt, 2)
 })
@@ -191,9 +191,9 @@ promises('an attempt times out, except for replicas being deleted', () => {
 
 promises.run()
 
-const asked = suite('onRelease')
+const requested = suite('onRelease')
 
-asked('promises a verified replica that has all claims of the request', () => {
+requested('promises a verified replica that has all claims of the request', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1), copy(2), copy(3)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
@@ -209,7 +209,7 @@ asked('promises a verified replica that has all claims of the request', () => {
   assert.is(state.checks.size, 0)
 })
 
-asked('does not promise if its replication factor is higher than requested', () => {
+requested('does not promise if its replication factor is higher than requested', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
@@ -219,7 +219,7 @@ asked('does not promise if its replication factor is higher than requested', () 
   assert.is(unpromised?.more.length, 1, 'the requester is notified')
 })
 
-asked('does not promise an unclaimed block, held or collected', () => {
+requested('does not promise an unclaimed block, held or collected', () => {
   for (const held of [true, false]) {
     const state = releases()
     const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
@@ -231,7 +231,7 @@ asked('does not promise an unclaimed block, held or collected', () => {
   }
 })
 
-asked('does not reply during its own attempt, unless it yields', () => {
+requested('does not reply during its own attempt, unless it yields', () => {
   const state = releases()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   assert.equal(
@@ -248,7 +248,7 @@ asked('does not reply during its own attempt, unless it yields', () => {
   assert.is(state.copies.size, 0)
 })
 
-asked('an attempt or a loss during verification prevents the promise', () => {
+requested('an attempt or a loss during verification prevents the promise', () => {
   const state = releases()
   const [verify] = onRelease(state, peer(5), request([copy(1), copy(2)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
@@ -258,7 +258,7 @@ asked('an attempt or a loss during verification prevents the promise', () => {
   assert.equal(actions, [])
 })
 
-asked('bounds verifications, per member and in total', () => {
+requested('bounds verifications, per member and in total', () => {
   const state = releases()
   const count = (from: number) => onRelease(state, peer(from), request([copy(1)]), () => false).length
   for (let i = 0; i < 100; i++) count(1)
@@ -267,7 +267,7 @@ asked('bounds verifications, per member and in total', () => {
   assert.is(state.checks.size, LIMITS.releaseChecks)
 })
 
-asked.run()
+requested.run()
 
 const unchanged = suite('isUnchanged')
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import { createBatching } from '../../src/gc/batch.ts'
 import { type RoundState, selectRound } from '../../src/gc/round.ts'
-import { createSweep, noteFound } from '../../src/gc/sweep.ts'
+import { createSweep, recordFound } from '../../src/gc/sweep.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
@@ -20,18 +20,18 @@ const [theirs, ours] = [
 const round = suite('round')
 
 round('blocks that other holders should query do not starve ours', () => {
-  const asked: RoundState['asked'] = new Map()
+  const requested: RoundState['queried'] = new Map()
   const state: RoundState = {
     ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },
-    ...{ asked, many: createBatching(), isStuck: false }
+    ...{ queried: requested, many: createBatching(), isStuck: false }
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)
   const copies = [...before, last].map((key) => ({ key, replicas: 3, claims: CLAIMS }))
-  noteFound(state.sweep, { token: 0, copies, next: undefined }, 0)
+  recordFound(state.sweep, { token: 0, copies, next: undefined }, 0)
   let rounds = 0
-  for (; !asked.has(last) && rounds < 10; rounds++) {
-    asked.clear()
+  for (; !requested.has(last) && rounds < 10; rounds++) {
+    requested.clear()
     selectRound(state, { holders: HOLDERS, members: 4 }, 1_000)
   }
   assert.is(rounds, 4)

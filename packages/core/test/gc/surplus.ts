@@ -8,36 +8,36 @@ import {
   createSurplus,
   expediteSurplus,
   type GcContext,
-  noteFreeSpace,
   onCopies,
   onCopiesVerified,
   onReleaseMessage,
+  recordFreeSpace,
   type Surplus,
   type SurplusAction,
   surplusDeadline,
   surplusTick
 } from '../../src/gc/surplus.ts'
 import { actingHolders, type Holders } from '../../src/placement/holders.ts'
-import { placeOf } from '../../src/placement/place.ts'
+import { partitionOf } from '../../src/placement/partition.ts'
 import { createFetches, want } from '../../src/transfer/fetch.ts'
 import { createWrites, startPut } from '../../src/transfer/write.ts'
 import { become, CONFIG as DEFAULTS, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
 const N = 2
-const LIFE = '01'.repeat(8)
+const RUN_ID = '01'.repeat(8)
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 1, live: true }]
 /** Short retention periods, instead of the default year. */
 const CONFIG = { ...DEFAULTS, releaseAfterMs: 60_000, releaseShortMs: 20_000 }
 const { releaseAfterMs, releaseShortMs, releaseIntervalMs, releaseTimeoutMs, releaseRetryMs } = CONFIG
 
-interface Scene {
+interface Context {
   state: Surplus
   around: GcContext
   holders: Holders
 }
 
 /** Member n of four, with an empty store. */
-function scene(n: number): Scene {
+function context(n: number): Context {
   const holders = holdersOf(4)
   const reconciler = createReconciler(peer(n), CONFIG, sha256, 0)
   const around = {
@@ -46,25 +46,25 @@ function scene(n: number): Scene {
     fetches: createFetches(peer(n), CONFIG),
     writes: createWrites(peer(n), CONFIG)
   }
-  return { state: createSurplus(peer(n), LIFE, CONFIG), around, holders }
+  return { state: createSurplus(peer(n), RUN_ID, CONFIG), around, holders }
 }
 
 /** A key that member n is not a holder of. */
-function strayKey({ holders }: Scene, n: number) {
+function strayKey({ holders }: Context, n: number) {
   for (let slot = 0; ; slot++) if (!actingHolders(holders, slot, N).includes(peer(n))) return keyIn(slot)
 }
 
-function scatter({ around, holders }: Scene, key: Copy['key'], settled = N): void {
-  const place = placeOf({ slot: slotOf(key), replicas: N })
+function scatter({ around, holders }: Context, key: Copy['key'], settled = N): void {
+  const partition = partitionOf({ slot: slotOf(key), replicas: N })
   const acting = actingHolders(holders, slotOf(key), N)
-  around.reconciler.surplusPlaces.set(place, {
+  around.reconciler.surplusPartitions.set(partition, {
     fingerprint: 'f',
     settled: new Map(acting.slice(0, settled).map((id) => [id, 0]))
   })
 }
 
 /** Ticks until `untilMs` and returns all actions. */
-function runTo({ state, around }: Scene, untilMs: number, fromMs = 0): SurplusAction[] {
+function runTo({ state, around }: Context, untilMs: number, fromMs = 0): SurplusAction[] {
   const actions: SurplusAction[] = []
   for (let nowMs = fromMs; nowMs <= untilMs; nowMs += releaseIntervalMs) {
     actions.push(...surplusTick(state, around, nowMs))
@@ -76,8 +76,8 @@ const copyOf = (key: Copy['key']): Copy => ({ key, replicas: N, claims: CLAIMS }
 const types = (actions: readonly SurplusAction[]) => actions.map(({ type }) => type)
 
 /** A scene with an open release attempt. */
-function opened(): Scene & { key: Copy['key'] } {
-  const one = scene(0)
+function opened(): Context & { key: Copy['key'] } {
+  const one = context(0)
   const key = strayKey(one, 0)
   scatter(one, key)
   const [list] = runTo(one, releaseAfterMs)
@@ -89,20 +89,20 @@ function opened(): Scene & { key: Copy['key'] } {
 const test = suite('surplus replicas')
 
 test('has no deadline without surplus replicas', () => {
-  const { state, around } = scene(0)
+  const { state, around } = context(0)
   assert.is(surplusDeadline(state, around.reconciler), Number.POSITIVE_INFINITY)
   assert.equal(surplusTick(state, around, 1e9), [])
 })
 
 test('releases a confirmed surplus replica after its retention', () => {
-  const one = scene(0)
+  const one = context(0)
   const key = strayKey(one, 0)
   scatter(one, key)
   assert.equal(runTo(one, releaseAfterMs - releaseIntervalMs), [])
   const [list, ...more] = runTo(one, releaseAfterMs + 5 * releaseIntervalMs, releaseAfterMs)
   assert.equal(more, [], 'one at a time')
   assert.ok(list?.type === 'list-copies')
-  assert.equal(list.places, [{ slot: slotOf(key), replicas: N }])
+  assert.equal(list.partitions, [{ slot: slotOf(key), replicas: N }])
   const actions = onCopies(
     one.state,
     one.around,
@@ -116,27 +116,27 @@ test('releases a confirmed surplus replica after its retention', () => {
 })
 
 test('shortens the retention when free space is short', () => {
-  const one = scene(0)
+  const one = context(0)
   scatter(one, strayKey(one, 0))
-  noteFreeSpace(one.state, true, 0)
+  recordFreeSpace(one.state, true, 0)
   assert.equal(runTo(one, releaseShortMs - releaseIntervalMs), [])
   assert.equal(types(runTo(one, releaseShortMs, releaseShortMs)), ['list-copies'])
 })
 
 test('scans rarely under a long retention, until free space is short', () => {
-  const one = scene(0)
+  const one = context(0)
   const { around } = one
   scatter(one, strayKey(one, 0))
-  const state = createSurplus(peer(0), LIFE, DEFAULTS)
+  const state = createSurplus(peer(0), RUN_ID, DEFAULTS)
   assert.equal(surplusTick(state, around, 0), [])
   assert.ok(surplusDeadline(state, around.reconciler) > 1_000 * DEFAULTS.releaseIntervalMs)
-  noteFreeSpace(state, true, 0)
+  recordFreeSpace(state, true, 0)
   assert.is(surplusDeadline(state, around.reconciler), DEFAULTS.releaseIntervalMs)
   assert.equal(types(runTo({ ...one, state }, DEFAULTS.releaseShortMs)), ['list-copies'])
 })
 
 test('gc --now releases at once', () => {
-  const one = scene(0)
+  const one = context(0)
   scatter(one, strayKey(one, 0))
   assert.equal(runTo(one, releaseIntervalMs), [])
   expediteSurplus(one.state, one.around.reconciler, releaseIntervalMs)
@@ -144,7 +144,7 @@ test('gc --now releases at once', () => {
 })
 
 test('gc --now releases as soon as the holders confirm, whatever the retention', () => {
-  const one = { ...scene(0), state: createSurplus(peer(0), LIFE, DEFAULTS) }
+  const one = { ...context(0), state: createSurplus(peer(0), RUN_ID, DEFAULTS) }
   const { state, around } = one
   const key = strayKey(one, 0)
   scatter(one, key, N - 1)
@@ -156,14 +156,14 @@ test('gc --now releases as soon as the holders confirm, whatever the retention',
 })
 
 test('does not release until enough holders have confirmed', () => {
-  const one = scene(0)
+  const one = context(0)
   scatter(one, strayKey(one, 0), N - 1)
   assert.equal(runTo(one, 3 * releaseAfterMs), [])
 })
 
 test('does not release a block that is being fetched or written', () => {
   for (const busy of ['wanted', 'being put']) {
-    const one = scene(0)
+    const one = context(0)
     const key = strayKey(one, 0)
     scatter(one, key)
     const [list] = runTo(one, releaseAfterMs)
@@ -194,21 +194,21 @@ test('backs off after an attempt times out', () => {
 })
 
 test('a leaving member neither promises nor releases', () => {
-  const one = scene(0)
+  const one = context(0)
   become(one.holders, 0, { state: 'leaving' })
   scatter(one, strayKey(one, 0))
   assert.equal(runTo(one, 2 * releaseAfterMs), [])
   const copies = [{ key: keyIn(1), replicas: N, claims: CLAIMS }]
-  const message = { type: 'release', life: LIFE, attempt: 1, copies } as const
+  const message = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
   assert.equal(onReleaseMessage(one.state, one.around, peer(1), message), [])
 })
 
 test('a release request makes a holder fetch a block that it lacks', () => {
-  const one = scene(0)
+  const one = context(0)
   let slot = 0
   while (!actingHolders(one.holders, slot, N).includes(peer(0))) slot++
   const copies = [{ key: keyIn(slot), replicas: N, claims: CLAIMS }]
-  const message = { type: 'release', life: LIFE, attempt: 1, copies } as const
+  const message = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
   const [verify] = onReleaseMessage(one.state, one.around, peer(1), message)
   assert.ok(verify?.type === 'verify-copies')
   const none = { token: verify.token, known: new Map() }

@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf } from '../../src/anti-entropy/state.ts'
-import { type EndedCopy, isTombstoneExpired } from '../../src/gc/tombstones.ts'
+import { isTombstoneExpired, type TombstonedCopy } from '../../src/gc/tombstones.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import { placeOf } from '../../src/placement/place.ts'
+import { partitionOf } from '../../src/placement/partition.ts'
 import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
 const N = 3
@@ -17,7 +17,7 @@ const slotWhere = (isOurs: boolean): number =>
 const SLOT = slotWhere(true)
 const OTHERS = acting(SLOT).filter((id) => id !== peer(0))
 
-const old = (slot: number, forMs = CONFIG.keepEndedMs): EndedCopy => ({
+const old = (slot: number, forMs = CONFIG.keepEndedMs): TombstonedCopy => ({
   key: keyIn(slot),
   replicas: N,
   claims: [{ claimant: 'aa'.repeat(33), sequence: 2, live: false }],
@@ -31,15 +31,15 @@ function alike() {
   return { holders: HOLDERS, reconciler }
 }
 
-const ended = suite('tombstone expiry')
+const tombstoned = suite('tombstone expiry')
 
-ended('a tombstone expires only after dead members are forgotten', () => {
+tombstoned('a tombstone expires only after dead members are forgotten', () => {
   assert.ok(CONFIG.keepEndedMs > CONFIG.forgetMs)
   assert.ok(isTombstoneExpired(old(SLOT), alike(), CONFIG))
   assert.not(isTombstoneExpired(old(SLOT, CONFIG.keepEndedMs - 1), alike(), CONFIG))
 })
 
-ended('does not expire before anti-entropy has run with every holder', () => {
+tombstoned('does not expire before anti-entropy has run with every holder', () => {
   for (const id of OTHERS) {
     const around = alike()
     around.reconciler.peers.delete(id)
@@ -51,24 +51,24 @@ ended('does not expire before anti-entropy has run with every holder', () => {
   }
 })
 
-ended('does not expire while a holder may differ in the slot, at any N', () => {
+tombstoned('does not expire while a holder may differ in the slot, at any N', () => {
   for (const replicas of [1, N, 32]) {
     const around = alike()
     const other = peerOf(around.reconciler, OTHERS[0] ?? peer(9))
-    other.differing.set(placeOf({ slot: SLOT, replicas }), undefined)
+    other.differing.set(partitionOf({ slot: SLOT, replicas }), undefined)
     assert.not(isTombstoneExpired(old(SLOT), around, CONFIG))
     other.differing.clear()
-    other.changed.set(placeOf({ slot: SLOT, replicas }), 1)
+    other.changed.set(partitionOf({ slot: SLOT, replicas }), 1)
     assert.not(isTombstoneExpired(old(SLOT), around, CONFIG))
     other.changed.clear()
-    other.differing.set(placeOf({ slot: SLOT + 1, replicas }), undefined)
+    other.differing.set(partitionOf({ slot: SLOT + 1, replicas }), undefined)
     assert.ok(isTombstoneExpired(old(SLOT), around, CONFIG), 'other slots may differ')
   }
 })
 
-ended('a non-holder does not wait for anti-entropy', () => {
+tombstoned('a non-holder does not wait for anti-entropy', () => {
   const around = { holders: HOLDERS, reconciler: createReconciler(peer(0), CONFIG, sha256, 0) }
   assert.ok(isTombstoneExpired(old(slotWhere(false)), around, CONFIG))
 })
 
-ended.run()
+tombstoned.run()

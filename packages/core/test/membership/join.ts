@@ -3,18 +3,18 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import { tryReported } from '../../src/membership/join.ts'
-import { alive, answer, peer, type Scene, scene, sent } from '../support/scene.ts'
+import { alive, answer, type Context, context, peer, sent } from '../support/membership-harness.ts'
 
 const join = suite('join')
 
 const dials = (actions: MembershipAction[]) =>
   actions.flatMap((action) => (action.type === 'dial' ? [action.addresses.join()] : []))
 
-const meet = (self: Scene, name: string) =>
-  self.hear(name, { type: 'news', rumours: [{ type: 'facts', member: alive(name) }] })
+const meet = (self: Context, name: string) =>
+  self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member: alive(name) }] })
 
 /** Runs until `untilMs`, with `a` acking probes. */
-function live(self: Scene, untilMs: number): MembershipAction[] {
+function live(self: Context, untilMs: number): MembershipAction[] {
   const actions: MembershipAction[] = []
   while (self.nowMs < untilMs) {
     const some = self.runTo(self.nowMs + 100)
@@ -24,7 +24,7 @@ function live(self: Scene, untilMs: number): MembershipAction[] {
 }
 
 join('dials every join address with backoff until a member has it', () => {
-  const self = scene()
+  const self = context()
   self.on({ type: 'join', addresses: ['/dns/a', '/y'] })
   const dialled = dials(self.runTo(600_000))
   assert.equal(dialled.slice(0, 2), ['/dns/a', '/y'])
@@ -38,7 +38,7 @@ join('dials every join address with backoff until a member has it', () => {
 })
 
 join('dials remembered members in small batches, and skips those it has met', () => {
-  const self = scene()
+  const self = context()
   const names = Array.from({ length: 200 }, (_, n) => `m${n}`)
   const members = names.map((name) => ({ id: peer(name), addresses: [`/${name}`] }))
   const dialled = dials(self.on({ type: 'remember', members }))
@@ -47,14 +47,14 @@ join('dials remembered members in small batches, and skips those it has met', ()
   assert.equal(dials(self.on({ type: 'join', addresses: ['/y'] })).concat(dials(self.runTo(120))), ['/y'])
   for (const name of names) meet(self, name)
   assert.equal(dials(self.runTo(900)), [], 'the others are known')
-  const alone = scene()
+  const alone = context()
   alone.on({ type: 'remember', members })
   const tried = new Set(dials(alone.runTo(10_000)))
   assert.is(tried.size, names.length, 'if none replies, all are tried')
 })
 
 join('dials a join address at once when it is given again', () => {
-  const self = scene(['a'])
+  const self = context(['a'])
   self.on({ type: 'join', addresses: ['/y'] })
   dials(live(self, 300_000))
   self.on({ type: 'join', addresses: ['/y'] })
@@ -62,16 +62,16 @@ join('dials a join address at once when it is given again', () => {
 })
 
 join('introduces itself on a new connection', () => {
-  const self = scene()
+  const self = context()
   const [ping] = sent(self.on({ type: 'connected', peer: peer('a') }), 'ping')
   assert.is(ping?.to, 'a')
   const [rumour] = ping?.message.rumours ?? []
-  assert.is(rumour?.type === 'facts' ? rumour.member.id : undefined, 'me')
+  assert.is(rumour?.type === 'metadata' ? rumour.member.id : undefined, 'me')
   assert.ok(sent(self.runTo(2_000), 'ping').length > 0, 'the introduction is repeated in case it was lost')
 })
 
 join('dials found peers unless they are alive, and rarely once joined', () => {
-  const self = scene(['a'])
+  const self = context(['a'])
   self.on({
     type: 'found',
     members: ['a', 'b', 'me'].map((name) => ({ id: peer(name), addresses: [`/${name}`] }))
@@ -87,27 +87,27 @@ join('dials found peers unless they are alive, and rarely once joined', () => {
 })
 
 join('starts local discovery after missing a member for a minute, and dials its new address', () => {
-  const self = scene()
+  const self = context()
   const { lookAfterMs } = configure()
-  const looks = (actions: MembershipAction[]) => actions.filter(({ type }) => type === 'look')
+  const attempts = (actions: MembershipAction[]) => actions.filter(({ type }) => type === 'discover')
   self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/old'] }] })
-  assert.equal(looks(self.runTo(lookAfterMs - 1)), [])
+  assert.equal(attempts(self.runTo(lookAfterMs - 1)), [])
   const alone = self.runTo(3 * lookAfterMs)
-  assert.is(looks(alone).length, 3, 'the query is repeated')
-  assert.equal(looks(alone)[0], { type: 'look', how: 'ask' })
-  const told = alone.filter(({ type }) => type === 'alone')
-  assert.equal(told, [{ type: 'alone', missed: ['a'] }], 'once')
+  assert.is(attempts(alone).length, 3, 'the query is repeated')
+  assert.equal(attempts(alone)[0], { type: 'discover', how: 'ask' })
+  const reported = alone.filter(({ type }) => type === 'alone')
+  assert.equal(reported, [{ type: 'alone', missed: ['a'] }], 'once')
   self.on({ type: 'found', members: [{ id: peer('a'), addresses: ['/new'] }] })
   assert.equal(dials(self.runTo(self.nowMs)), ['/new,/old'])
   meet(self, 'a')
-  assert.equal(looks(live(self, 5 * lookAfterMs)), [{ type: 'look', how: 'off' }])
+  assert.equal(attempts(live(self, 5 * lookAfterMs)), [{ type: 'discover', how: 'off' }])
 })
 
 join('one member of a group queries for offline members, and the others respond', () => {
   const how = (name: string) => {
-    const self = scene(['b'], {}, name)
-    self.hear('b', { type: 'news', rumours: [{ type: 'facts', member: alive('c') }] })
-    self.hear('b', { type: 'news', rumours: [{ type: 'dead', id: peer('c'), incarnation: 0 }] })
+    const self = context(['b'], {}, name)
+    self.receive('b', { type: 'news', rumours: [{ type: 'metadata', member: alive('c') }] })
+    self.receive('b', { type: 'news', rumours: [{ type: 'dead', id: peer('c'), incarnation: 0 }] })
     const actions: MembershipAction[] = []
     while (self.nowMs < 200_000) {
       const some = self.runTo(self.nowMs + 100)
@@ -118,22 +118,24 @@ join('one member of a group queries for offline members, and the others respond'
       dials(self.runTo(self.nowMs)).includes('/new'),
       'the discovered address differs from the advertised one'
     )
-    return actions.flatMap((action) => (action.type === 'look' ? [action.how] : []))
+    return actions.flatMap((action) => (action.type === 'discover' ? [action.how] : []))
   }
   assert.equal([...new Set(how('a'))], ['ask'])
   assert.equal(how('z'), ['answer'])
 })
 
 join('persists offline members even if it meets nobody', () => {
-  const self = scene()
+  const self = context()
   self.on({ type: 'remember', members: [{ id: peer('a'), addresses: ['/a'] }] })
-  self.on({ type: 'describe', facts: { capacity: 7 } })
-  const kept = self.runTo(5_000).flatMap((action) => (action.type === 'keep' ? [action.members] : []))
+  self.on({ type: 'describe', metadata: { capacity: 7 } })
+  const kept = self
+    .runTo(5_000)
+    .flatMap((action) => (action.type === 'persist-members' ? [action.members] : []))
   assert.equal(kept, [[{ id: peer('a'), addresses: ['/a'] }]])
 })
 
 join('bounds concurrent dials and candidates', () => {
-  const self = scene()
+  const self = context()
   const members = Array.from({ length: 5_000 }, (_, i) => ({ id: peer(`p${i}`), addresses: [`/${i}`] }))
   self.on({ type: 'found', members })
   assert.is(self.state.joining.candidates.size, GOSSIP_LIMITS.candidates)
@@ -143,7 +145,7 @@ join('bounds concurrent dials and candidates', () => {
 
 join('of two members that hear of each other, the lower id dials first', () => {
   const dialsAt = (self: string, other: string): number => {
-    const { state, runTo } = scene([], {}, self)
+    const { state, runTo } = context([], {}, self)
     tryReported(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 100) {
       if (dials(runTo(nowMs)).includes('/there')) return nowMs

@@ -1,8 +1,8 @@
 import {
   CairnError,
-  checkFacts,
-  type Facts,
+  checkMetadata,
   leftStatement,
+  type MemberMetadata,
   type MemberState,
   type PeerId,
   supersedes
@@ -10,7 +10,7 @@ import {
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 
-const facts: Facts = {
+const metadata: MemberMetadata = {
   addresses: ['/ip4/127.0.0.1/tcp/4001'],
   capacity: 2 ** 40,
   zone: 'attic',
@@ -36,8 +36,8 @@ member('a newer incarnation wins, and within one the higher-ranked state', () =>
 })
 
 member('rejects metadata that peers would refuse', () => {
-  assert.equal(checkFacts({ ...facts, id: 'more' } as Facts), facts)
-  const bad: Partial<Facts>[] = [
+  assert.equal(checkMetadata({ ...metadata, id: 'more' } as MemberMetadata), metadata)
+  const bad: Partial<MemberMetadata>[] = [
     { addresses: Array.from({ length: 9 }, () => '/ip4/127.0.0.1') },
     { addresses: ['x'.repeat(129)] },
     { zone: 'x'.repeat(33) },
@@ -48,7 +48,7 @@ member('rejects metadata that peers would refuse', () => {
   ]
   for (const wrong of bad) {
     assert.throws(
-      () => checkFacts({ ...facts, ...wrong }),
+      () => checkMetadata({ ...metadata, ...wrong }),
       (error: unknown) => CairnError.is(error, 'BAD_CONFIG')
     )
   }

@@ -1,11 +1,11 @@
 import { CairnError, decode, encode, type Gossip, gossipCodec, pick, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { alive, peer } from '../support/scene.ts'
+import { alive, peer } from '../support/membership-harness.ts'
 
 const digest = { a: 0xffffffff, b: 1 }
 const rumours = [
-  { type: 'facts' as const, member: { ...alive('a', 7), zone: 'attic', full: true, http: 'http://a' } },
+  { type: 'metadata' as const, member: { ...alive('a', 7), zone: 'attic', full: true, http: 'http://a' } },
   { type: 'suspect' as const, id: peer('b'), incarnation: 3, accuser: peer('a') },
   { type: 'dead' as const, id: peer('b'), incarnation: 2 ** 48 },
   { type: 'left' as const, id: peer('c'), incarnation: 0, signature: Uint8Array.of(1, 2) }
@@ -14,7 +14,7 @@ const EXAMPLES: Gossip[] = [
   { type: 'ping', seq: 0, digest, rumours },
   { type: 'ack', seq: 0xffffffff, digest, rumours: [] },
   { type: 'probe', seq: 1, target: peer('b'), rumours },
-  { type: 'probed', seq: 1, heard: false },
+  { type: 'probed', seq: 1, reached: false },
   { type: 'news', rumours },
   { type: 'digests', bits: 1, digests: [1, 2, 3, 4] },
   { type: 'summary', bits: 8, parts: [{ part: 255, items: [{ tag: 1, version: 2 }] }], more: true },

@@ -3,17 +3,24 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { neighboursOf } from '../../src/membership/neighbours.ts'
 import { createTable, put } from '../../src/membership/table.ts'
-import { peer } from '../support/scene.ts'
+import { peer } from '../support/membership-harness.ts'
 
 const neighbours = suite('neighbours')
 
-const FACTS = { addresses: [], capacity: 1, zone: undefined, name: undefined, full: false, http: undefined }
+const METADATA = {
+  addresses: [],
+  capacity: 1,
+  zone: undefined,
+  name: undefined,
+  full: false,
+  http: undefined
+}
 
 /** The neighbours of each member in a network of `size`. */
 function network(size: number): Map<PeerId, PeerId[]> {
   const table = createTable()
   const ids = Array.from({ length: size }, (_, k) => peer(`member ${k}`))
-  for (const id of ids) put(table, { ...FACTS, id, incarnation: 1, state: 'alive', version: '' }, 0)
+  for (const id of ids) put(table, { ...METADATA, id, incarnation: 1, state: 'alive', version: '' }, 0)
   return new Map(ids.map((self) => [self, neighboursOf({ table, self })]))
 }
 
@@ -36,10 +43,10 @@ neighbours('neighbourhood is symmetric, and its size does not grow with the netw
 
 neighbours('a thousand members are within four hops', () => {
   const all = network(1_000)
-  let told = new Set([peer('member 0')])
+  let reported = new Set([peer('member 0')])
   for (let step = 0; step < 4; step++)
-    told = new Set([...told, ...[...told].flatMap((id) => all.get(id) ?? [])])
-  assert.is(told.size, 1_000)
+    reported = new Set([...reported, ...[...reported].flatMap((id) => all.get(id) ?? [])])
+  assert.is(reported.size, 1_000)
 })
 
 neighbours('a new member changes few existing links', () => {

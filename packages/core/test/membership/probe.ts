@@ -1,43 +1,44 @@
 import { deadline, type MembershipAction } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { answer, NO_DIGEST, peer, type Scene, scene, sent } from '../support/scene.ts'
+import { answer, type Context, context, NO_DIGEST, peer, sent } from '../support/membership-harness.ts'
 
 const probe = suite('probe')
 const OTHERS = ['a', 'b', 'c', 'd']
 
 /** Runs to the first ping, then until 100 ms after its indirect probes start. */
-function unanswered(self: Scene) {
-  let asked: MembershipAction[] = []
-  while (sent(asked, 'ping').length === 0) asked = self.runTo(Math.max(deadline(self.state), self.nowMs))
-  const target = sent(asked, 'ping')[0]?.to ?? peer('')
+function unanswered(self: Context) {
+  let requested: MembershipAction[] = []
+  while (sent(requested, 'ping').length === 0)
+    requested = self.runTo(Math.max(deadline(self.state), self.nowMs))
+  const target = sent(requested, 'ping')[0]?.to ?? peer('')
   const startMs = self.nowMs
   const later = self.runTo(startMs + 500)
   const rest = OTHERS.filter((name) => name !== target)
-  return { asked, later, target, rest, endMs: startMs + 1_000 }
+  return { requested, later, target, rest, endMs: startMs + 1_000 }
 }
 
 probe('probes every member once per round, in random order', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const rounds: string[] = []
   for (let round = 0; round < 20; round++) {
-    const asked: string[] = []
-    while (asked.length < 4) {
+    const requested: string[] = []
+    while (requested.length < 4) {
       const actions = self.runTo(self.nowMs + 100)
-      asked.push(...sent(actions, 'ping').map(({ to }) => to))
+      requested.push(...sent(actions, 'ping').map(({ to }) => to))
       answer(self, actions, OTHERS)
     }
-    if (round > 0) assert.equal(asked.toSorted(), OTHERS) // members that join during a round come late
-    rounds.push(asked.join())
+    if (round > 0) assert.equal(requested.toSorted(), OTHERS) // members that join during a round come late
+    rounds.push(requested.join())
   }
   assert.ok(new Set(rounds).size > 5)
   assert.is(self.state.suspicions.size, 0)
 })
 
 probe('sends three indirect probes and a second ping, then suspects the target', () => {
-  const self = scene(OTHERS)
-  const { asked, later, target, rest, endMs } = unanswered(self)
-  assert.equal(sent(asked, 'probe'), [])
+  const self = context(OTHERS)
+  const { requested, later, target, rest, endMs } = unanswered(self)
+  assert.equal(sent(requested, 'probe'), [])
   const helpers = sent(later, 'probe')
   assert.equal(
     helpers.map(({ to }) => to).sort(),
@@ -52,92 +53,93 @@ probe('sends three indirect probes and a second ping, then suspects the target',
 })
 
 probe('adds an indirect probe each time the network triples beyond a hundred', () => {
-  const askedOf = (members: number): number => {
-    const self = scene(Array.from({ length: members - 1 }, (_, i) => `m${i}`))
-    let asked: MembershipAction[] = []
-    while (sent(asked, 'ping').length === 0) asked = self.runTo(Math.max(deadline(self.state), self.nowMs))
+  const requestOf = (members: number): number => {
+    const self = context(Array.from({ length: members - 1 }, (_, i) => `m${i}`))
+    let requested: MembershipAction[] = []
+    while (sent(requested, 'ping').length === 0)
+      requested = self.runTo(Math.max(deadline(self.state), self.nowMs))
     return sent(self.runTo(self.nowMs + 500), 'probe').length
   }
-  assert.equal([100, 250, 800].map(askedOf), [3, 4, 5])
+  assert.equal([100, 250, 800].map(requestOf), [3, 4, 5])
 })
 
 probe('accepts an indirect ack', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const { later, target, rest, endMs } = unanswered(self)
   const [ask] = sent(later, 'probe')
   assert.ok(ask)
   const { seq } = ask.message
-  self.hear(ask.to, { type: 'probed', seq, heard: true })
+  self.receive(ask.to, { type: 'probed', seq, reached: true })
   answer(self, later, rest)
   self.runTo(endMs)
   assert.is(self.member(target)?.state, 'alive')
 })
 
 probe('ignores acks from the wrong member or with the wrong sequence, and other messages', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const { later, target, rest, endMs } = unanswered(self)
   const [ask] = sent(later, 'probe')
   assert.ok(ask)
   const { seq } = ask.message
   const stranger = rest[0] ?? ''
-  self.hear(stranger, { type: 'ack', seq, digest: NO_DIGEST, rumours: [] })
-  self.hear('stranger', { type: 'probed', seq, heard: true })
-  self.hear(target, { type: 'ack', seq: (seq + 77) >>> 0, digest: NO_DIGEST, rumours: [] })
-  self.hear(target, { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] })
-  self.hear(target, { type: 'news', rumours: [] })
+  self.receive(stranger, { type: 'ack', seq, digest: NO_DIGEST, rumours: [] })
+  self.receive('stranger', { type: 'probed', seq, reached: true })
+  self.receive(target, { type: 'ack', seq: (seq + 77) >>> 0, digest: NO_DIGEST, rumours: [] })
+  self.receive(target, { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] })
+  self.receive(target, { type: 'news', rumours: [] })
   self.runTo(endMs)
   assert.is(self.member(target)?.state, 'suspect')
 })
 
 probe('acks a ping, and answers an indirect probe with an ack or a timely nack', () => {
-  const self = scene(OTHERS)
-  const [ack] = sent(self.hear('a', { type: 'ping', seq: 5, digest: NO_DIGEST, rumours: [] }), 'ack')
+  const self = context(OTHERS)
+  const [ack] = sent(self.receive('a', { type: 'ping', seq: 5, digest: NO_DIGEST, rumours: [] }), 'ack')
   assert.is(ack?.to, 'a')
   assert.is(ack?.message.seq, 5)
-  const [first] = sent(self.hear('a', { type: 'probe', seq: 6, target: peer('b'), rumours: [] }), 'ping')
+  const [first] = sent(self.receive('a', { type: 'probe', seq: 6, target: peer('b'), rumours: [] }), 'ping')
   assert.is(first?.to, 'b')
   const seq = first?.message.seq ?? 0
-  const heard = sent(self.hear('b', { type: 'ack', seq, digest: NO_DIGEST, rumours: [] }), 'probed')
+  const received = sent(self.receive('b', { type: 'ack', seq, digest: NO_DIGEST, rumours: [] }), 'probed')
   assert.equal(
-    heard.map(({ to, message }) => [to, message.seq, message.heard]),
+    received.map(({ to, message }) => [to, message.seq, message.reached]),
     [['a', 6, true]]
   )
-  self.hear('a', { type: 'probe', seq: 7, target: peer('c'), rumours: [] })
+  self.receive('a', { type: 'probe', seq: 7, target: peer('c'), rumours: [] })
   const nack = sent(self.runTo(self.nowMs + 399), 'probed')
   assert.equal(
-    nack.map(({ to, message }) => [to, message.seq, message.heard]),
+    nack.map(({ to, message }) => [to, message.seq, message.reached]),
     [['a', 7, false]]
   )
 })
 
 probe('probes at once when a connection closes, without suspecting', () => {
-  const self = scene(OTHERS)
-  const asked = self.on({ type: 'disconnected', peer: peer('c') })
+  const self = context(OTHERS)
+  const requested = self.on({ type: 'disconnected', peer: peer('c') })
   assert.equal(
-    sent(asked, 'ping').map(({ to }) => to),
+    sent(requested, 'ping').map(({ to }) => to),
     ['c']
   )
   assert.is(self.member('c')?.state, 'alive')
-  answer(self, asked, ['c'])
+  answer(self, requested, ['c'])
   for (let i = 0; i < 20; i++) answer(self, self.runTo(self.nowMs + 100), OTHERS)
   assert.is(self.member('c')?.state, 'alive')
 })
 
 probe('lowers its probe rate to the limit when all are silent, and recovers', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   self.runTo(60_000)
   assert.is(self.state.health, 7)
-  const back = scene(OTHERS)
+  const back = context(OTHERS)
   back.state.health = 7
   for (let i = 0; i < 500; i++) answer(back, back.runTo(back.nowMs + 100), OTHERS)
   assert.is(back.state.health, 0)
 })
 
 probe('keeps its probe rate when helpers send nacks', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const { later, rest, endMs } = unanswered(self)
   for (const { to, message } of sent(later, 'probe')) {
-    self.hear(to, { type: 'probed', seq: message.seq, heard: false })
+    self.receive(to, { type: 'probed', seq: message.seq, reached: false })
   }
   answer(self, later, rest)
   self.runTo(endMs)
@@ -146,8 +148,8 @@ probe('keeps its probe rate when helpers send nacks', () => {
 })
 
 probe('pings one dead member every few seconds', () => {
-  const self = scene(['a'])
-  self.hear('a', { type: 'news', rumours: [{ type: 'dead', id: peer('a'), incarnation: 0 }] })
+  const self = context(['a'])
+  self.receive('a', { type: 'news', rumours: [{ type: 'dead', id: peer('a'), incarnation: 0 }] })
   const tried = self.runTo(20_000)
   assert.ok(sent(tried, 'ping').length >= 3)
   assert.ok(tried.some((action) => action.type === 'dial' && action.peer === 'a'))

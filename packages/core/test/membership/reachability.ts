@@ -1,33 +1,48 @@
-import { BEHIND_ROUTER, createMembership, type Gossip, type MembershipAction, signFacts } from '@cairn/core'
+import {
+  BEHIND_ROUTER,
+  createMembership,
+  type Gossip,
+  type MembershipAction,
+  signMetadata
+} from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { alive, answer, factsOf, peer, type Scene, scene, sealOf, sent } from '../support/scene.ts'
+import {
+  alive,
+  answer,
+  type Context,
+  context,
+  metadataOf,
+  peer,
+  sealOf,
+  sent
+} from '../support/membership-harness.ts'
 
 const OTHERS = ['a', 'b', 'c']
 const ALL = [...OTHERS, 'd', 'e']
 
 /** A member whose peers sign their metadata, and therefore support dial-backs. */
-function among(others: string[]): Scene {
-  const self = scene()
+function among(others: string[]): Context {
+  const self = context()
   for (const name of others) meet(self, name)
   return self
 }
 
-function meet(self: Scene, name: string): void {
-  const member = signFacts(alive(name, 1), { sign: (bytes) => sealOf(name, bytes) })
+function meet(self: Context, name: string): void {
+  const member = signMetadata(alive(name, 1), { sign: (bytes) => sealOf(name, bytes) })
   self.on({ type: 'connected', peer: peer(name) })
-  self.hear(name, { type: 'news', rumours: [{ type: 'facts', member }] })
+  self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member }] })
 }
 
-const toldOf = (actions: readonly MembershipAction[], type: Gossip['type']) =>
+const reportedOf = (actions: readonly MembershipAction[], type: Gossip['type']) =>
   sent([...actions], type).map(({ to, message }) => [to, message])
 
 /** Runs until `untilMs`. All peers ack probes and answer dial-backs with `reached`. */
-function runOn(self: Scene, untilMs: number, reached: (by: string) => boolean): void {
+function runOn(self: Context, untilMs: number, reached: (by: string) => boolean): void {
   while (self.nowMs < untilMs) {
     const actions = self.runTo(self.nowMs + 100)
     answer(self, actions, ALL)
-    for (const { to } of sent(actions, 'dial-me')) self.hear(to, { type: 'dialled', reached: reached(to) })
+    for (const { to } of sent(actions, 'dial-me')) self.receive(to, { type: 'dialled', reached: reached(to) })
   }
 }
 
@@ -35,7 +50,7 @@ const reach = suite('reachability')
 
 reach('an undialable member advertises the NAT zone, and reverts when dialable', () => {
   const self = among(OTHERS)
-  self.on({ type: 'describe', facts: { zone: 'attic' } })
+  self.on({ type: 'describe', metadata: { zone: 'attic' } })
   runOn(self, 60_000, (by) => by === 'a')
   assert.is(self.member('me')?.zone, BEHIND_ROUTER)
   runOn(self, 1_400_000, () => true)
@@ -45,30 +60,30 @@ reach('an undialable member advertises the NAT zone, and reverts when dialable',
 reach('peers behind the same router delay NAT detection only briefly', () => {
   for (const first of [['a'], ['a', 'b'], ['a', 'c'], ['a', 'b', 'c']]) {
     const self = among(first)
-    const say = (by: string) => by === 'a' || by === 'b'
-    runOn(self, 20_000, say)
+    const report = (by: string) => by === 'a' || by === 'b'
+    runOn(self, 20_000, report)
     for (const later of ['c', 'd', 'e'].filter((name) => !first.includes(name))) meet(self, later)
-    runOn(self, 60_000, say)
+    runOn(self, 60_000, report)
     assert.is(self.member('me')?.zone, BEHIND_ROUTER, `first ${first}`)
   }
 })
 
 reach('requests dial-backs rarely once sure, and backs off without replies', () => {
-  for (const [say, most] of [
+  for (const [report, most] of [
     [true, 3],
     [undefined, 20]
   ] as const) {
     const self = among(OTHERS)
-    let asked = 0
+    let requested = 0
     while (self.nowMs < 500_000) {
       const actions = self.runTo(self.nowMs + 100)
       answer(self, actions, OTHERS)
       for (const { to } of sent(actions, 'dial-me')) {
-        asked++
-        if (say !== undefined) self.hear(to, { type: 'dialled', reached: say })
+        requested++
+        if (report !== undefined) self.receive(to, { type: 'dialled', reached: report })
       }
     }
-    assert.ok(asked > 0 && asked <= most, `${asked}`)
+    assert.ok(requested > 0 && requested <= most, `${requested}`)
   }
 })
 
@@ -78,14 +93,14 @@ reach('the NAT zone and the configured zone both survive a restart', () => {
   for (let i = 0; i < 600; i++) {
     const actions = self.runTo(self.nowMs + 100)
     answer(self, actions, OTHERS)
-    for (const { to } of sent(actions, 'dial-me')) self.hear(to, { type: 'dialled', reached: false })
-    for (const action of actions) if (action.type === 'keep') kept.push(action.isHidden)
+    for (const { to } of sent(actions, 'dial-me')) self.receive(to, { type: 'dialled', reached: false })
+    for (const action of actions) if (action.type === 'persist-members') kept.push(action.isHidden)
   }
   assert.equal([kept[0], kept.at(-1)], [false, true])
-  const facts = { ...factsOf('me'), zone: 'attic' }
+  const metadata = { ...metadataOf('me'), zone: 'attic' }
   const { config, random, crypto } = self.state
   const again = createMembership(
-    { id: peer('me'), facts, incarnation: 9, isHidden: true, config, random, crypto },
+    { id: peer('me'), facts: metadata, incarnation: 9, isHidden: true, config, random, crypto },
     0
   )
   assert.is(again.table.known.get(peer('me'))?.member.zone, BEHIND_ROUTER)
@@ -93,10 +108,10 @@ reach('the NAT zone and the configured zone both survive a restart', () => {
 })
 
 reach('keeps its zone when it is dialable or gets no replies', () => {
-  for (const say of [true, undefined]) {
+  for (const report of [true, undefined]) {
     const self = among(OTHERS)
-    if (say === undefined) for (let i = 0; i < 600; i++) answer(self, self.runTo(self.nowMs + 100), OTHERS)
-    else runOn(self, 60_000, () => say)
+    if (report === undefined) for (let i = 0; i < 600; i++) answer(self, self.runTo(self.nowMs + 100), OTHERS)
+    else runOn(self, 60_000, () => report)
     assert.is(self.member('me')?.zone, undefined)
   }
 })
@@ -108,7 +123,7 @@ reach('looks for another address only if dial-backs fail', () => {
     while (self.nowMs < 30_000) {
       const actions = self.runTo(self.nowMs + 100)
       answer(self, actions, OTHERS)
-      for (const { to } of sent(actions, 'dial-me')) self.hear(to, { type: 'dialled', reached })
+      for (const { to } of sent(actions, 'dial-me')) self.receive(to, { type: 'dialled', reached })
       sought += actions.filter(({ type }) => type === 'seek-address').length
     }
     assert.is(sought > 0, !reached)
@@ -118,7 +133,7 @@ reach('looks for another address only if dial-backs fail', () => {
 reach('a failed dial to a relay triggers no further relay requests', () => {
   const self = among(OTHERS)
   for (const name of OTHERS) self.on({ type: 'disconnected', peer: peer(name) })
-  const unreached = (name: string) => toldOf(self.on({ type: 'unreached', peer: peer(name) }), 'call')
+  const unreached = (name: string) => reportedOf(self.on({ type: 'unreached', peer: peer(name) }), 'call')
   assert.equal(
     unreached('a')
       .map(([to]) => to)
@@ -131,33 +146,33 @@ reach('a failed dial to a relay triggers no further relay requests', () => {
 
 reach('a connected neighbour relays a request, and the undialable member dials out', () => {
   const self = among(OTHERS)
-  const calls = toldOf(self.on({ type: 'unreached', peer: peer('a') }), 'call')
+  const calls = reportedOf(self.on({ type: 'unreached', peer: peer('a') }), 'call')
   assert.equal(calls.map(([to]) => to).sort(), ['b', 'c'])
-  const passedOn = self.hear('b', { type: 'call', peer: peer('a') })
-  assert.equal(toldOf(passedOn, 'called'), [['a', { type: 'called', peer: 'b' }]])
+  const passedOn = self.receive('b', { type: 'call', peer: peer('a') })
+  assert.equal(reportedOf(passedOn, 'called'), [['a', { type: 'called', peer: 'b' }]])
   self.on({ type: 'disconnected', peer: peer('c') })
-  assert.equal(self.hear('b', { type: 'call', peer: peer('c') }), [])
-  const dials = self.hear('a', { type: 'called', peer: peer('c') })
+  assert.equal(self.receive('b', { type: 'call', peer: peer('c') }), [])
+  const dials = self.receive('a', { type: 'called', peer: peer('c') })
   assert.equal(dials, [{ type: 'dial', peer: 'c', addresses: ['/dns/c'] }])
-  assert.equal(self.hear('a', { type: 'called', peer: peer('b') }), [], 'it is connected')
-  assert.equal(self.hear('a', { type: 'called', peer: peer('stranger') }), [])
+  assert.equal(self.receive('a', { type: 'called', peer: peer('b') }), [], 'it is connected')
+  assert.equal(self.receive('a', { type: 'called', peer: peer('stranger') }), [])
 })
 
 reach('exchanges no reachability messages with nodes that do not sign', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const actions = [...self.runTo(60_000), ...self.on({ type: 'unreached', peer: peer('a') })]
   for (const type of ['call', 'called', 'dial-me', 'dialled'] as const)
-    assert.equal(toldOf(actions, type), [])
-  assert.equal(self.hear('a', { type: 'dial-me' }), [])
+    assert.equal(reportedOf(actions, type), [])
+  assert.equal(self.receive('a', { type: 'dial-me' }), [])
 })
 
 reach('runs one dial-back per member at a time, and reports the result', () => {
   const self = among(OTHERS)
-  assert.equal(self.hear('a', { type: 'dial-me' }), [{ type: 'dial-anew', peer: 'a' }])
-  assert.equal(self.hear('a', { type: 'dial-me' }), [])
-  const told = toldOf(self.on({ type: 'dialled-anew', peer: peer('a'), reached: false }), 'dialled')
-  assert.equal(told, [['a', { type: 'dialled', reached: false }]])
-  assert.equal(self.hear('a', { type: 'dial-me' }), [{ type: 'dial-anew', peer: 'a' }])
+  assert.equal(self.receive('a', { type: 'dial-me' }), [{ type: 'dial-anew', peer: 'a' }])
+  assert.equal(self.receive('a', { type: 'dial-me' }), [])
+  const reported = reportedOf(self.on({ type: 'dialled-anew', peer: peer('a'), reached: false }), 'dialled')
+  assert.equal(reported, [['a', { type: 'dialled', reached: false }]])
+  assert.equal(self.receive('a', { type: 'dial-me' }), [{ type: 'dial-anew', peer: 'a' }])
 })
 
 reach.run()

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import {
   createRumours,
-  dropRumoursAbout,
+  dropRumoursOf,
   hasFresh,
   retransmitLimit,
   spread,
@@ -25,14 +25,14 @@ const rumour = suite('rumour')
 
 rumour('sends the least-sent rumours first, each a limited number of times', () => {
   const rumours = createRumours()
-  const room = encode(rumourCodec, dead('a')).length
+  const capacity = encode(rumourCodec, dead('a')).length
   spread(rumours, dead('a'))
   spread(rumours, dead('b'))
-  assert.equal(ids(take(rumours, room, 2)), ['a'])
+  assert.equal(ids(take(rumours, capacity, 2)), ['a'])
   spread(rumours, dead('c'))
-  const next = Array.from({ length: 5 }, () => ids(take(rumours, room, 2))[0])
+  const next = Array.from({ length: 5 }, () => ids(take(rumours, capacity, 2))[0])
   assert.equal(next, ['b', 'c', 'a', 'b', 'c'])
-  assert.equal(take(rumours, room, 2), [])
+  assert.equal(take(rumours, capacity, 2), [])
   assert.is(rumours.size, 0)
 })
 
@@ -49,12 +49,12 @@ rumour('a rumour is fresh only for its first transmissions', () => {
 
 rumour('respects the byte limit, except for a single oversized rumour', () => {
   const rumours = createRumours()
-  const room = encode(rumourCodec, dead('a')).length
+  const capacity = encode(rumourCodec, dead('a')).length
   for (const id of ['a', 'b', 'c']) spread(rumours, dead(id))
-  assert.is(take(rumours, 2 * room + 1, 9).length, 2)
+  assert.is(take(rumours, 2 * capacity + 1, 9).length, 2)
   spread(rumours, dead('x'.repeat(60)))
-  assert.equal(ids(take(rumours, room, 9)), ['c'])
-  assert.equal(ids(take(rumours, room, 9)), ['x'.repeat(60)])
+  assert.equal(ids(take(rumours, capacity, 9)), ['c'])
+  assert.equal(ids(take(rumours, capacity, 9)), ['x'.repeat(60)])
 })
 
 rumour('replaces rumours about the same member, but keeps one per accuser', () => {
@@ -63,7 +63,7 @@ rumour('replaces rumours about the same member, but keeps one per accuser', () =
   spread(rumours, accusation('a', 'q'))
   spread(rumours, accusation('a', 'q'))
   assert.is(rumours.size, 2)
-  dropRumoursAbout(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
+  dropRumoursOf(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
   assert.is(rumours.size, 0)
   spread(rumours, dead('a'))
   take(rumours, 100, 9)

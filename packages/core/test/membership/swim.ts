@@ -1,7 +1,7 @@
 import { deadline, type Gossip, leftStatement, members, type Rumour } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { alive, answer, NO_DIGEST, peer, scene, sealOf, sent } from '../support/scene.ts'
+import { alive, answer, context, NO_DIGEST, peer, sealOf, sent } from '../support/membership-harness.ts'
 
 const OTHERS = ['a', 'b', 'c', 'd']
 const suspect = (id: string, accuser: string): Rumour => ({
@@ -14,8 +14,8 @@ const suspect = (id: string, accuser: string): Rumour => ({
 const membership = suite('membership')
 
 membership('after a stall, discards probes, extends suspicions and lowers its local health', () => {
-  const self = scene(OTHERS)
-  self.hear('a', { type: 'news', rumours: [suspect('b', 'a')] })
+  const self = context(OTHERS)
+  self.receive('a', { type: 'news', rumours: [suspect('b', 'a')] })
   const dueMs = self.state.suspicions.get(peer('b'))?.dueMs ?? 0
   while (self.state.probing.probes.size === 0) self.runTo(self.nowMs + 10)
   const health = self.state.health
@@ -32,26 +32,26 @@ membership('after a stall, discards probes, extends suspicions and lowers its lo
 })
 
 membership('detects a stall on any event, once', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   self.on({ type: 'join', addresses: ['/x'] })
   self.nowMs = deadline(self.state) + 5_000
-  const actions = self.hear('a', { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] })
+  const actions = self.receive('a', { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] })
   assert.ok(actions.some(({ type }) => type === 'log'))
   assert.is(self.on({ type: 'tick' }).filter(({ type }) => type === 'log').length, 0)
 })
 
 membership('announces changed metadata with a new incarnation, and ignores a no-op', () => {
-  const self = scene(OTHERS)
-  self.on({ type: 'describe', facts: { full: true } })
+  const self = context(OTHERS)
+  self.on({ type: 'describe', metadata: { full: true } })
   assert.is(self.member('me')?.incarnation, 1)
   assert.is(self.member('me')?.full, true)
-  assert.equal(self.on({ type: 'describe', facts: { full: true, capacity: 1 } }), [])
-  const told = sent(self.runTo(1_000), 'news').flatMap(({ message }) => message.rumours)
-  assert.ok(told.some((rumour) => rumour.type === 'facts' && rumour.member.full))
+  assert.equal(self.on({ type: 'describe', metadata: { full: true, capacity: 1 } }), [])
+  const reported = sent(self.runTo(1_000), 'news').flatMap(({ message }) => message.rumours)
+  assert.ok(reported.some((rumour) => rumour.type === 'metadata' && rumour.member.full))
 })
 
 membership('announces leaving, then sends a signed departure and goes silent', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   self.on({ type: 'leave' })
   assert.equal([self.member('me')?.state, self.member('me')?.incarnation], ['leaving', 1])
   assert.equal(self.on({ type: 'leave' }), [])
@@ -65,57 +65,59 @@ membership('announces leaving, then sends a signed departure and goes silent', (
   }
   assert.is(deadline(self.state), Number.POSITIVE_INFINITY)
   assert.equal(self.on({ type: 'tick' }), [])
-  assert.equal(self.hear('a', { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }), [])
+  assert.equal(self.receive('a', { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }), [])
 })
 
 membership('rate-limits persisting the member list', () => {
-  const self = scene(OTHERS)
-  const keeps: string[][] = []
+  const self = context(OTHERS)
+  const retains: string[][] = []
   for (let i = 0; i < 100; i++) {
-    const facts = { ...alive('a', i + 1), addresses: [`/dns/${i}`] }
-    self.hear('a', { type: 'news', rumours: [{ type: 'facts', member: facts }] })
+    const metadata = { ...alive('a', i + 1), addresses: [`/dns/${i}`] }
+    self.receive('a', { type: 'news', rumours: [{ type: 'metadata', member: metadata }] })
     const actions = self.runTo(self.nowMs + 1_000)
     answer(self, actions, OTHERS)
     for (const action of actions) {
-      if (action.type === 'keep') keeps.push(action.members.map(({ id }) => id).sort())
+      if (action.type === 'persist-members') retains.push(action.members.map(({ id }) => id).sort())
     }
   }
-  assert.ok(keeps.length >= 3 && keeps.length <= 5, `${keeps.length} in 100 s`)
-  assert.equal(keeps.at(-1), OTHERS)
+  assert.ok(retains.length >= 3 && retains.length <= 5, `${retains.length} in 100 s`)
+  assert.equal(retains.at(-1), OTHERS)
 })
 
 membership('persists the first peer at once, and again soon when the count doubles', () => {
-  const self = scene()
+  const self = context()
   const kept = (untilMs: number) =>
-    self.runTo(untilMs).flatMap((action) => (action.type === 'keep' ? [action.members.length] : []))
-  self.on({ type: 'describe', facts: { capacity: 7 } })
+    self
+      .runTo(untilMs)
+      .flatMap((action) => (action.type === 'persist-members' ? [action.members.length] : []))
+  self.on({ type: 'describe', metadata: { capacity: 7 } })
   assert.equal(kept(5_000), [0])
-  self.hear('a', { type: 'news', rumours: [{ type: 'facts', member: alive('a') }] })
+  self.receive('a', { type: 'news', rumours: [{ type: 'metadata', member: alive('a') }] })
   assert.equal(kept(5_000), [1], 'the node may be killed at any moment')
   for (const name of ['b', 'c', 'd']) {
-    self.hear(name, { type: 'news', rumours: [{ type: 'facts', member: alive(name) }] })
+    self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member: alive(name) }] })
   }
   assert.equal(kept(7_000), [4], 'the first peer may be undialable')
   assert.is(kept(100_000).length, 1, 'and once more at the regular time')
 })
 
 membership('limits each peer to a hundred messages a second', () => {
-  const self = scene(OTHERS)
+  const self = context(OTHERS)
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
   self.nowMs = 500
-  const acks = () => sent(self.hear('y', ping), 'ack').length
+  const acks = () => sent(self.receive('y', ping), 'ack').length
   let answered = 0
   for (let i = 0; i < 1_000; i++) answered += acks()
   assert.is(answered, 100)
-  assert.is(sent(self.hear('z', ping), 'ack').length, 1)
+  assert.is(sent(self.receive('z', ping), 'ack').length, 1)
   self.nowMs = 1_000
   assert.is(acks(), 1)
 })
 
 membership('excludes dead members from sync after half of forgetMs, then forgets them', () => {
   const forgetMs = 1_000_000
-  const self = scene(['a', 'b'], { forgetMs })
-  self.hear('a', { type: 'news', rumours: [{ type: 'dead', id: peer('b'), incarnation: 0 }] })
+  const self = context(['a', 'b'], { forgetMs })
+  self.receive('a', { type: 'news', rumours: [{ type: 'dead', id: peer('b'), incarnation: 0 }] })
   const step = (untilMs: number) => {
     while (self.nowMs < untilMs) answer(self, self.runTo(self.nowMs + 100), ['a'])
   }
@@ -131,10 +133,10 @@ membership('excludes dead members from sync after half of forgetMs, then forgets
 })
 
 membership('pushes a fresh rumour within 250 ms, then stops', () => {
-  const quiet = scene(OTHERS)
+  const quiet = context(OTHERS)
   for (let i = 0; i < 100; i++) answer(quiet, quiet.runTo(quiet.nowMs + 100), OTHERS)
   assert.is(quiet.state.rumours.size, 0)
-  quiet.on({ type: 'describe', facts: { full: true } })
+  quiet.on({ type: 'describe', metadata: { full: true } })
   assert.ok(sent(quiet.runTo(quiet.nowMs + 250), 'news').length >= 3)
   for (let i = 0; i < 50; i++) answer(quiet, quiet.runTo(quiet.nowMs + 100), OTHERS)
   assert.is(quiet.state.rumours.size, 0)

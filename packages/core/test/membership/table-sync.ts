@@ -16,32 +16,32 @@ import {
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { excludeFromSync, put } from '../../src/membership/table.ts'
-import { alive, NO_DIGEST, peer, type Scene, scene, sealOf, sent } from '../support/scene.ts'
+import { alive, type Context, context, NO_DIGEST, peer, sealOf, sent } from '../support/membership-harness.ts'
 
-function hold(self: Scene, member: Member, signature?: Uint8Array): void {
+function hold(self: Context, member: Member, signature?: Uint8Array): void {
   put(self.state.table, member, self.nowMs, signature)
 }
 
 /** A member with this name and no peers. */
-function sceneOf(name: string, config: Partial<Config> = {}): Scene {
-  return scene([], config, name)
+function contextOf(name: string, config: Partial<Config> = {}): Context {
+  return context([], config, name)
 }
 
-const contentOf = (self: Scene) =>
+const contentOf = (self: Context) =>
   members(self.state)
     .map(({ id, incarnation, state }) => `${id} ${incarnation} ${state}`)
     .sort()
     .join('\n')
 
 /** Runs a table sync from `a` to `b`. Returns the bytes exchanged. */
-function exchange(a: Scene, b: Scene): number {
+function exchange(a: Context, b: Context): number {
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
-  const scenes = new Map([
+  const contexts = new Map([
     [a.state.self, a],
     [b.state.self, b]
   ])
   let bytes = 0
-  const begun = sent(a.hear(b.state.self, ping), 'digests')
+  const begun = sent(a.receive(b.state.self, ping), 'digests')
   const waiting: { from: PeerId; to: PeerId; message: Gossip }[] = begun.map(({ to, message }) => ({
     from: a.state.self,
     to,
@@ -55,8 +55,8 @@ function exchange(a: Scene, b: Scene): number {
     bytes += size
     a.nowMs += 10
     b.nowMs = a.nowMs
-    for (const action of scenes.get(to)?.hear(from, message) ?? []) {
-      if (action.type !== 'send' || !scenes.has(action.to)) continue
+    for (const action of contexts.get(to)?.receive(from, message) ?? []) {
+      if (action.type !== 'send' || !contexts.has(action.to)) continue
       if (['digests', 'summary', 'entries'].includes(action.message.type))
         waiting.push({ ...action, from: to })
     }
@@ -70,7 +70,7 @@ const exchanges = suite('table sync')
 
 exchanges('costs under 4 kB where tables of 10,000 differ by one member', () => {
   for (const other of [undefined, alive('m77', 1), { ...alive('m77', 1), state: 'leaving' } as Member]) {
-    const [a, b] = [sceneOf('a'), sceneOf('b')]
+    const [a, b] = [contextOf('a'), contextOf('b')]
     for (let i = 0; i < 10_000; i++) {
       hold(a, alive(`m${i}`))
       if (i !== 77) hold(b, alive(`m${i}`))
@@ -85,7 +85,7 @@ exchanges('costs under 4 kB where tables of 10,000 differ by one member', () => 
 })
 
 exchanges('sends a new member the whole table in pages', () => {
-  const [a, b] = [sceneOf('a'), sceneOf('b')]
+  const [a, b] = [contextOf('a'), contextOf('b')]
   for (let i = 0; i < 9_000; i++) hold(a, alive(`m${i}`))
   hold(a, alive('b'))
   exchange(b, a)
@@ -97,7 +97,7 @@ exchanges('any two tables converge, except for deaths that one side must confirm
   const states: MemberState[] = ['alive', 'leaving', 'dead', 'left']
   for (let seed = 0; seed < 30; seed++) {
     const random = seeded(seed)
-    const [a, b] = [sceneOf('a'), sceneOf('b')]
+    const [a, b] = [contextOf('a'), contextOf('b')]
     hold(a, alive('b'))
     hold(b, alive('a'))
     for (let i = 0; i < 300; i++) {
@@ -110,7 +110,7 @@ exchanges('any two tables converge, except for deaths that one side must confirm
         hold(self, member, state === 'left' ? signature : undefined)
       }
     }
-    for (let round = 0; round < 6; round++) exchange(...((round % 2 ? [a, b] : [b, a]) as [Scene, Scene]))
+    for (let round = 0; round < 6; round++) exchange(...((round % 2 ? [a, b] : [b, a]) as [Context, Context]))
     for (const suspect of members(a.state)) settle(a, b, suspect)
     for (const suspect of members(b.state)) settle(b, a, suspect)
     assert.is(contentOf(a), contentOf(b), `seed ${seed}`)
@@ -118,12 +118,12 @@ exchanges('any two tables converge, except for deaths that one side must confirm
 })
 
 /** Confirms a death, which table sync treats only as an accusation. */
-function settle(a: Scene, b: Scene, { id, state, incarnation }: Member): void {
+function settle(a: Context, b: Context, { id, state, incarnation }: Member): void {
   if (state !== 'suspect' && !a.state.suspicions.has(id)) return
   const there = b.member(id)
   assert.is(there?.state, 'dead')
   assert.is(there?.incarnation, incarnation)
-  a.hear(`judge of ${id}`, { type: 'news', rumours: [{ type: 'dead', id, incarnation }] })
+  a.receive(`judge of ${id}`, { type: 'news', rumours: [{ type: 'dead', id, incarnation }] })
 }
 
 exchanges('accepts an unknown departed member only with its signature', () => {
@@ -139,17 +139,17 @@ exchanges('accepts an unknown departed member only with its signature', () => {
     wants: [],
     more: false
   })
-  const self = scene(['a'])
-  self.hear('a', page(entry(undefined)))
-  self.hear('a', page(entry(sealOf('a', leftStatement(peer('x'), 4)))))
+  const self = context(['a'])
+  self.receive('a', page(entry(undefined)))
+  self.receive('a', page(entry(sealOf('a', leftStatement(peer('x'), 4)))))
   assert.is(self.member('x'), undefined)
-  self.hear('a', page(entry(sealOf('x', leftStatement(peer('x'), 4)))))
+  self.receive('a', page(entry(sealOf('x', leftStatement(peer('x'), 4)))))
   assert.is(self.member('x')?.state, 'left')
 })
 
 exchanges('does not restore members that are about to be forgotten', () => {
   const forgetMs = 1_000_000
-  const self = scene(['a'], { forgetMs })
+  const self = context(['a'], { forgetMs })
   const gone = (agoS: number): Gossip => ({
     type: 'entries',
     bits: 0,
@@ -157,11 +157,11 @@ exchanges('does not restore members that are about to be forgotten', () => {
     wants: [],
     more: false
   })
-  self.hear('a', gone(501))
+  self.receive('a', gone(501))
   assert.is(self.member('x'), undefined)
-  self.hear('a', gone(499))
+  self.receive('a', gone(499))
   assert.is(self.member('x')?.state, 'dead')
-  const [a, b] = [sceneOf('a'), sceneOf('b')]
+  const [a, b] = [contextOf('a'), contextOf('b')]
   for (const one of [a, b]) for (const name of ['a', 'b']) if (one.state.self !== name) hold(one, alive(name))
   hold(a, { ...alive('x'), state: 'dead' })
   excludeFromSync(a.state.table, a.state.table.known.get(peer('x')) as never)
@@ -171,7 +171,7 @@ exchanges('does not restore members that are about to be forgotten', () => {
 })
 
 exchanges('ignores parts that do not exist', () => {
-  const self = scene(['a'])
+  const self = context(['a'])
   const silly: Gossip[] = [
     { type: 'digests', bits: 9, digests: [] },
     { type: 'digests', bits: 1, digests: [1, 2] },
@@ -180,7 +180,7 @@ exchanges('ignores parts that do not exist', () => {
     { type: 'entries', bits: 255, entries: [], wants: [{ part: 0, tag: 1 }], more: true },
     { type: 'entries', bits: 0, entries: [], wants: [{ part: 9, tag: 1 }], more: true }
   ]
-  for (const message of silly) assert.equal(self.hear('a', message), [], JSON.stringify(message))
+  for (const message of silly) assert.equal(self.receive('a', message), [], JSON.stringify(message))
 })
 
 exchanges.run()

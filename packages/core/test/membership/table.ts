@@ -62,7 +62,7 @@ table('the digest depends on the content, not on its history', () => {
     const fresh = tableOf(shuffle(random, [...last.values()]))
     assert.equal(digestOf(history), digestOf(fresh))
     assert.equal(partDigests(history, PART_BITS), partDigests(fresh, PART_BITS))
-    assert.equal([...history.living].sort(), [...fresh.living].sort())
+    assert.equal([...history.online].sort(), [...fresh.online].sort())
     assert.equal([...history.dead].sort(), [...fresh.dead].sort())
   }
 })
@@ -102,12 +102,12 @@ table('excludes quiet members from the digest until they change', () => {
 table('tables that share entries change independently', () => {
   const [one, two] = [tableOf([member(1), member(2)]), createTable()]
   for (const known of one.known.values()) enterKnown(two, known)
-  assert.equal([digestOf(two), [...two.living]], [digestOf(one), [...one.living]])
+  assert.equal([digestOf(two), [...two.online]], [digestOf(one), [...one.online]])
   const before = digestOf(one)
   put(two, member(2, 0, 'dead'), 1)
   excludeFromSync(two, two.known.get('peer-1' as PeerId) as never)
   assert.equal(digestOf(one), before)
-  assert.equal([one.living.length, one.dead.length, two.dead.length], [2, 0, 1])
+  assert.equal([one.online.length, one.dead.length, two.dead.length], [2, 0, 1])
   assert.equal(digestOf(two), digestOf(tableOf([member(2, 0, 'dead')])))
 })
 
@@ -121,11 +121,11 @@ table('spreads members evenly over its parts', () => {
 
 table('draws every live member, and no others', () => {
   const random = seeded(2)
-  const { living } = tableOf([...Array(20).keys()].map((i) => member(i, 0, i < 5 ? 'dead' : 'alive')))
-  const drawn = new Set(Array.from({ length: 1_000 }, () => draw(living, random)))
+  const { online } = tableOf([...Array(20).keys()].map((i) => member(i, 0, i < 5 ? 'dead' : 'alive')))
+  const drawn = new Set(Array.from({ length: 1_000 }, () => draw(online, random)))
   assert.is(drawn.size, 15)
-  assert.is(new Set(drawSome(living, 10, random, (id) => id !== 'peer-9')).size, 10)
-  assert.is(draw(createTable().living, random), undefined)
+  assert.is(new Set(drawSome(online, 10, random, (id) => id !== 'peer-9')).size, 10)
+  assert.is(draw(createTable().online, random), undefined)
 })
 
 table.run()

@@ -18,18 +18,18 @@ import { createMirrors, onMirrorEvent } from '../../src/mirrors/mirrors.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { PHOTOS_ID as id, ids, keptMirror, record } from '../support/refs.ts'
 
-const told = suite('mirror discovery')
-const whole = { record: record([]), blocks: 1, bytes: 1 }
+const reported = suite('mirror discovery')
+const full = { record: record([]), blocks: 1, bytes: 1 }
 const [a, b, c, d] = ids('a', 'b', 'c', 'd') as [PeerId, PeerId, PeerId, PeerId]
 
-function mirroring(isWhole: boolean) {
+function mirroring(isComplete: boolean) {
   const mirrors = createMirrors()
-  const kept = keptMirror({ generation: 1, whole: isWhole ? whole : undefined })
+  const kept = keptMirror({ generation: 1, complete: isComplete ? full : undefined })
   onMirrorEvent(mirrors, { type: 'mirror', id, kept }, 0)
   return mirrors
 }
 
-function tell(
+function report(
   state: MirrorDirectory,
   mirrors: ReturnType<typeof createMirrors>,
   carriers: PeerId[],
@@ -38,21 +38,21 @@ function tell(
   return directoryTick(state, { self: d, mirrors, carriersOf: () => carriers, nowMs })
 }
 
-told('a complete mirror advertises itself periodically to the members that store its ref', () => {
+reported('a complete mirror advertises itself periodically to the members that store its ref', () => {
   const state = createMirrorDirectory()
-  assert.equal(tell(state, mirroring(false), [a], 0), [])
+  assert.equal(report(state, mirroring(false), [a], 0), [])
   const mirrors = mirroring(true)
-  const sent = tell(state, mirrors, [a, b], 0)
+  const sent = report(state, mirrors, [a, b], 0)
   assert.equal(
     sent.map(({ to }) => to),
     [a, b]
   )
   assert.equal(decodeMessage(encodeMessage(sent[0]?.message as never)), sent[0]?.message)
-  assert.equal(tell(state, mirrors, [a], ADVERTISE_MS - 1), [])
-  assert.is(tell(state, mirrors, [a], ADVERTISE_MS).length, 1)
+  assert.equal(report(state, mirrors, [a], ADVERTISE_MS - 1), [])
+  assert.is(report(state, mirrors, [a], ADVERTISE_MS).length, 1)
 })
 
-told('an advertisement is forwarded with its age, and expires everywhere', () => {
+reported('an advertisement is forwarded with its age, and expires everywhere', () => {
   const [carrier, reader] = [createMirrorDirectory(), createMirrorDirectory()]
   onDirectoryMessage(carrier, a, { type: 'mirror-here', refs: [id] }, 0)
   assert.equal(mirrorsOf(carrier, id, 0), [a])
@@ -67,7 +67,7 @@ told('an advertisement is forwarded with its age, and expires everywhere', () =>
   assert.equal(shareDirectory(carrier, createMirrors(), { ref: id, self: b, to: c }, 35_000), [])
 })
 
-told('the shared directory includes the sender and omits the requester', () => {
+reported('the shared directory includes the sender and omits the requester', () => {
   const state = createMirrorDirectory()
   onDirectoryMessage(state, c, { type: 'mirror-here', refs: [id] }, 0)
   const [sent] = shareDirectory(state, mirroring(true), { ref: id, self: b, to: c }, 0)
@@ -75,7 +75,7 @@ told('the shared directory includes the sender and omits the requester', () => {
   assert.equal(sent.message.peers, [{ peer: b, agoMs: 0 }])
 })
 
-told('read counts are summed, reported periodically and shared on request', () => {
+reported('read counts are summed, reported periodically and shared on request', () => {
   const [reader, carrier, willing] = [
     createMirrorDirectory(),
     createMirrorDirectory(),
@@ -84,21 +84,21 @@ told('read counts are summed, reported periodically and shared on request', () =
   const none = createMirrors()
   recordRead(reader, id, HOT_BLOCKS, 0)
   recordRead(reader, id, HOT_BLOCKS, 10)
-  assert.equal(tell(reader, none, [b], HEAT_MS - 1), [])
-  const [sent] = tell(reader, none, [b], HEAT_MS)
+  assert.equal(report(reader, none, [b], HEAT_MS - 1), [])
+  const [sent] = report(reader, none, [b], HEAT_MS)
   assert.equal(sent?.message, { type: 'ref-heat', refs: [{ id, blocks: 2 * HOT_BLOCKS }] })
-  assert.equal(tell(reader, none, [b], 2 * HEAT_MS), [], 'nothing was read since')
+  assert.equal(report(reader, none, [b], 2 * HEAT_MS), [], 'nothing was read since')
   onDirectoryMessage(carrier, a, (sent as NonNullable<typeof sent>).message, HEAT_MS)
   const [warm] = shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS)
   assert.equal(warm?.message, { type: 'ref-warm', id, blocks: 2 * HOT_BLOCKS })
   onDirectoryMessage(willing, b, (warm as NonNullable<typeof warm>).message, HEAT_MS)
-  const about = { ref: id, self: c, isOne: false }
-  assert.ok(isWorthMirroring(willing, about, HEAT_MS))
-  assert.not.ok(isWorthMirroring(willing, about, HEAT_MS + 15_000), 'it expires')
+  const options = { ref: id, self: c, isOne: false }
+  assert.ok(isWorthMirroring(willing, options, HEAT_MS))
+  assert.not.ok(isWorthMirroring(willing, options, HEAT_MS + 15_000), 'it expires')
   assert.equal(shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS + 15_000), [])
 })
 
-told('the number of mirrors grows with reads, and all agree on which are surplus', () => {
+reported('the number of mirrors grows with reads, and all agree on which are surplus', () => {
   const worth = (self: PeerId, isOne: boolean, mirrors = [a, b, c], blocks = 2 * HOT_BLOCKS) => {
     const state = createMirrorDirectory()
     onDirectoryMessage(state, d, { type: 'ref-warm', id, blocks }, 0)
@@ -114,16 +114,16 @@ told('the number of mirrors grows with reads, and all agree on which are surplus
   assert.ok(worth(d, false, [a, b, c], 4 * HOT_BLOCKS))
 })
 
-told('uses the highest unexpired read total', () => {
+reported('uses the highest unexpired read total', () => {
   const state = createMirrorDirectory()
-  const about = { ref: id, self: c, isOne: false }
+  const options = { ref: id, self: c, isOne: false }
   onDirectoryMessage(state, a, { type: 'ref-warm', id, blocks: HOT_BLOCKS }, 0)
   onDirectoryMessage(state, b, { type: 'ref-warm', id, blocks: 1 }, 5_000)
-  assert.ok(isWorthMirroring(state, about, 10_000))
-  assert.not.ok(isWorthMirroring(state, about, 15_000))
+  assert.ok(isWorthMirroring(state, options, 10_000))
+  assert.not.ok(isWorthMirroring(state, options, 15_000))
 })
 
-told('caps the count of one reader, and bounds its tables', () => {
+reported('caps the count of one reader, and bounds its tables', () => {
   const state = createMirrorDirectory()
   onDirectoryMessage(state, a, { type: 'ref-heat', refs: [{ id, blocks: 1e9 }] }, 0)
   for (const peer of ids('e', 'f', 'g', 'h'))
@@ -144,4 +144,4 @@ told('caps the count of one reader, and bounds its tables', () => {
   assert.equal([mirrors.get(id)?.size, readers.get(id)?.size], [64, 64])
 })
 
-told.run()
+reported.run()

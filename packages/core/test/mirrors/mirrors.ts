@@ -43,49 +43,49 @@ const mirrorOf = ({ mirrors }: World): Mirror => mirrors.byId.get(id) as Mirror
 
 function tick(at: World, nowMs = at.nowMs): MirrorAction[] {
   at.nowMs = nowMs
-  const scene = { bestOf: () => at.best, isWorth: () => at.isWorth }
-  return mirrorsTick(at.mirrors, scene, nowMs).filter(({ type }) => type !== 'mirror-look')
+  const context = { bestOf: () => at.best, isWorth: () => at.isWorth }
+  return mirrorsTick(at.mirrors, context, nowMs).filter(({ type }) => type !== 'mirror-poll')
 }
 
-function tell(at: World, event: MirrorEvent): MirrorAction[] {
+function report(at: World, event: MirrorEvent): MirrorAction[] {
   return [...onMirrorEvent(at.mirrors, event, at.nowMs), ...tick(at)]
 }
 
 const fetched = (generation: number): MirrorEvent => {
-  return { type: 'mirror-fetched', id, generation, outcome: { type: 'whole', blocks: 4, bytes: 40 } }
+  return { type: 'mirror-fetched', id, generation, outcome: { type: 'complete', blocks: 4, bytes: 40 } }
 }
 const lost = (generation: number): MirrorEvent => {
   return { type: 'mirror-fetched', id, generation, outcome: { type: 'lost', reason: 'nobody has it' } }
 }
-const kept = (generation: number): MirrorEvent => ({ type: 'mirror-kept', id, generation })
+const kept = (generation: number): MirrorEvent => ({ type: 'mirror-persisted', id, generation })
 const freed = (generation: number): MirrorEvent => ({ type: 'mirror-freed', id, generation })
 const types = (actions: readonly MirrorAction[]) => actions.map(({ type }) => type)
 
 /** Completes the current fetch, including persisting and freeing. */
 function complete(at: World): void {
   const { generation } = mirrorOf(at)
-  assert.equal(types(tell(at, fetched(generation))), ['mirror-keep'])
-  assert.equal(types(tell(at, kept(generation))), ['mirror-free'])
-  tell(at, freed(generation))
+  assert.equal(types(report(at, fetched(generation))), ['mirror-persist'])
+  assert.equal(types(report(at, kept(generation))), ['mirror-free'])
+  report(at, freed(generation))
 }
 
 mirrorsSuite('frees the previous root only after the next is complete and persisted', () => {
   const at = world(one)
   assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 1, record: one }])
-  assert.is(mirrorOf(at).whole, undefined)
-  const [keep] = tell(at, fetched(1))
-  assert.ok(keep?.type === 'mirror-keep')
-  assert.is(keep.kept.whole?.record.hash, one.hash)
-  assert.equal(tell(at, kept(1)), [{ type: 'mirror-free', id, generation: 1 }])
+  assert.is(mirrorOf(at).complete, undefined)
+  const [retain] = report(at, fetched(1))
+  assert.ok(retain?.type === 'mirror-persist')
+  assert.is(retain.kept.complete?.record.hash, one.hash)
+  assert.equal(report(at, kept(1)), [{ type: 'mirror-free', id, generation: 1 }])
   at.best = two
   assert.equal(tick(at), [], 'not while something is being freed')
-  assert.equal(tell(at, freed(1)), [{ type: 'mirror-fetch', id, generation: 2, record: two }])
-  assert.is(mirrorOf(at).whole?.record.hash, one.hash)
-  assert.equal(tell(at, kept(1)), [], 'a reply for an earlier generation is ignored')
-  assert.equal(tell(at, freed(1)), [])
+  assert.equal(report(at, freed(1)), [{ type: 'mirror-fetch', id, generation: 2, record: two }])
+  assert.is(mirrorOf(at).complete?.record.hash, one.hash)
+  assert.equal(report(at, kept(1)), [], 'a reply for an earlier generation is ignored')
+  assert.equal(report(at, freed(1)), [])
   complete(at)
-  assert.is(mirrorOf(at).whole?.record.hash, two.hash)
-  assert.equal([mirrorOf(at).whole?.blocks, mirrorOf(at).whole?.bytes], [4, 40])
+  assert.is(mirrorOf(at).complete?.record.hash, two.hash)
+  assert.equal([mirrorOf(at).complete?.blocks, mirrorOf(at).complete?.bytes], [4, 40])
 })
 
 mirrorsSuite('finishes the current root, then skips to the newest', () => {
@@ -102,7 +102,7 @@ mirrorsSuite('finishes the current root, then skips to the newest', () => {
 mirrorsSuite('skips a lost root for a newer one, or else retries with backoff', () => {
   const at = world(one)
   tick(at)
-  assert.equal(tell(at, lost(1)), [])
+  assert.equal(report(at, lost(1)), [])
   assert.is(mirrorOf(at).phase, 'resting')
   const waits: number[] = []
   for (let generation = 2; generation < 5; generation++) {
@@ -111,13 +111,13 @@ mirrorsSuite('skips a lost root for a newer one, or else retries with backoff', 
     assert.ok(mirrorsDeadline(at.mirrors) <= dueMs)
     assert.equal(types(tick(at, dueMs - 1)), [])
     assert.equal(types(tick(at, dueMs)), ['mirror-fetch'])
-    tell(at, lost(generation))
+    report(at, lost(generation))
   }
   assert.equal(waits, [1_000, 2_000, 4_000])
   tick(at, mirrorOf(at).retryAtMs)
   at.best = two
   tick(at)
-  const [next] = tell(at, lost(mirrorOf(at).generation))
+  const [next] = report(at, lost(mirrorOf(at).generation))
   assert.ok(next?.type === 'mirror-fetch')
   assert.is(next.record.hash, two.hash)
 })
@@ -129,7 +129,7 @@ mirrorsSuite('fetches a newer record of the same root if it retains more', () =>
     const at = world(one)
     assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 1, record: one }])
     for (const event of [fetched(1), kept(1), { type: 'mirror-freed', id, generation: 1 } as const])
-      tell(at, event)
+      report(at, event)
     at.best = record([one], { root: one.root, ...more })
     assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 2, record: at.best }])
   }
@@ -141,25 +141,25 @@ mirrorsSuite('a newer record of the same root needs no fetch; a removed ref keep
   complete(at)
   at.best = record([one], { root: one.root })
   const generation = 2
-  assert.equal(types(tick(at)), ['mirror-keep'])
-  assert.equal(tell(at, kept(generation)), [])
-  assert.is(mirrorOf(at).whole?.record.sequence, 2)
+  assert.equal(types(tick(at)), ['mirror-persist'])
+  assert.equal(report(at, kept(generation)), [])
+  assert.is(mirrorOf(at).complete?.record.sequence, 2)
   assert.is(mirrorLag(mirrorOf(at), at.nowMs).updates, 0)
   at.best = record([at.best], { root: undefined })
   assert.equal(tick(at), [])
-  assert.is(mirrorOf(at).whole?.record.sequence, 2)
+  assert.is(mirrorOf(at).complete?.record.sequence, 2)
 })
 
 mirrorsSuite('rechecks the complete root at startup and after a loss', () => {
-  const whole = { record: two, blocks: 4, bytes: 40 }
-  const at = world(undefined, keptMirror({ lagMs: 1_000, generation: 7, whole }))
+  const full = { record: two, blocks: 4, bytes: 40 }
+  const at = world(undefined, keptMirror({ lagMs: 1_000, generation: 7, complete: full }))
   assert.equal(tick(at), [{ type: 'mirror-fetch', id, generation: 8, record: two }])
   complete(at)
   assert.equal(tick(at), [])
   recheckMirrors(at.mirrors)
   assert.equal(types(tick(at)), ['mirror-fetch'])
   recheckMirrors(at.mirrors)
-  assert.equal(tell(at, fetched(9)), [], 'a loss during the check invalidates it')
+  assert.equal(report(at, fetched(9)), [], 'a loss during the check invalidates it')
   assert.equal(types(tick(at, mirrorOf(at).retryAtMs)), ['mirror-fetch'])
   complete(at)
   assert.is(mirrorOf(at).phase, 'following')
@@ -172,19 +172,19 @@ mirrorsSuite('a promotion freezes the complete root', () => {
   at.best = two
   tick(at)
   const { generation } = mirrorOf(at)
-  tell(at, { type: 'mirror-hold', id, held: true })
-  assert.equal(tell(at, fetched(generation)), [], 'even if the next root has just completed')
-  assert.is(mirrorOf(at).whole?.record.hash, one.hash)
+  report(at, { type: 'mirror-hold', id, held: true })
+  assert.equal(report(at, fetched(generation)), [], 'even if the next root has just completed')
+  assert.is(mirrorOf(at).complete?.record.hash, one.hash)
   at.nowMs = mirrorOf(at).retryAtMs
   assert.equal(tick(at), [])
-  assert.equal(types(tell(at, { type: 'mirror-hold', id, held: false })), ['mirror-fetch'])
+  assert.equal(types(report(at, { type: 'mirror-hold', id, held: false })), ['mirror-fetch'])
 })
 
 mirrorsSuite('frees nothing and retries if persisting fails', () => {
   const at = world(one)
   tick(at)
-  tell(at, fetched(1))
-  assert.equal(tell(at, { type: 'mirror-kept', id, generation: 1, failed: 'no room' }), [])
+  report(at, fetched(1))
+  assert.equal(report(at, { type: 'mirror-persisted', id, generation: 1, failed: 'no room' }), [])
   assert.is(mirrorOf(at).phase, 'resting')
   assert.is(mirrorOf(at).reason, 'no room')
   assert.equal(types(tick(at, mirrorOf(at).retryAtMs)), ['mirror-fetch'])
@@ -193,34 +193,34 @@ mirrorsSuite('frees nothing and retries if persisting fails', () => {
 mirrorsSuite('measures lag in updates, and in time since the first missing one', () => {
   const at = world(one)
   tick(at)
-  assert.equal(mirrorLag(mirrorOf(at), 0), { updates: undefined, ms: 0, heardMs: undefined })
+  assert.equal(mirrorLag(mirrorOf(at), 0), { updates: undefined, ms: 0, lastReplyMs: undefined })
   complete(at)
-  assert.equal(mirrorLag(mirrorOf(at), 500), { updates: 0, ms: 0, heardMs: undefined })
+  assert.equal(mirrorLag(mirrorOf(at), 500), { updates: 0, ms: 0, lastReplyMs: undefined })
   at.best = two
   tick(at, 1_000)
   at.best = three
   tick(at, 3_000)
-  assert.equal(mirrorLag(mirrorOf(at), 4_000), { updates: 2, ms: 3_000, heardMs: undefined })
+  assert.equal(mirrorLag(mirrorOf(at), 4_000), { updates: 2, ms: 3_000, lastReplyMs: undefined })
   complete(at) // completes `two`, which was started first
-  assert.equal(mirrorLag(mirrorOf(at), 5_000), { updates: 1, ms: 2_000, heardMs: undefined })
+  assert.equal(mirrorLag(mirrorOf(at), 5_000), { updates: 1, ms: 2_000, lastReplyMs: undefined })
 })
 
 mirrorsSuite('polls the ref several times per lag, and records the last quorum reply', () => {
   const at = world()
-  const looks = () => mirrorsTick(at.mirrors, { bestOf: () => undefined, isWorth: () => false }, at.nowMs)
-  assert.equal(looks(), [{ type: 'mirror-look', id }])
-  assert.equal(looks(), [], 'one at a time')
+  const attempts = () => mirrorsTick(at.mirrors, { bestOf: () => undefined, isWorth: () => false }, at.nowMs)
+  assert.equal(attempts(), [{ type: 'mirror-poll', id }])
+  assert.equal(attempts(), [], 'one at a time')
   const { request } = pollRequest(at.mirrors, id)
   assert.ok(isPoll(request))
   onMirrorPolled(at.mirrors, { request, quorum: true, entry: { best: undefined } }, 100)
   assert.is(mirrorsDeadline(at.mirrors), 100 + MIRROR_LAG_MS / 4)
-  assert.is(mirrorLag(mirrorOf(at), 350).heardMs, 250)
+  assert.is(mirrorLag(mirrorOf(at), 350).lastReplyMs, 250)
   at.nowMs = mirrorsDeadline(at.mirrors)
-  assert.equal(looks(), [{ type: 'mirror-look', id }])
+  assert.equal(attempts(), [{ type: 'mirror-poll', id }])
   const found = { quorum: false, entry: { best: voted(one) } }
   onMirrorPolled(at.mirrors, { ...found, request: pollRequest(at.mirrors, id).request }, at.nowMs)
   assert.equal(
-    [mirrorOf(at).heardMs, mirrorOf(at).best],
+    [mirrorOf(at).lastReplyMs, mirrorOf(at).best],
     [100, one],
     'the record is adopted without a quorum'
   )
@@ -228,9 +228,9 @@ mirrorsSuite('polls the ref several times per lag, and records the last quorum r
 
 mirrorsSuite('an on-demand mirror holds data only while its ref is hot, plus one lease', () => {
   const at = world(one, keptMirror({ leaseMs: 10_000 }))
-  assert.equal(types(tick(at)), ['mirror-keep'], 'leftovers of a previous run are freed first')
-  assert.equal(tell(at, kept(1)), [{ type: 'mirror-free', id, generation: 1, all: true }])
-  assert.equal(tell(at, freed(1)), [])
+  assert.equal(types(tick(at)), ['mirror-persist'], 'leftovers of a previous run are freed first')
+  assert.equal(report(at, kept(1)), [{ type: 'mirror-free', id, generation: 1, all: true }])
+  assert.equal(report(at, freed(1)), [])
   assert.is(mirrorOf(at).phase, 'waiting')
   assert.equal(tick(at, 50_000), [])
   assert.equal(mirrorLag(mirrorOf(at), 50_000).ms, 0)
@@ -245,19 +245,19 @@ mirrorsSuite('an on-demand mirror holds data only while its ref is hot, plus one
   at.isWorth = false
   assert.equal(tick(at, 69_998), [], 'renewed')
   const [gone] = tick(at, 69_999)
-  assert.is(gone?.type === 'mirror-keep' && gone.kept.whole, undefined, 'the expiry is persisted first')
-  assert.equal(tell(at, kept(3)), [{ type: 'mirror-free', id, generation: 3, all: true }])
+  assert.is(gone?.type === 'mirror-persist' && gone.kept.complete, undefined, 'the expiry is persisted first')
+  assert.equal(report(at, kept(3)), [{ type: 'mirror-free', id, generation: 3, all: true }])
   at.isWorth = true
   assert.equal(tick(at), [], 'not while blocks are being freed')
-  assert.equal(types(tell(at, freed(3))), ['mirror-fetch'])
+  assert.equal(types(report(at, freed(3))), ['mirror-fetch'])
 })
 
 mirrorsSuite('a lease survives a restart, and is dropped when the mirror becomes permanent', () => {
-  const whole = { record: one, blocks: 4, bytes: 40 }
-  const at = world(one, keptMirror({ leaseMs: 10_000, generation: 3, whole }))
+  const full = { record: one, blocks: 4, bytes: 40 }
+  const at = world(one, keptMirror({ leaseMs: 10_000, generation: 3, complete: full }))
   assert.equal(types(tick(at)), ['mirror-fetch'])
   complete(at)
-  tell(at, { type: 'mirror', id, kept: keptMirror({ generation: 4, whole }) })
+  report(at, { type: 'mirror', id, kept: keptMirror({ generation: 4, complete: full }) })
   assert.equal(tick(at, 100_000), [])
   assert.is(mirrorOf(at).phase, 'following')
 })
@@ -268,9 +268,9 @@ mirrorsSuite('adding again only updates the lag, removing drops everything, and 
   const again = keptMirror({ lagMs: 60_000 })
   onMirrorEvent(at.mirrors, { type: 'mirror', id, kept: again }, 0)
   assert.equal([mirrorOf(at).generation, mirrorOf(at).lagMs], [1, 60_000])
-  assert.equal(types(tell(at, { type: 'unmirror', id })), ['mirror-drop'])
-  assert.equal(tell(at, { type: 'unmirror', id }), [])
-  assert.equal(tell(at, fetched(1)), [], 'a late fetch result is ignored')
+  assert.equal(types(report(at, { type: 'unmirror', id })), ['mirror-drop'])
+  assert.equal(report(at, { type: 'unmirror', id }), [])
+  assert.equal(report(at, fetched(1)), [], 'a late fetch result is ignored')
   for (let n = 0; n <= MIRRORS_MAX; n++) {
     onMirrorEvent(at.mirrors, { type: 'mirror', id: `${n}`, kept: again }, 0)
   }

@@ -3,10 +3,10 @@ import * as assert from 'uvu/assert'
 import {
   type CircuitBreaker,
   createCircuitBreaker,
-  noteBack,
-  noteGone
+  recordGone,
+  recordReturn
 } from '../../src/placement/circuit-breaker.ts'
-import { actingHolders, vacancyDeadline, vacatePlaces } from '../../src/placement/holders.ts'
+import { actingHolders, removeExpiredMembers, vacancyDeadline } from '../../src/placement/holders.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 
 const TEN_MINUTES_MS = 600_000
@@ -16,7 +16,7 @@ function lose(breaker: CircuitBreaker, count: number, all: number, gapMs = 1): n
   let nowMs = 0
   for (let n = 0; n < count; n++) {
     nowMs += gapMs
-    noteGone(breaker, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
+    recordGone(breaker, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
   }
   return nowMs
 }
@@ -42,11 +42,11 @@ braking('opens when ten members with over a third of the capacity die within ten
 braking('closes as soon as enough members return', () => {
   const breaker = createCircuitBreaker()
   lose(breaker, 12, 29)
-  noteBack(breaker, peer(0), 18)
+  recordReturn(breaker, peer(0), 18)
   assert.ok(breaker.untilMs > 0, 'eleven are gone')
-  noteBack(breaker, peer(999), 18)
-  noteBack(breaker, peer(1), 19)
-  noteBack(breaker, peer(2), 20)
+  recordReturn(breaker, peer(999), 18)
+  recordReturn(breaker, peer(1), 19)
+  recordReturn(breaker, peer(2), 20)
   assert.is(breaker.untilMs, Number.NEGATIVE_INFINITY)
 })
 
@@ -57,7 +57,7 @@ braking('while it is open, only slots with one live replica get new holders', ()
   for (let n = 0; n < 12; n++) become(holders, n, { state: 'dead' }, 1_000 + n)
   const isDead = (id: string) => Number(id.slice(5)) < 12
   const nowMs = 500_000
-  vacatePlaces(holders, nowMs)
+  removeExpiredMembers(holders, nowMs)
   const seen = new Set<number>()
   for (const slot of slots) {
     const left = (before.get(slot) ?? []).filter((id) => !isDead(id))
@@ -69,7 +69,7 @@ braking('while it is open, only slots with one live replica get new holders', ()
   assert.ok(seen.has(1) && seen.has(2) && seen.has(3))
   const endMs = vacancyDeadline(holders)
   assert.ok(endMs > TEN_MINUTES_MS && endMs < TEN_MINUTES_MS + 2_000)
-  vacatePlaces(holders, endMs)
+  removeExpiredMembers(holders, endMs)
   for (const slot of slots) assert.is(actingHolders(holders, slot, 3).filter((id) => !isDead(id)).length, 3)
 })
 
@@ -78,7 +78,7 @@ braking('returning members keep their places, and the rest are then replaced', (
   for (let n = 0; n < 12; n++) become(holders, n, { state: 'dead' }, 1_000)
   for (let n = 0; n < 8; n++) become(holders, n, { state: 'alive' }, 60_000)
   assert.is(vacancyDeadline(holders), 16_000)
-  vacatePlaces(holders, 60_000)
+  removeExpiredMembers(holders, 60_000)
   assert.is(holders.placement.size, 26)
 })
 

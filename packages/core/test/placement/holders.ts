@@ -3,11 +3,11 @@ import * as assert from 'uvu/assert'
 import {
   actingHolders,
   distrust,
-  livingMembers,
   mayFetch,
+  onlineMembers,
   readOrder,
+  removeExpiredMembers,
   vacancyDeadline,
-  vacatePlaces,
   writeOrder
 } from '../../src/placement/holders.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
@@ -39,9 +39,9 @@ holding('with two live replicas, a dead holder is replaced after the repair dela
   become(six, b, { state: 'dead' }, 1_000)
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(c)])
   assert.is(vacancyDeadline(six), 16_000)
-  vacatePlaces(six, 15_999)
+  removeExpiredMembers(six, 15_999)
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(c)])
-  vacatePlaces(six, 16_000)
+  removeExpiredMembers(six, 16_000)
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(c), peer(d)])
   assert.is(vacancyDeadline(six), Number.POSITIVE_INFINITY)
 })
@@ -60,7 +60,7 @@ holding('a member that returns within the delay keeps its place', () => {
   const [a] = orderOf(six) as [number]
   become(six, a, { state: 'dead' }, 1_000)
   become(six, a, { incarnation: 1 }, 2_000)
-  vacatePlaces(six, 100_000)
+  removeExpiredMembers(six, 100_000)
   assert.equal(actingHolders(six, SLOT, 3), before)
 })
 
@@ -83,7 +83,7 @@ holding('leaving and departed members lose their places at once', () => {
   become(six, a, { state: 'leaving' })
   assert.equal(actingHolders(six, SLOT, 3), [peer(b), peer(c), peer(d)])
   become(six, b, { state: 'left' })
-  assert.not.ok(livingMembers(six).includes(peer(b)))
+  assert.not.ok(onlineMembers(six).includes(peer(b)))
 })
 
 holding('a suspicion does not change placement', () => {
@@ -106,7 +106,7 @@ holding('three holders are spread over three zones', () => {
 holding('writes reach live members far down the list while the circuit breaker is open', () => {
   const many = holdersOf(40)
   for (let n = 1; n < 40; n++) if (n !== 20) become(many, n, { state: 'dead' }, 1_000)
-  vacatePlaces(many, 100_000)
+  removeExpiredMembers(many, 100_000)
   assert.is(many.placement.size, 40, 'braked')
   for (let slot = 0; slot < 200; slot++) {
     assert.equal(writeOrder(many, slot, 3).toSorted(), [peer(0), peer(20)], `slot ${slot}`)

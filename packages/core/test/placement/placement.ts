@@ -3,17 +3,17 @@ import * as assert from 'uvu/assert'
 import { type PeerId, SLOTS } from '../../src/base/block.ts'
 import { pick, type Random, seeded, shuffle } from '../../src/base/random.ts'
 import { createPlacement, holders, order } from '../../src/placement/placement.ts'
-import { costOf, hashId, type PlacedMember, seedOf, WEIGHT_MAX } from '../../src/placement/rendezvous.ts'
+import { costOf, hashId, type PlacementMember, seedOf, WEIGHT_MAX } from '../../src/placement/rendezvous.ts'
 
 const placement = suite('placement')
 
 /** Members peer-0, peer-1 … of the weights given, without zones. */
-function cluster(...weights: number[]): PlacedMember[] {
+function cluster(...weights: number[]): PlacementMember[] {
   return weights.map((weight, i) => ({ id: `peer-${i}` as PeerId, weight, zone: undefined }))
 }
 
 /** `count` members of weights 1 to 4 in `zones` zones; every fourth has no zone. */
-function zoned(count: number, zones: number): PlacedMember[] {
+function zoned(count: number, zones: number): PlacementMember[] {
   return cluster(...Array.from({ length: count }, (_, i) => 1 + (i % 4))).map((member, i) =>
     i % 4 === 3 ? member : { ...member, zone: `zone-${i % zones}` }
   )
@@ -123,7 +123,7 @@ for (const n of [1, 2, 3]) {
 }
 
 /** Applies one random change to both the plain member list and the placement under test. */
-function change(random: Random, members: PlacedMember[], kept: ReturnType<typeof createPlacement>): void {
+function change(random: Random, members: PlacementMember[], kept: ReturnType<typeof createPlacement>): void {
   const growing = pick(random, 60) >= members.length
   const zone = random() < 0.3 ? undefined : `zone-${pick(random, pick(random, 12) + 1)}`
   const weight = random() < 0.1 ? 1 + pick(random, WEIGHT_MAX) : 1 + pick(random, 4)
@@ -150,7 +150,7 @@ for (const [seed, depth] of [
 ] as const) {
   placement(`the cached order equals the naive one after each of 1,000 changes, seed ${seed}`, () => {
     const random = seeded(seed)
-    const members: PlacedMember[] = []
+    const members: PlacementMember[] = []
     const kept = createPlacement({ depth })
     for (let i = 0; i < 1_000; i++) {
       change(random, members, kept)
@@ -183,7 +183,7 @@ placement('prefilled slots equal the naive order after joins, updates and depart
 
 placement('ties are broken by id', () => {
   const byCost = new Map<number, PeerId>()
-  const pairs: PlacedMember[][] = []
+  const pairs: PlacementMember[][] = []
   for (let i = 0; pairs.length < 4; i++) {
     const id = `peer-${i}` as PeerId
     const { low, high } = hashId(id)
@@ -205,7 +205,7 @@ placement('ties are broken by id', () => {
 
 placement('the version increases with each change, and only then', () => {
   const kept = createPlacement({ depth: 3 })
-  const [a, b] = cluster(1, 2) as [PlacedMember, PlacedMember]
+  const [a, b] = cluster(1, 2) as [PlacementMember, PlacementMember]
   const seen = [kept.version]
   kept.add(a)
   seen.push(kept.version)
@@ -230,7 +230,7 @@ placement('an empty placement has no holders', () => {
 
 placement('invalid arguments throw RangeError and change nothing', () => {
   const kept = createPlacement({ depth: 3 })
-  const [a, b] = cluster(1, 1) as [PlacedMember, PlacedMember]
+  const [a, b] = cluster(1, 1) as [PlacementMember, PlacementMember]
   kept.add(a)
   const bugs = [
     () => createPlacement({ depth: 0 }),

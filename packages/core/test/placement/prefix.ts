@@ -4,23 +4,23 @@ import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from '../../src/placement/prefix.ts'
-import { type PlacedMember, seedOf } from '../../src/placement/rendezvous.ts'
+import { type PlacementMember, seedOf } from '../../src/placement/rendezvous.ts'
 import { emptyRoster, enter, indexIn, leave, type Roster } from '../../src/placement/roster.ts'
 
 const SLOT = 77
-const ROOM = 6
+const WIDTH = 6
 const prefixes = suite('prefix')
 
-function member(i: number, zones: number): PlacedMember {
+function member(i: number, zones: number): PlacementMember {
   return { id: `peer-${i}` as PeerId, weight: 1 + (i % 4), zone: zones ? `zone-${i % zones}` : undefined }
 }
 
 function filled(roster: Roster, seed = seedOf(SLOT)): Prefix {
   const prefix: Prefix = {
     seed,
-    list: new Uint16Array(ROOM),
+    list: new Uint16Array(WIDTH),
     from: 0,
-    room: ROOM,
+    capacity: WIDTH,
     length: 0,
     complete: false
   }
@@ -29,19 +29,19 @@ function filled(roster: Roster, seed = seedOf(SLOT)): Prefix {
 }
 
 function idsOf(roster: Roster, { list, length }: Prefix): PeerId[] {
-  return [...list.subarray(0, length)].map((index) => (roster.members[index] as PlacedMember).id)
+  return [...list.subarray(0, length)].map((index) => (roster.members[index] as PlacementMember).id)
 }
 
 for (const zones of [0, 1, 2, 5, 30]) {
   prefixes(`a join keeps a full prefix full and correct, ${zones} zones`, () => {
     const roster = emptyRoster()
-    const members: PlacedMember[] = []
+    const members: PlacementMember[] = []
     const prefix = filled(roster)
     for (let i = 0; i < 60; i++) {
       members.push(member(i, zones))
       prefix.complete = prefix.length === i
       joinPrefix(roster, prefix, enter(roster, member(i, zones)))
-      assert.equal(idsOf(roster, prefix), order(SLOT, members).slice(0, ROOM), `after ${i + 1} joins`)
+      assert.equal(idsOf(roster, prefix), order(SLOT, members).slice(0, WIDTH), `after ${i + 1} joins`)
     }
   })
 
@@ -55,9 +55,9 @@ for (const zones of [0, 1, 2, 5, 30]) {
       for (const each of members) enter(roster, each)
       const prefix = filled(roster)
       const before = prefix.length
-      const place = pick(random, before)
-      const id = idsOf(roster, prefix)[place] as PeerId
-      leavePrefix(roster, prefix, place)
+      const partition = pick(random, before)
+      const id = idsOf(roster, prefix)[partition] as PeerId
+      leavePrefix(roster, prefix, partition)
       leave(roster, indexIn(roster, id))
       members = members.filter((each) => each.id !== id)
       assert.equal(idsOf(roster, prefix), order(SLOT, members).slice(0, prefix.length))
@@ -73,7 +73,7 @@ for (const zones of [0, 1, 2, 5, 30]) {
     for (let slot = 0; slot < 200; slot++) {
       assert.equal(
         idsOf(roster, filled(roster, seedOf(slot))),
-        order(slot, members).slice(0, ROOM),
+        order(slot, members).slice(0, WIDTH),
         `${slot}`
       )
     }

@@ -14,36 +14,36 @@ import {
 } from '../../src/placement/roster.ts'
 import { peer } from '../support/data.ts'
 
-const placed = (n: number, zone?: string) => ({ id: peer(n), weight: 1 + n, zone })
+const member = (n: number, zone?: string) => ({ id: peer(n), weight: 1 + n, zone })
 
 const roster = suite('roster')
 
 roster('a member keeps its index until it leaves, and the index is then reused', () => {
   const all = emptyRoster()
-  for (let n = 0; n < 40; n++) assert.is(enter(all, placed(n)), n)
+  for (let n = 0; n < 40; n++) assert.is(enter(all, member(n)), n)
   leave(all, indexIn(all, peer(7)))
   assert.is(all.weights[7], 0)
-  assert.is(enter(all, placed(50)), 7)
+  assert.is(enter(all, member(50)), 7)
   assert.is(indexIn(all, peer(50)), 7)
   assert.is(all.weights[7], 51)
 })
 
 roster('throws RangeError for a duplicate or unknown member', () => {
   const all = emptyRoster()
-  enter(all, placed(1))
-  for (const wrong of [() => enter(all, placed(1)), () => indexIn(all, peer(2))]) {
+  enter(all, member(1))
+  for (const wrong of [() => enter(all, member(1)), () => indexIn(all, peer(2))]) {
     assert.throws(wrong, (error: unknown) => error instanceof RangeError)
   }
 })
 
 roster('a zone exists while it has members, and its index is reused', () => {
   const all = emptyRoster()
-  for (const [n, zone] of ['a', 'b', 'a', undefined].entries()) enter(all, placed(n, zone))
+  for (const [n, zone] of ['a', 'b', 'a', undefined].entries()) enter(all, member(n, zone))
   assert.equal([...all.zones.slice(0, 4)], [0, 1, 0, NONE])
   assert.equal(all.zoneSizes, [2, 1])
   leave(all, 1)
   assert.equal(all.zoneSizes, [2, 0])
-  enter(all, placed(9, 'c'))
+  enter(all, member(9, 'c'))
   assert.equal(
     [...all.zoneIndexes],
     [
@@ -55,7 +55,7 @@ roster('a zone exists while it has members, and its index is reused', () => {
 
 roster('scoreAll equals scoreOne for each member', () => {
   const all = emptyRoster()
-  for (let n = 0; n < 20; n++) enter(all, placed(n))
+  for (let n = 0; n < 20; n++) enter(all, member(n))
   scoreAll(all, seedOf(99))
   const costs = [...all.costs.slice(0, 20)]
   for (let n = 19; n >= 0; n--) scoreOne(all, n, seedOf(99))
@@ -64,7 +64,7 @@ roster('scoreAll equals scoreOne for each member', () => {
 
 roster('orders by rank within the zone, then by score, then by id', () => {
   const all = emptyRoster()
-  for (const n of [2, 1]) enter(all, { ...placed(n), weight: 1 })
+  for (const n of [2, 1]) enter(all, { ...member(n), weight: 1 })
   all.costs.set([5, 5])
   assert.equal([before(all, 0, 1), before(all, 1, 0)], [false, true], 'peer-1 before peer-2')
   all.costs.set([4, 5])

@@ -17,8 +17,8 @@ const SLOTS = Array.from({ length: 500 }, (_, i) => i * 131)
 
 /** `seated` members, the first of them elders, followed by newcomers. Each has its own address range. */
 function seatingOf(seated: number, elders: number, newcomers = 0): Seating {
-  const place = (n: number) => [peer(n), { id: peer(n), weight: 16, zone: `range ${n}` }] as const
-  const all = Array.from({ length: seated + newcomers }, (_, n) => place(n))
+  const partition = (n: number) => [peer(n), { id: peer(n), weight: 16, zone: `range ${n}` }] as const
+  const all = Array.from({ length: seated + newcomers }, (_, n) => partition(n))
   return {
     members: new Map(all.slice(0, seated)),
     elders: new Set(all.slice(0, elders).map(([id]) => id)),

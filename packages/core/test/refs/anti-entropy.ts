@@ -11,7 +11,7 @@ import {
 } from '../../src/refs/anti-entropy.ts'
 import { listPage, startListing } from '../../src/refs/listing.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
-import { createRefTable, holdRef, learn, livingCarriers, type RefTable } from '../../src/refs/table.ts'
+import { createRefTable, holdRef, learn, onlineCarriers, type RefTable } from '../../src/refs/table.ts'
 import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 
@@ -25,7 +25,7 @@ function member(n: number, ...records: RefRecord[]) {
 }
 type At = ReturnType<typeof member>
 
-function sceneAt(nowMs: number, at = holders, over: readonly RefRecord[] = []) {
+function contextAt(nowMs: number, at = holders, over: readonly RefRecord[] = []) {
   return {
     holders: at,
     nowMs,
@@ -37,32 +37,32 @@ function sceneAt(nowMs: number, at = holders, over: readonly RefRecord[] = []) {
 const named = (name: string) => record([], { name })
 const sends = (actions: readonly SpreadAction[]) => actions.filter((one) => one.type === 'send')
 
-const pageFor = (table: RefTable, scene: ReturnType<typeof sceneAt>, request: unknown) => [
-  { message: listPage(table, scene, request as never) }
+const pageFor = (table: RefTable, context: ReturnType<typeof contextAt>, request: unknown) => [
+  { message: listPage(table, context, request as never) }
 ]
 
 /** Exchanges messages between two nodes until both are idle, and merges the pushed entries. */
 function talk(one: At, other: At, actions: readonly SpreadAction[]): number {
-  let said = 0
+  let statement = 0
   const queue = sends(actions).map((action) => ({ from: one, action }))
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    said++
+    statement++
     const { from, action } = next
     const to = from === one ? other : one
     if (action.to !== to.table.self) continue
     const { message } = action
-    if (message.type === 'ref-take')
+    if (message.type === 'ref-push')
       take(
         to.table,
         message.entry.records.map(({ record: bytes }) => bytes)
       )
     else {
-      const scene = sceneAt(0)
-      const answers = onAntiEntropyMessage(to.spread, to.table, scene, from.table.self, message as never)
+      const context = contextAt(0)
+      const answers = onAntiEntropyMessage(to.spread, to.table, context, from.table.self, message as never)
       queue.push(...sends(answers).map((answer) => ({ from: to, action: answer })))
     }
   }
-  return said
+  return statement
 }
 
 const known = new Map<string, RefRecord>()
@@ -85,14 +85,14 @@ spreading('idle nodes compare less often, and a change spreads within a second',
   const comparedWithin = (fromMs: number, untilMs: number): number => {
     let compared = 0
     for (let nowMs = fromMs; nowMs <= untilMs; nowMs = Math.max(nowMs + 1, antiEntropyDeadline(spread)))
-      compared += sends(antiEntropyTick(spread, table, sceneAt(nowMs))).length
+      compared += sends(antiEntropyTick(spread, table, contextAt(nowMs))).length
     return compared
   }
   assert.ok(comparedWithin(0, 10_000) >= 9)
   assert.ok(comparedWithin(30_000, 90_000) <= 13)
   const [one] = made('c') as [RefRecord]
   learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
-  antiEntropyTick(spread, table, sceneAt(90_001))
+  antiEntropyTick(spread, table, contextAt(90_001))
   assert.ok(antiEntropyDeadline(spread) <= 90_001 + REF_COMPARE_MS)
 })
 
@@ -112,72 +112,72 @@ spreading('unchanged refs are not hashed again', () => {
   const refs = Array.from({ length: 50 }, (_, i) => named(`pin-${i}`))
   for (const one of refs) learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
   const spread = createAntiEntropy(0)
-  const turn = (at: number): number => {
+  const round = (at: number): number => {
     hashed = 0
-    antiEntropyTick(spread, table, sceneAt(at * REF_COMPARE_MS))
+    antiEntropyTick(spread, table, contextAt(at * REF_COMPARE_MS))
     return hashed
   }
-  assert.is(turn(1), 51, 'each, and the list')
-  assert.is(turn(2), 1, 'the list shared with the other')
-  assert.is(turn(3), 0)
+  assert.is(round(1), 51, 'each, and the list')
+  assert.is(round(2), 1, 'the list shared with the other')
+  assert.is(round(3), 0)
   const one = refs[7] as RefRecord
   learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b', 'c')])
-  assert.is(turn(4), 2, 'the one that changed, and the list')
+  assert.is(round(4), 2, 'the one that changed, and the list')
 })
 
 spreading('nodes in sync exchange one message', () => {
   const records = made('p', 'q', 'r')
   const [one, other] = [member(0, ...records), member(1, ...records)]
-  const turn = antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS))
-  assert.is(talk(one, other, turn), 1)
+  const round = antiEntropyTick(one.spread, one.table, contextAt(REF_COMPARE_MS))
+  assert.is(talk(one, other, round), 1)
   assert.is(antiEntropyDeadline(one.spread), 2 * REF_COMPARE_MS)
 })
 
 spreading('differences are repaired in both directions', () => {
   const [both, here, there] = made('both', 'here', 'there') as [RefRecord, RefRecord, RefRecord]
   const [one, other] = [member(0, both, here), member(1, both, there)]
-  talk(one, other, antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
-  talk(other, one, antiEntropyTick(other.spread, other.table, sceneAt(REF_COMPARE_MS)))
-  assert.equal([...one.table.carried.keys()].sort(), [both, here, there].map(({ id }) => id).sort())
-  assert.equal([...other.table.carried.keys()].sort(), [...one.table.carried.keys()].sort())
+  talk(one, other, antiEntropyTick(one.spread, one.table, contextAt(REF_COMPARE_MS)))
+  talk(other, one, antiEntropyTick(other.spread, other.table, contextAt(REF_COMPARE_MS)))
+  assert.equal([...one.table.stored.keys()].sort(), [both, here, there].map(({ id }) => id).sort())
+  assert.equal([...other.table.stored.keys()].sort(), [...one.table.stored.keys()].sort())
 })
 
 spreading('a long list is sent in pages', () => {
   const records = made(...Array.from({ length: 1_100 }, (_, i) => `n${i}`))
   const [one, other] = [member(0, ...records), member(1, ...records)]
   const last = [...records].sort((a, b) => (a.id < b.id ? -1 : 1)).at(-1) as RefRecord
-  other.table.carried.delete(last.id)
+  other.table.stored.delete(last.id)
   other.table.version++
-  talk(one, other, antiEntropyTick(one.spread, one.table, sceneAt(REF_COMPARE_MS)))
-  assert.ok(other.table.carried.has(last.id))
+  talk(one, other, antiEntropyTick(one.spread, one.table, contextAt(REF_COMPARE_MS)))
+  assert.ok(other.table.stored.has(last.id))
 })
 
 spreading('a misplaced ref is dropped once all its carriers have confirmed it', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = livingCarriers(member(99).table, far, one.id)
+  const carriers = onlineCarriers(member(99).table, far, one.id)
   const outsider = [...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number
   const stray = member(outsider, one)
-  const turn = antiEntropyTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
-  const takes = sends(turn).filter(({ message }) => message.type === 'ref-take')
+  const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
+  const takes = sends(round).filter(({ message }) => message.type === 'ref-push')
   assert.equal(takes.map(({ to }) => to).sort(), [...carriers].sort())
   const token = (takes[0] as { message: { token: number } }).message.token
   const taken = (from: PeerId) =>
-    onAntiEntropyMessage(stray.spread, stray.table, sceneAt(0, far), from, { type: 'ref-taken', token })
+    onAntiEntropyMessage(stray.spread, stray.table, contextAt(0, far), from, { type: 'ref-push-ack', token })
   const dropped = carriers.flatMap(taken)
   assert.equal(dropped, [{ type: 'drop-ref', id: one.id }])
-  assert.is(stray.table.carried.size, 0)
+  assert.is(stray.table.stored.size, 0)
 })
 
 spreading('a voter never drops its vote, regardless of placement', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = livingCarriers(member(99).table, far, one.id)
+  const carriers = onlineCarriers(member(99).table, far, one.id)
   const stray = member([...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number, one)
   const held = holdRef(stray.table, one.id, true)
   held.ballot.vote = { epoch: 0, sequence: 1, hash: one.hash }
-  const turn = antiEntropyTick(stray.spread, stray.table, sceneAt(REF_COMPARE_MS, far))
-  assert.is(sends(turn).filter(({ message }) => message.type === 'ref-take').length, 0)
+  const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
+  assert.is(sends(round).filter(({ message }) => message.type === 'ref-push').length, 0)
 })
 
 spreading('a listing merges the highest record of each ref from all nodes', () => {
@@ -185,20 +185,20 @@ spreading('a listing merges the highest record of each ref from all nodes', () =
   const second = record([first], { name: 'one' })
   known.set(second.bytes.join(), second)
   const asker = member(0, first)
-  const scene = sceneAt(0)
-  const asked = startListing(asker.spread, asker.table, scene, { request: 7, owner: undefined })
-  assert.is(sends(asked).length, 2)
-  const answers = sends(asked).flatMap(({ to, message }) => {
+  const context = contextAt(0)
+  const requested = startListing(asker.spread, asker.table, context, { request: 7, owner: undefined })
+  assert.is(sends(requested).length, 2)
+  const answers = sends(requested).flatMap(({ to, message }) => {
     const there = to === peer(1) ? member(1, second) : member(2, other)
-    return pageFor(there.table, scene, message).map((one) => ({
+    return pageFor(there.table, context, message).map((one) => ({
       to,
       ...one.message
     }))
   })
-  const told = answers.flatMap(({ to, ...message }) =>
-    onAntiEntropyMessage(asker.spread, asker.table, scene, to, message as never)
+  const reported = answers.flatMap(({ to, ...message }) =>
+    onAntiEntropyMessage(asker.spread, asker.table, context, to, message as never)
   )
-  const [listed] = told
+  const [listed] = reported
   assert.is(listed?.type === 'refs-listed' && listed.request, 7)
   const records =
     listed?.type === 'refs-listed' ? listed.records.map(({ bytes }) => known.get(bytes.join())?.sequence) : []
@@ -211,16 +211,16 @@ spreading(
     const proposed = named('proposed')
     const [asker, voter] = [member(0), member(1)]
     learn(voter.table, holdRef(voter.table, proposed.id, true), [voted(proposed, 'a')])
-    const scene = sceneAt(0)
-    const asked = startListing(asker.spread, asker.table, scene, { request: 7, owner: undefined })
-    const [listed] = sends(asked).flatMap(({ to, message }) => {
+    const context = contextAt(0)
+    const requested = startListing(asker.spread, asker.table, context, { request: 7, owner: undefined })
+    const [listed] = sends(requested).flatMap(({ to, message }) => {
       const { table } = to === peer(1) ? voter : member(2)
-      const [answer] = pageFor(table, scene, message)
-      return onAntiEntropyMessage(asker.spread, asker.table, scene, to, answer?.message as never)
+      const [answer] = pageFor(table, context, message)
+      return onAntiEntropyMessage(asker.spread, asker.table, context, to, answer?.message as never)
     })
     assert.ok(listed?.type === 'refs-listed')
     assert.equal(
-      [listed.records, listed.pending.map(({ name }) => name), listed.heard.length],
+      [listed.records, listed.pending.map(({ name }) => name), listed.responders.length],
       [[], ['proposed'], 3]
     )
   }
@@ -231,18 +231,18 @@ spreading('a listing verifies each remote record once, and no local one', () => 
   const carrier = member(1, mine, theirs)
   const crypto = cryptoOf(peer(0))
   let verified = 0
-  const verify: typeof crypto.verify = (...asked) => {
+  const verify: typeof crypto.verify = (...requested) => {
     verified++
-    return crypto.verify(...asked)
+    return crypto.verify(...requested)
   }
   const asker = member(0, mine)
   const table = { ...asker.table, crypto: { ...crypto, verify } }
-  const scene = sceneAt(0, holdersOf(2))
+  const context = contextAt(0, holdersOf(2))
   const list = () => {
-    const [asked] = startListing(asker.spread, table, scene, { request: 1, owner: undefined })
-    const ask = asked?.type === 'send' && asked.message
-    const [page] = pageFor(carrier.table, scene, ask)
-    const [listed] = onAntiEntropyMessage(asker.spread, table, scene, peer(1), page?.message as never)
+    const [requested] = startListing(asker.spread, table, context, { request: 1, owner: undefined })
+    const ask = requested?.type === 'send' && requested.message
+    const [page] = pageFor(carrier.table, context, ask)
+    const [listed] = onAntiEntropyMessage(asker.spread, table, context, peer(1), page?.message as never)
     return listed?.type === 'refs-listed' ? listed.records.length : undefined
   }
   assert.is(list(), 2)
@@ -254,15 +254,15 @@ spreading('a listing verifies each remote record once, and no local one', () => 
 spreading('a ref that has expired on every carrier is not listed', () => {
   const [over, other] = [named('over'), named('other')]
   const list = (countedBy: readonly number[]) => {
-    const scene = (n: number) => sceneAt(0, holdersOf(2), countedBy.includes(n) ? [over] : [])
+    const context = (n: number) => contextAt(0, holdersOf(2), countedBy.includes(n) ? [over] : [])
     const [asker, carrier] = [member(0, over), member(1, over, other)]
-    const [asked] = startListing(asker.spread, asker.table, scene(0), { request: 1, owner: undefined })
-    const ask = asked?.type === 'send' && asked.message
-    const [page] = pageFor(carrier.table, scene(1), ask)
+    const [requested] = startListing(asker.spread, asker.table, context(0), { request: 1, owner: undefined })
+    const ask = requested?.type === 'send' && requested.message
+    const [page] = pageFor(carrier.table, context(1), ask)
     const [listed] = onAntiEntropyMessage(
       asker.spread,
       asker.table,
-      scene(0),
+      context(0),
       peer(1),
       page?.message as never
     )
@@ -276,9 +276,9 @@ spreading('a ref that has expired on every carrier is not listed', () => {
 
 spreading('a listing times out on silent nodes, and names them', () => {
   const asker = member(0)
-  startListing(asker.spread, asker.table, sceneAt(0), { request: 1, owner: undefined })
-  const turn = antiEntropyTick(asker.spread, asker.table, sceneAt(5_000))
-  const listed = turn.find((one) => one.type === 'refs-listed')
+  startListing(asker.spread, asker.table, contextAt(0), { request: 1, owner: undefined })
+  const round = antiEntropyTick(asker.spread, asker.table, contextAt(5_000))
+  const listed = round.find((one) => one.type === 'refs-listed')
   assert.equal(listed?.type === 'refs-listed' && listed.silent.sort(), [peer(1), peer(2)])
 })
 

@@ -4,16 +4,16 @@ import * as assert from 'uvu/assert'
 import { bestRef, onRefEvent } from '../../src/refs/refs.ts'
 import { draftRef } from '../../src/refs/rules/draft.ts'
 import { mergeEntry, type RefEntry } from '../../src/refs/rules/entry.ts'
-import { PATIENCE_MS } from '../../src/refs/rules/update.ts'
+import { QUORUM_TIMEOUT_MS } from '../../src/refs/rules/update.ts'
 import type { Refs } from '../../src/refs/state.ts'
 import { cryptoOf, NETWORK, OWNER } from '../support/refs.ts'
 import {
+  contextOf,
   draft,
   outcome,
   perform,
   propose,
   proposeApart,
-  sceneOf,
   set,
   start,
   tick,
@@ -24,7 +24,7 @@ import {
 const NAME = { owner: OWNER, name: 'photos' }
 const ID = refId(NAME, cryptoOf(OWNER).sha256)
 
-const entryAt = (at: World, n: number) => at.refs[n]?.table.carried.get(ID)?.entry as RefEntry
+const entryAt = (at: World, n: number) => at.refs[n]?.table.stored.get(ID)?.entry as RefEntry
 
 /**
  * Nodes 0 and 1 have committed node 0's record, which only node 0 knows. Node 2 has voted for a rival, has
@@ -40,15 +40,15 @@ function collision(): { at: World; record: RefRecord; settlement: RefRecord } {
   assert.is(bestRef(at.refs[0] as Refs, ID)?.hash, record.hash)
   const entry = entryAt(at, 2)
   mergeEntry(entry, entryAt(at, 1).rivals)
-  const facts = { network: NETWORK, replicas: 3, electorate: () => [...record.electorate] }
-  const drafted = draftRef(entry, { ...NAME, root: Uint8Array.of(4), settle: true }, facts)
+  const metadata = { network: NETWORK, replicas: 3, electorate: () => [...record.electorate] }
+  const drafted = draftRef(entry, { ...NAME, root: Uint8Array.of(4), settle: true }, metadata)
   assert.ok(drafted.type === 'draft')
   return { at, record, settlement: signRef(drafted.body, cryptoOf(OWNER)) }
 }
 
 function begin(at: World, record: RefRecord): void {
-  at.told.length = 0
-  perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), { type: 'ref-propose', request: 7, record }))
+  at.reported.length = 0
+  perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), { type: 'ref-propose', request: 7, record }))
 }
 
 const confirmation = suite('confirmation of a commit')
@@ -62,7 +62,7 @@ confirmation('a unanimous commit needs no second phase', () => {
   begin(at, record)
   assert.is(outcome(at), 'acknowledged')
   assert.equal(at.writes, [1, 1, 1])
-  assert.not(at.sent.includes('ref-taken'))
+  assert.not(at.sent.includes('ref-push-ack'))
 })
 
 confirmation('an acknowledged record is not superseded, although its proposer and voter then crash', () => {
@@ -83,7 +83,7 @@ confirmation('a committed record is not acknowledged if a settlement reaches its
   at.down = new Set([0])
   assert.is(propose(at, 2, settlement), 'acknowledged')
   at.down = new Set()
-  at.told.length = 0
+  at.reported.length = 0
   tick(at, 50)
   assert.is(outcome(at), 'too-few')
 })
@@ -95,7 +95,7 @@ confirmation('a commit that no majority can confirm has an unknown outcome', () 
   at.down = new Set([2])
   begin(at, record)
   at.down = new Set([1, 2])
-  tick(at, PATIENCE_MS - 1)
+  tick(at, QUORUM_TIMEOUT_MS - 1)
   assert.is(outcome(at), undefined)
   tick(at, 1)
   assert.is(outcome(at), 'too-few')

@@ -53,11 +53,11 @@ function tick({ holders }: World, { state, table }: Member, nowMs: number): Upke
   return refGcTick(state, table, { holders, nowMs })
 }
 
-const told = (actions: UpkeepAction[]) =>
+const reported = (actions: UpkeepAction[]) =>
   actions.map((one) =>
     one.type === 'send'
       ? one.message.type
-      : one.type === 'tidy-ref'
+      : one.type === 'collect-ref'
         ? `tidy${one.expired ? ' all' : ''}`
         : one.type
   )
@@ -66,33 +66,33 @@ suiteOfUpkeep('the first online holder collects a record once, and retries only 
   const one = record([], { history: past, keep: 0 })
   const world = carriers(one)
   const [first, second] = world.all
-  assert.equal(told(tick(world, second, 2_000)), [])
-  assert.equal(told(tick(world, first, 2_000)), ['tidy'])
-  assert.equal(told(tick(world, first, 4_000)), [], 'under way')
+  assert.equal(reported(tick(world, second, 2_000)), [])
+  assert.equal(reported(tick(world, first, 2_000)), ['tidy'])
+  assert.equal(reported(tick(world, first, 4_000)), [], 'under way')
   const done = { id: one.id, hash: one.hash, expired: false }
   onTidied(first.state, { ...done, failed: true }, 4_000)
-  assert.equal(told(tick(world, first, 6_000)), [])
-  assert.equal(told(tick(world, first, 66_000)), ['tidy'])
+  assert.equal(reported(tick(world, first, 6_000)), [])
+  assert.equal(reported(tick(world, first, 66_000)), ['tidy'])
   onTidied(first.state, { ...done, failed: true, throttled: true }, 66_000)
-  assert.equal(told(tick(world, first, 68_000)), ['tidy'], 'a throttled one is retried by the next scan')
+  assert.equal(reported(tick(world, first, 68_000)), ['tidy'], 'a throttled one is retried by the next scan')
   onTidied(first.state, { ...done, failed: false }, 68_000)
-  assert.equal(told(tick(world, first, 200_000)), [])
+  assert.equal(reported(tick(world, first, 200_000)), [])
   become(world.holders, Number(first.id.slice(5)), { state: 'dead' })
-  assert.equal(told(tick(world, second, 200_000)), ['tidy'], 'the next looks again')
+  assert.equal(reported(tick(world, second, 200_000)), ['tidy'], 'the next looks again')
 })
 
 suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
   const one = record([], { history: past, keep: 0 })
   const world = carriers(one, false)
-  for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
+  for (const member of world.all) assert.equal(reported(tick(world, member, 2_000)), [])
   const mine = record([], { history: past, keep: 0, owner: world.all[1].id })
   learn(world.all[1].table, holdRef(world.all[1].table, mine.id, true), [voted(mine, ...mine.electorate)])
-  assert.equal(told(tick(world, world.all[1], 4_000)), ['tidy'])
+  assert.equal(reported(tick(world, world.all[1], 4_000)), ['tidy'])
 })
 
 suiteOfUpkeep('a record that retains its whole history needs no collection', () => {
   const world = carriers(record([], { history: past, keep: 1 }))
-  for (const member of world.all) assert.equal(told(tick(world, member, 2_000)), [])
+  for (const member of world.all) assert.equal(reported(tick(world, member, 2_000)), [])
 })
 
 suiteOfUpkeep('a fork is claimed at once, and again after a later record or an incomplete attempt', () => {
@@ -100,21 +100,21 @@ suiteOfUpkeep('a fork is claimed at once, and again after a later record or an i
   const recovered = record([first], { epoch: 1, since: 2 })
   const world = carriers(recovered)
   const [holder, other] = world.all
-  const tell = (one: RefRecord) => {
+  const report = (one: RefRecord) => {
     for (const { table } of world.all)
       learn(table, holdRef(table, one.id, true), [voted(one, ...one.electorate)])
   }
-  tell(record([first], { root: Uint8Array.of(9) }))
-  assert.equal(told(tick(world, other, 2_000)), [])
-  assert.equal(told(tick(world, holder, 2_000)), ['claim-forks'])
-  assert.equal(told(tick(world, holder, HOUR)), [], 'under way')
+  report(record([first], { root: Uint8Array.of(9) }))
+  assert.equal(reported(tick(world, other, 2_000)), [])
+  assert.equal(reported(tick(world, holder, 2_000)), ['claim-forks'])
+  assert.equal(reported(tick(world, holder, HOUR)), [], 'under way')
   onForksClaimed(holder.state, { id: first.id, complete: false }, HOUR)
-  assert.equal(told(tick(world, holder, HOUR + 2_000)), [])
-  assert.equal(told(tick(world, holder, 2 * HOUR)), ['claim-forks'])
+  assert.equal(reported(tick(world, holder, HOUR + 2_000)), [])
+  assert.equal(reported(tick(world, holder, 2 * HOUR)), ['claim-forks'])
   onForksClaimed(holder.state, { id: first.id, complete: true }, 2 * HOUR)
-  assert.equal(told(tick(world, holder, 3 * HOUR)), [])
-  tell(record([recovered]))
-  assert.equal(told(tick(world, holder, 4 * HOUR)), ['claim-forks'])
+  assert.equal(reported(tick(world, holder, 3 * HOUR)), [])
+  report(record([recovered]))
+  assert.equal(reported(tick(world, holder, 4 * HOUR)), ['claim-forks'])
 })
 
 suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it is resolved", () => {
@@ -125,7 +125,7 @@ suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it i
   const holding = toHoldForks(by, { best, forks: [fork] }, []) as Holding
   const later = record([best])
   const endsAt = (one: RefRecord, forks: RefRecord[]) =>
-    toGiveUp(by, { best: one, forks }, holding.noted).ends
+    toGiveUp(by, { best: one, forks }, holding.logged).ends
   assert.ok(outranks(holding, endsAt(best, [])))
   assert.equal(endsAt(later, [fork]).roots, [])
   assert.equal(endsAt(later, []).roots, [fork.root])
@@ -141,22 +141,24 @@ function lapsing(): World & { one: RefRecord } {
   return { ...world, one }
 }
 
-const ask = { token: 1, type: 'ref-over' as const }
+const ask = { token: 1, type: 'ref-expiry-poll' as const }
 
 suiteOfUpkeep('a record expires once a majority of the holders agrees', () => {
   const world = lapsing()
   const { one, holders, all } = world
   const [first, second, third] = all
-  assert.equal(told(tick(world, first, HOUR)), [], 'a little is left')
-  assert.equal(told(tick(world, first, 2_000 + HOUR)), ['ref-over', 'ref-over'])
-  const scene = (nowMs: number) => ({ holders, nowMs })
-  const asked = { ...ask, id: one.id, hash: one.hash }
+  assert.equal(reported(tick(world, first, HOUR)), [], 'a little is left')
+  assert.equal(reported(tick(world, first, 2_000 + HOUR)), ['ref-expiry-poll', 'ref-expiry-poll'])
+  const context = (nowMs: number) => ({ holders, nowMs })
+  const requested = { ...ask, id: one.id, hash: one.hash }
   const answer = (member: Member, nowMs: number) =>
-    told(onRefGcMessage(member.state, member.table, scene(nowMs), first.id, asked))
+    reported(onRefGcMessage(member.state, member.table, context(nowMs), first.id, requested))
   assert.equal(answer(second, HOUR), [], 'who counts less says nothing')
-  assert.equal(answer(second, 2_000 + HOUR), ['ref-over-too'])
+  assert.equal(answer(second, 2_000 + HOUR), ['ref-expiry-vote'])
   const agree = (from: PeerId) =>
-    told(onRefGcMessage(first.state, first.table, scene(HOUR), from, { type: 'ref-over-too', token: 1 }))
+    reported(
+      onRefGcMessage(first.state, first.table, context(HOUR), from, { type: 'ref-expiry-vote', token: 1 })
+    )
   assert.equal(agree(peer(9)), [], 'it was not asked')
   assert.equal(agree(third.id), ['tidy all'])
   assert.equal(agree(second.id), [])
@@ -169,10 +171,10 @@ suiteOfUpkeep('an update to the same root restarts the lifetime', () => {
   const again = record([one], { lifetimeMs: HOUR })
   tick(world, first, HOUR)
   learn(first.table, holdRef(first.table, one.id, true), [voted(again, ...again.electorate)])
-  assert.equal(told(tick(world, first, 2_000 + HOUR)), ['tidy'], 'what was before is seen to')
+  assert.equal(reported(tick(world, first, 2_000 + HOUR)), ['tidy'], 'what was before is seen to')
   onTidied(first.state, { id: one.id, hash: again.hash, expired: false, failed: false }, 3_000 + HOUR)
-  assert.equal(told(tick(world, first, 2 * HOUR)), [])
-  assert.equal(told(tick(world, first, 2_000 + 2 * HOUR)), ['ref-over', 'ref-over'])
+  assert.equal(reported(tick(world, first, 2 * HOUR)), [])
+  assert.equal(reported(tick(world, first, 2_000 + 2 * HOUR)), ['ref-expiry-poll', 'ref-expiry-poll'])
 })
 
 suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clock jump is one vote', () => {
@@ -182,14 +184,14 @@ suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clo
   setClock(first.state, 10 * HOUR, 3_000)
   const own = voted(one, first.id)
   learn(first.table, holdRef(first.table, one.id, true), [own])
-  assert.equal(told(tick(world, first, 4_000)), ['ref-over', 'ref-over'])
-  const asked = { ...ask, id: one.id, hash: one.hash }
-  const scene = { holders, nowMs: 10 * HOUR }
+  assert.equal(reported(tick(world, first, 4_000)), ['ref-expiry-poll', 'ref-expiry-poll'])
+  const requested = { ...ask, id: one.id, hash: one.hash }
+  const context = { holders, nowMs: 10 * HOUR }
   const young = { holders, nowMs: 4_000 }
-  assert.equal(onRefGcMessage(second.state, second.table, young, first.id, asked), [])
+  assert.equal(onRefGcMessage(second.state, second.table, young, first.id, requested), [])
   const next = record([one], { lifetimeMs: HOUR })
   learn(second.table, holdRef(second.table, one.id, true), [voted(next, ...next.electorate)])
-  assert.equal(onRefGcMessage(second.state, second.table, scene, first.id, asked), [])
+  assert.equal(onRefGcMessage(second.state, second.table, context, first.id, requested), [])
 })
 
 suiteOfUpkeep.run()

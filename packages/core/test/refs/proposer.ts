@@ -1,7 +1,7 @@
 import { type PeerId, type RefRecord, signRef, votersAfter } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { vacatePlaces } from '../../src/placement/holders.ts'
+import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
 import { mergeEntry, RIVALS_MAX } from '../../src/refs/rules/entry.ts'
 import { PIN_MARK } from '../../src/refs/rules/record.ts'
@@ -11,6 +11,7 @@ import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, OWNER } from '../support/refs.ts'
 import {
+  contextOf,
   draft,
   draftOf,
   outcome,
@@ -18,7 +19,6 @@ import {
   propose,
   proposeApart,
   SHARED,
-  sceneOf,
   set,
   tick,
   type World,
@@ -39,7 +39,7 @@ updating('of two proposals at one rank, one commits and the other is refused', (
 updating('the proposal to settle many large records fits a message', () => {
   const at = world(3)
   set(at, 0, 1)
-  const { entry } = [...(at.refs[0] as Refs).table.carried.values()][0] as HeldRef
+  const { entry } = [...(at.refs[0] as Refs).table.stored.values()][0] as HeldRef
   const first = entry.best?.record as RefRecord
   // Six of these just fit an entry. With a seventh they would exceed a message.
   const metadata = Array.from({ length: 16 }, (_, n) => ({ key: `${n}`, value: 'x'.repeat(512) }))
@@ -58,7 +58,7 @@ updating('the proposal to settle many large records fits a message', () => {
     rivals.map((record) => ({ record, receipts: new Map() }))
   )
   const event = { type: 'ref-propose', request: 2, record: after(rivals, 99) } as const
-  const sizes = onRefEvent(at.refs[0] as Refs, sceneOf(at), event).flatMap((action) => {
+  const sizes = onRefEvent(at.refs[0] as Refs, contextOf(at), event).flatMap((action) => {
     return action.type === 'send' ? encodeMessage(action.message).length : []
   })
   assert.ok(Math.max(...sizes) > 50_000 && Math.max(...sizes) <= MESSAGE_BYTES_MAX, `${sizes} bytes`)
@@ -89,8 +89,8 @@ updating('slow online voters are awaited, with backoff', () => {
   at.sent.length = 0
   for (let i = 0; i < 40; i++) tick(at, 500)
   assert.is(outcome(at), undefined, 'after 20 s')
-  const asked = at.sent.filter((type) => type === 'ref-propose').length
-  assert.ok(asked <= 2 * 8, `${asked} times`)
+  const requested = at.sent.filter((type) => type === 'ref-propose').length
+  assert.ok(requested <= 2 * 8, `${requested} times`)
   at.down.clear()
   for (let i = 0; i < 30; i++) tick(at, 500)
   assert.is(outcome(at), 'acknowledged')
@@ -105,7 +105,7 @@ updating('a late vote is pushed to the carriers, so anti-entropy finds no differ
   const count = (type: string) => at.sent.filter((one) => one === type).length
   assert.ok(count('ref-compare') > 0)
   assert.equal([count('ref-page'), count('ref-want')], [0, 0])
-  assert.ok(count('ref-take') <= 3, `${count('ref-take')} messages`)
+  assert.ok(count('ref-push') <= 3, `${count('ref-push')} messages`)
 })
 
 /** A split vote: two nodes each vote for their own successor while the third is offline. */
@@ -122,9 +122,9 @@ function splitVote() {
   )
   const settling = draftOf(at, 0, { ...want(0), settle: true }) as RefRecord
   assert.is(settling.predecessors.length, 2)
-  at.told.length = 0
+  at.reported.length = 0
   const thirdIsBack = () => {
-    at.told.length = 0
+    at.reported.length = 0
     at.down = new Set([0])
     for (let i = 0; i < 8; i++) tick(at, 500)
     return outcome(at)
@@ -149,14 +149,14 @@ updating('an owner reconfigures its ref after a voter is lost', () => {
   const at = world(5)
   const record = draftOf(at, 0, { owner: peer(0), name: 'mine', root: Uint8Array.of(1) }) as RefRecord
   assert.is(propose(at, 0, record), 'acknowledged')
-  at.told.length = 0
+  at.reported.length = 0
   tick(at, 5_000)
-  assert.not(at.told.some(({ type }) => type === 'renew-ref'))
+  assert.not(at.reported.some(({ type }) => type === 'renew-ref'))
   const voter = record.electorate.find((id) => id !== peer(0)) as PeerId
   become(at.holders, Number(voter.slice(5)), { state: 'dead' })
   tick(at, 5_000)
   assert.equal(
-    at.told.filter(({ type }) => type === 'renew-ref'),
+    at.reported.filter(({ type }) => type === 'renew-ref'),
     [{ type: 'renew-ref', owner: peer(0), name: 'mine' }]
   )
 })
@@ -168,9 +168,9 @@ updating('a failing reconfiguration backs off', () => {
   const voter = record.electorate.find((id) => id !== peer(0)) as PeerId
   become(at.holders, Number(voter.slice(5)), { state: 'dead' })
   const triedIn = (minutes: number) => {
-    at.told.length = 0
+    at.reported.length = 0
     for (let i = 0; i < minutes * 30; i++) tick(at, 2_000)
-    return at.told.filter(({ type }) => type === 'renew-ref').length
+    return at.reported.filter(({ type }) => type === 'renew-ref').length
   }
   assert.ok(triedIn(1) >= 4)
   assert.ok(triedIn(10) <= 10)
@@ -191,13 +191,13 @@ updating('one node reconfigures a pin after the repair delay, unless the pin exp
   })
   const voter = pins[0]?.electorate.find((id) => pins[1]?.electorate.includes(id)) as PeerId
   const gone = Number(voter.slice(5))
-  at.told.length = 0
+  at.reported.length = 0
   become(at.holders, gone, { state: 'dead' })
   at.down.add(gone)
   tick(at, 5_000)
-  const renewed = () => at.told.flatMap((one) => (one.type === 'renew-ref' ? one.name : []))
+  const renewed = () => at.reported.flatMap((one) => (one.type === 'renew-ref' ? one.name : []))
   assert.equal(renewed(), [], 'it may be back soon')
-  vacatePlaces(at.holders, 60_000)
+  removeExpiredMembers(at.holders, 60_000)
   tick(at, 5_000)
   assert.equal(renewed(), ['pin-0'])
 })
@@ -207,12 +207,12 @@ updating('one node reconfigures a shared name as soon as a voter is dead', () =>
   const name = draftOf(at, 0, { owner: SHARED, name: 'photos', root: Uint8Array.of(1) }) as RefRecord
   assert.is(propose(at, 0, name), 'acknowledged')
   const gone = Number(name.electorate[0]?.slice(5))
-  at.told.length = 0
+  at.reported.length = 0
   become(at.holders, gone, { state: 'dead' })
   at.down.add(gone)
   tick(at, 5_000)
   assert.equal(
-    at.told.flatMap((one) => (one.type === 'renew-ref' ? one.name : [])),
+    at.reported.flatMap((one) => (one.type === 'renew-ref' ? one.name : [])),
     ['photos']
   )
 })
@@ -222,10 +222,10 @@ function renewAll(at: World): string[] {
   const names: string[] = []
   for (let n = 0; n < at.refs.length; n++) {
     if (at.down.has(n)) continue
-    at.told.length = 0
+    at.reported.length = 0
     at.nowMs += 5_000
-    perform(at, n, refsTick(at.refs[n] as Refs, sceneOf(at)))
-    for (const one of at.told.splice(0)) {
+    perform(at, n, refsTick(at.refs[n] as Refs, contextOf(at)))
+    for (const one of at.reported.splice(0)) {
       if (one.type !== 'renew-ref') continue
       names.push(one.name)
       const record = draftOf(at, n, { owner: one.owner, name: one.name, root: 'same' }) as RefRecord
@@ -243,7 +243,7 @@ updating('an idle name keeps a quorum while nodes fail one after another', () =>
     become(at.holders, n, { state: 'dead' })
     at.down.add(n)
     renewAll(at)
-    vacatePlaces(at.holders, 60_000)
+    removeExpiredMembers(at.holders, 60_000)
     renewAll(at)
     const record = draftOf(at, (n + 1) % 3, { ...want, root: Uint8Array.of(9) }) as RefRecord
     assert.is(propose(at, (n + 1) % 3, record), 'acknowledged', `without ${n}`)
@@ -271,9 +271,9 @@ updating('a name created by the founder alone gets the joining nodes as voters',
   for (const name of names) {
     const next = draftOf(at, 1, { owner: SHARED, name, root: undefined }) as RefRecord
     // the first vote after a start runs rollback detection, and one peer is silent
-    const told = propose(at, 1, next)
-    if (told === undefined) tick(at, 1_000)
-    assert.is(told ?? outcome(at), 'acknowledged', name)
+    const reported = propose(at, 1, next)
+    if (reported === undefined) tick(at, 1_000)
+    assert.is(reported ?? outcome(at), 'acknowledged', name)
   }
 })
 

@@ -7,10 +7,10 @@ import type { Refs } from '../../src/refs/state.ts'
 import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, OWNER } from '../support/refs.ts'
 import {
+  contextOf,
   draftOf,
   perform,
   proposeApart,
-  sceneOf,
   set,
   start,
   tick,
@@ -25,11 +25,11 @@ reading('an isolated node drafts no record, unless it is the only voter', () => 
     const at = world(count)
     set(at, 0, 1)
     const again = start(0, 2, [...(at.states[0]?.values() ?? [])])
-    const scene = { ...sceneOf(at), holders: holdersOf(1), apart: true, young: true }
+    const context = { ...contextOf(at), holders: holdersOf(1), apart: true, young: true }
     const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(2) }
-    const told = onRefEvent(again, scene, { type: 'ref-draft', request: 1, want })
-    told.push(...refsTick(again, { ...scene, nowMs: 5_000 }))
-    const drafts = told.flatMap((one) => (one.type === 'ref-drafted' ? one.draft.type : []))
+    const reported = onRefEvent(again, context, { type: 'ref-draft', request: 1, want })
+    reported.push(...refsTick(again, { ...context, nowMs: 5_000 }))
+    const drafts = reported.flatMap((one) => (one.type === 'ref-drafted' ? one.draft.type : []))
     assert.equal(drafts, [drafted], `of ${count}`)
   }
 })
@@ -37,18 +37,18 @@ reading('an isolated node drafts no record, unless it is the only voter', () => 
 reading('a plain read asks the carriers, and a latest read a majority', () => {
   const at = world(5)
   set(at, 0, 1)
-  const id = [...(at.refs[0] as Refs).table.carried.keys()][0] as string
+  const id = [...(at.refs[0] as Refs).table.stored.keys()][0] as string
   for (const latest of [false, true]) {
     for (let n = 0; n < 5; n++) {
-      at.told.length = 0
+      at.reported.length = 0
       perform(
         at,
         n,
-        onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-read', request: 3, id, latest })
+        onRefEvent(at.refs[n] as Refs, contextOf(at), { type: 'ref-read', request: 3, id, latest })
       )
-      const told = at.told.find((one) => one.type === 'ref-read-over')
-      assert.is(told?.type === 'ref-read-over' && told.entry.best?.record.sequence, 1)
-      if (latest) assert.ok(told?.type === 'ref-read-over' && told.quorum)
+      const reported = at.reported.find((one) => one.type === 'ref-read-finished')
+      assert.is(reported?.type === 'ref-read-finished' && reported.entry.best?.record.sequence, 1)
+      if (latest) assert.ok(reported?.type === 'ref-read-finished' && reported.quorum)
     }
   }
 })
@@ -56,14 +56,14 @@ reading('a plain read asks the carriers, and a latest read a majority', () => {
 reading('a latest read asks the faster of two other voters, and both once that one is late', () => {
   const at = world(3)
   set(at, 0, 1)
-  const id = [...(at.refs[0] as Refs).table.carried.keys()][0] as string
+  const id = [...(at.refs[0] as Refs).table.stored.keys()][0] as string
   const ask = { type: 'ref-read', request: 5, id, latest: true } as const
   const read = (): string[] => {
-    at.told.length = at.sent.length = 0
-    perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
-    return at.sent.filter((type) => type === 'ref-ask')
+    at.reported.length = at.sent.length = 0
+    perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), ask))
+    return at.sent.filter((type) => type === 'ref-query')
   }
-  const answers = () => at.told.filter((one) => one.type === 'ref-read-over' && one.quorum).length
+  const answers = () => at.reported.filter((one) => one.type === 'ref-read-finished' && one.quorum).length
   for (let i = 0; i < 4; i++) {
     assert.is(read().length, 1)
     assert.is(answers(), 1)
@@ -75,7 +75,7 @@ reading('a latest read asks the faster of two other voters, and both once that o
     if (answers() === 1) continue
     waited++
     tick(at, 50)
-    assert.is(at.sent.filter((type) => type === 'ref-ask').length, 2)
+    assert.is(at.sent.filter((type) => type === 'ref-query').length, 2)
     assert.is(answers(), 1)
   }
   assert.ok(waited <= 1, 'who was late is asked last from then on')
@@ -94,13 +94,13 @@ reading('of two concurrent proposals one may be committed, unless all voters den
   )
   const { id } = drafts[0] as RefRecord
   const begun = (n: number): number | undefined => {
-    at.told.length = 0
+    at.reported.length = 0
     const ask = { type: 'ref-read', request: 7, id, latest: true } as const
-    perform(at, n, onRefEvent(at.refs[n] as Refs, sceneOf(at), ask))
-    const find = () => at.told.find((one) => one.type === 'ref-read-over')
+    perform(at, n, onRefEvent(at.refs[n] as Refs, contextOf(at), ask))
+    const find = () => at.reported.find((one) => one.type === 'ref-read-finished')
     for (let i = 0; i < 4 && find() === undefined; i++) tick(at, 500)
-    const told = find()
-    return told?.type === 'ref-read-over' && told.quorum ? told.begun.length : undefined
+    const reported = find()
+    return reported?.type === 'ref-read-finished' && reported.quorum ? reported.begun.length : undefined
   }
   assert.is(begun(1), 2, 'the third voter may have voted for either')
   at.down.clear()
@@ -110,14 +110,14 @@ reading('of two concurrent proposals one may be committed, unless all voters den
 /** The result of a `latest` read on a node without state, while the nodes in `down` are silent. */
 function absence(at: World, down: readonly number[] = []) {
   const id = refId({ owner: OWNER, name: 'nothing' }, cryptoOf(OWNER).sha256)
-  at.told.length = 0
+  at.reported.length = 0
   at.down = new Set(down)
   const ask = { type: 'ref-read', request: 4, id, latest: true } as const
-  perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
-  const early = at.told.length
+  perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), ask))
+  const early = at.reported.length
   tick(at, 5_000)
-  const told = at.told.find((one) => one.type === 'ref-read-over')
-  return { early: early > 0, sure: told?.type === 'ref-read-over' && told.quorum }
+  const reported = at.reported.find((one) => one.type === 'ref-read-finished')
+  return { early: early > 0, sure: reported?.type === 'ref-read-finished' && reported.quorum }
 }
 
 reading('absence needs enough answers to rule out a committed first record', () => {
@@ -131,15 +131,15 @@ reading('absence needs enough answers to rule out a committed first record', () 
 reading('a node that has run for a while knows locally whether it owns a name', () => {
   const at = world(3)
   const id = refId({ owner: peer(0), name: 'nothing' }, cryptoOf(OWNER).sha256)
-  const asked = (): number => {
+  const requested = (): number => {
     at.sent.length = 0
     const ask = { type: 'ref-read', request: 6, id, latest: false, own: true } as const
-    perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
+    perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), ask))
     return at.sent.length
   }
-  assert.ok(asked() > 0, 'its disk may have been lost')
+  assert.ok(requested() > 0, 'its disk may have been lost')
   tick(at, 60_000)
-  assert.is(asked(), 0)
+  assert.is(requested(), 0)
 })
 
 reading('a node that has just started waits for unknown peers before it reports absence', () => {
@@ -153,10 +153,10 @@ reading('a plain read of a name that a majority does not know waits for no silen
   const id = refId({ owner: OWNER, name: 'nothing' }, cryptoOf(OWNER).sha256)
   at.down = new Set([1])
   const ask = { type: 'ref-read', request: 4, id, latest: false } as const
-  perform(at, 0, onRefEvent(at.refs[0] as Refs, sceneOf(at), ask))
-  assert.equal(at.told, [], 'it may know')
+  perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), ask))
+  assert.equal(at.reported, [], 'it may know')
   tick(at, 250)
-  assert.ok(at.told.some((one) => one.type === 'ref-read-over' && one.quorum))
+  assert.ok(at.reported.some((one) => one.type === 'ref-read-finished' && one.quorum))
 })
 
 reading.run()

@@ -7,7 +7,7 @@ import type { Refs } from '../../src/refs/state.ts'
 import { electorateOf } from '../../src/refs/table.ts'
 import { become, peer } from '../support/data.ts'
 import { PHOTOS_ID } from '../support/refs.ts'
-import { sceneOf, set, start, tick, world } from '../support/refs-world.ts'
+import { contextOf, set, start, tick, world } from '../support/refs-world.ts'
 
 const suiteOfRefs = suite('ref protocol')
 
@@ -17,20 +17,20 @@ suiteOfRefs('an update commits, and every node reads it', () => {
   assert.is(set(at, 0, 2), 'acknowledged')
   assert.is(set(at, 2, 3), 'acknowledged')
   for (const refs of at.refs) {
-    const [held] = [...refs.table.carried.values()]
+    const [held] = [...refs.table.stored.values()]
     assert.is(held?.entry.best?.record.sequence, 3)
   }
 })
 
 suiteOfRefs('messages with invalid signatures are dropped', () => {
   const at = world(3)
-  const scene = sceneOf(at)
+  const context = contextOf(at)
   const junk: RefMessage = {
-    type: 'ref-take',
+    type: 'ref-push',
     token: 1,
     entry: { records: [{ record: new Uint8Array(99), receipts: [] }] }
   }
-  assert.equal(onRefMessage(at.refs[0] as Refs, scene, peer(1), junk), [])
+  assert.equal(onRefMessage(at.refs[0] as Refs, context, peer(1), junk), [])
   assert.ok(refsDeadline(at.refs[0] as Refs) > 0)
 })
 
@@ -39,7 +39,7 @@ suiteOfRefs('a restarted node loads its refs and votes', () => {
   assert.is(set(at, 0, 1), 'acknowledged')
   tick(at, 5_000) // the write-back of the others' receipts
   const again = start(1, 2, [...(at.states[1]?.values() ?? [])])
-  const [id, held] = [...again.table.carried][0] ?? []
+  const [id, held] = [...again.table.stored][0] ?? []
   assert.is(bestRef(again, id ?? '')?.sequence, 1)
   assert.is(held?.ballot.vote?.sequence, 1)
 })
@@ -53,7 +53,7 @@ suiteOfRefs('no state remains of refs carried elsewhere, or of nodes that have l
   assert.is(set(at, outside, 1), 'acknowledged')
   assert.is(refs.mine.size, 1)
   for (let i = 0; i < 5; i++) tick(at, 1_000)
-  assert.equal([refs.table.carried.size, refs.mine.size], [0, 0])
+  assert.equal([refs.table.stored.size, refs.mine.size], [0, 0])
 
   const voter = at.refs.find(({ spread }) => spread.shared.size > 1) as Refs
   const [gone] = [...voter.spread.shared.keys()] as [PeerId]

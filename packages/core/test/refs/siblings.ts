@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { vacatePlaces } from '../../src/placement/holders.ts'
+import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import type { RefRecord } from '../../src/refs/rules/record.ts'
 import { hasOutlived, needsRenewal, needsVotersFromSibling, siblingRoundMs } from '../../src/refs/siblings.ts'
@@ -8,27 +8,28 @@ import { SEAT_RULES, TESTNET_RULES } from '../../src/seats/rules.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 
 const [SELF, SIBLING, STRANGER] = [peer(0), peer(1), peer(2)]
-const sceneOf = () => ({ self: SELF, siblings: [SIBLING], holders: holdersOf(6) })
+const contextOf = () => ({ self: SELF, siblings: [SIBLING], holders: holdersOf(6) })
 
 const siblings = suite('siblings')
 
 siblings("a node claims its sibling's names, and its own, only while that sibling is offline", () => {
-  const scene = sceneOf()
-  const renewed = () => [SELF, SIBLING, STRANGER].filter((owner) => needsRenewal(scene, owner))
-  become(scene.holders, 2, { state: 'dead' })
+  const context = contextOf()
+  const renewed = () => [SELF, SIBLING, STRANGER].filter((owner) => needsRenewal(context, owner))
+  become(context.holders, 2, { state: 'dead' })
   assert.equal(renewed(), [])
-  become(scene.holders, 1, { state: 'dead' })
+  become(context.holders, 1, { state: 'dead' })
   assert.equal(renewed(), [SELF, SIBLING])
-  assert.ok(needsRenewal({ ...scene, siblings: [peer(99)] }, peer(99)), 'one that this node never met')
+  assert.ok(needsRenewal({ ...context, siblings: [peer(99)] }, peer(99)), 'one that this node never met')
 })
 
 siblings('a node replaces lost voters for an offline sibling, unless that would restart a lifetime', () => {
-  const scene = sceneOf()
+  const context = contextOf()
   const terms = { owner: SIBLING, electorate: [3, 4, 5].map(peer), replicas: 3, lifetimeMs: 0, metadata: [] }
-  const isDue = (other = {}) => needsVotersFromSibling(scene, { ...terms, ...other } as unknown as RefRecord)
+  const isDue = (other = {}) =>
+    needsVotersFromSibling(context, { ...terms, ...other } as unknown as RefRecord)
   const lose = (n: number) => {
-    become(scene.holders, n, { state: 'dead' })
-    vacatePlaces(scene.holders, 3_600_000)
+    become(context.holders, n, { state: 'dead' })
+    removeExpiredMembers(context.holders, 3_600_000)
   }
   lose(3)
   assert.is(isDue(), false, 'its owner is online')

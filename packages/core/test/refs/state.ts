@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { writeEntry } from '../../src/refs/rules/entry.ts'
-import { keep, post, type RefStage, type Refs, take, takeUnasked } from '../../src/refs/state.ts'
+import { persist, post, type RefStage, type Refs, take, takeUnasked } from '../../src/refs/state.ts'
 import { peer } from '../support/data.ts'
 import { PHOTOS_ID, record, voted } from '../support/refs.ts'
 import { start, world } from '../support/refs-world.ts'
@@ -9,7 +9,7 @@ import { start, world } from '../support/refs-world.ts'
 const state = suite('ref state')
 
 const first = record([], { electorate: [peer(0), peer(1), peer(2)] })
-const told = writeEntry({
+const reported = writeEntry({
   id: PHOTOS_ID,
   best: voted(first, peer(0), peer(1)),
   rivals: [],
@@ -24,46 +24,46 @@ function stage(count: number): RefStage {
 state('a record from a peer is learned, and announced once', () => {
   const refs: Refs = start(0, 1, [])
   assert.equal(
-    take(refs, stage(3), PHOTOS_ID, told).map(({ type }) => type),
+    take(refs, stage(3), PHOTOS_ID, reported).map(({ type }) => type),
     ['ref-changed']
   )
-  assert.equal(take(refs, stage(3), PHOTOS_ID, told), [])
+  assert.equal(take(refs, stage(3), PHOTOS_ID, reported), [])
   assert.equal(take(refs, stage(3), PHOTOS_ID, { records: [] }), [])
 })
 
 state('a pushed ref is stored by its carriers only', () => {
   const carrier = start(0, 1, [])
   const after = { type: 'taken', to: peer(1), token: 7 } as const
-  const kept = takeUnasked(carrier, stage(3), told, after).filter(({ type }) => type === 'keep-ref')
+  const kept = takeUnasked(carrier, stage(3), reported, after).filter(({ type }) => type === 'persist-ref')
   assert.is(kept.length, 1)
   assert.equal([...carrier.kept.values()], [after])
   const others = Array.from({ length: 20 }, (_, n) => start(n + 3, 1, []))
-  const all = others.flatMap((one) => takeUnasked(one, stage(23), told, after).map(({ type }) => type))
-  assert.ok(all.filter((type) => type === 'keep-ref').length < others.length)
+  const all = others.flatMap((one) => takeUnasked(one, stage(23), reported, after).map(({ type }) => type))
+  assert.ok(all.filter((type) => type === 'persist-ref').length < others.length)
 })
 
 state('a message to oneself is delivered at once, and others are sent', () => {
   const refs = start(0, 1, [])
-  const heard: string[] = []
+  const received: string[] = []
   const receive = (from: string) => {
-    heard.push(from)
+    received.push(from)
     return []
   }
   const at: RefStage = { ...stage(3), receive }
-  const message = { type: 'ref-taken', token: 1 } as const
+  const message = { type: 'ref-push-ack', token: 1 } as const
   assert.equal(post(refs, at, peer(0), message), [])
-  assert.equal(heard, [peer(0)])
+  assert.equal(received, [peer(0)])
   assert.equal(post(refs, at, peer(1), message), [{ type: 'send', to: peer(1), message }])
 })
 
 state('each write has its own token', () => {
   const refs = start(0, 1, [])
-  take(refs, stage(3), PHOTOS_ID, told)
+  take(refs, stage(3), PHOTOS_ID, reported)
   const [held] = [...refs.table.read.values()]
   assert.ok(held !== undefined)
-  const tokens = [keep(refs, held), keep(refs, held)]
+  const tokens = [persist(refs, held), persist(refs, held)]
     .flat()
-    .map((one) => one.type === 'keep-ref' && one.token)
+    .map((one) => one.type === 'persist-ref' && one.token)
   assert.is(new Set(tokens).size, 2)
 })
 

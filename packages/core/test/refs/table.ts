@@ -1,7 +1,7 @@
 import { CairnError, checkRefState, joinStates } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { vacatePlaces } from '../../src/placement/holders.ts'
+import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import type { Ballot } from '../../src/refs/rules/ballot.ts'
 import { emptyEntry, type KnownRef, writeEntry } from '../../src/refs/rules/entry.ts'
 import {
@@ -11,11 +11,11 @@ import {
   holdRef,
   knownRef,
   learn,
-  livingCarriers,
   loadRef,
-  readTold,
+  onlineCarriers,
   slotCarriers,
-  stateBytes
+  stateBytes,
+  verifyEntry
 } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, ids, NETWORK, record, voted } from '../support/refs.ts'
@@ -35,7 +35,7 @@ tables('stored state is loaded with its votes', () => {
   const bytes = stateBytes(held)
   const other = table()
   loadRef(other, bytes)
-  const again = other.carried.get(first.id)
+  const again = other.stored.get(first.id)
   assert.is(again?.entry.best?.record.hash, first.hash)
   assert.equal(again?.ballot, held.ballot)
   assert.ok(checkRefState(bytes, NETWORK, cryptoOf('anybody')))
@@ -52,12 +52,12 @@ tables('two stored states merge in either order: votes, receipts and boot counte
     return stateBytes(held)
   }
   const vote = { epoch: 0, sequence: 2, hash: next.hash }
-  const told = state([voted(next, 'a', 'b')], { floor: 4, boots: new Map([[peer(1), 9]]) })
+  const reported = state([voted(next, 'a', 'b')], { floor: 4, boots: new Map([[peer(1), 9]]) })
   const cast = state([voted(first, 'a', 'b'), voted(next, 'c')], { vote, boots: new Map([[peer(1), 8]]) })
-  for (const [one, other] of [[told, cast] as const, [cast, told] as const]) {
+  for (const [one, other] of [[reported, cast] as const, [cast, reported] as const]) {
     const joined = table()
     loadRef(joined, joinStates(one, other, { network: NETWORK, crypto: cryptoOf(peer(0)) }))
-    const held = joined.carried.get(first.id)
+    const held = joined.stored.get(first.id)
     assert.is(held?.entry.best?.record.hash, next.hash)
     assert.equal([...(held?.entry.best?.receipts.keys() ?? [])].sort(), ids('a', 'b', 'c'))
     assert.equal([held?.ballot.vote, held?.ballot.floor, held?.ballot.boots.get(peer(1))], [vote, 4, 9])
@@ -72,12 +72,12 @@ tables('a record that every carrier sends is verified once', () => {
     return crypto.verify(...signed)
   }
   const one = createRefTable({ self: peer(0), network: NETWORK, crypto: { ...crypto, verify }, replicas: 3 })
-  const told = writeEntry({ ...emptyEntry(first.id), best: voted(first, 'a', 'b') })
-  learn(one, holdRef(one, first.id, true), readTold(one, told))
+  const reported = writeEntry({ ...emptyEntry(first.id), best: voted(first, 'a', 'b') })
+  learn(one, holdRef(one, first.id, true), verifyEntry(one, reported))
   assert.is(verified, 3, 'the record and two receipts')
-  assert.equal([...(readTold(one, told)[0]?.receipts.keys() ?? [])].length, 2)
+  assert.equal([...(verifyEntry(one, reported)[0]?.receipts.keys() ?? [])].length, 2)
   assert.is(verified, 3)
-  readTold(one, writeEntry({ ...emptyEntry(first.id), best: voted(first, 'a', 'b', 'c') }))
+  verifyEntry(one, writeEntry({ ...emptyEntry(first.id), best: voted(first, 'a', 'b', 'c') }))
   assert.is(verified, 4, 'the receipt that is new')
 })
 
@@ -86,7 +86,7 @@ tables('a ref that was only read moves to the disk when it is to be carried', ()
   const read = holdRef(one, first.id, false)
   assert.is(one.version, 0)
   assert.is(holdRef(one, first.id, true), read)
-  assert.ok(one.carried.has(first.id) && !one.read.has(first.id))
+  assert.ok(one.stored.has(first.id) && !one.read.has(first.id))
   assert.is(knownRef(one, first.id), read)
   for (let i = 0; i < 2_000; i++) holdRef(one, `${i}`, false)
   assert.is(one.read.size, 1_024)
@@ -116,7 +116,7 @@ tables('an offline voter is added only if that leaves the majority unchanged', (
   assert.equal(alive(3, 1, 2), [peer(0)], 'two would both be needed')
   assert.is(alive(4, 1).includes(peer(1)), false, 'three live')
   const vacated = gone(3, 2)
-  vacatePlaces(vacated, 60_000)
+  removeExpiredMembers(vacated, 60_000)
   assert.is(electorateOf(vacated, first.id, 3).length, 2)
   assert.ok(electorateOf(vacated, first.id, 3, [0, 1, 2].map(peer)).includes(peer(2)), 'it may be back')
 })
@@ -129,7 +129,7 @@ tables('a ref is carried by the holders of its slot, its voters and its owner', 
   learn(one, holdRef(one, first.id, true), [voted(record([], { electorate: ids('x', 'y') }), 'x')])
   const all = [...slot, ...ids('x', 'y'), first.owner]
   assert.equal(new Set(carriersOf(one, holders, first.id)), new Set(all))
-  assert.not(livingCarriers(one, holders, first.id).some((id) => id === peer(0) || id === 'x'))
+  assert.not(onlineCarriers(one, holders, first.id).some((id) => id === peer(0) || id === 'x'))
 })
 
 tables('the number of carried refs is bounded', () => {

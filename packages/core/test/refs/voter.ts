@@ -6,12 +6,12 @@ import type { Refs } from '../../src/refs/state.ts'
 import { become, peer } from '../support/data.ts'
 import { cryptoOf, OWNER } from '../support/refs.ts'
 import {
+  contextOf,
   draft,
   draftOf,
   outcome,
   perform,
   propose,
-  sceneOf,
   set,
   start,
   tick,
@@ -155,11 +155,11 @@ voting('a commit survives all nodes crashing before they store the receipts', ()
   assert.is(set(at, 0, 2), 'acknowledged')
   at.refs = at.states.map((states, n) => start(n, 2, [...states.values()], at.voters[n]))
   const id = [...(at.states[1] as Map<string, Uint8Array>).keys()][0] as string
-  at.told.length = 0
+  at.reported.length = 0
   const ask = { type: 'ref-read', request: 4, id, latest: false } as const
-  perform(at, 1, onRefEvent(at.refs[1] as Refs, sceneOf(at), ask))
-  const [told] = at.told.filter(({ type }) => type === 'ref-read-over')
-  assert.equal(told?.type === 'ref-read-over' && told.entry.best?.record.root, Uint8Array.of(2))
+  perform(at, 1, onRefEvent(at.refs[1] as Refs, contextOf(at), ask))
+  const [reported] = at.reported.filter(({ type }) => type === 'ref-read-finished')
+  assert.equal(reported?.type === 'ref-read-finished' && reported.entry.best?.record.root, Uint8Array.of(2))
 })
 
 voting('a request repeated during the write of a vote causes no second write', () => {

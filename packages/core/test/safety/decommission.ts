@@ -2,23 +2,23 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { onView } from '../../src/anti-entropy/reconciler.ts'
 import { departureOf } from '../../src/safety/decommission.ts'
-import { compareFor, group, keep, type Node } from '../support/anti-entropy.ts'
+import { compareFor, group, type Node, retain } from '../support/anti-entropy.ts'
 import { become, keyIn, peer } from '../support/data.ts'
 
-const PLACE = 3 * 65_536 + 5
+const OFFSET = 3 * 65_536 + 5
 
 /** Four nodes. The first holds a block and may be leaving. */
 function holding({ members = 4, isLeaving = true }: { members?: number; isLeaving?: boolean } = {}) {
   const all = group(members)
   const [one] = all as [Node]
-  keep(one, [{ key: keyIn(5) }])
+  retain(one, [{ key: keyIn(5) }])
   if (isLeaving) {
     become(one.holders, 0, { state: 'leaving' })
     onView(one.state, one.holders)
   }
   const ask = (silent: number[] = [], isFirst = false) =>
     departureOf({ reconciler: one.state, holders: one.holders, isFirst }, new Set(silent.map(peer)))
-  return { all, one, ask, settled: one.state.surplusPlaces.get(PLACE)?.settled as Map<string, number> }
+  return { all, one, ask, settled: one.state.surplusPartitions.get(OFFSET)?.settled as Map<string, number> }
 }
 
 const departure = suite('departure')
@@ -50,7 +50,7 @@ departure('a full node counts for the blocks that it has', () => {
   const { all, one, ask } = holding({ members: 4, isLeaving: false })
   for (const node of all) {
     for (const n of [1, 2, 3]) become(node.holders, n, { full: true })
-    keep(node, [{ key: keyIn(5) }])
+    retain(node, [{ key: keyIn(5) }])
   }
   compareFor(all, 20_000)
   assert.equal(ask().short, [], 'all three have it')
@@ -65,8 +65,8 @@ departure('the last node may leave only when it holds nothing', () => {
     assert.equal([ask().verdict, ask().short[0]?.copies], ['stay', 0])
   }
   const [empty] = group(1) as [Node]
-  const scene = { reconciler: empty.state, holders: empty.holders, isFirst: false }
-  assert.is(departureOf(scene, new Set()).verdict, 'go')
+  const context = { reconciler: empty.state, holders: empty.holders, isFirst: false }
+  assert.is(departureOf(context, new Set()).verdict, 'go')
 })
 
 departure('of two nodes that leave at once, the first waits until the other cancels', () => {

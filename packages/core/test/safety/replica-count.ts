@@ -7,7 +7,7 @@ import { decode, encode } from '../../src/base/codec.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   addTallies,
-  atRiskPlaces,
+  atRiskPartitions,
   safeInMs,
   type Tally,
   takersIn,
@@ -15,7 +15,7 @@ import {
   tallyCodec
 } from '../../src/safety/replica-count.ts'
 import { createFetches } from '../../src/transfer/fetch.ts'
-import { compareFor, keep, type Node, node } from '../support/anti-entropy.ts'
+import { compareFor, type Node, node, retain } from '../support/anti-entropy.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 function group(count: number): Node[] {
@@ -35,7 +35,7 @@ safety('when idle, the tallies count every block once, with N replicas', () => {
   const six = group(6)
   const keys = Array.from({ length: 120 }, (_, i) => keyIn(i * 500, i % 3))
   for (const one of six)
-    keep(
+    retain(
       one,
       keys.filter((key) => actingHolders(one.holders, slot(key), 3).includes(one.id)).map((key) => ({ key }))
     )
@@ -51,11 +51,11 @@ const slot = (key: string) => Number.parseInt(key.slice(4, 8), 16)
 
 safety('no replica counts before anti-entropy has confirmed it', () => {
   const three = group(3)
-  for (const one of three) keep(one, [{ key: keyIn(5) }])
+  for (const one of three) retain(one, [{ key: keyIn(5) }])
   assert.is(sumOf(three).short.length, 1, 'nobody knows of anybody')
   compareFor(three, 20_000)
   assert.equal(sumOf(three).short, [])
-  keep(three[0] as Node, [{ key: keyIn(5, 1) }])
+  retain(three[0] as Node, [{ key: keyIn(5, 1) }])
   const after = tallyOf(three[0] as Node)
   const teller = actingHolders((three[0] as Node).holders, 5, 3)[0] === peer(0)
   if (teller) assert.is(after.unconfirmed.blocks, 2, 'the slot changed')
@@ -66,9 +66,9 @@ safety('new blocks that every holder reports are counted once after a recount fi
   const three = group(3)
   compareFor(three, 20_000)
   const keys = Array.from({ length: 50 }, (_, i) => ({ key: keyIn(8 * i) }))
-  for (const one of three) keep(one, keys, 20_000)
+  for (const one of three) retain(one, keys, 20_000)
   assert.equal(sumOf(three).short, [{ copies: 1, blocks: 150, bytes: 150_000 }], 'the estimate')
-  const sample = { places: new Map(), copiesMin: Number.POSITIVE_INFINITY }
+  const sample = { partitions: new Map(), copiesMin: Number.POSITIVE_INFINITY }
   const tallies = three.map(({ id, state, holders }) =>
     tally({ reconciler: state, holders, fetches: createFetches(id, CONFIG) }, { nowMs: 21_000, sample })
   )
@@ -88,7 +88,7 @@ safety('after a partition, blocks are not healthy until the holders on the other
   const shortAt = (nowMs: number) => addTallies(five.map((one) => tallyOf(one, undefined, nowMs))).short
   seeOthers('left')
   const keys = Array.from({ length: 4_000 }, (_, i) => ({ key: keyIn(16 * i) }))
-  for (const one of sides[0]) keep(one, keys, 0)
+  for (const one of sides[0]) retain(one, keys, 0)
   compareFor(sides[0], 2_000)
   assert.equal(shortAt(2_000), [])
   seeOthers('alive')
@@ -101,7 +101,7 @@ safety('after a partition, blocks are not healthy until the holders on the other
 
 safety('with fewer than N nodes every block is under-replicated', () => {
   const two = group(2)
-  for (const one of two) keep(one, [{ key: keyIn(5) }, { key: keyIn(900) }])
+  for (const one of two) retain(one, [{ key: keyIn(5) }, { key: keyIn(900) }])
   compareFor(two, 20_000)
   assert.equal(sumOf(two).short, [{ copies: 2, blocks: 2, bytes: 2_000 }])
 })
@@ -109,9 +109,9 @@ safety('with fewer than N nodes every block is under-replicated', () => {
 safety('blocks that a holder lacks are under-replicated, with their actual replica count', () => {
   const three = group(3)
   const keys = [0, 1, 2, 3].map((i) => ({ key: keyIn(5, i) }))
-  keep(three[0] as Node, keys)
-  keep(three[1] as Node, keys)
-  keep(three[2] as Node, keys.slice(0, 1))
+  retain(three[0] as Node, keys)
+  retain(three[1] as Node, keys)
+  retain(three[2] as Node, keys.slice(0, 1))
   compareFor(three, 20_000, { fetch: false })
   const { blocks, short } = sumOf(three)
   assert.is(blocks, 4)
@@ -120,7 +120,7 @@ safety('blocks that a holder lacks are under-replicated, with their actual repli
 
 safety('holders with equal counts but different blocks are never reported as healthy', () => {
   const three = group(3)
-  for (const [i, one] of three.entries()) keep(one, [{ key: keyIn(5) }, { key: keyIn(5, i + 1) }])
+  for (const [i, one] of three.entries()) retain(one, [{ key: keyIn(5) }, { key: keyIn(5, i + 1) }])
   compareFor(three, 20_000, { fetch: false })
   const { short } = sumOf(three)
   assert.ok((short[0]?.blocks ?? 0) >= 1)
@@ -134,7 +134,7 @@ safety('a block with N replicas is healthy even if a full holder lacks it', () =
   }) as number
   for (const one of five) {
     const acts = actingHolders(one.holders, slotOf0, 3).includes(one.id)
-    if (acts && one.id !== peer(0)) keep(one, [{ key: keyIn(slotOf0) }])
+    if (acts && one.id !== peer(0)) retain(one, [{ key: keyIn(slotOf0) }])
   }
   compareFor(five, 60_000, { fetch: false })
   assert.equal([sumOf(five).blocks, sumOf(five).short], [1, []])
@@ -144,7 +144,7 @@ safety('a block held only by a non-holder is reported by it as one copy', () => 
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 3)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
-  keep(stray, [{ key: keyIn(8) }])
+  retain(stray, [{ key: keyIn(8) }])
   compareFor(four, 20_000, { fetch: false })
   assert.equal(sumOf(four).short, [{ copies: 1, blocks: 1, bytes: 1_000 }])
   compareFor(four, 60_000, { fromMs: 20_000 })
@@ -155,7 +155,7 @@ safety('with N=1 a surplus replica is enough', () => {
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 1)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
-  keep(stray, [{ key: keyIn(8), replicas: 1 }])
+  retain(stray, [{ key: keyIn(8), replicas: 1 }])
   compareFor(four, 20_000, { fetch: false })
   const { blocks, short, unconfirmed } = sumOf(four)
   assert.equal([blocks, short, unconfirmed.blocks], [1, [], 1])
@@ -165,8 +165,8 @@ safety('with N=1 a surplus replica is enough', () => {
 safety('fully replicated blocks are counted by replication factor', () => {
   const three = group(3)
   const one = actingHolders((three[0] as Node).holders, 8, 1)[0]
-  for (const each of three) keep(each, [{ key: keyIn(5) }])
-  keep(three.find(({ id }) => id === one) as Node, [{ key: keyIn(8), replicas: 1 }])
+  for (const each of three) retain(each, [{ key: keyIn(5) }])
+  retain(three.find(({ id }) => id === one) as Node, [{ key: keyIn(8), replicas: 1 }])
   compareFor(three, 20_000)
   const { blocks, short, enough } = sumOf(three)
   assert.equal([blocks, short], [2, []])
@@ -180,11 +180,14 @@ safety('at-risk placement groups are listed, including those with surplus replic
   const four = group(4)
   const holders = actingHolders((four[0] as Node).holders, 8, 3)
   const stray = four.find(({ id }) => !holders.includes(id)) as Node
-  for (const one of four) keep(one, [{ key: keyIn(8) }])
+  for (const one of four) retain(one, [{ key: keyIn(8) }])
   compareFor(four, 60_000)
   const named = (...lost: PeerId[]) =>
     four.map(({ id, state, holders }) => {
-      return atRiskPlaces({ reconciler: state, holders, fetches: createFetches(id, CONFIG) }, new Set(lost))
+      return atRiskPartitions(
+        { reconciler: state, holders, fetches: createFetches(id, CONFIG) },
+        new Set(lost)
+      )
     })
   assert.equal(named(...holders.slice(1)).flat(), [])
   assert.equal(named(...holders).flat(), [3 * 65_536 + 8], 'by one of them')
@@ -215,7 +218,7 @@ safety('a what-if tally counts the copies on the remaining nodes, and each block
   const holdersOfKey = (one: Node, key: string) => actingHolders(one.holders, slot(key), 3)
   for (const one of six) {
     const own = keys.filter((key) => holdersOfKey(one, key).includes(one.id))
-    keep(
+    retain(
       one,
       own.map((key) => ({ key }))
     )

@@ -6,8 +6,8 @@ import { peer } from '../support/data.ts'
 
 const COUNTS = { blocks: 1, bytes: 2 ** 40, total: 2 ** 41, damaged: 3, refetched: 1, besides: 1 }
 const ALL: ScrubMessage[] = [
-  { type: 'ask-scrub', run: 'ab'.repeat(8) },
-  { type: 'tell-scrub', run: 'ab'.repeat(8), state: 'running', ...COUNTS }
+  { type: 'scrub-request', run: 'ab'.repeat(8) },
+  { type: 'scrub-progress', run: 'ab'.repeat(8), state: 'running', ...COUNTS }
 ]
 
 const scrubbing = suite('scrubbing')

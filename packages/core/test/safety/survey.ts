@@ -10,7 +10,7 @@ import {
   SURVEY_TIMEOUT_MS,
   SURVEYS_MAX,
   type SurveyAction,
-  type SurveyScene,
+  type SurveyContext,
   startSurvey,
   surveysDeadline,
   surveysForget,
@@ -27,22 +27,27 @@ const OTHERS = [peer(1), peer(2), peer(3)]
 const KEYS = Array.from({ length: 20 }, (_, i) => keyIn(i))
 
 /** A node whose own tally has this many blocks. */
-const sceneOf = (blocks: number, others = OTHERS): SurveyScene => {
-  return { others, nowMs: 0, tallyOf: () => tallyOf(blocks), doomedOf: () => [] }
+const contextOf = (blocks: number, others = OTHERS): SurveyContext => {
+  return { others, nowMs: 0, tallyOf: () => tallyOf(blocks), atRiskOf: () => [] }
 }
 const askFor = (request: number, keys?: readonly BlockKey[]) =>
   keys === undefined ? ({ type: 'survey', request } as const) : ({ type: 'inquire', request, keys } as const)
 
 function started(keys?: readonly BlockKey[]) {
   const surveys = createSurveys(peer(0))
-  const actions = startSurvey(surveys, sceneOf(1), askFor(7, keys))
+  const actions = startSurvey(surveys, contextOf(1), askFor(7, keys))
   const [sent] = actions
   const token = sent?.type === 'send' ? sent.message.token : -1
-  return { surveys, actions, token, hear: (n: number, blocks: number) => tell(surveys, n, token, blocks) }
+  return {
+    surveys,
+    actions,
+    token,
+    receive: (n: number, blocks: number) => report(surveys, n, token, blocks)
+  }
 }
 
-function tell(surveys: ReturnType<typeof createSurveys>, n: number, token: number, blocks: number) {
-  return onSurveyMessage(surveys, sceneOf(0), peer(n), { type: 'tally', token, tally: tallyOf(blocks) })
+function report(surveys: ReturnType<typeof createSurveys>, n: number, token: number, blocks: number) {
+  return onSurveyMessage(surveys, contextOf(0), peer(n), { type: 'tally', token, tally: tallyOf(blocks) })
 }
 
 function found(surveys: ReturnType<typeof createSurveys>, keys: readonly BlockKey[], token = 2) {
@@ -56,24 +61,24 @@ function found(surveys: ReturnType<typeof createSurveys>, keys: readonly BlockKe
 const survey = suite('survey')
 
 survey('a survey ends with the last answer and includes the local tally', () => {
-  const { hear, surveys } = started()
-  assert.equal([...hear(1, 10), ...hear(2, 100)], [])
-  const [end] = hear(3, 1_000) as [SurveyAction & { type: 'surveyed' }]
+  const { receive, surveys } = started()
+  assert.equal([...receive(1, 10), ...receive(2, 100)], [])
+  const [end] = receive(3, 1_000) as [SurveyAction & { type: 'surveyed' }]
   assert.equal([end.request, end.tally.blocks, end.silent], [7, 1_111, []])
   assert.is(surveys.open.size, 0)
 })
 
 survey('duplicate and unsolicited answers are ignored', () => {
-  const { hear, surveys, token } = started()
-  hear(1, 10)
-  assert.equal([...hear(1, 10), ...hear(9, 10), ...tell(surveys, 2, token + 5, 10)], [])
+  const { receive, surveys, token } = started()
+  receive(1, 10)
+  assert.equal([...receive(1, 10), ...receive(9, 10), ...report(surveys, 2, token + 5, 10)], [])
   const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
   assert.is(end.tally.blocks, 11)
 })
 
 survey('silent nodes are reported, and nothing is assumed about them', () => {
-  const { hear, surveys } = started()
-  hear(2, 10)
+  const { receive, surveys } = started()
+  receive(2, 10)
   assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS)
   assert.equal(surveysTick(surveys, SURVEY_TIMEOUT_MS - 1), [])
   const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
@@ -84,12 +89,12 @@ survey('silent nodes are reported, and nothing is assumed about them', () => {
 survey('the timeout grows with the size of the network', () => {
   const surveys = createSurveys(peer(0))
   const others = Array.from({ length: 332 }, (_, n) => peer(n + 1))
-  startSurvey(surveys, sceneOf(5, others), askFor(1))
+  startSurvey(surveys, contextOf(5, others), askFor(1))
   assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS + 3_000)
 })
 
 survey('a single node answers its own survey at once', () => {
-  const [end] = startSurvey(createSurveys(peer(0)), sceneOf(5, []), askFor(1))
+  const [end] = startSurvey(createSurveys(peer(0)), contextOf(5, []), askFor(1))
   assert.ok(end?.type === 'surveyed' && end.tally.blocks === 5)
 })
 
@@ -99,7 +104,7 @@ survey('an inquiry names the holders of each key', () => {
   found(surveys, KEYS.slice(0, 2))
   for (const n of [1, 2, 3]) {
     const held = Uint8Array.of(n === 3 ? 0 : 0b10, n === 1 ? 0b1 : 0, 0)
-    const end = onSurveyMessage(surveys, sceneOf(0), peer(n), { type: 'inquired', token, held })
+    const end = onSurveyMessage(surveys, contextOf(0), peer(n), { type: 'inquired', token, held })
     if (n < 3) continue
     const [{ holders }] = end as [SurveyAction & { type: 'inquired' }]
     assert.equal(holders.get(KEYS[0] as BlockKey), [peer(0)])
@@ -112,7 +117,7 @@ survey('an inquiry names the holders of each key', () => {
 survey('an answer of the wrong length is read only as far as it is valid', () => {
   for (const held of [new Uint8Array(0), new Uint8Array(64).fill(255)]) {
     const { surveys, token } = started(KEYS)
-    onSurveyMessage(surveys, sceneOf(0), peer(1), { type: 'inquired', token, held })
+    onSurveyMessage(surveys, contextOf(0), peer(1), { type: 'inquired', token, held })
     const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'inquired' }]
     assert.is(end.holders.size, held.length === 0 ? 0 : KEYS.length)
   }
@@ -120,26 +125,26 @@ survey('an answer of the wrong length is read only as far as it is valid', () =>
 
 survey("a peer's inquiry is answered with one bit per key", () => {
   const surveys = createSurveys(peer(0))
-  const [look] = onSurveyMessage(surveys, sceneOf(0), peer(1), { type: 'inquiry', token: 9, keys: KEYS })
-  assert.ok(look?.type === 'look-up')
-  const [answer] = found(surveys, [KEYS[0], KEYS[9]] as BlockKey[], look.token)
+  const [check] = onSurveyMessage(surveys, contextOf(0), peer(1), { type: 'inquiry', token: 9, keys: KEYS })
+  assert.ok(check?.type === 'look-up')
+  const [answer] = found(surveys, [KEYS[0], KEYS[9]] as BlockKey[], check.token)
   assert.ok(answer?.type === 'send' && answer.message.type === 'inquired')
   assert.equal([...answer.message.held], [1, 2, 0])
-  assert.equal(found(surveys, KEYS, look.token), [], 'once')
+  assert.equal(found(surveys, KEYS, check.token), [], 'once')
 })
 
 survey('beyond the limit a survey reports all peers as silent', () => {
   const surveys = createSurveys(peer(0))
-  for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(surveys, sceneOf(1), askFor(i))
+  for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(surveys, contextOf(1), askFor(i))
   for (const keys of [undefined, KEYS]) {
-    const [end, more] = startSurvey(surveys, sceneOf(1), askFor(99, keys))
+    const [end, more] = startSurvey(surveys, contextOf(1), askFor(99, keys))
     assert.ok(end?.type === 'surveyed' || end?.type === 'inquired')
     for (const id of OTHERS) assert.ok(end.silent.includes(id))
     assert.is(more, undefined)
   }
   assert.is(surveys.open.size, SURVEYS_MAX)
   for (let n = 0; n < 1_000; n++) {
-    onSurveyMessage(surveys, sceneOf(0), peer(n), { type: 'inquiry', token: 1, keys: KEYS })
+    onSurveyMessage(surveys, contextOf(0), peer(n), { type: 'inquiry', token: 1, keys: KEYS })
   }
   assert.is(surveys.lookups.open.size, SURVEYS_MAX)
 })
@@ -147,7 +152,7 @@ survey('beyond the limit a survey reports all peers as silent', () => {
 survey('an inquiry with more keys than fit a message throws', () => {
   const keys = Array.from({ length: DATA_LIMITS.inquiryKeys + 1 }, (_, i) => keyIn(i))
   assert.throws(
-    () => startSurvey(createSurveys(peer(0)), sceneOf(1), askFor(1, keys)),
+    () => startSurvey(createSurveys(peer(0)), contextOf(1), askFor(1, keys)),
     (error: unknown) => error instanceof RangeError
   )
 })
@@ -155,31 +160,36 @@ survey('an inquiry with more keys than fit a message throws', () => {
 survey('the nodes to treat as lost are sent along, up to the message limit', () => {
   const surveys = createSurveys(peer(0))
   const without = [peer(2), peer(5)]
-  const [sent] = startSurvey(surveys, sceneOf(1), { type: 'survey', request: 1, without })
+  const [sent] = startSurvey(surveys, contextOf(1), { type: 'survey', request: 1, without })
   assert.ok(sent?.type === 'send' && sent.message.type === 'survey')
   assert.equal(sent.message.without, without)
-  const heard: string[] = []
+  const received: string[] = []
   const listening = {
-    ...sceneOf(0),
+    ...contextOf(0),
     tallyOf(lost: readonly PeerId[]) {
-      heard.push(...lost)
+      received.push(...lost)
       return tallyOf(0)
     }
   }
   onSurveyMessage(createSurveys(peer(1)), listening, peer(0), sent.message)
-  assert.equal(heard, without)
+  assert.equal(received, without)
   const many = Array.from({ length: DATA_LIMITS.lossMembers + 1 }, (_, i) => peer(i))
-  assert.throws(() => startSurvey(surveys, sceneOf(1), { type: 'survey', request: 2, without: many }), /lost/)
+  assert.throws(
+    () => startSurvey(surveys, contextOf(1), { type: 'survey', request: 2, without: many }),
+    /lost/
+  )
 })
 
 survey('fully replicated counts are sent only to nodes that request them', () => {
-  const [sent] = startSurvey(createSurveys(peer(0)), sceneOf(1), askFor(1))
+  const [sent] = startSurvey(createSurveys(peer(0)), contextOf(1), askFor(1))
   assert.ok(sent?.type === 'send' && sent.message.type === 'survey')
   assert.equal(sent.message.without, [], 'older members keep their answer for all who ask of no loss')
   const answerTo = (token: number) => {
-    const asked = { type: 'survey' as const, token, without: [] }
-    const [told] = onSurveyMessage(createSurveys(peer(1)), sceneOf(5), peer(0), asked)
-    return told?.type === 'send' && told.message.type === 'tally' ? told.message.tally.enough : undefined
+    const requested = { type: 'survey' as const, token, without: [] }
+    const [reported] = onSurveyMessage(createSurveys(peer(1)), contextOf(5), peer(0), requested)
+    return reported?.type === 'send' && reported.message.type === 'tally'
+      ? reported.message.tally.enough
+      : undefined
   }
   assert.equal(answerTo(sent.message.token), [{ copies: 1, blocks: 5, bytes: 0 }])
   assert.equal(answerTo(1), [], 'as older members ask')
@@ -188,18 +198,18 @@ survey('fully replicated counts are sent only to nodes that request them', () =>
 /** A verified survey by a sound node. Peer 1 has a shortage and recounts; peer 2 runs an older release. */
 function recounting() {
   const surveys = createSurveys(peer(0))
-  const [sent] = startSurvey(surveys, sceneOf(1, [peer(1), peer(2)]), {
+  const [sent] = startSurvey(surveys, contextOf(1, [peer(1), peer(2)]), {
     type: 'survey',
     request: 7,
     verified: true
   })
   if (sent?.type !== 'send') throw new Error('no survey was sent')
   const short = [{ copies: 1, blocks: 5, bytes: 0 }]
-  const doubtful = { ...sceneOf(0), tallyOf: () => ({ ...tallyOf(10), short }) }
+  const doubtful = { ...contextOf(0), tallyOf: () => ({ ...tallyOf(10), short }) }
   const [estimate] = onSurveyMessage(createSurveys(peer(1)), doubtful, peer(0), sent.message)
   if (estimate?.type !== 'send') throw new Error('no estimate was sent')
-  assert.equal(onSurveyMessage(surveys, sceneOf(0), peer(1), estimate.message), [])
-  assert.equal(tell(surveys, 2, sent.message.token, 100), [])
+  assert.equal(onSurveyMessage(surveys, contextOf(0), peer(1), estimate.message), [])
+  assert.equal(report(surveys, 2, sent.message.token, 100), [])
   assert.equal(surveysTick(surveys, SURVEY_TIMEOUT_MS), [])
   return { surveys, token: sent.message.token }
 }
@@ -209,7 +219,7 @@ const outcomeOf = ([action]: SurveyAction[]) =>
 
 survey('the result of a recount replaces the estimate, also after the first timeout', () => {
   const { surveys, token } = recounting()
-  assert.equal(outcomeOf(tell(surveys, 1, token, 20)), [121, 0, []])
+  assert.equal(outcomeOf(report(surveys, 1, token, 20)), [121, 0, []])
 })
 
 survey('a node that dies or never finishes its recount is silent, and its estimate stands', () => {

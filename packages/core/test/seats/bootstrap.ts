@@ -16,33 +16,35 @@ const listOf = (from: number, count = 20): Voucher[] =>
 const HONEST = listOf(0)
 const INVENTED = listOf(500, 400)
 
-/** Runs a bootstrap in which each source replies with `tells`. Returns the sources, outcome and log count. */
+/**
+ * Runs a bootstrap in which each source replies with `reports`. Returns the sources, outcome and log count.
+ */
 function start(
   seats: Seats,
   others: readonly PeerId[],
-  tells: (id: PeerId) => readonly Voucher[] | undefined,
+  reports: (id: PeerId) => readonly Voucher[] | undefined,
   isAgain = false
 ) {
   const actions: SeatAction[] = []
   const learning = createBootstrap(isAgain)
-  const scene = {
+  const context = {
     self: peer(0),
     others,
     random: seeded(5),
     emit: (action: SeatAction) => void actions.push(action)
   }
-  const isDone = (nowMs: number) => bootstrapTick(learning, seats, scene, nowMs)
+  const isDone = (nowMs: number) => bootstrapTick(learning, seats, context, nowMs)
   assert.not(isDone(0))
-  const asked = actions.flatMap((action) => (action.type === 'send' ? [action.to] : []))
-  for (const id of asked) {
-    const list = tells(id)
+  const requested = actions.flatMap((action) => (action.type === 'send' ? [action.to] : []))
+  for (const id of requested) {
+    const list = reports(id)
     if (list === undefined) continue
     onSeats(learning, id, { seats: list.slice(0, 7), last: false })
     onSeats(learning, id, { seats: list.slice(7), last: true })
   }
   onSeats(learning, peer(999), { seats: INVENTED, last: true })
   const done = isDone(1_000)
-  return { asked, done, logs: actions.filter(({ type }) => type === 'log').length }
+  return { replies: requested, done, logs: actions.filter(({ type }) => type === 'log').length }
 }
 
 const others = [1, 2, 3, 4, 5].map(peer)
@@ -68,10 +70,10 @@ learns('tolerates a silent source, and logs nothing when the others agree', () =
 learns('backs off without replies', () => {
   const seats = createSeats(RULES, [], 0)
   const learning = createBootstrap()
-  let asked = 0
-  const scene = { self: peer(0), others, random: seeded(5), emit: () => void asked++ }
-  for (let nowMs = 0; nowMs < 60_000; nowMs += 200) bootstrapTick(learning, seats, scene, nowMs)
-  assert.is(asked, 6 * others.length)
+  let requested = 0
+  const context = { self: peer(0), others, random: seeded(5), emit: () => void requested++ }
+  for (let nowMs = 0; nowMs < 60_000; nowMs += 200) bootstrapTick(learning, seats, context, nowMs)
+  assert.is(requested, 6 * others.length)
 })
 
 learns('does not decide on too few replies', () => {
@@ -85,20 +87,20 @@ learns('asks again if the sources agree on no seat', () => {
   const actions: SeatAction[] = []
   const learning = createBootstrap()
   const emit = (action: SeatAction) => void actions.push(action)
-  const scene = { self: peer(0), others: others.slice(0, 2), random: seeded(5), emit }
+  const context = { self: peer(0), others: others.slice(0, 2), random: seeded(5), emit }
   const answer = (lists: readonly (readonly Voucher[])[]) => {
     lists.forEach((list, i) => void onSeats(learning, peer(i + 1), { seats: list, last: true }))
   }
-  bootstrapTick(learning, seats, scene, 0)
+  bootstrapTick(learning, seats, context, 0)
   answer([HONEST, INVENTED])
-  assert.not(bootstrapTick(learning, seats, scene, 500))
-  assert.not(bootstrapTick(learning, seats, scene, 1_000))
+  assert.not(bootstrapTick(learning, seats, context, 500))
+  assert.not(bootstrapTick(learning, seats, context, 1_000))
   assert.equal(
     actions.map(({ type }) => type),
     ['send', 'send', 'log', 'send', 'send']
   )
   answer([HONEST, HONEST])
-  assert.ok(bootstrapTick(learning, seats, scene, 1_500))
+  assert.ok(bootstrapTick(learning, seats, context, 1_500))
   assert.is(seats.seated.size, HONEST.length)
 })
 
@@ -107,9 +109,9 @@ learns('a resync asks as many members as a panel has, and needs two thirds', () 
   const many = known.map(([id]) => id)
   for (const liars of [5, 6]) {
     const seats = createSeats(RULES, known, 0)
-    let heard = 0
-    const { asked, done } = start(seats, many, () => (heard++ < liars ? INVENTED : HONEST), true)
-    assert.is(asked.length, RULES.witnesses)
+    let received = 0
+    const { replies, done } = start(seats, many, () => (received++ < liars ? INVENTED : HONEST), true)
+    assert.is(replies.length, RULES.witnesses)
     assert.is(done, liars === 5)
     assert.is(seats.seated.size, liars === 5 ? HONEST.length : known.length, 'otherwise it keeps its seats')
   }
@@ -119,11 +121,11 @@ learns('after a restart, asks only previously seated members', () => {
   const known = HONEST.map(({ id, range = '' }) => [id, { sinceMs: -100 * DAY_MS, range }] as const)
   const seats = createSeats(RULES, known, 0)
   const swarm = Array.from({ length: 900 }, (_, n) => peer(n + 500))
-  const { asked, done } = start(seats, [...swarm, ...others], (id) =>
+  const { replies, done } = start(seats, [...swarm, ...others], (id) =>
     others.includes(id) ? HONEST : INVENTED
   )
   assert.ok(done)
-  assert.equal(asked.sort(), others)
+  assert.equal(replies.sort(), others)
   assert.is(seats.seated.size, HONEST.length)
 })
 

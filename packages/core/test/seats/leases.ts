@@ -7,7 +7,7 @@ import { peerIdCodec } from '../../src/membership/member.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createLeaseExpiry,
-  type ExpiryScene,
+  type ExpiryContext,
   expiryTick,
   isDropped,
   onOwned,
@@ -26,7 +26,7 @@ import {
   ownerWent,
   takeAbsences
 } from '../../src/seats/leases.ts'
-import { AGE_MAX_MS, LAPSED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
+import { AGE_MAX_MS, EXPIRED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
@@ -63,22 +63,22 @@ leases('reports an owner that went offline during a partition with no negative a
   const all = createLeases(RULES, 0)
   ownerWent(all, OWNER, 0, 0.75 * DAY_MS)
   advanceLeases(all, { isTogether: false }, DAY_MS)
-  const told = { type: 'absences', absences: absences(all, DAY_MS) } as const
-  assert.equal(told.absences, [{ id: OWNER, tookPartMs: 0.75 * DAY_MS, awayMs: 0 }])
-  assert.equal(decodeMessage(encodeMessage(told)), told)
+  const reported = { type: 'absences', absences: absences(all, DAY_MS) } as const
+  assert.equal(reported.absences, [{ id: OWNER, tookPartMs: 0.75 * DAY_MS, awayMs: 0 }])
+  assert.equal(decodeMessage(encodeMessage(reported)), reported)
 })
 
 leases('caps ages on encoding, and rejects larger ones on decoding', () => {
   const all = createLeases(RULES, 0)
   takeAbsences(all, [{ id: OWNER, tookPartMs: 0, awayMs: AGE_MAX_MS }], 0)
-  const told = encodeMessage({ type: 'absences', absences: absences(all, DAY_MS) })
-  assert.equal(decodeMessage(told), {
+  const reported = encodeMessage({ type: 'absences', absences: absences(all, DAY_MS) })
+  assert.equal(decodeMessage(reported), {
     type: 'absences',
     absences: [{ id: OWNER, tookPartMs: 0, awayMs: AGE_MAX_MS }]
   })
   const name = encode(peerIdCodec, OWNER)
   const longer = encode(varint, Number.MAX_SAFE_INTEGER)
-  const [tag, count] = told
+  const [tag, count] = reported
   assert.throws(
     () => decodeMessage(Uint8Array.of(tag as number, count as number, ...name, 0, ...longer)),
     /age out of range/
@@ -94,7 +94,7 @@ leases('a transient swarm does not evict long-standing owners', () => {
   const owners = expiredToReport(all, 60 * DAY_MS)
   assert.is(owners.length, 1_000)
   const long = owners.map((_, n) => `${'x'.repeat(60)}${n}`.slice(-64) as PeerId)
-  const message = { type: 'lapsed', owners: long } as const
+  const message = { type: 'leases-expired', owners: long } as const
   assert.equal(decodeMessage(encodeMessage(message)), message)
   assert.ok(encodeMessage(message).length < 64 * 1024)
 })
@@ -113,84 +113,86 @@ function holder() {
   const holders = holdersOf(5)
   const slot = 7
   const [self, ...others] = actingHolders(holders, slot, 3) as [PeerId, PeerId, PeerId]
-  const lapses = createLeaseExpiry(RULES, 0)
-  const scene: ExpiryScene = {
+  const leaseExpiry = createLeaseExpiry(RULES, 0)
+  const context: ExpiryContext = {
     ...{ self, holders, sha256 },
-    lives: (id) => holders.standing.has(id),
+    isOnline: (id) => holders.standing.has(id),
     knownSinceMs: () => 0,
     others: () => others,
     isTogether: () => true
   }
-  ownerWent(lapses.leases, OWNER, 0, 0)
+  ownerWent(leaseExpiry.leases, OWNER, 0, 0)
   const nowMs = 31 * DAY_MS
   const claims = [{ claimant: '01', sequence: 1, live: true }]
   const copy: OwnedCopy = { key: keyIn(slot), replicas: 3, claims, owners: [OWNER] }
   /** Runs a tick, and answers its listing with these replicas. */
   const walk = (copies: readonly OwnedCopy[] = [copy], atMs = nowMs): SeatAction[] => {
-    const asked = expiryTick(lapses, scene, atMs).flatMap((one) => (one.type === 'list-owned' ? [one] : []))
-    return asked.flatMap(({ token }) => {
-      return onOwned(lapses, scene, { type: 'owned', token, owners: [OWNER], copies }, atMs)
+    const requested = expiryTick(leaseExpiry, context, atMs).flatMap((one) =>
+      one.type === 'list-owned' ? [one] : []
+    )
+    return requested.flatMap(({ token }) => {
+      return onOwned(leaseExpiry, context, { type: 'owned', token, owners: [OWNER], copies }, atMs)
     })
   }
   /** The expired owners reported to each of the other members. */
-  const told = (atMs: number): PeerId[][] =>
-    expiryTick(lapses, scene, atMs).flatMap((one) =>
-      one.type === 'send' && one.message.type === 'lapsed' ? [one.message.owners] : []
+  const reported = (atMs: number): PeerId[][] =>
+    expiryTick(leaseExpiry, context, atMs).flatMap((one) =>
+      one.type === 'send' && one.message.type === 'leases-expired' ? [one.message.owners] : []
     )
-  return { lapses, others, copy, walk, told, nowMs }
+  return { leaseExpiry, others, copy, walk, reported, nowMs }
 }
 
 leases('deletes a block only after all its holders report the expiry', () => {
-  const { lapses, others, copy, walk, nowMs } = holder()
-  const everyMs = checkIntervalMs(lapses.leases)
+  const { leaseExpiry, others, copy, walk, nowMs } = holder()
+  const everyMs = checkIntervalMs(leaseExpiry.leases)
   assert.equal(walk(), [])
-  onExpiryReport(lapses.leases, others[0] as PeerId, [OWNER], nowMs)
+  onExpiryReport(leaseExpiry.leases, others[0] as PeerId, [OWNER], nowMs)
   assert.equal(walk([copy], nowMs + everyMs), [])
-  onExpiryReport(lapses.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
-  assert.equal(walk([copy], nowMs + 2 * everyMs), [{ type: 'drop-lapsed', copies: [copy] }])
+  onExpiryReport(leaseExpiry.leases, others[1] as PeerId, [OWNER], nowMs + everyMs)
+  assert.equal(walk([copy], nowMs + 2 * everyMs), [{ type: 'drop-expired', copies: [copy] }])
 })
 
 leases('reports owners of deletable blocks before other expired owners', () => {
-  const { lapses, others, copy, walk, told, nowMs } = holder()
+  const { leaseExpiry, others, copy, walk, reported, nowMs } = holder()
   const last = peer(98)
-  for (let n = 0; n < LAPSED_MAX; n++) ownerWent(lapses.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
-  ownerWent(lapses.leases, last, DAY_MS / 2, DAY_MS / 2)
+  for (let n = 0; n < EXPIRED_MAX; n++) ownerWent(leaseExpiry.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
+  ownerWent(leaseExpiry.leases, last, DAY_MS / 2, DAY_MS / 2)
   walk([{ ...copy, owners: [OWNER, last] }])
-  const heard = told(nowMs + checkIntervalMs(lapses.leases))
-  assert.is(heard.length, others.length)
-  for (const owners of heard) {
-    assert.is(owners.length, LAPSED_MAX)
+  const received = reported(nowMs + checkIntervalMs(leaseExpiry.leases))
+  assert.is(received.length, others.length)
+  for (const owners of received) {
+    assert.is(owners.length, EXPIRED_MAX)
     assert.ok(owners.includes(OWNER) && owners.includes(last), 'a block waits for both')
   }
 })
 
 leases('keeps a block that another owner also claims', () => {
-  const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER, peer(1)], nowMs)
+  const { leaseExpiry, others, copy, walk, nowMs } = holder()
+  for (const by of others) onExpiryReport(leaseExpiry.leases, by, [OWNER, peer(1)], nowMs)
   assert.equal(walk([{ ...copy, owners: [OWNER, peer(1)] }]), [])
 })
 
 leases('does not refetch a deleted block from a slower holder, unless it is claimed again', () => {
-  const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
+  const { leaseExpiry, others, copy, walk, nowMs } = holder()
+  for (const by of others) onExpiryReport(leaseExpiry.leases, by, [OWNER], nowMs)
   assert.is(walk().length, 1)
   const listed = { key: copy.key, claims: claimsDigest(copy.claims, sha256) }
   const anew = [...copy.claims, { claimant: '02', sequence: 1, live: true }]
-  assert.ok(isDropped(lapses, listed))
-  assert.not(isDropped(lapses, { ...listed, claims: claimsDigest(anew, sha256) }))
-  for (let n = 1; n < 9; n++) walk([], nowMs + n * checkIntervalMs(lapses.leases))
-  assert.not(isDropped(lapses, listed))
+  assert.ok(isDropped(leaseExpiry, listed))
+  assert.not(isDropped(leaseExpiry, { ...listed, claims: claimsDigest(anew, sha256) }))
+  for (let n = 1; n < 9; n++) walk([], nowMs + n * checkIntervalMs(leaseExpiry.leases))
+  assert.not(isDropped(leaseExpiry, listed))
 })
 
 leases('refetches deleted blocks at once when their owner returns', () => {
-  const { lapses, others, copy, walk, nowMs } = holder()
-  for (const by of others) onExpiryReport(lapses.leases, by, [OWNER], nowMs)
+  const { leaseExpiry, others, copy, walk, nowMs } = holder()
+  for (const by of others) onExpiryReport(leaseExpiry.leases, by, [OWNER], nowMs)
   walk()
   const listed = { key: copy.key, claims: claimsDigest(copy.claims, sha256) }
-  ownerIsBack(lapses, peer(1), nowMs)
-  assert.ok(isDropped(lapses, listed), 'somebody else')
-  ownerIsBack(lapses, OWNER, nowMs)
-  assert.not(isDropped(lapses, listed))
+  ownerIsBack(leaseExpiry, peer(1), nowMs)
+  assert.ok(isDropped(leaseExpiry, listed), 'somebody else')
+  ownerIsBack(leaseExpiry, OWNER, nowMs)
+  assert.not(isDropped(leaseExpiry, listed))
 })
 
 leases.run()

@@ -3,24 +3,24 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
-import { type PlacedMember, WEIGHT_QUANTUM_BYTES } from '../../src/placement/rendezvous.ts'
-import { chargeOf, overQuota, type QuotaScene, quotaHere, quotaOf } from '../../src/seats/quota.ts'
+import { type PlacementMember, WEIGHT_QUANTUM_BYTES } from '../../src/placement/rendezvous.ts'
+import { chargeOf, overQuota, type QuotaContext, quotaHere, quotaOf } from '../../src/seats/quota.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { peer } from '../support/data.ts'
 
 const MIB = 2 ** 20
 const OWNER = peer(0)
 
-/** A network in which the owner contributes `given` bytes, with each holder's view of it. */
-function network(given: number, random = seeded(1)) {
-  const members = new Map<PeerId, PlacedMember>()
+/** A network in which the owner contributes `supplied` bytes, with each holder's view of it. */
+function network(supplied: number, random = seeded(1)) {
+  const members = new Map<PeerId, PlacementMember>()
   for (let n = 0; n < 60; n++) {
-    const weight = n === 0 ? given / WEIGHT_QUANTUM_BYTES : 256 * 2 ** pick(random, 4)
+    const weight = n === 0 ? supplied / WEIGHT_QUANTUM_BYTES : 256 * 2 ** pick(random, 4)
     members.set(peer(n), { id: peer(n), weight, zone: undefined })
   }
   const seating = { members, elders: new Set<PeerId>(), newcomers: new Map() }
   const charged = new Map([...members.keys()].map((id) => [id, new Map<PeerId, number>()]))
-  const sceneOf = (self: PeerId): QuotaScene => {
+  const contextOf = (self: PeerId): QuotaContext => {
     const at = charged.get(self) ?? new Map()
     return { rules: RULES, seating, self, replicas: 3, capacity: 2 ** 40, charged: at }
   }
@@ -28,22 +28,22 @@ function network(given: number, random = seeded(1)) {
   const put = (slot: number, owner: PeerId): number => {
     let taken = 0
     for (const id of order(slot, [...members.values()]).slice(0, 3)) {
-      if (overQuota(sceneOf(id), owner, MIB) !== undefined) continue
+      if (overQuota(contextOf(id), owner, MIB) !== undefined) continue
       const at = charged.get(id) as Map<PeerId, number>
       at.set(owner, (at.get(owner) ?? 0) + MIB)
       taken++
     }
     return taken
   }
-  return { sceneOf, put, members }
+  return { contextOf, put, members }
 }
 
 const quota = suite('quota')
 
 quota('an owner within its quota is never refused, and can exceed it only slightly', () => {
-  const { sceneOf, put } = network(2 ** 36)
+  const { contextOf, put } = network(2 ** 36)
   const random = seeded(9)
-  const blocks = Math.floor(quotaOf(sceneOf(OWNER), OWNER) / MIB)
+  const blocks = Math.floor(quotaOf(contextOf(OWNER), OWNER) / MIB)
   assert.ok(blocks > 15_000, 'a quarter of what it gives')
   let taken = 0
   for (let i = 0; i < blocks; i++) taken += put(pick(random, 65_536), OWNER)
@@ -53,25 +53,25 @@ quota('an owner within its quota is never refused, and can exceed it only slight
 })
 
 quota('unseated owners together fill at most a twentieth of a disk', () => {
-  const { sceneOf } = network(2 ** 36)
-  const scene = sceneOf(peer(1))
+  const { contextOf } = network(2 ** 36)
+  const context = contextOf(peer(1))
   const charged = new Map<PeerId, number>()
   let refused = 0
   for (let n = 1_000; n < 1_000_000 && refused < 100; n++) {
-    if (overQuota({ ...scene, charged }, peer(n), 8 * MIB) === undefined) charged.set(peer(n), 8 * MIB)
+    if (overQuota({ ...context, charged }, peer(n), 8 * MIB) === undefined) charged.set(peer(n), 8 * MIB)
     else refused++
   }
   const sum = [...charged.values()].reduce((all, bytes) => all + bytes, 0)
-  assert.ok(sum <= 0.05 * scene.capacity && sum > 0.049 * scene.capacity)
-  assert.is(overQuota({ ...scene, charged }, OWNER, MIB), undefined, 'seated members are unaffected')
+  assert.ok(sum <= 0.05 * context.capacity && sum > 0.049 * context.capacity)
+  assert.is(overQuota({ ...context, charged }, OWNER, MIB), undefined, 'seated members are unaffected')
 })
 
 quota('small blocks have a minimum charge, and a member has no quota on its own disk', () => {
   assert.is(chargeOf(1), 65_536)
   assert.is(chargeOf(2 * MIB), 2 * MIB)
-  const { sceneOf } = network(2 ** 36)
-  assert.is(overQuota(sceneOf(peer(1)), peer(1), 2 ** 50), undefined)
-  assert.ok(quotaHere(sceneOf(peer(1)), OWNER) > 8 * MIB)
+  const { contextOf } = network(2 ** 36)
+  assert.is(overQuota(contextOf(peer(1)), peer(1), 2 ** 50), undefined)
+  assert.ok(quotaHere(contextOf(peer(1)), OWNER) > 8 * MIB)
 })
 
 quota.run()

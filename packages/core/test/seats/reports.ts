@@ -16,7 +16,7 @@ import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { createSeats } from '../../src/seats/seats.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { peer } from '../support/data.ts'
-import { sealOf } from '../support/scene.ts'
+import { sealOf } from '../support/membership-harness.ts'
 
 const RANGE = '10.0.0.0/24'
 const cryptoOf = (id: PeerId) => ({
@@ -27,9 +27,9 @@ const cryptoOf = (id: PeerId) => ({
 const seats = createSeats(RULES, [[peer(0), { sinceMs: -RULES.ageingMs, range: RANGE }]], 0)
 
 /** A member's reports after a round trip through the wire format. */
-function told(by: PeerId, vouchers: readonly Voucher[], { life = 1, times = 1 } = {}): Report[] {
+function reported(by: PeerId, vouchers: readonly Voucher[], { incarnation = 1, times = 1 } = {}): Report[] {
   const reports = createReports()
-  for (let i = 0; i < times; i++) report(reports, vouchers, { by, life, crypto: cryptoOf(by) }, 0)
+  for (let i = 0; i < times; i++) report(reports, vouchers, { by, incarnation, crypto: cryptoOf(by) }, 0)
   const actions = forwardReports(reports, { near: () => [peer(9)], random: seeded(1) }, 1_000)
   return actions.flatMap((action) => {
     if (action.type !== 'send') return []
@@ -43,11 +43,12 @@ const found = [{ id: peer(5), knownMs: 7, range: RANGE }]
 
 reports('accepts and forwards each signed report once', () => {
   const own = createReports()
-  const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
-  const [first, second] = told(peer(0), found, { times: 2 }) as [Report, Report]
-  assert.equal([hear(first), hear(first), hear(second), hear(first)], [true, false, true, false])
-  const [next] = told(peer(0), found, { life: 2 }) as [Report]
-  assert.equal([hear(next), hear(second)], [true, false], 'it has restarted')
+  const receive = (one: Report) =>
+    onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
+  const [first, second] = reported(peer(0), found, { times: 2 }) as [Report, Report]
+  assert.equal([receive(first), receive(first), receive(second), receive(first)], [true, false, true, false])
+  const [next] = reported(peer(0), found, { incarnation: 2 }) as [Report]
+  assert.equal([receive(next), receive(second)], [true, false], 'it has restarted')
   const passed = forwardReports(
     own,
     { near: () => [2, 3, 4, 5, 6, 7, 8].map(peer), random: seeded(2) },
@@ -66,10 +67,10 @@ reports('accepts and forwards each signed report once', () => {
 reports('rejects an altered report, or one from an unseated member', () => {
   const own = createReports()
   const crypto = cryptoOf(peer(1))
-  const [one] = told(peer(0), found) as [Report]
-  const [other] = told(peer(0), [{ ...found[0], range: undefined } as Voucher]) as [Report]
+  const [one] = reported(peer(0), found) as [Report]
+  const [other] = reported(peer(0), [{ ...found[0], range: undefined } as Voucher]) as [Report]
   const changed = { ...one, vouchers: other.vouchers }
-  for (const wrong of [changed, { ...one, number: 9 }, ...told(peer(3), found)]) {
+  for (const wrong of [changed, { ...one, number: 9 }, ...reported(peer(3), found)]) {
     assert.equal(onReport(own, seats, wrong, { crypto, nowMs: 0 }), [])
   }
   assert.equal(onReport(own, seats, one, { crypto, nowMs: 0 }), found)
@@ -79,12 +80,13 @@ reports('rejects an altered report, or one from an unseated member', () => {
 
 reports('limits the reports of a witness per round', () => {
   const own = createReports()
-  const hear = (one: Report) => onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
-  const flood = told(peer(0), found, { times: 100 })
-  const taken = flood.filter(hear)
+  const receive = (one: Report) =>
+    onReport(own, seats, one, { crypto: cryptoOf(peer(1)), nowMs: 0 }).length > 0
+  const flood = reported(peer(0), found, { times: 100 })
+  const taken = flood.filter(receive)
   assert.ok(taken.length < 10, `${taken.length}`)
   renewReports(own, seats, 10_000)
-  assert.ok(hear(flood.at(-1) as Report))
+  assert.ok(receive(flood.at(-1) as Report))
 })
 
 reports('the largest report fits a message', () => {
@@ -92,7 +94,7 @@ reports('the largest report fits a message', () => {
     const id = `12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVF${String(n).padStart(8, '0')}` as PeerId
     return { id, knownMs: 2 ** 45, range: '2001:db8:ffff::/48' }
   })
-  const pages = told(peer(0), most)
+  const pages = reported(peer(0), most)
   assert.equal(
     pages.flatMap(({ vouchers }) => decode(vouchersCodec, vouchers)),
     most
@@ -107,8 +109,8 @@ reports('publishes new vouchers at once, and agreed ones in the first rounds and
       { id: peer(0), knownMs: 0, range },
       { lengthMs, nowMs: -RULES.ageingMs + n * lengthMs }
     )
-  const told = Array.from({ length: 32 }, (_, n) => n).filter((n) => round(n, RANGE))
-  assert.equal(told, [0, 1, 2, 3, 8, 9, 16, 17, 24, 25])
+  const reported = Array.from({ length: 32 }, (_, n) => n).filter((n) => round(n, RANGE))
+  assert.equal(reported, [0, 1, 2, 3, 8, 9, 16, 17, 24, 25])
   assert.ok(round(5, undefined), 'it is gone')
   assert.ok(round(5, '10.0.1.0/24'), 'it has moved')
   assert.ok(

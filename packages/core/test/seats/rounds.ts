@@ -7,9 +7,9 @@ import { panelOf, witnessesAmong } from '../../src/seats/panel.ts'
 import { keptSeats, onSeatMessage, restoreSeats } from '../../src/seats/receive.ts'
 import { roundsDeadline, roundsTick, seatingFor } from '../../src/seats/rounds.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
-import { createRounds, type SeatScene } from '../../src/seats/state.ts'
+import { createRounds, type SeatContext } from '../../src/seats/state.ts'
 import { peer } from '../support/data.ts'
-import { alive } from '../support/scene.ts'
+import { alive } from '../support/membership-harness.ts'
 
 const DAY_MS = 86_400_000
 const SEATED = 60
@@ -26,7 +26,7 @@ function settled() {
   const crypto = { sign: () => new Uint8Array(64), verify: () => true }
   const rounds = createRounds(RULES, { self, random: seeded(3), founds: false, crypto, reachMs: 4_000 }, 0)
   const holders = createHolders(0, seatingFor(rounds, members, 0))
-  const scene: SeatScene = {
+  const context: SeatContext = {
     holders,
     sha256: () => new Uint8Array(32),
     members: () => members,
@@ -35,35 +35,35 @@ function settled() {
     isSound: () => true
   }
   restoreSeats(rounds, { seats: vouchers, away: [] }, 0)
-  return { rounds, scene }
+  return { rounds, context }
 }
 
 const rounds = suite('rounds')
 
 rounds('a member that has fallen behind resyncs once, and keeps the vouchers of the round', () => {
-  const { rounds, scene } = settled()
-  const asked: number[] = []
+  const { rounds, context } = settled()
+  const requested: number[] = []
   /** Advances time. Every source replies with the seats that this member knows. */
   const runTo = (untilMs: number) => {
     while (roundsDeadline(rounds) <= untilMs) {
       const nowMs = roundsDeadline(rounds)
-      const actions = roundsTick(rounds, scene, nowMs)
-      const questions = actions.filter((one: SeatAction) => {
+      const actions = roundsTick(rounds, context, nowMs)
+      const rpc = actions.filter((one: SeatAction) => {
         return one.type === 'send' && one.message.type === 'ask-seats'
       })
-      for (const question of questions) {
-        if (question.type !== 'send') continue
+      for (const request of rpc) {
+        if (request.type !== 'send') continue
         const message = { type: 'seats', seats: keptSeats(rounds, nowMs), last: true } as const
-        onSeatMessage(rounds, question.to, message, nowMs)
+        onSeatMessage(rounds, request.to, message, nowMs)
       }
-      if (questions.length > 0) asked.push(nowMs)
+      if (rpc.length > 0) requested.push(nowMs)
     }
   }
   runTo(1_000)
   const startMs = rounds.endMs
   const witnesses = witnessesAmong(rounds.seats.seated, () => true)
   /** Delivers vouchers for each newcomer from a slice of its panel. */
-  const tell = (from: number, to: number, nowMs: number) => {
+  const report = (from: number, to: number, nowMs: number) => {
     for (let n = SEATED; n < SEATED + NEWCOMERS; n++) {
       const found = { id: peer(n), knownMs: 1_000, range: rangeOf(n) }
       for (const witness of panelOf(peer(n), witnesses, RULES).slice(from, to)) {
@@ -72,27 +72,27 @@ rounds('a member that has fallen behind resyncs once, and keeps the vouchers of 
     }
   }
   /** Delivers reports from `count` members that are seated in every view but ours. */
-  const hearUnseated = (count: number, nowMs: number) => {
+  const receiveUnseated = (count: number, nowMs: number) => {
     for (let n = SEATED; n < SEATED + count; n++) {
-      const said = { by: peer(n), life: 1, number: 1, vouchers: Uint8Array.of(0) }
-      const one = { ...said, signature: new Uint8Array(64) }
+      const statement = { by: peer(n), incarnation: 1, number: 1, vouchers: Uint8Array.of(0) }
+      const one = { ...statement, signature: new Uint8Array(64) }
       onSeatMessage(rounds, peer(1), { type: 'reports', reports: [one] }, nowMs)
     }
   }
-  asked.length = 0
-  tell(0, 5, startMs)
+  requested.length = 0
+  report(0, 5, startMs)
   runTo(startMs + 1_000)
-  assert.is(asked.length, 0, 'the network grows, and the rest of each panel is late')
-  hearUnseated(12, startMs + 2_000)
+  assert.is(requested.length, 0, 'the network grows, and the rest of each panel is late')
+  receiveUnseated(12, startMs + 2_000)
   runTo(startMs + RULES.roundMs + 100)
   const nextMs = startMs + RULES.roundMs
-  tell(0, 7, nextMs + 150)
+  report(0, 7, nextMs + 150)
   runTo(nextMs + RULES.roundMs / 2)
-  assert.is(asked.length, 1, `asked at ${asked}`)
-  tell(7, RULES.witnesses, nextMs + RULES.roundMs / 2)
+  assert.is(requested.length, 1, `asked at ${requested}`)
+  report(7, RULES.witnesses, nextMs + RULES.roundMs / 2)
   runTo(nextMs + RULES.roundMs + 1)
-  assert.ok(rounds.seats.vouched.has(peer(SEATED + 1)), 'a whole panel vouched for it in this round')
-  assert.is(asked.length, 1, `asked at ${asked}`)
+  assert.ok(rounds.seats.attested.has(peer(SEATED + 1)), 'a whole panel vouched for it in this round')
+  assert.is(requested.length, 1, `asked at ${requested}`)
 })
 
 rounds.run()

@@ -24,11 +24,11 @@ test('rejects an invalid rule, using its CLI name and units', () => {
     ['newcomerBytes', 2 ** 20 + 0.5, 'newcomer must be a whole number from 1.0 MB'],
     ['leaseLeastMs', 181 * 86_400_000, 'lease-least (181 d) must not be above lease-most (180 d)']
   ]
-  for (const [name, value, said] of wrong) {
+  for (const [name, value, statement] of wrong) {
     assert.throws(
       () => checkSeatRules({ ...SEAT_RULES, [name]: value } as SeatRules),
-      (error: Error & { code: string }) => error.code === 'BAD_CONFIG' && error.message.includes(said),
-      said
+      (error: Error & { code: string }) => error.code === 'BAD_CONFIG' && error.message.includes(statement),
+      statement
     )
   }
 })

@@ -5,21 +5,21 @@ import { pick, seeded, shuffle } from '../../src/base/random.ts'
 import { panelOf, quorumOf, type Witness, witnessesAmong } from '../../src/seats/panel.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import {
+  buildVoucher,
   candidates,
   createSeats,
   dutiesOf,
   endRound,
   forget,
-  hearVouchers,
   meet,
-  type Seats,
-  vouchFor
+  receiveVouchers,
+  type Seats
 } from '../../src/seats/seats.ts'
 import { seatingOf } from '../../src/seats/weights.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { peer } from '../support/data.ts'
 
-const lives = () => true
+const isOnline = () => true
 const rangeFor = (n: number) => `10.0.${n}.0/24`
 const DAY_MS = RULES.roundMs
 
@@ -31,15 +31,17 @@ function network(count: number): Seats {
   return createSeats(RULES, known, 0)
 }
 
-/** Delivers every witness's vouchers, with the range that `said` gives. */
+/** Delivers every witness's vouchers, with the range that `statement` gives. */
 function report(
   seats: Seats,
   nowMs: number,
-  said = (id: PeerId, _by: PeerId) => seats.met.get(id)?.range
+  statement = (id: PeerId, _by: PeerId) => seats.met.get(id)?.range
 ): void {
   for (const by of seats.seated.keys()) {
-    const vouchers = dutiesOf(seats, by, lives).map((id) => vouchFor(seats, id, said(id, by), nowMs))
-    hearVouchers(seats, by, vouchers, nowMs)
+    const vouchers = dutiesOf(seats, by, isOnline).map((id) =>
+      buildVoucher(seats, id, statement(id, by), nowMs)
+    )
+    receiveVouchers(seats, by, vouchers, nowMs)
   }
 }
 
@@ -50,12 +52,12 @@ seats('a reachable newcomer gets a seat after exactly two weeks', () => {
   meet(all, peer(99), rangeFor(99), 0)
   for (let day = 1; day <= 15; day++) {
     report(all, day * DAY_MS)
-    endRound(all, lives, day * DAY_MS)
-    assert.is(all.vouched.has(peer(99)), true)
+    endRound(all, isOnline, day * DAY_MS)
+    assert.is(all.attested.has(peer(99)), true)
     assert.is(all.seated.has(peer(99)), day >= 14, `day ${day}`)
   }
   forget(all, peer(99))
-  endRound(all, lives, 16 * DAY_MS)
+  endRound(all, isOnline, 16 * DAY_MS)
   assert.not(all.seated.has(peer(99)))
 })
 
@@ -64,7 +66,7 @@ seats('the first newcomer cannot revoke the seat of the founder', () => {
   meet(young, peer(1), rangeFor(1), 1)
   for (const nowMs of [10, 20]) {
     report(young, nowMs, (id, by) => (by === peer(1) ? undefined : young.met.get(id)?.range))
-    endRound(young, lives, nowMs)
+    endRound(young, isOnline, nowMs)
   }
   assert.equal([...young.seated.keys()], [peer(0), peer(1)])
 })
@@ -73,7 +75,7 @@ seats('a voucher can be encoded when the clock has fractional milliseconds', () 
   const all = network(3)
   meet(all, peer(99), rangeFor(99), 0.25)
   for (const id of [peer(0), peer(99), peer(100)]) {
-    const vouchers = [vouchFor(all, id, rangeFor(1), 9280.240965)]
+    const vouchers = [buildVoucher(all, id, rangeFor(1), 9280.240965)]
     const message = { type: 'vouchers' as const, vouchers }
     assert.equal(decodeMessage(encodeMessage(message)), message)
   }
@@ -82,32 +84,33 @@ seats('a voucher can be encoded when the clock has fractional milliseconds', () 
 seats('a third of a panel cannot block or revoke a member, or make it older', () => {
   const all = network(30)
   meet(all, peer(99), rangeFor(99), 0)
-  const panel = panelOf(peer(99), witnessesAmong(all.seated, lives), RULES)
+  const panel = panelOf(peer(99), witnessesAmong(all.seated, isOnline), RULES)
   const liars = new Set(panel.slice(0, panel.length - quorumOf(panel)))
   report(all, DAY_MS, (id, by) => (liars.has(by) && id === peer(99) ? undefined : all.met.get(id)?.range))
   for (const by of liars) {
-    hearVouchers(all, by, [{ id: peer(99), knownMs: 1e12, range: rangeFor(99) }], DAY_MS)
+    receiveVouchers(all, by, [{ id: peer(99), knownMs: 1e12, range: rangeFor(99) }], DAY_MS)
   }
-  endRound(all, lives, DAY_MS)
-  assert.is(all.vouched.get(peer(99))?.sinceMs, 0)
-  for (const by of liars) hearVouchers(all, by, [{ id: peer(99), knownMs: 0, range: undefined }], 2 * DAY_MS)
-  endRound(all, lives, 2 * DAY_MS)
-  assert.ok(all.vouched.has(peer(99)))
+  endRound(all, isOnline, DAY_MS)
+  assert.is(all.attested.get(peer(99))?.sinceMs, 0)
+  for (const by of liars)
+    receiveVouchers(all, by, [{ id: peer(99), knownMs: 0, range: undefined }], 2 * DAY_MS)
+  endRound(all, isOnline, 2 * DAY_MS)
+  assert.ok(all.attested.has(peer(99)))
 })
 
 seats('seats do not depend on the order of vouchers', () => {
   const random = seeded(7)
   for (let run = 0; run < 20; run++) {
     const [one, two] = [network(40), network(40)]
-    const said = Array.from({ length: 400 }, () => {
+    const statement = Array.from({ length: 400 }, () => {
       const voucher = { id: peer(pick(random, 60)), knownMs: pick(random, 30) * DAY_MS }
       return { by: peer(pick(random, 45)), ...voucher, range: pick(random, 4) === 0 ? undefined : 'a range' }
     })
-    const last = [...new Map(said.map((one) => [`${one.by} ${one.id}`, one])).values()]
+    const last = [...new Map(statement.map((one) => [`${one.by} ${one.id}`, one])).values()]
     for (const [view, order] of [[one, last] as const, [two, shuffle(random, [...last])] as const]) {
       for (let n = 0; n < 60; n++) meet(view, peer(n), rangeFor(n), 0)
-      for (const { by, ...voucher } of order) hearVouchers(view, by, [voucher], 0)
-      endRound(view, lives, DAY_MS)
+      for (const { by, ...voucher } of order) receiveVouchers(view, by, [voucher], 0)
+      endRound(view, isOnline, DAY_MS)
     }
     assert.equal([...one.seated], [...two.seated])
   }
@@ -120,7 +123,7 @@ seats('in a young network, a member waits as long as the age of the network when
   meet(young, peer(1), rangeFor(1), 3 * HOUR_MS)
   for (const hour of [4, 5, 6]) {
     report(young, hour * HOUR_MS)
-    endRound(young, lives, hour * HOUR_MS)
+    endRound(young, isOnline, hour * HOUR_MS)
     assert.is(young.seated.has(peer(1)), hour >= 6, `hour ${hour}`)
   }
 })
@@ -140,14 +143,14 @@ seats('with a tenth of all ranges, none of 20,000 ground keys captures a panel',
 seats('a swarm of invented members costs each witness a bounded amount of work', () => {
   const all = network(100)
   for (let n = 1_000; n < 9_000; n++) meet(all, peer(n), `192.0.${n % 256}.0/24`, 0)
-  assert.is(candidates(all, lives).length, 200)
-  const duties = [...all.seated.keys()].map((id) => dutiesOf(all, id, lives).length)
+  assert.is(candidates(all, isOnline).length, 200)
+  const duties = [...all.seated.keys()].map((id) => dutiesOf(all, id, isOnline).length)
   assert.ok(Math.max(...duties) < 100, `${Math.max(...duties)}`)
   // They are unreachable, so other candidates get their turn.
-  const first = candidates(all, lives).slice(100)
+  const first = candidates(all, isOnline).slice(100)
   report(all, DAY_MS, (id) => (first.includes(id) ? undefined : all.met.get(id)?.range))
-  endRound(all, lives, DAY_MS)
-  assert.not(candidates(all, lives).some((id) => first.includes(id)))
+  endRound(all, isOnline, DAY_MS)
+  assert.not(candidates(all, isOnline).some((id) => first.includes(id)))
 })
 
 seats('the weight of an address range is capped, whatever its members advertise', () => {
@@ -155,7 +158,7 @@ seats('the weight of an address range is capped, whatever its members advertise'
     return [peer(n), { sinceMs: n - 4_000 * DAY_MS, range: n < 6 ? 'shared' : rangeFor(n) }] as const
   })
   const all = createSeats(RULES, shared, 0)
-  const { members, elders } = seatingOf(all, { capacityOf: () => 2 ** 60, lives }, 0)
+  const { members, elders } = seatingOf(all, { capacityOf: () => 2 ** 60, isOnline }, 0)
   const weigh = (range: string) => {
     const of = [...members.values()].filter(({ zone }) => zone === range)
     return of.reduce((sum, { weight }) => sum + weight, 0) * 2 ** 28

@@ -1,6 +1,6 @@
 /** Test harness: reconcilers with in-memory stores and synchronous message delivery. */
 
-import { onListed, onLookedUp } from '../../src/anti-entropy/listing.ts'
+import { onListed, onLookupResult } from '../../src/anti-entropy/listing.ts'
 import type {
   Claimed,
   ClaimSyncMessage,
@@ -19,7 +19,7 @@ import type { BlockKey, PeerId } from '../../src/base/block.ts'
 import { slotOf } from '../../src/base/block.ts'
 import { fingerprintOf, type SlotSummary } from '../../src/claims/fingerprint.ts'
 import type { Holders } from '../../src/placement/holders.ts'
-import { fromPlace, placeOf } from '../../src/placement/place.ts'
+import { fromPartition, partitionOf } from '../../src/placement/partition.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, holdersOf, peer, sha256 } from './data.ts'
 
@@ -59,31 +59,31 @@ export function store(to: Node, key: BlockKey, kept: Kept): void {
 }
 
 /** Stores blocks and notifies the reconciler. */
-export function keep(
+export function retain(
   to: Node,
   blocks: readonly { key: BlockKey; replicas?: number; claims?: string }[],
   nowMs = Number.NEGATIVE_INFINITY
 ): void {
-  const places = new Set<number>()
+  const partitions = new Set<number>()
   for (const { key, replicas = 3, claims = CLAIMS } of blocks) {
     store(to, key, { replicas, claims })
-    places.add(placeOf({ slot: slotOf(key), replicas }))
+    partitions.add(partitionOf({ slot: slotOf(key), replicas }))
   }
-  tell(to, places, nowMs)
+  report(to, partitions, nowMs)
 }
 
 export function drop(from: Node, key: BlockKey): void {
   const { replicas } = from.store.get(key) as Kept
   from.store.delete(key)
   from.slots.get(slotOf(key))?.delete(key)
-  tell(from, new Set([placeOf({ slot: slotOf(key), replicas })]))
+  report(from, new Set([partitionOf({ slot: slotOf(key), replicas })]))
 }
 
-function tell(node: Node, places: ReadonlySet<number>, nowMs = Number.NEGATIVE_INFINITY): void {
-  const summaries = [...places].map((place) => {
-    const { slot, replicas } = fromPlace(place)
+function report(node: Node, partitions: ReadonlySet<number>, nowMs = Number.NEGATIVE_INFINITY): void {
+  const summaries = [...partitions].map((partition) => {
+    const { slot, replicas } = fromPartition(partition)
     const keys = keysIn(node, slot).filter((key) => node.store.get(key)?.replicas === replicas)
-    return summaryOf(node, place, keys)
+    return summaryOf(node, partition, keys)
   })
   onSummaries(node.state, node.holders, summaries, nowMs)
 }
@@ -92,15 +92,15 @@ function keysIn({ slots }: Node, slot: number): BlockKey[] {
   return [...(slots.get(slot) ?? [])].sort()
 }
 
-function summaryOf({ store }: Node, place: number, keys: readonly BlockKey[]): SlotSummary {
+function summaryOf({ store }: Node, partition: number, keys: readonly BlockKey[]): SlotSummary {
   const items = keys.map((key) => ({
     key,
     claims: [{ claimant: store.get(key)?.claims ?? '', sequence: 1, live: true }]
   }))
   const sizes = { blocks: keys.length, bytes: keys.length * 1_000 }
   return {
-    slot: place % 65_536,
-    replicas: Math.floor(place / 65_536),
+    slot: partition % 65_536,
+    replicas: Math.floor(partition / 65_536),
     ...sizes,
     fingerprint: fingerprintOf(items, sha256)
   }
@@ -109,7 +109,7 @@ function summaryOf({ store }: Node, place: number, keys: readonly BlockKey[]): S
 export interface Traffic {
   messages: CompareMessage[]
   /** The `more-claims` notices sent. */
-  told?: ClaimSyncMessage[]
+  reported?: ClaimSyncMessage[]
   bytes: number
   /** The `missing` actions emitted. */
   missing: Extract<CompareAction, { type: 'missing' }>[]
@@ -141,14 +141,14 @@ export function settle(
         const { message } = action
         if (to === undefined) break
         if (message.type === 'more-claims') {
-          traffic.told?.push(message)
+          traffic.reported?.push(message)
           if (fetch) takeGreater(to, message.blocks)
           break
         }
         traffic.messages.push(message)
         if (lost(message)) break
-        const said = { from: node.id, mayAsk: true }
-        push(to, onCompareMessage(to.state, to.holders, said, message, nowMs))
+        const statement = { from: node.id, mayAsk: true }
+        push(to, onCompareMessage(to.state, to.holders, statement, message, nowMs))
         break
       }
       case 'list-slots': {
@@ -169,7 +169,7 @@ export function settle(
         const { listings, peers } = node.state
         push(
           node,
-          onLookedUp(listings, (id) => peers.get(id), { token: action.token, found }, nowMs)
+          onLookupResult(listings, (id) => peers.get(id), { token: action.token, found }, nowMs)
         )
         break
       }
@@ -180,7 +180,7 @@ export function settle(
       case 'missing':
         traffic.missing.push(action)
         if (fetch)
-          keep(
+          retain(
             node,
             action.entries.map((entry) => took(action.replicas, entry))
           )
@@ -191,7 +191,7 @@ export function settle(
 function takeGreater(node: Node, blocks: readonly Claimed[]): void {
   for (const { key, claims } of blocks) {
     const own = node.store.get(key)
-    if (own !== undefined && claims > own.claims) keep(node, [{ key, claims, replicas: own.replicas }])
+    if (own !== undefined && claims > own.claims) retain(node, [{ key, claims, replicas: own.replicas }])
   }
 }
 

@@ -3,7 +3,7 @@
 import { seeded } from '../../src/base/random.ts'
 import { coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
-import type { LivingMember } from '../../src/membership/member.ts'
+import type { OnlineMember } from '../../src/membership/member.ts'
 import type { Core, CoreAction } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
 import { member, peer, sha256 } from './data.ts'
@@ -12,10 +12,10 @@ const CRYPTO = { sha256, sign: () => new Uint8Array(64), verify: () => true }
 
 export function newCore(nowMs = 0): Core {
   const { addresses, capacity, zone, name, full, http, version } = member(0)
-  const facts = { addresses, capacity, zone, name, full, http, version }
+  const metadata = { addresses, capacity, zone, name, full, http, version }
   const options = {
     id: peer(0),
-    facts,
+    facts: metadata,
     incarnation: 0,
     life: '00'.repeat(8),
     config: {},
@@ -26,11 +26,11 @@ export function newCore(nowMs = 0): Core {
 }
 
 export function meet(core: Core, n: number, nowMs = 0): CoreAction[] {
-  const rumour = { type: 'facts', member: member(n) as LivingMember } as const
-  return hear(core, n, { type: 'news', rumours: [rumour] }, nowMs)
+  const rumour = { type: 'metadata', member: member(n) as OnlineMember } as const
+  return receive(core, n, { type: 'news', rumours: [rumour] }, nowMs)
 }
 
-export function hear(core: Core, from: number, message: Message, nowMs = 0): CoreAction[] {
+export function receive(core: Core, from: number, message: Message, nowMs = 0): CoreAction[] {
   return coreStep(core, { type: 'message', from: peer(from), message }, nowMs)
 }
 

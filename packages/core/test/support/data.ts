@@ -4,7 +4,7 @@ import { type BlockKey, blockKey, type PeerId } from '../../src/base/block.ts'
 import { equalBytes, fromHex, toUtf8 } from '../../src/base/bytes.ts'
 import { configure } from '../../src/base/config.ts'
 import type { Member } from '../../src/membership/member.ts'
-import { createHolders, type Holders, placeMember } from '../../src/placement/holders.ts'
+import { applyMember, createHolders, type Holders } from '../../src/placement/holders.ts'
 
 export const sha256 = (bytes: Uint8Array): Uint8Array =>
   Uint8Array.from(createHash('sha256').update(bytes).digest())
@@ -15,20 +15,20 @@ export function peer(n: number): PeerId {
   return `peer-${n}` as PeerId
 }
 
-export function member(n: number, said: Partial<Member> = {}): Member {
-  const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
-  return { ...facts, id: peer(n), full: false, version: '1', incarnation: 0, state: 'alive', ...said }
+export function member(n: number, statement: Partial<Member> = {}): Member {
+  const metadata = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
+  return { ...metadata, id: peer(n), full: false, version: '1', incarnation: 0, state: 'alive', ...statement }
 }
 
 /** Members 0 … count - 1, all alive. */
 export function holdersOf(count: number, repairDelayMs = 15_000): Holders {
   const holders = createHolders(repairDelayMs)
-  for (let n = 0; n < count; n++) placeMember(holders, member(n), 0)
+  for (let n = 0; n < count; n++) applyMember(holders, member(n), 0)
   return holders
 }
 
-export function become(holders: Holders, n: number, said: Partial<Member>, nowMs = 0): void {
-  placeMember(holders, member(n, said), nowMs)
+export function become(holders: Holders, n: number, statement: Partial<Member>, nowMs = 0): void {
+  applyMember(holders, member(n, statement), nowMs)
 }
 
 /** The i-th key of a slot, in the order of keys. */
@@ -38,7 +38,7 @@ export function keyIn(slot: number, i = 0): BlockKey {
 }
 
 /** Fake cryptography that signs as this member and verifies any member's signature. */
-export function sealed(id: PeerId) {
+export function encrypted(id: PeerId) {
   const seal = (by: PeerId, bytes: Uint8Array) =>
     Uint8Array.from([...sha256(toUtf8(by)), ...sha256(bytes)].slice(0, 64))
   return {

@@ -7,7 +7,7 @@ import {
   type FetchAction,
   type Fetches,
   fetchTick,
-  onFetchEnded,
+  onFetchEnd,
   onFetched,
   want
 } from '../../src/transfer/fetch.ts'
@@ -39,7 +39,7 @@ export function script(count = 6, config = CONFIG) {
       take(onFetched(fetches, { transfer, key: keys[which] as BlockKey, outcome }, nowMs))
     },
     end: (to: number, nowMs = 0) =>
-      onFetchEnded(fetches, { transfer: (sent[to] as Sent).transfer, reason: 'closed' }, nowMs)
+      onFetchEnd(fetches, { transfer: (sent[to] as Sent).transfer, reason: 'closed' }, nowMs)
   }
 }
 
@@ -69,10 +69,13 @@ export function adds(fetches: Fetches): void {
   assert.is(fetches.repairing, repairing)
   assert.is(fetches.repairingBytes, repairingBytes)
   for (const [id, load] of fetches.loads) {
-    const { pending, told } = load
+    const { pending, reported } = load
     assert.is(load.reading, reading.get(id) ?? 0, `blocks read from ${id}`)
     assert.is(pending, byPeer.get(id) ?? 0, `blocks pending from ${id}`)
-    assert.is(told, [...fetches.wants.byKey.values()].filter(({ toldBy }) => toldBy === id).length)
+    assert.is(
+      reported,
+      [...fetches.wants.byKey.values()].filter(({ reportedBy }) => reportedBy === id).length
+    )
   }
   for (const known of fetches.wants.byKey.values()) {
     for (const transfer of known.pending.values()) assert.ok(fetches.transfers.has(transfer.id))

@@ -76,7 +76,7 @@ interface Step {
 }
 
 const KEY = keyIn(7)
-const lifeOf = (n: number) => String(n).padStart(16, '0')
+const runIdOf = (n: number) => String(n).padStart(16, '0')
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 1, live: true }]
 
 /**
@@ -120,7 +120,7 @@ function initial(scope: Scope): State {
   return {
     members: Array.from({ length: members }, (_, n) => {
       return {
-        releases: createReleases(peer(n), lifeOf(0), CONFIG),
+        releases: createReleases(peer(n), runIdOf(0), CONFIG),
         has: true,
         deleting: false,
         leased: false
@@ -156,7 +156,7 @@ function copyReleases(releases: Releases): Releases {
   }
 }
 
-const looks = new WeakMap<Member, string>()
+const lastChecks = new WeakMap<Member, string>()
 
 /**
  * A canonical form that is equal only for equivalent states. Members are symmetric, so they are sorted by
@@ -167,9 +167,9 @@ function fingerprint({ members, sent, left }: State, { forgetful }: Scope): stri
   const kindOf = ({ name, message }: Mail): string =>
     forgetful ? message.type : name.slice(0, name.indexOf(' ', name.indexOf('.')))
   const seen = members.map((member) => {
-    const look = looks.get(member) ?? printOf(member, forgetful, () => 'one')
-    looks.set(member, look)
-    return [look]
+    const check = lastChecks.get(member) ?? printOf(member, forgetful, () => 'one')
+    lastChecks.set(member, check)
+    return [check]
   })
   for (const mail of sent) {
     seen[mail.from]?.push(`sent ${kindOf(mail)}`)
@@ -177,9 +177,9 @@ function fingerprint({ members, sent, left }: State, { forgetful }: Scope): stri
   }
   const texts = seen.map((all) => all.sort().join())
   const order = [...members.keys()].sort((a, b) => ((texts[a] as string) < (texts[b] as string) ? -1 : 1))
-  const placeOf = (n: number): string => String(order.indexOf(n))
-  const parts = order.map((n) => printOf(members[n] as Member, forgetful, (id) => placeOf(numberOf(id))))
-  const mail = sent.map((one) => `${kindOf(one)} ${placeOf(one.from)} ${placeOf(one.to)}`)
+  const partitionOf = (n: number): string => String(order.indexOf(n))
+  const parts = order.map((n) => printOf(members[n] as Member, forgetful, (id) => partitionOf(numberOf(id))))
+  const mail = sent.map((one) => `${kindOf(one)} ${partitionOf(one.from)} ${partitionOf(one.to)}`)
   return [...parts, mail.sort().join(), left.attempts, left.restarts, left.fetches].join('|')
 }
 
@@ -191,17 +191,17 @@ function printOf(
   const own = releases.copies.get(KEY)
   const attempt = own && `${[...own.promised].map(nameOf).sort().join()} ${own.going}`
   const checks = [...releases.checks.values()].map(({ to, message, keys }) => {
-    return [nameOf(to), keys.size, forgetful || `${message.life} ${message.attempt}`].join(' ')
+    return [nameOf(to), keys.size, forgetful || `${message.runId} ${message.attempt}`].join(' ')
   })
-  const numbers = forgetful ? [] : [own?.attempt, releases.life, releases.nextAttempt]
+  const numbers = forgetful ? [] : [own?.attempt, releases.runId, releases.nextAttempt]
   return [attempt, checks.join(), ...numbers, has, deleting, leased].join()
 }
 
 /** Drops the messages of finished attempts. @throws Error if one of them would still have an effect */
 function forgetOld(state: State): void {
-  const isOpen = (n: number, { life, attempt }: ReleaseMessage): boolean => {
+  const isOpen = (n: number, { runId, attempt }: ReleaseMessage): boolean => {
     const { releases } = state.members[n] as Member
-    return releases.life === life && releases.copies.get(KEY)?.attempt === attempt
+    return releases.runId === runId && releases.copies.get(KEY)?.attempt === attempt
   }
   state.sent = state.sent.filter(({ from, to, message, name }) => {
     if (isOpen(message.type === 'promise' ? to : from, message)) return true
@@ -258,8 +258,8 @@ function* ownSteps(state: State, scope: Scope, n: number): Generator<State> {
   if (restarts > 0) {
     const { next, own } = after(state, n, 'restarts')
     next.left.restarts--
-    const life = scope.bug === 'numbers-repeat' ? releases.life : lifeOf(Number(releases.life) + 1)
-    Object.assign(own, { releases: createReleases(peer(n), life, CONFIG), deleting: false, leased: false })
+    const runId = scope.bug === 'numbers-repeat' ? releases.runId : runIdOf(Number(releases.runId) + 1)
+    Object.assign(own, { releases: createReleases(peer(n), runId, CONFIG), deleting: false, leased: false })
     yield next
   }
   if (!has && fetches > 0 && !isIn) {
@@ -312,10 +312,10 @@ function* arrival(state: State, scope: Scope, { name, from, to, message }: Mail)
   for (const yields of releases.copies.has(KEY) ? [false, true] : [false]) {
     const { next, own } = after(state, to, `hears: ${name}${yields ? ', and gives way' : ''}`)
     const blind = scope.bug === 'promise-in-attempt' || scope.bug === 'leases'
-    const aside = blind ? new Map(own.releases.copies) : undefined
+    const hashing = blind ? new Map(own.releases.copies) : undefined
     if (blind) own.releases.copies.clear()
     onRelease(own.releases, peer(from), message, () => yields)
-    for (const [key, copy] of aside ?? []) own.releases.copies.set(key, copy)
+    for (const [key, copy] of hashing ?? []) own.releases.copies.set(key, copy)
     yield next
   }
 }
@@ -325,15 +325,15 @@ type Promised = ReleaseMessage & { type: 'promise' }
 /** The promise unchanged, unless the bug that ignores attempt numbers is active. */
 function counted(releases: Releases, message: Promised, { bug }: Scope): Promised {
   const { attempt } = releases.copies.get(KEY) ?? message
-  return bug === 'promise-for-any-attempt' ? { ...message, life: releases.life, attempt } : message
+  return bug === 'promise-for-any-attempt' ? { ...message, runId: releases.runId, attempt } : message
 }
 
 function act(state: State, n: number, actions: readonly ReleaseAction[]): void {
   for (const action of actions) {
     if (action.type !== 'send') continue
     const to = numberOf(action.to)
-    const { type, life, attempt } = action.message
-    const name = `${type} ${Number(life)}.${attempt} ${n} to ${to}`
+    const { type, runId, attempt } = action.message
+    const name = `${type} ${Number(runId)}.${attempt} ${n} to ${to}`
     if (state.sent.some((mail) => mail.name === name)) continue
     const mail = { name, from: n, to, message: action.message }
     state.sent = [...state.sent, mail].sort((a, b) => (a.name < b.name ? -1 : 1))

@@ -2,7 +2,7 @@
 import { type PeerId, type RefRecord, type RefWant, signRef } from '@cairn/core'
 import { setClock } from '../../src/refs/gc.ts'
 import { createRefs, onRefEvent, onRefMessage, refsTick } from '../../src/refs/refs.ts'
-import type { RefAction, RefScene, Refs } from '../../src/refs/state.ts'
+import type { RefAction, RefContext, Refs } from '../../src/refs/state.ts'
 import { witnessOf } from '../../src/refs/voter-state.ts'
 import { holdersOf, peer } from './data.ts'
 import { cryptoOf, NETWORK, OWNER } from './refs.ts'
@@ -14,7 +14,7 @@ export interface World {
   voters: (Uint8Array | undefined)[]
   holders: ReturnType<typeof holdersOf>
   nowMs: number
-  told: RefAction[]
+  reported: RefAction[]
   /** While set, disk writes are queued in `waiting`. */
   slowDisk: boolean
   waiting: (() => void)[]
@@ -28,7 +28,7 @@ export interface World {
   young: boolean
 }
 
-export function sceneOf({ holders, nowMs, young }: World): RefScene {
+export function contextOf({ holders, nowMs, young }: World): RefContext {
   return { holders, nowMs, apart: false, young, supports: () => true }
 }
 
@@ -36,7 +36,7 @@ export function world(count: number): World {
   const states = Array.from({ length: count }, () => new Map<string, Uint8Array>())
   const refs = states.map((_, n) => start(n, 1, []))
   const writes = states.map(() => 0)
-  const none = { writes, told: [], waiting: [], failing: new Set<number>(), sent: [], young: false }
+  const none = { writes, reported: [], waiting: [], failing: new Set<number>(), sent: [], young: false }
   const down = new Set<number>()
   const at = { refs, states, voters: [], holders: holdersOf(count), nowMs: 0, slowDisk: false, down, ...none }
   // The members have exchanged their marks, as they do when they start.
@@ -66,32 +66,32 @@ export function perform(at: World, n: number, actions: readonly RefAction[]): vo
       const to = Number(action.to.slice(5))
       at.sent.push(action.message.type)
       if (at.down.has(to) || at.down.has(n)) continue
-      perform(at, to, onRefMessage(at.refs[to] as Refs, sceneOf(at), peer(n), action.message))
-    } else if (action.type === 'keep-ref') {
+      perform(at, to, onRefMessage(at.refs[to] as Refs, contextOf(at), peer(n), action.message))
+    } else if (action.type === 'persist-ref') {
       at.writes[n] = (at.writes[n] as number) + 1
       const done = () => {
         const failed = at.failing.has(n) ? { failed: 'full' } : {}
         if (failed.failed === undefined) at.states[n]?.set(action.id, action.bytes)
-        const event = { type: 'ref-kept', token: action.token, atMs: 5, ...failed } as const
-        perform(at, n, onRefEvent(at.refs[n] as Refs, sceneOf(at), event))
+        const event = { type: 'ref-persisted', token: action.token, atMs: 5, ...failed } as const
+        perform(at, n, onRefEvent(at.refs[n] as Refs, contextOf(at), event))
       }
       if (at.slowDisk) at.waiting.push(done)
       else done()
-    } else if (action.type === 'keep-boot') {
+    } else if (action.type === 'persist-boot') {
       at.voters[n] = action.bytes
       perform(
         at,
         n,
-        onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-kept', token: action.token, atMs: 5 })
+        onRefEvent(at.refs[n] as Refs, contextOf(at), { type: 'ref-persisted', token: action.token, atMs: 5 })
       )
-    } else at.told.push(action)
+    } else at.reported.push(action)
   }
 }
 
 export function tick(at: World, ms: number): void {
   at.nowMs += ms
   at.refs.forEach((refs, n) => {
-    if (!at.down.has(n)) perform(at, n, refsTick(refs, sceneOf(at)))
+    if (!at.down.has(n)) perform(at, n, refsTick(refs, contextOf(at)))
   })
 }
 
@@ -103,18 +103,18 @@ export function draft(at: World, n: number, root: number): RefRecord | undefined
 const LATE_MS = 50
 
 export function draftOf(at: World, n: number, want: RefWant): RefRecord | undefined {
-  at.told.length = 0
-  perform(at, n, onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-draft', request: 1, want }))
-  const find = () => at.told.find((one) => one.type === 'ref-drafted')
+  at.reported.length = 0
+  perform(at, n, onRefEvent(at.refs[n] as Refs, contextOf(at), { type: 'ref-draft', request: 1, want }))
+  const find = () => at.reported.find((one) => one.type === 'ref-drafted')
   if (find() === undefined) tick(at, LATE_MS)
-  const told = find()
-  if (told?.type !== 'ref-drafted' || told.draft.type !== 'draft') return undefined
-  return signRef(told.draft.body, cryptoOf(want.owner))
+  const reported = find()
+  if (reported?.type !== 'ref-drafted' || reported.draft.type !== 'draft') return undefined
+  return signRef(reported.draft.body, cryptoOf(want.owner))
 }
 
 export function propose(at: World, n: number, record: RefRecord): string | undefined {
-  at.told.length = 0
-  perform(at, n, onRefEvent(at.refs[n] as Refs, sceneOf(at), { type: 'ref-propose', request: 2, record }))
+  at.reported.length = 0
+  perform(at, n, onRefEvent(at.refs[n] as Refs, contextOf(at), { type: 'ref-propose', request: 2, record }))
   // A committed record waits briefly for the remaining votes.
   if (at.refs[n]?.updates.get(2)?.confirmation !== undefined) tick(at, LATE_MS)
   return outcome(at)
@@ -131,8 +131,8 @@ export function proposeApart(at: World, records: readonly (readonly [n: number, 
 }
 
 export function outcome(at: World): string | undefined {
-  const told = at.told.find((one) => one.type === 'ref-updated')
-  return told?.type === 'ref-updated' ? told.outcome.type : undefined
+  const reported = at.reported.find((one) => one.type === 'ref-updated')
+  return reported?.type === 'ref-updated' ? reported.outcome.type : undefined
 }
 
 export function set(at: World, n: number, root: number): string | undefined {

@@ -19,9 +19,9 @@ export const NETWORK = '7'.repeat(32)
 
 /** A fake signature: a hash of the signer and the bytes. */
 export function seal(by: string, bytes: Uint8Array): Uint8Array {
-  const sealed = new Uint8Array(SIGNATURE_BYTES)
-  sealed.set(sha256(new Uint8Array([...toUtf8(`${by}\0`), ...bytes])))
-  return sealed
+  const encrypted = new Uint8Array(SIGNATURE_BYTES)
+  encrypted.set(sha256(new Uint8Array([...toUtf8(`${by}\0`), ...bytes])))
+  return encrypted
 }
 
 export function cryptoOf(by: string) {
@@ -41,7 +41,7 @@ export const PHOTOS_ID = refId(PHOTOS, sha256)
 
 /** A mirror of that ref, empty by default. */
 export function keptMirror(more: Partial<KeptMirror> = {}): KeptMirror {
-  const none = { leaseMs: undefined, generation: 0, whole: undefined }
+  const none = { leaseMs: undefined, generation: 0, complete: undefined }
   return { ref: PHOTOS, lagMs: MIRROR_LAG_MS, ...none, ...more }
 }
 

@@ -7,13 +7,13 @@ import { actingHolders } from '../../src/placement/holders.ts'
 import {
   fetchDeadline,
   fetchForget,
-  hasRepairRoom,
-  onFetchEnded,
+  hasRepairCapacity,
+  onFetchEnd,
   onFetched,
   unread,
   unwant
 } from '../../src/transfer/fetch.ts'
-import { noteServed } from '../../src/transfer/repair-throttle.ts'
+import { recordServed } from '../../src/transfer/repair-throttle.ts'
 import type { FetchPurpose } from '../../src/transfer/transfers.ts'
 import type { FetchOutcome } from '../../src/transfer/want-list.ts'
 import { become, CONFIG, keyIn, peer } from '../support/data.ts'
@@ -29,7 +29,7 @@ fetching('a read asks one holder and ends when the block arrives', () => {
   assert.is(one.sent.length, 1)
   assert.ok(actingHolders(one.holders, slotOf(key), 3).includes(one.sent[0]?.from as never))
   one.answer(0, 'held')
-  assert.equal(one.others, [{ type: 'read-over', key, found: true, tried: [] }])
+  assert.equal(one.others, [{ type: 'read-finished', key, found: true, tried: [] }])
   assert.is(one.fetches.wants.byKey.size, 0)
 })
 
@@ -45,8 +45,8 @@ fetching('a read tries the next member after each failure, beyond N too, and the
   }
   assert.is(new Set(one.sent.map(({ from }) => from)).size, 5)
   const [over] = one.others
-  assert.is(over?.type === 'read-over' && over.found, false)
-  assert.is(over?.type === 'read-over' && over.tried.length, 5)
+  assert.is(over?.type === 'read-finished' && over.found, false)
+  assert.is(over?.type === 'read-finished' && over.tried.length, 5)
 })
 
 fetching('hedges a silent member once, and cancels the loser', () => {
@@ -92,7 +92,7 @@ fetching('hedges reads that exceed the p95, within the budget', () => {
   const [first, second, third, fourth] = [late(1), late(2), late(3), late(4)] as const
   for (const tookMs of [first, second, third]) assert.ok(tookMs < 100, `${tookMs} ms`)
   assert.is(fourth, CONFIG.hedgeAfterMs, 'the budget of 44 reads is used up')
-  assert.equal(one.fetches.asked, { first: 44, hedged: 3, again: 1 })
+  assert.equal(one.fetches.requestCounts, { first: 44, hedged: 3, again: 1 })
   adds(one.fetches)
 })
 
@@ -116,9 +116,9 @@ fetching('prioritises reads, then repairs with the fewest known replicas', () =>
   one.read(keyIn(50_000))
   one.tick()
   assert.is(one.sent[0]?.purpose, 'read')
-  const asked = one.sent.flatMap((sent) => (sent.purpose === 'repair' ? sent.keys : []))
-  assert.is(asked.length, DATA_LIMITS.repairWindowBytes / (BLOCK_BYTES_MAX / 2), 'blocks of unknown size')
-  for (const key of few) assert.ok(asked.includes(key), 'a block with one known copy is not kept waiting')
+  const requested = one.sent.flatMap((sent) => (sent.purpose === 'repair' ? sent.keys : []))
+  assert.is(requested.length, DATA_LIMITS.repairWindowBytes / (BLOCK_BYTES_MAX / 2), 'blocks of unknown size')
+  for (const key of few) assert.ok(requested.includes(key), 'a block with one known copy is not kept waiting')
 })
 
 fetching('fills the repair window with small blocks, and refills it in batches', () => {
@@ -172,7 +172,7 @@ fetching('a block stored by other means ends both its read and its repair', () =
   one.take(unwant(one.fetches, key))
   assert.equal(
     one.others.map(({ type }) => type),
-    ['cancel-fetch', 'read-over']
+    ['cancel-fetch', 'read-finished']
   )
   adds(one.fetches)
 })
@@ -188,7 +188,7 @@ fetching('cancelling a read does not cancel the repair', () => {
   one.take(unread(one.fetches, other, 0))
   assert.ok(one.fetches.wants.byKey.has(key))
   assert.not.ok(one.fetches.wants.byKey.has(other))
-  assert.not.ok(one.others.some(({ type }) => type === 'read-over'))
+  assert.not.ok(one.others.some(({ type }) => type === 'read-finished'))
   one.answer(
     one.sent.findIndex(({ keys }) => keys.includes(key)),
     'held'
@@ -204,7 +204,7 @@ fetching('a read transfer does not complete a repair', () => {
   one.tick()
   one.repair(key, 1)
   one.answer(0, 'held')
-  assert.is(one.others[0]?.type, 'read-over')
+  assert.is(one.others[0]?.type, 'read-finished')
   one.tick()
   assert.is(one.sent[1]?.purpose, 'repair')
 })
@@ -273,8 +273,8 @@ fetching('one member cannot fill the repair queue with invented blocks', () => {
   const one = script(3)
   for (let i = 0; i < 2 * DATA_LIMITS.repairQueue; i++) one.repair(keyIn(i), 1)
   assert.is(one.fetches.wants.byKey.size, DATA_LIMITS.repairQueuePerSource)
-  assert.not.ok(hasRepairRoom(one.fetches, peer(1)))
-  assert.ok(hasRepairRoom(one.fetches, peer(2)))
+  assert.not.ok(hasRepairCapacity(one.fetches, peer(1)))
+  assert.ok(hasRepairCapacity(one.fetches, peer(2)))
   one.take(fetchForget(one.fetches, peer(1), 0))
   adds(one.fetches)
 })
@@ -322,7 +322,7 @@ fetching('nothing leaks and every read ends, for any sequence of events', () => 
           one.take(unread(one.fetches, key, nowMs))
         } else if (what === 'wait') nowMs += ms
         else if (under !== undefined && what === 'end') {
-          onFetchEnded(one.fetches, { transfer: under.id, reason: 'x' }, nowMs)
+          onFetchEnd(one.fetches, { transfer: under.id, reason: 'x' }, nowMs)
         } else if (under !== undefined && what !== 'live') {
           const [first] = under.keys.keys()
           const got = { transfer: under.id, key: first as BlockKey, outcome: what as FetchOutcome }
@@ -336,13 +336,13 @@ fetching('nothing leaks and every read ends, for any sequence of events', () => 
         nowMs = Math.max(nowMs + 1, Math.min(fetchDeadline(one.fetches), nowMs + 200_000))
         one.tick(nowMs)
         for (const { id } of [...one.fetches.transfers.values()]) {
-          if (i % 3 === 0) onFetchEnded(one.fetches, { transfer: id, reason: 'x' }, nowMs)
+          if (i % 3 === 0) onFetchEnd(one.fetches, { transfer: id, reason: 'x' }, nowMs)
         }
       }
       adds(one.fetches)
       assert.is(one.fetches.wants.byKey.size, 0, 'all wants end')
       for (const [key, count] of reading) {
-        const overs = one.others.filter((action) => action.type === 'read-over' && action.key === key)
+        const overs = one.others.filter((action) => action.type === 'read-finished' && action.key === key)
         assert.is(overs.length, count, 'each read ends exactly once')
       }
     }),
@@ -354,7 +354,7 @@ fetching('throttles repair while serving clients, except for last replicas', () 
   const one = script()
   const keys = keysHeldBy0(one.holders, 4)
   const size = DATA_LIMITS.busyWindowBytes
-  noteServed(one.fetches.throttle, 0)
+  recordServed(one.fetches.throttle, 0)
   for (const key of keys) {
     one.repair(key, 1, 0, size)
     one.repair(key, 2, 0, size)
@@ -371,7 +371,7 @@ fetching('throttles repair while serving clients, except for last replicas', () 
   const [last] = keysHeldBy0(one.holders, 5).slice(4)
   one.repair(last as BlockKey, 1, 300, size)
   const comparedMs = 300 + CONFIG.settleMs + CONFIG.compareIdleMs
-  noteServed(one.fetches.throttle, comparedMs)
+  recordServed(one.fetches.throttle, comparedMs)
   one.tick(comparedMs)
   assert.equal([one.sent[2]?.keys, one.sent[2]?.yields], [[last], false])
   adds(one.fetches)
@@ -381,7 +381,7 @@ fetching('a block whose only live holder reported it counts as a last replica at
   const one = script()
   const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
   const [second, third] = actingHolders(one.holders, slotOf(key), 3).filter((id) => id !== peer(0))
-  noteServed(one.fetches.throttle, 0)
+  recordServed(one.fetches.throttle, 0)
   become(one.holders, Number(third?.slice(5)), { state: 'dead' }, 0)
   one.repair(key, Number(second?.slice(5)))
   one.tick()

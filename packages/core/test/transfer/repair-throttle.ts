@@ -4,7 +4,7 @@ import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import { fetchDeadline } from '../../src/transfer/fetch.ts'
 import {
   createRepairThrottle,
-  noteServed,
+  recordServed,
   updateThrottle,
   windowFor
 } from '../../src/transfer/repair-throttle.ts'
@@ -16,7 +16,7 @@ const test = suite('repair throttle')
 test('repair is unthrottled when the node is idle, and for last replicas', () => {
   const one = createRepairThrottle()
   assert.is(windowFor(one, 2, 0), LIMITS.repairWindowBytes)
-  noteServed(one, 0)
+  recordServed(one, 0)
   assert.is(windowFor(one, 1, 1), LIMITS.repairWindowBytes)
   assert.is(windowFor(one, 2, 1), LIMITS.busyWindowBytes)
   assert.is(windowFor(one, 2, 3_000), LIMITS.repairWindowBytes, 'the node is idle again')
@@ -29,16 +29,16 @@ test('the pause after a batch grows with its duration and replica count, up to a
     [2, 60_000, 1_000]
   ] as const) {
     const one = createRepairThrottle()
-    noteServed(one, 0)
+    recordServed(one, 0)
     one.copies = copies
     updateThrottle(one, true, 10)
     for (let atMs = 10; atMs < 10 + tookMs; atMs += 10) {
-      noteServed(one, atMs)
+      recordServed(one, atMs)
       updateThrottle(one, true, atMs)
     }
     updateThrottle(one, false, 10 + tookMs)
     const endMs = 10 + tookMs + restMs
-    noteServed(one, endMs - 1)
+    recordServed(one, endMs - 1)
     assert.is(windowFor(one, copies, endMs - 1), 0, `${copies} copies, ${tookMs} ms`)
     assert.is(windowFor(one, copies, endMs), LIMITS.busyWindowBytes)
     assert.is(windowFor(one, 1, endMs - 1), LIMITS.repairWindowBytes, 'a last copy waits for nothing')
@@ -49,7 +49,7 @@ test('time spent unthrottled does not count towards the pause', () => {
   const one = createRepairThrottle()
   one.copies = 2
   updateThrottle(one, true, 0)
-  noteServed(one, 900)
+  recordServed(one, 900)
   updateThrottle(one, false, 910)
   assert.is(one.restUntilMs, 930)
   updateThrottle(one, false, 950)

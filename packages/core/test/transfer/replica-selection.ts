@@ -51,11 +51,11 @@ function readThrough(members: number): number {
   const holders = holdersOf(1 + members)
   const fetches = createFetches(peer(0), CONFIG)
   const queues = new Map<string, { transfer: number; key: BlockKey; atMs: number }[]>()
-  let [nowMs, asked, came] = [0, 0, 0]
+  let [nowMs, requested, came] = [0, 0, 0]
   while (came < count) {
-    for (; asked < Math.min(count, came + ahead); asked++) {
+    for (; requested < Math.min(count, came + ahead); requested++) {
       for (let i = 1; i <= members; i++) {
-        const key = keyIn(asked)
+        const key = keyIn(requested)
         want(fetches, { key, purpose: 'read', replicas: 1, source: peer(i), notBeforeMs: nowMs }, nowMs)
       }
     }
@@ -90,10 +90,10 @@ selection('read throughput scales with the number of slow sources', () => {
 selection('waits for busy holders, and asks members beyond N only when they are silent', () => {
   const one = script(8)
   const acting = actingHolders(one.holders, 5, 3).filter((holder) => holder !== peer(0))
-  const room = acting.length * createWindow().blocks
-  for (let i = 0; i < room + 10; i++) one.read(keyIn(5, i))
+  const capacity = acting.length * createWindow().blocks
+  for (let i = 0; i < capacity + 10; i++) one.read(keyIn(5, i))
   one.tick()
-  assert.is(one.sent.flatMap(({ keys }) => keys).length, room)
+  assert.is(one.sent.flatMap(({ keys }) => keys).length, capacity)
   assert.ok(one.sent.every(({ from }) => acting.includes(from)))
   one.tick(CONFIG.hedgeAfterMs)
   assert.ok(

@@ -22,7 +22,13 @@ function wantOf(i: number, notBeforeMs: number): Want {
       sources: new Set([peer(1)]),
       sinceMs: 0
     },
-    ...{ toldBy: undefined, asked: new Set([peer(1)]), pending: new Map(), tried: [], notBeforeMs },
+    ...{
+      reportedBy: undefined,
+      requestedFrom: new Set([peer(1)]),
+      pending: new Map(),
+      tried: [],
+      notBeforeMs
+    },
     ...{
       resting: false,
       deadlineMs: Number.POSITIVE_INFINITY,
@@ -37,14 +43,14 @@ const wants = suite('wants')
 
 wants('delayed repairs become ready on time, in any insertion order', () => {
   fc.assert(
-    fc.property(fc.array(fc.nat(50), { maxLength: 80 }), fc.array(fc.nat(60)), (times, looks) => {
+    fc.property(fc.array(fc.nat(50), { maxLength: 80 }), fc.array(fc.nat(60)), (times, attempts) => {
       const all = createWants()
       const each = times.map((ms, i) => wantOf(i, ms))
       for (const known of each) {
         all.byKey.set(known.key, known)
         queueWant(all, known, -1)
       }
-      for (const nowMs of [...looks].sort((a, b) => a - b)) {
+      for (const nowMs of [...attempts].sort((a, b) => a - b)) {
         wakeWants(all, nowMs)
         for (const known of each) assert.is(known.rank !== undefined, known.notBeforeMs <= nowMs)
         const left = each.filter(({ notBeforeMs }) => notBeforeMs > nowMs).map((known) => known.notBeforeMs)
@@ -85,9 +91,9 @@ wants('another known replica lowers the priority; after a backoff all sources ar
   known.resting = true
   known.notBeforeMs = 10
   queueWant(all, known, 0)
-  assert.equal([known.rank, known.asked.size], [undefined, 1])
+  assert.equal([known.rank, known.requestedFrom.size], [undefined, 1])
   wakeWants(all, 10)
-  assert.equal([known.rank, known.asked.size, known.resting], [2, 0, false])
+  assert.equal([known.rank, known.requestedFrom.size, known.resting], [2, 0, false])
 })
 
 wants.run()

@@ -7,7 +7,7 @@ import {
   cancelPut,
   createWrites,
   onAnswered,
-  onSendEnded,
+  onSendEnd,
   type SendOutcome,
   startPut,
   type WriteAction,
@@ -42,7 +42,7 @@ function script(
       take(onAnswered(writes, holders, { transfer, items: [{ key, outcome }] }, nowMs))
     },
     end(to: number, nowMs = 1, reason = 'closed') {
-      take(onSendEnded(writes, holders, { transfer: (sent[to] as Send).transfer, reason }, nowMs))
+      take(onSendEnd(writes, holders, { transfer: (sent[to] as Send).transfer, reason }, nowMs))
     },
     tick: (nowMs: number) => take(writesTick(writes, holders, nowMs)),
     die(n: number, nowMs: number) {
@@ -72,7 +72,7 @@ writing('a block goes to its N holders at once, and the put settles at N receipt
   put.answer(2, 'held')
   assert.equal(
     put.ends.map(({ type }) => type),
-    ['put-settled', 'put-over']
+    ['put-settled', 'put-finished']
   )
   assert.is(put.block()?.receipts.length, 3)
   assert.is(put.block()?.reason, undefined)
@@ -173,7 +173,7 @@ writing('a cancelled put ends at once and ignores later events', () => {
   const put = script()
   put.answer(0, 'held')
   assert.equal(cancelPut(put.writes, 1), [
-    { type: 'put-over', put: 1, late: put.sent.slice(1).map(({ transfer }) => transfer) }
+    { type: 'put-finished', put: 1, late: put.sent.slice(1).map(({ transfer }) => transfer) }
   ])
   put.answer(1, 'held')
   put.end(2)
@@ -227,9 +227,9 @@ writing('with fewer than N members, all of them suffice and the shortfall is rep
 writing('names a repeatedly failing member once', () => {
   const put = script(1)
   const [only = peer(0)] = put.order
-  let ended = 0
+  let finished = 0
   for (let nowMs = 1; put.block() === undefined; nowMs += 1_000) {
-    while (ended < put.sent.length) put.end(ended++, nowMs, `${only} did not answer`)
+    while (finished < put.sent.length) put.end(finished++, nowMs, `${only} did not answer`)
     put.tick(nowMs)
   }
   assert.ok(put.sent.length > 1)
@@ -245,7 +245,7 @@ writing('fails at once with a reason when the only member is full', () => {
   assert.is(settled?.type === 'put-settled' && settled.blocks[0]?.receipts.length, 0)
   assert.is(settled?.type === 'put-settled' && settled.blocks[0]?.needed, 1)
   assert.ok(settled?.type === 'put-settled' && settled.blocks[0]?.reason?.startsWith(FULL_MARK))
-  assert.is(over?.type, 'put-over')
+  assert.is(over?.type, 'put-finished')
 })
 
 /** A put of a tombstone at N = 3 among four members, some of which are full. */
@@ -276,13 +276,13 @@ writing('a tombstone goes to all holders, even full ones', () => {
 
 writing('a holder that lacks the block does not end a tombstone write', () => {
   const { sent, answer, acting } = ending([0, 1, 2, 3].slice(0, 1))
-  const asked = answer(sent[0] as Send, 'absent') as Send[]
+  const requested = answer(sent[0] as Send, 'absent') as Send[]
   assert.equal(
-    asked.map(({ to }) => to),
+    requested.map(({ to }) => to),
     acting.slice(3),
     'the next holder is asked instead'
   )
-  const rest = [...sent.slice(1), ...asked].flatMap((one) => answer(one, 'absent'))
+  const rest = [...sent.slice(1), ...requested].flatMap((one) => answer(one, 'absent'))
   const settled = rest.find(({ type }) => type === 'put-settled')
   assert.ok(settled?.type === 'put-settled' && settled.blocks[0]?.absent, 'no holder has the block')
 })
@@ -294,7 +294,7 @@ writing('a tombstone write does not report absence if a holder was unreachable',
   for (let nowMs = 2; !actions.some(({ type }) => type === 'put-settled'); nowMs = writesDeadline(writes)) {
     actions = writesTick(writes, holders, nowMs)
     for (const transfer of [...writes.transfers.keys()]) {
-      actions.push(...onSendEnded(writes, holders, { transfer, reason: 'closed' }, nowMs))
+      actions.push(...onSendEnd(writes, holders, { transfer, reason: 'closed' }, nowMs))
     }
   }
   const settled = actions.find(({ type }) => type === 'put-settled')
@@ -305,7 +305,7 @@ writing('an empty put ends at once', () => {
   const actions = startPut(createWrites(SELF, CONFIG), holdersOf(3), { put: 1, ack: 'all', entries: [] }, 0)
   assert.equal(
     actions.map(({ type }) => type),
-    ['put-settled', 'put-over']
+    ['put-settled', 'put-finished']
   )
 })
 
@@ -400,7 +400,7 @@ writing('every put settles and ends exactly once, for any sequence of events', (
       let nowMs = 0
       const take = (actions: readonly WriteAction[]) => {
         for (const action of actions) {
-          assert.not.ok(seen.at(-1)?.type === 'put-over', 'nothing follows the end')
+          assert.not.ok(seen.at(-1)?.type === 'put-finished', 'nothing follows the end')
           seen.push(action)
         }
       }
@@ -416,7 +416,7 @@ writing('every put settles and ends exactly once, for any sequence of events', (
           take(writesForget(writes, holders, peer(n), nowMs))
         } else if (what === 'live') become(holders, n, {}, nowMs)
         else if (what === 'leave') become(holders, n, { state: 'leaving' }, nowMs)
-        else if (what === 'end') take(onSendEnded(writes, holders, { transfer, reason: 'x' }, nowMs))
+        else if (what === 'end') take(onSendEnd(writes, holders, { transfer, reason: 'x' }, nowMs))
         else {
           const keys = [...(under?.keys ?? [])].slice(0, 1 + (which % 3))
           const items = keys.map((key) => ({ key, outcome: what as SendOutcome }))
@@ -426,7 +426,7 @@ writing('every put settles and ends exactly once, for any sequence of events', (
         assert.ok(writesDeadline(writes) > nowMs, 'no tick is due at once again')
       }
       take(writesTick(writes, holders, CONFIG.putTimeoutMs))
-      for (const type of ['put-settled', 'put-over']) {
+      for (const type of ['put-settled', 'put-finished']) {
         assert.is(seen.filter((action) => action.type === type).length, 1, type)
       }
       assert.equal([writes.puts.size, writes.transfers.size], [0, 0])

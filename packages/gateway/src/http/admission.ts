@@ -108,8 +108,8 @@ export function createTransferAdmission(total: number, nowMs: () => number): Tra
         }
       }
       dropOf([...running])
-      const turns = (running.size + before + 1 - total) / total
-      const waitMs = Math.min(Math.max(RETRY_MS_MIN, turns * tookMs), RETRY_MS_MAX)
+      const rounds = (running.size + before + 1 - total) / total
+      const waitMs = Math.min(Math.max(RETRY_MS_MIN, rounds * tookMs), RETRY_MS_MAX)
       if (line.has(who) || line.size < RESERVATIONS_MAX) line.set(who, now + waitMs + LATE_MS)
       const error = new CairnError('BUSY', `${total} transfers are in progress`, {
         hint: `retry in ${Math.ceil(waitMs / 1_000)} s`

@@ -23,19 +23,19 @@ export interface Bearer {
 export function createTokenCheck(
   { token, access }: Pick<CairnNode, 'token' | 'access'>,
   nowMs: () => number
-): (asked: Bearer) => Principal {
+): (request: Bearer) => Principal {
   const own = sha256(token)
   const failures = countFailures(nowMs)
   return ({ authorization, address }) => {
-    const given = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
-    if (given === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
+    const presented = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
+    if (presented === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     if (!failures.allows(address)) {
       // The token is not compared at all, or a flood of guesses could still succeed.
       throw new CairnError('BUSY', 'too many wrong tokens from this address', { hint: 'wait a few seconds' })
     }
     // Comparing hashes keeps the token's content and length out of the timing.
-    if (timingSafeEqual(sha256(given), own)) return { may: ['all'] }
-    const found = access.tokens.find(given)
+    if (timingSafeEqual(sha256(presented), own)) return { may: ['all'] }
+    const found = access.tokens.find(presented)
     if (found === undefined) {
       failures.add(address)
       throw new CairnError('UNAUTHORIZED', 'the token is not valid on this node', { hint })

@@ -1,6 +1,6 @@
 /** Conditional requests (RFC 9110, 13.2.2) for reads and writes. */
 import type { IncomingHttpHeaders } from 'node:http'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { Condition } from '@cairn/node'
 
 /** `unchanged` means 304, and `failed` means 412. */
@@ -41,7 +41,7 @@ export function matchesIfRange(condition: string | undefined, { etag, modifiedMs
 
 /** The precondition of a write. */
 export function conditionOf({ 'if-match': match, 'if-none-match': none }: IncomingHttpHeaders): Condition {
-  return given({ ifMatch: match && plainEtag(match), ifNoneMatch: none && plainEtag(none) })
+  return omitUndefined({ ifMatch: match && plainEtag(match), ifNoneMatch: none && plainEtag(none) })
 }
 
 /** Whether the header names this tag. */

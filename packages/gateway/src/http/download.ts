@@ -46,7 +46,7 @@ const socketMemory = createSemaphore(16 * MIB)
 /** The most that a stalled client holds once `socketMemory` is used up. */
 const SLICE_BYTES = 64 * 1024
 /** After so many bytes a download lets waiting ones go first, or widens its read-ahead. */
-const TURN_BYTES = 8 * MIB
+const BURST_BYTES = 8 * MIB
 /** How long a write may block before the read-ahead is dropped, ms: while others wait, and otherwise. */
 const CONTENDED_MS = 25
 const PAUSED_MS = 1_000
@@ -79,11 +79,11 @@ export async function sendRange(res: ServerResponse, download: Download): Promis
     const blocks = isWide ? WIDE_BLOCKS : NARROW_BLOCKS
     const release = size <= SLICE_BYTES ? undefined : await readAheadMemory.acquire(memoryFor(blocks), signal)
     const read = () => download.read({ start, end: range.end }, blocks)
-    const turn: Burst = await sendBurst(res, read, download, isWide).finally(() => release?.())
-    if (turn.sent === 0) throw new CairnError('BAD_DAG', 'the file is shorter than its recorded size')
-    start += turn.sent
-    wasStalled = turn.blocked !== undefined
-    await turn.blocked
+    const burst: Burst = await sendBurst(res, read, download, isWide).finally(() => release?.())
+    if (burst.sent === 0) throw new CairnError('BAD_DAG', 'the file is shorter than its recorded size')
+    start += burst.sent
+    wasStalled = burst.blocked !== undefined
+    await burst.blocked
   }
   res.end()
 }
@@ -112,7 +112,7 @@ async function sendBurst(
       if (!res.writableNeedDrain) await blocked
       else if (await stalls(blocked)) return { sent, blocked }
     }
-    if (sent >= TURN_BYTES && (!isWide || readAheadMemory.waiting > 0)) break
+    if (sent >= BURST_BYTES && (!isWide || readAheadMemory.waiting > 0)) break
   }
   return { sent }
 }

@@ -36,7 +36,7 @@ export interface Work {
 }
 
 export interface HeartbeatOptions<T = object> {
-  patience: HeartbeatTiming
+  heartbeat: HeartbeatTiming
   /** Whether the client accepts NDJSON. */
   lines: boolean
   onBug: (error: unknown) => void
@@ -63,9 +63,9 @@ export function bodyReceived(req: IncomingMessage): Promise<void> {
 /** Runs the work and sends its result or its error. */
 export async function sendWithHeartbeat<T extends object>(
   res: ServerResponse,
-  work: (asked: Work) => Promise<T> | T,
+  work: (context: Work) => Promise<T> | T,
   {
-    patience,
+    heartbeat,
     lines,
     onBug,
     after,
@@ -78,28 +78,28 @@ export async function sendWithHeartbeat<T extends object>(
   let isOver = false
   let timer: NodeJS.Timeout | undefined
   let signs: NodeJS.Timeout | undefined
-  const say = (text: string): void => {
+  const write = (text: string): void => {
     if (!signal.aborted) res.write(text)
   }
   const begin = (): void => {
     if (signal.aborted) return
     res.writeHead(200, { 'content-type': lines ? LINES_TYPE : 'application/json' })
-    say(sign)
-    signs = setInterval(say, patience.signMs, sign)
+    write(sign)
+    signs = setInterval(write, heartbeat.signMs, sign)
   }
   const beginLater = (): void => {
-    const waitMs = lines ? patience.linesMs : patience.blanksMs
+    const waitMs = lines ? heartbeat.linesMs : heartbeat.blanksMs
     if (isOver) return
     if (waitMs === 0) begin()
     else timer = setTimeout(begin, waitMs)
   }
   if (after === undefined) beginLater()
   else void after.then(beginLater)
-  let toldMs = Number.NEGATIVE_INFINITY
+  let sentMs = Number.NEGATIVE_INFINITY
   const onProgress = (progress: object): void => {
-    if (!lines || signs === undefined || performance.now() - toldMs < PROGRESS_MS) return
-    toldMs = performance.now()
-    say(`${toJson(progress)}\n`)
+    if (!lines || signs === undefined || performance.now() - sentMs < PROGRESS_MS) return
+    sentMs = performance.now()
+    write(`${toJson(progress)}\n`)
   }
   try {
     const value = await work({ signal, onProgress })

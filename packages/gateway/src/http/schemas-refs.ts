@@ -3,15 +3,15 @@ import { parseCid } from '@cairn/blocks'
 import {
   CairnError,
   fromHex,
-  given,
   HISTORY_MAX,
   isLikePeerId,
   METADATA_MAX,
+  omitUndefined,
   type PeerId,
   REF_BYTES_MAX,
   REPLICAS_MAX
 } from '@cairn/core'
-import { type BroughtBlocks, blocksIn, type PromoteAsked, type RefAsked } from '@cairn/node'
+import { type BroughtBlocks, blocksIn, type PromoteRequest, type RefRequest } from '@cairn/node'
 import * as z from 'zod'
 import { check, SMALL_BODY_BYTES_MAX } from './schemas.ts'
 
@@ -20,7 +20,7 @@ export const PROPOSE_BODY_BYTES_MAX = 2 * REF_BYTES_MAX + 1_024
 const CID_TEXT = z.string().max(160)
 const HEX = z.string().regex(/^([0-9a-f]{2})+$/)
 
-const ASKED = z.strictObject({
+const REF_REQUEST = z.strictObject({
   /** null removes the ref, `same` leaves its root as it is. */
   root: z.union([CID_TEXT, z.null()]),
   replicas: z.int().min(1).max(REPLICAS_MAX).exactOptional(),
@@ -39,7 +39,7 @@ const ASKED = z.strictObject({
 /** Limit on the CAR sent with a new name, in hexadecimal digits: twice what clients send, plus framing. */
 const CAR_CHARS_MAX = 256 * 1024
 export const SET_BODY_BYTES_MAX = CAR_CHARS_MAX + SMALL_BODY_BYTES_MAX
-const SET = ASKED.extend({
+const SET = REF_REQUEST.extend({
   car: HEX.max(CAR_CHARS_MAX)
     .exactOptional()
     .describe('for a new name: a CAR of all its blocks, in hexadecimal'),
@@ -53,22 +53,25 @@ const PIN = z.strictObject({
 })
 const PROPOSED = z.strictObject({ record: HEX.max(2 * REF_BYTES_MAX) })
 
-export function parseRefUpdate(body: unknown): RefAsked {
-  return toAsked(check(ASKED, body))
+export function parseRefUpdate(body: unknown): RefRequest {
+  return toRefRequest(check(REF_REQUEST, body))
 }
 
 /** Parses a ref update, with the blocks of its root if they are included. @throws BAD_REQUEST, BAD_CAR */
 export async function parseSetRef(
   body: unknown
-): Promise<{ asked: RefAsked; brought?: BroughtBlocks | undefined }> {
-  const { car, ack, ...asked } = check(SET, body)
-  if (car === undefined) return { asked: toAsked(asked) }
-  return { asked: toAsked(asked), brought: { blocks: await blocksIn(fromHex(car)), ...given({ ack }) } }
+): Promise<{ request: RefRequest; brought?: BroughtBlocks | undefined }> {
+  const { car, ack, ...request } = check(SET, body)
+  if (car === undefined) return { request: toRefRequest(request) }
+  return {
+    request: toRefRequest(request),
+    brought: { blocks: await blocksIn(fromHex(car)), ...omitUndefined({ ack }) }
+  }
 }
 
-function toAsked({ root, ifRoot, ...asked }: z.infer<typeof ASKED>): RefAsked {
+function toRefRequest({ root, ifRoot, ...request }: z.infer<typeof REF_REQUEST>): RefRequest {
   return {
-    ...asked,
+    ...request,
     root: root === null ? undefined : root === 'same' ? 'same' : parseCid(root),
     ...(ifRoot === undefined ? {} : { ifRoot: parseCid(ifRoot) })
   }
@@ -88,7 +91,7 @@ const PROMOTION = z.strictObject({
   owner: z.string().exactOptional()
 })
 
-export function parsePromotion(body: unknown, self: PeerId): PromoteAsked {
+export function parsePromotion(body: unknown, self: PeerId): PromoteRequest {
   const { owner, ...named } = check(PROMOTION, body)
   return owner === undefined ? named : { ...named, owner: parseOwner(owner, self) }
 }
@@ -105,7 +108,7 @@ export function parseOwner(text: string | undefined, self: PeerId): PeerId {
 /** Exported for the OpenAPI description. */
 export const REF_SCHEMAS = {
   set: SET,
-  update: ASKED,
+  update: REF_REQUEST,
   pin: PIN,
   proposed: PROPOSED,
   mirror: MIRROR,

@@ -7,18 +7,18 @@ import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 
 /** Limit on the CIDs of one `keep`. A claim for each is written before the response. */
-const KEEP_CIDS_MAX = 8_192
+const CLAIM_CIDS_MAX = 8_192
 /** Limit on the CIDs of one `blocks` request, and so on the blocks of its response. */
 const BLOCKS_CIDS_MAX = 256
 /** A CID as text is about 60 characters, a sha2-512 one 115; with slack for the quotes. */
 const CID_CHARS_MAX = 160
-export const KEEP_BODY_BYTES_MAX = KEEP_CIDS_MAX * CID_CHARS_MAX
+export const CLAIM_BODY_BYTES_MAX = CLAIM_CIDS_MAX * CID_CHARS_MAX
 export const BLOCKS_BODY_BYTES_MAX = BLOCKS_CIDS_MAX * CID_CHARS_MAX + 1_024
 export const SMALL_BODY_BYTES_MAX = 16 * 1024
 
 const cidList = (max: number) =>
   z.strictObject({ cids: z.array(z.string().max(CID_CHARS_MAX)).min(1).max(max) })
-const KEEP = cidList(KEEP_CIDS_MAX)
+const CLAIM_CIDS = cidList(CLAIM_CIDS_MAX)
 const BLOCKS = cidList(BLOCKS_CIDS_MAX).extend({
   /** The ref that retains the blocks, as `OWNER/NAME`, so that its mirrors are tried too. */
   ref: z
@@ -27,7 +27,7 @@ const BLOCKS = cidList(BLOCKS_CIDS_MAX).extend({
     .max(52 + 1 + REF_NAME_BYTES_MAX)
     .exactOptional()
 })
-const REFUSE = KEEP.extend({ undo: z.boolean().exactOptional() })
+const REFUSE = CLAIM_CIDS.extend({ undo: z.boolean().exactOptional() })
 const OWNER = z.string().max(CID_CHARS_MAX)
 const LEASES = z.strictObject({
   keys: z.array(OWNER).exactOptional(),
@@ -53,8 +53,8 @@ const PUT = z.strictObject({
   receipts: z.enum(['0', '1']).exactOptional()
 })
 
-export function parseKeepRequest(body: unknown): CID[] {
-  return check(KEEP, body).cids.map(parseCid)
+export function parseClaimRequest(body: unknown): CID[] {
+  return check(CLAIM_CIDS, body).cids.map(parseCid)
 }
 
 const BLOCKS_QUERY = z.object({
@@ -83,13 +83,13 @@ export function parseBlocksRequest(body: unknown): Blocks {
 
 export interface Finish {
   root: CID
-  about: { name?: string; digests?: CID; bytes: number; blocks: number }
+  details: { name?: string; digests?: CID; bytes: number; blocks: number }
 }
 
 export function parseFinishRequest(body: unknown): Finish {
-  const { root, digests, ...about } = check(FINISH, body)
+  const { root, digests, ...details } = check(FINISH, body)
   const checked = digests === undefined ? {} : { digests: parseCid(digests) }
-  return { root: parseCid(root), about: { ...about, ...checked } }
+  return { root: parseCid(root), details: { ...details, ...checked } }
 }
 
 /** The replication factor of an upload's pin. The network's by default. */
@@ -99,8 +99,8 @@ export const parseFinishQuery = (query: URLSearchParams): { replicas?: number } 
   queryOf(FINISH_QUERY, query)
 
 export function parsePutQuery(query: URLSearchParams): PutOptions {
-  const { receipts, ...asked } = queryOf(PUT, query)
-  return receipts === '1' ? { ...asked, receipts: true } : asked
+  const { receipts, ...request } = queryOf(PUT, query)
+  return receipts === '1' ? { ...request, receipts: true } : request
 }
 
 const PUT_FILES = PUT.pick({ replicas: true, ack: true }).extend({
@@ -150,9 +150,9 @@ const EVENT_TYPES: Readonly<Record<NodeEvent['type'], true>> = {
 
 /** `?types=member,repair`. Without it all types. @throws BAD_REQUEST */
 export function parseEventTypes(query: URLSearchParams): ReadonlySet<string> | undefined {
-  const given = query.get('types')
-  if (given === null) return undefined
-  const types = given
+  const input = query.get('types')
+  if (input === null) return undefined
+  const types = input
     .split(',')
     .map((type) => type.trim())
     .filter((type) => type !== '')
@@ -212,7 +212,7 @@ export const SCHEMAS = {
   statusOf: WITHOUT.extend(PUT.pick({ replicas: true }).shape),
   events: TYPES,
   replicas: z.object({ replicas: PUT.shape.replicas }),
-  keep: KEEP,
+  keep: CLAIM_CIDS,
   refuse: REFUSE,
   leases: LEASES,
   invite: z.strictObject({

@@ -200,12 +200,12 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
  */
 export function watchSender(limitMs: number, cut: () => void) {
   let dueSinceMs: number | undefined = performance.now()
-  const look = (): void => {
+  const check = (): void => {
     const leftMs = (dueSinceMs ?? performance.now()) + limitMs - performance.now()
-    if (leftMs > 0) timer = setTimeout(look, leftMs)
+    if (leftMs > 0) timer = setTimeout(check, leftMs)
     else cut()
   }
-  let timer = setTimeout(look, limitMs)
+  let timer = setTimeout(check, limitMs)
   return {
     gave() {
       dueSinceMs = undefined

@@ -9,7 +9,7 @@ export const COMING_BYTES = 1024 * 1024
 /** A client is slow once it has been sending one group for this long, ms: 6 MiB at 12 MB/s. */
 const SLOW_MS = 500
 /** Interval at which memory is reclaimed while uploads wait, ms. */
-const LOOK_MS = 250
+const POLL_MS = 250
 
 export interface MemoryLease {
   /** Accounts for received bytes. Returns false if they must be stored before more are read. */
@@ -40,7 +40,7 @@ interface Held {
 export function createUploadMemory(total: number, nowMs: () => number, onWait: () => void): UploadMemory {
   const budget = createSemaphore(total)
   const all = new Set<Held>()
-  const makeRoom = (): void => {
+  const reclaim = (): void => {
     for (const held of all) {
       if (held.sinceMs === undefined || nowMs() - held.sinceMs < SLOW_MS) continue
       held.isSlow = true
@@ -49,11 +49,11 @@ export function createUploadMemory(total: number, nowMs: () => number, onWait: (
     onWait()
   }
   const waited = async (announced: number, signal: AbortSignal) => {
-    const looking = setInterval(makeRoom, LOOK_MS)
+    const timer = setInterval(reclaim, POLL_MS)
     try {
       return await budget.acquire(announced, signal)
     } finally {
-      clearInterval(looking)
+      clearInterval(timer)
     }
   }
   return {
@@ -91,8 +91,8 @@ function leaseOf(held: Held, nowMs: () => number, onLeave: () => void): MemoryLe
 
 /** Releases the reservation beyond the received bytes and the next block. */
 function shrink(held: Held): void {
-  const spare = held.bytes - held.here - COMING_BYTES
-  if (spare <= 0) return
-  held.bytes -= spare
-  held.give(spare)
+  const unused = held.bytes - held.here - COMING_BYTES
+  if (unused <= 0) return
+  held.bytes -= unused
+  held.give(unused)
 }

@@ -23,32 +23,32 @@ const AHEAD_BLOCKS = 64
  * If the first block has this many bytes, the sizes of the others are looked up. With smaller ones that costs
  * more than it saves.
  */
-const LOOKED_UP_BYTES_MIN = 64 * 1024
+const LOOKUP_BYTES_MIN = 64 * 1024
 
 /** `POST /v1/blocks`: the blocks in the order asked. */
 export async function answer(
   node: CairnNode,
   { req, res, query }: BulkRequest,
-  { answering, place }: { answering: Semaphore; place: TransferSlot }
+  { answering, permit }: { answering: Semaphore; permit: TransferSlot }
 ): Promise<void> {
   const signal = disconnectSignal(res)
   const asItIs = isVerifiedByReader(query)
-  place.awaitClient()
-  const asked = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
-  place.resume()
+  permit.awaitClient()
+  const request = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
+  permit.resume()
   signal.throwIfAborted() // a listener handles later aborts
-  const { blocks, stepBack } = ahead(node, asked, { answering, signal, asItIs })
+  const { blocks, stepBack } = ahead(node, request, { answering, signal, asItIs })
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
-    const length = first.done === true ? undefined : await lengthOf(node, asked.cids, first.value)
+    const length = first.done === true ? undefined : await lengthOf(node, request.cids, first.value)
     const known = length === undefined ? {} : { 'content-length': length }
     res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...known })
     const torn: { error?: unknown } = {}
     for await (const bytes of carOf([], untilError(first, blocks, torn))) {
-      place.awaitClient()
+      permit.awaitClient()
       await write(res, bytes, { signal, onTaken: () => blockBuffers.give(bytes), onSlow: stepBack })
-      place.resume()
+      permit.resume()
     }
     if ('error' in torn) {
       // Blocks before the missing one are still sent, so that the client can identify it.
@@ -64,7 +64,7 @@ export async function answer(
 /** Content length, if all blocks are local. It lets the client allocate one buffer. */
 async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Promise<number | undefined> {
   if (cids.length === 1) return carLength([], [{ cid: first.cid, size: first.bytes.length }])
-  if (first.bytes.length < LOOKED_UP_BYTES_MIN) return undefined
+  if (first.bytes.length < LOOKUP_BYTES_MIN) return undefined
   const sizes = await node.sizes(cids)
   const blocks = cids.flatMap((cid, i) => {
     const size = sizes[i]
@@ -94,14 +94,14 @@ function ahead(
 
   const ask = (cid: CID): void => {
     const gone = asking.signal
-    const place = taken.then(() => {
+    const permit = taken.then(() => {
       waiting = 1
       return answering.acquire(COMING_BYTES, gone).finally(() => {
         waiting = 0
       })
     })
-    taken = place.catch(() => {}) // its own waiter below gets the error
-    const fetched = place.then(async (give) => {
+    taken = permit.catch(() => {}) // its own waiter below gets the error
+    const fetched = permit.then(async (give) => {
       try {
         const bytes = await node.get(cid, { signal: gone, ref, lent: true, asItIs })
         give(Math.max(0, COMING_BYTES - bytes.length))

@@ -30,7 +30,7 @@ const SHORT_MAX = 100
 export async function receive(
   node: CairnNode,
   { req, params, query }: BulkRequest,
-  { sending, place, signal }: { sending: UploadMemory; place: TransferSlot; signal: AbortSignal }
+  { sending, permit, signal }: { sending: UploadMemory; permit: TransferSlot; signal: AbortSignal }
 ): Promise<Outcome> {
   const upload = node.upload(parseUploadId(params.id))
   const options: PutOptions = { ...parsePutQuery(query), signal }
@@ -39,27 +39,27 @@ export async function receive(
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
-  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), place), bytesMax))
-  const room = await sending.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), signal)
-  place.holdsMemory()
+  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), permit), bytesMax))
+  const memory = await sending.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), signal)
+  permit.holdsMemory()
   try {
     const outcomes: Outcome[] = []
     const { verify, all } = verdicts()
     const { blocks } = await readCar(body, { memory: blockBuffers.take, reused: true, verify })
-    for await (const group of groups(blocks, room)) {
-      room.handOn()
+    for await (const group of groups(blocks, memory)) {
+      memory.handOn()
       await all()
       const onReleased = (): void => {
         for (const { bytes } of group) blockBuffers.give(bytes)
       }
       outcomes.push(await upload.put(group, { ...options, onReleased }))
-      room.resume()
+      memory.resume()
     }
     if (outcomes.length === 0)
       throw new CairnError('BAD_REQUEST', 'the CAR holds no block', { hint: 'send at least one' })
     return outcomes.reduce(mergeOutcomes)
   } finally {
-    room.leave()
+    memory.leave()
   }
 }
 
@@ -79,15 +79,15 @@ async function awaitFirstBytes(body: AsyncGenerator<Uint8Array>): Promise<AsyncG
 /** The idle timeout runs only while waiting for data, not while processing it. */
 async function* withIdleTimeout(
   body: AsyncIterable<Uint8Array>,
-  place: TransferSlot
+  permit: TransferSlot
 ): AsyncGenerator<Uint8Array> {
-  place.awaitClient()
+  permit.awaitClient()
   for await (const part of body) {
-    place.resume()
+    permit.resume()
     yield part
-    place.awaitClient()
+    permit.awaitClient()
   }
-  place.resume()
+  permit.resume()
 }
 
 async function* limited(body: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
@@ -118,14 +118,14 @@ function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () =>
 }
 
 /** Splits the blocks into batches, each verified before it is yielded. */
-async function* groups(blocks: AsyncIterable<Block>, room: MemoryLease): AsyncGenerator<PutBlock[]> {
+async function* groups(blocks: AsyncIterable<Block>, memory: MemoryLease): AsyncGenerator<PutBlock[]> {
   let group: PutBlock[] = []
   let bytes = 0
   for await (const block of blocks) {
     group.push({ ...block, verified: true })
     bytes += block.bytes.length
-    const hasRoom = room.hold(block.bytes.length)
-    if (hasRoom && bytes < GROUP_BYTES && group.length < GROUP_BLOCKS) continue
+    const hasCapacity = memory.hold(block.bytes.length)
+    if (hasCapacity && bytes < GROUP_BYTES && group.length < GROUP_BLOCKS) continue
     yield group
     group = []
     bytes = 0

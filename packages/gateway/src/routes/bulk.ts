@@ -33,18 +33,18 @@ export interface Bulk {
   held(): { sending: number; answering: number }
 }
 
-export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patience' | 'onBug'>): Bulk {
+export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>): Bulk {
   const nowMs = (): number => performance.now()
-  const places = createTransferAdmission(BULK_MAX, nowMs)
-  const sending = createUploadMemory(SENDING_BYTES, nowMs, places.dropIdle)
+  const admission = createTransferAdmission(BULK_MAX, nowMs)
+  const sending = createUploadMemory(SENDING_BYTES, nowMs, admission.dropIdle)
   const answering = createSemaphore(ANSWERING_BYTES)
 
   const bounded = async (
     who: string,
     { req, res }: BulkRequest,
-    work: (place: TransferSlot) => Promise<void>
+    work: (permit: TransferSlot) => Promise<void>
   ): Promise<void> => {
-    const place = places.enter(who, (error) => {
+    const permit = admission.enter(who, (error) => {
       const cut = (): void => void req.destroy(error)
       if (res.headersSent) return cut()
       res.setHeader('connection', 'close')
@@ -52,20 +52,20 @@ export function createBulk(node: CairnNode, late: Pick<HeartbeatOptions, 'patien
       sendError(res, error)
     })
     try {
-      await work(place)
+      await work(permit)
     } finally {
-      place.leave()
+      permit.leave()
     }
   }
   return {
     send: (request) =>
-      bounded(request.params.id ?? '', request, (place) => {
+      bounded(request.params.id ?? '', request, (permit) => {
         const { req, res } = request
-        const work = ({ signal }: Work) => receive(node, request, { sending, place, signal })
+        const work = ({ signal }: Work) => receive(node, request, { sending, permit, signal })
         return sendWithHeartbeat(res, work, { ...late, lines: acceptsNdjson(req), after: bodyReceived(req) })
       }),
     blocks: (request) =>
-      bounded(readerOf(request), request, (place) => answer(node, request, { answering, place })),
+      bounded(readerOf(request), request, (permit) => answer(node, request, { answering, permit })),
     held: () => ({ sending: sending.used(), answering: answering.used })
   }
 }

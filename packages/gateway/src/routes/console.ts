@@ -1,6 +1,6 @@
 /** Routes behind the web UI's file manager and admin console. */
 import { checkNotLost } from '@cairn/blocks'
-import { CairnError, fromRefName, given } from '@cairn/core'
+import { CairnError, fromRefName, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import * as z from 'zod'
 import { check } from '../http/schemas.ts'
@@ -46,7 +46,13 @@ async function moveObject({ buckets }: CairnNode, bucket: string, { from, to }: 
   const found = await snapshot.get(from)
   if (found === undefined) throw new CairnError('NOT_FOUND', `there is no object ${from} in ${bucket}`)
   const { cid, size, etag, type, headers, metadata, tags } = checkNotLost(found)
-  const object = { cid, size, etag, modifiedMs: Date.now(), ...given({ type, headers, metadata, tags }) }
+  const object = {
+    cid,
+    size,
+    etag,
+    modifiedMs: Date.now(),
+    ...omitUndefined({ type, headers, metadata, tags })
+  }
   await buckets.change(bucket, [
     { key: to, object, ifNoneMatch: '*' },
     { key: from, ifMatch: etag }

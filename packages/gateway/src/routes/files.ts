@@ -1,5 +1,5 @@
 /** Whole-file upload routes, for programs that do not build blocks themselves. */
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
 import {
   acceptsNdjson,
@@ -21,14 +21,14 @@ interface Kept {
 export function putFiles(
   node: CairnNode,
   request: BulkRequest,
-  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
 ): Promise<void> {
   const { req, res } = request
   const options = { ...late, lines: acceptsNdjson(req), after: bodyReceived(req) }
-  return sendWithHeartbeat(res, (work) => keepFiles(node, request, work), options)
+  return sendWithHeartbeat(res, (work) => storeFiles(node, request, work), options)
 }
 
-async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
+async function storeFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
   const { signal } = work
   const { name: usual, ...options } = queryOf(SCHEMAS.putFiles, query)
   const { filesIn } = await import('../web/multipart-form.ts') // loaded on demand, for a faster start
@@ -40,7 +40,7 @@ async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Wor
       throw new CairnError('BAD_REQUEST', 'the form holds no file', { hint: 'as in curl -F file=@photo.jpg' })
     for (const [before, { name, file }] of kept.entries()) {
       await node
-        .pin(file.cid, given({ name, replicas: options.replicas }), work)
+        .pin(file.cid, omitUndefined({ name, replicas: options.replicas }), work)
         .catch((cause: unknown) => Promise.reject(partialUploadError(cause, before, kept.length)))
     }
     return { files: kept.map(({ name, file: { cid, size } }) => ({ name, cid, size })) }
@@ -53,14 +53,14 @@ async function keepFiles(node: CairnNode, { req, query }: BulkRequest, work: Wor
 function partialUploadError(cause: unknown, before: number, all: number): unknown {
   if (before === 0 || !CairnError.is(cause)) return cause
   const { code, message, shellHint: hint } = cause
-  return new CairnError(code, `${message}; files kept: ${before} of ${all}`, given({ cause, hint }))
+  return new CairnError(code, `${message}; files kept: ${before} of ${all}`, omitUndefined({ cause, hint }))
 }
 
 /** `PUT` and `DELETE` of `/name/NAME/path`, as in the file gateway. */
 export async function changeNamedFile(
   node: CairnNode,
   { req, res }: BulkRequest,
-  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
 ): Promise<void> {
   const address = parseAddress(req.url ?? '')
   if (address === undefined) return

@@ -38,12 +38,12 @@ export interface GuardedRequest {
 
 export interface Guard {
   /** Host and Origin, for every request, known route or not. @throws FORBIDDEN */
-  place(asked: GuardedRequest): void
+  checkOrigin(request: GuardedRequest): void
   /**
    * Checks the token and content type for a route, and returns the principal if a token is required.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
-  right(asked: GuardedRequest, match: Match): Principal | undefined
+  right(request: GuardedRequest, match: Match): Principal | undefined
   /** Whether a page of this origin, not our own, may read answers. */
   listed(origin: string | undefined): origin is string
 }
@@ -58,7 +58,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
 
   return {
     listed,
-    place({ scheme = 'http', host, origin }) {
+    checkOrigin({ scheme = 'http', host, origin }) {
       const name = hostName(host)
       if (name === undefined || !(hosts.has(name) || (options.anyAddress && isAddress(name)))) {
         throw new CairnError('FORBIDDEN', `this node does not answer to the host ${quoted(host)}`, {
@@ -76,12 +76,12 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
         hint: 'if you trust that page, allow it: cairn origin add https://…'
       })
     },
-    right(asked, match) {
+    right(request, match) {
       const { access, may } = match.route
       const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
-      const holder = needsToken ? checkToken(asked) : undefined
+      const holder = needsToken ? checkToken(request) : undefined
       if (holder !== undefined) checkRight(holder, may, targetName(match))
-      checkType(asked.contentType, match.route)
+      checkType(request.contentType, match.route)
       return holder
     }
   }

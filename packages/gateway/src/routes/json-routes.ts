@@ -4,18 +4,18 @@
  */
 
 import { parseCid } from '@cairn/blocks'
-import { CairnError, fromRefName, given, type PeerId } from '@cairn/core'
+import { CairnError, fromRefName, omitUndefined, type PeerId } from '@cairn/core'
 import type { CairnNode, RefRecordView } from '@cairn/node'
 import type { Work } from '../http/heartbeat.ts'
 import { originOf } from '../http/host.ts'
 import { createReadiness } from '../http/readiness.ts'
 import {
+  CLAIM_BODY_BYTES_MAX,
   check,
   DISK_BODY_BYTES_MAX,
-  KEEP_BODY_BYTES_MAX,
+  parseClaimRequest,
   parseFinishQuery,
   parseFinishRequest,
-  parseKeepRequest,
   parseLossesQuery,
   parsePrefixQuery,
   parsePutQuery,
@@ -89,11 +89,11 @@ export function jsonAnswers(
     ...accessRoutes(node),
     ...consoleRoutes(node, history),
     'add-sign-in': () => ({ path: pathToSignIn(signIns) }),
-    'sign-in': async (asked) => {
-      signIns.use(check(ACCESS_SCHEMAS.signIn, await asked.json()).code)
+    'sign-in': async (request) => {
+      signIns.use(check(ACCESS_SCHEMAS.signIn, await request.json()).code)
       return { token: node.token }
     },
-    'link-content': (asked) => links.add(cidIn(asked), given(queryOf(LINK_QUERY, asked.query)))
+    'link-content': (request) => links.add(cidIn(request), omitUndefined(queryOf(LINK_QUERY, request.query)))
   }
 }
 
@@ -135,114 +135,114 @@ function nodeRoutes(node: CairnNode) {
     },
     lending: () => node.lending(),
     outlook: () => node.outlook(),
-    'renew-leases': async (asked) => node.renewLeases(check(SCHEMAS.leases, await asked.json())),
+    'renew-leases': async (request) => node.renewLeases(check(SCHEMAS.leases, await request.json())),
     disks: () => ({ disks: node.disks.list() }),
-    'add-disk': async (asked) =>
-      node.disks.add(check(SCHEMAS.addDisk, await asked.json(DISK_BODY_BYTES_MAX))),
-    'drain-disk': async (asked) => {
-      const { path, force } = check(SCHEMAS.drainDisk, await asked.json(DISK_BODY_BYTES_MAX))
+    'add-disk': async (request) =>
+      node.disks.add(check(SCHEMAS.addDisk, await request.json(DISK_BODY_BYTES_MAX))),
+    'drain-disk': async (request) => {
+      const { path, force } = check(SCHEMAS.drainDisk, await request.json(DISK_BODY_BYTES_MAX))
       return node.disks.drain(path, { force })
     },
     refused: () => ({ cids: node.refused.list() }),
-    refuse: async (asked) => {
-      const { cids, undo } = check(SCHEMAS.refuse, await asked.json(KEEP_BODY_BYTES_MAX))
+    refuse: async (request) => {
+      const { cids, undo } = check(SCHEMAS.refuse, await request.json(CLAIM_BODY_BYTES_MAX))
       await node.refused[undo === true ? 'remove' : 'add'](cids.map(parseCid))
       return {}
     },
     invite: () => ({ invite: node.invite() }),
-    'limited-invite': async (asked) => ({
-      invite: node.invite(check(SCHEMAS.invite, await asked.json()))
+    'limited-invite': async (request) => ({
+      invite: node.invite(check(SCHEMAS.invite, await request.json()))
     }),
     'revoke-invites': ({ query }) => node.revokeInvites({ force: query.has('force') }),
-    expel: async (asked) =>
-      node.expel(check(SCHEMAS.expel, await asked.json()).node, { force: asked.query.has('force') })
+    expel: async (request) =>
+      node.expel(check(SCHEMAS.expel, await request.json()).node, { force: request.query.has('force') })
   } satisfies Partial<JsonAnswers>
 }
 
 function dataRoutes(node: CairnNode) {
   return {
-    status: (asked) => node.status(parseLossesQuery(asked.query)),
-    'status-of': (asked) =>
-      node.statusOf(cidIn(asked), {
-        ...workOptions(asked),
-        ...parseLossesQuery(asked.query),
-        ...queryOf(SCHEMAS.replicas, asked.query),
-        ...parsePrefixQuery(asked.query)
+    status: (request) => node.status(parseLossesQuery(request.query)),
+    'status-of': (request) =>
+      node.statusOf(cidIn(request), {
+        ...workOptions(request),
+        ...parseLossesQuery(request.query),
+        ...queryOf(SCHEMAS.replicas, request.query),
+        ...parsePrefixQuery(request.query)
       }),
     // In a private network every node lists the same pins, so the client need not ask another.
     pins: async () => ({ pins: await node.pins(), all: !node.network.open }),
-    pin: async (asked) =>
-      node.pin(cidIn(asked), check(REF_SCHEMAS.pin, await asked.json()), workOptions(asked)),
-    unpin: async (asked) => {
-      const { all, ...named } = queryOf(QUERIES.unpin, asked.query)
-      await node.unpin(cidIn(asked), { ...named, all: all !== undefined }, workOptions(asked))
+    pin: async (request) =>
+      node.pin(cidIn(request), check(REF_SCHEMAS.pin, await request.json()), workOptions(request)),
+    unpin: async (request) => {
+      const { all, ...named } = queryOf(QUERIES.unpin, request.query)
+      await node.unpin(cidIn(request), { ...named, all: all !== undefined }, workOptions(request))
       return {}
     },
-    usage: (asked) => node.usage(workOptions(asked)),
-    garbage: (asked) => node.gc(workOptions(asked)),
-    collect: (asked) => node.gc({ ...workOptions(asked), now: true })
+    usage: (request) => node.usage(workOptions(request)),
+    garbage: (request) => node.gc(workOptions(request)),
+    collect: (request) => node.gc({ ...workOptions(request), now: true })
   } satisfies Partial<JsonAnswers>
 }
 
 function nameRoutes(node: CairnNode) {
   return {
-    refs: async (asked) => {
-      const { owner, name, metadataKey, deltas } = queryOf(QUERIES.refs, asked.query)
+    refs: async (request) => {
+      const { owner, name, metadataKey, deltas } = queryOf(QUERIES.refs, request.query)
       const refs = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
       const wanted = refs.filter(
         (ref) => ref.name === (name ?? ref.name) && (metadataKey === undefined || metadataKey in ref.metadata)
       )
       return { self: node.id, refs: deltas === '1' ? wanted : await foldedRefs(node, wanted) }
     },
-    ref: async (asked) => {
-      const { latest, deltas } = queryOf(QUERIES.ref, asked.query)
-      const found = await node.refs.get(nameIn(asked, node), { latest: latest === '1' })
+    ref: async (request) => {
+      const { latest, deltas } = queryOf(QUERIES.ref, request.query)
+      const found = await node.refs.get(nameIn(request, node), { latest: latest === '1' })
       return found === undefined ? {} : { ref: deltas === '1' ? found : await node.buckets.folded(found) }
     },
-    'set-ref': async (asked) => {
-      const { owner, name } = nameIn(asked, node)
-      const { asked: update, brought } = await parseSetRef(await asked.json(SET_BODY_BYTES_MAX))
-      const restricted = asked.holder?.may.includes('all') !== true
-      return node.refs.set(name, update, owner, { ...workOptions(asked), brought, restricted })
+    'set-ref': async (request) => {
+      const { owner, name } = nameIn(request, node)
+      const { request: update, brought } = await parseSetRef(await request.json(SET_BODY_BYTES_MAX))
+      const restricted = request.holder?.may.includes('all') !== true
+      return node.refs.set(name, update, owner, { ...workOptions(request), brought, restricted })
     },
-    'draft-ref': async (asked) =>
-      node.refs.draft({ ...parseRefUpdate(await asked.json()), ...nameIn(asked, node) }),
-    'propose-ref': async (asked) => {
-      const record = parseProposedRecord(await asked.json(PROPOSE_BODY_BYTES_MAX))
-      return node.refs.propose(record, asked.params.name, workOptions(asked))
+    'draft-ref': async (request) =>
+      node.refs.draft({ ...parseRefUpdate(await request.json()), ...nameIn(request, node) }),
+    'propose-ref': async (request) => {
+      const record = parseProposedRecord(await request.json(PROPOSE_BODY_BYTES_MAX))
+      return node.refs.propose(record, request.params.name, workOptions(request))
     },
-    'add-bucket': async (asked) => {
-      const { name, encrypt } = check(OBJECT_SCHEMAS.bucket, await asked.json())
+    'add-bucket': async (request) => {
+      const { name, encrypt } = check(OBJECT_SCHEMAS.bucket, await request.json())
       checkOpen(name)
-      return { created: await node.buckets.create(name, given({ encrypt })) }
+      return { created: await node.buckets.create(name, omitUndefined({ encrypt })) }
     },
-    'change-object': async (asked) => {
-      await changeNamed(node, asked.params.name ?? '', parseObjectChange(await asked.json(), Date.now()))
+    'change-object': async (request) => {
+      await changeNamed(node, request.params.name ?? '', parseObjectChange(await request.json(), Date.now()))
       return {}
     },
-    'change-encrypted-object': async (asked) => {
-      const name = asked.params.name ?? ''
+    'change-encrypted-object': async (options) => {
+      const name = options.params.name ?? ''
       checkOpen(name)
-      const { request } = check(OBJECT_SCHEMAS.encrypted, await asked.json())
+      const { request } = check(OBJECT_SCHEMAS.encrypted, await options.json())
       await node.buckets.changeEncrypted(fromRefName(name), Buffer.from(request, 'base64url'))
       return {}
     },
-    'replace-bucket': async (asked) => {
-      const name = asked.params.name ?? ''
+    'replace-bucket': async (request) => {
+      const name = request.params.name ?? ''
       checkOpen(name)
       await node.buckets.replace(
         fromRefName(name),
-        parseBucketChange(await asked.json(CHANGED_BODY_BYTES_MAX))
+        parseBucketChange(await request.json(CHANGED_BODY_BYTES_MAX))
       )
       return {}
     },
     mirrors: async () => ({ mirrors: await node.mirrors.list() }),
-    'add-mirror': async (asked) =>
-      node.mirrors.add(nameIn(asked, node), check(REF_SCHEMAS.mirror, await asked.json())),
-    'promote-mirror': async (asked) =>
-      node.mirrors.promote(nameIn(asked, node), parsePromotion(await asked.json(), node.id)),
-    'remove-mirror': async (asked) => {
-      await node.mirrors.remove(nameIn(asked, node))
+    'add-mirror': async (request) =>
+      node.mirrors.add(nameIn(request, node), check(REF_SCHEMAS.mirror, await request.json())),
+    'promote-mirror': async (request) =>
+      node.mirrors.promote(nameIn(request, node), parsePromotion(await request.json(), node.id)),
+    'remove-mirror': async (request) => {
+      await node.mirrors.remove(nameIn(request, node))
       return {}
     }
   } satisfies Partial<JsonAnswers>
@@ -251,16 +251,16 @@ function nameRoutes(node: CairnNode) {
 function uploadRoutes(node: CairnNode) {
   const upload = ({ params }: JsonRequest) => node.upload(parseUploadId(params.id))
   return {
-    keep: async (asked) => {
-      const cids = parseKeepRequest(await asked.json(KEEP_BODY_BYTES_MAX))
-      return upload(asked).keep(cids, { ...parsePutQuery(asked.query), ...workOptions(asked) })
+    keep: async (request) => {
+      const cids = parseClaimRequest(await request.json(CLAIM_BODY_BYTES_MAX))
+      return upload(request).keep(cids, { ...parsePutQuery(request.query), ...workOptions(request) })
     },
-    finish: async (asked) => {
-      const { root, about } = parseFinishRequest(await asked.json())
-      return upload(asked).finish(root, { ...about, ...parseFinishQuery(asked.query) })
+    finish: async (request) => {
+      const { root, details } = parseFinishRequest(await request.json())
+      return upload(request).finish(root, { ...details, ...parseFinishQuery(request.query) })
     },
-    end: async (asked) => {
-      await upload(asked).end()
+    end: async (request) => {
+      await upload(request).end()
       return {}
     }
   } satisfies Partial<JsonAnswers>
@@ -282,14 +282,14 @@ function accessRoutes(node: CairnNode) {
     },
     token: ({ holder }) => holder ?? {},
     tokens: () => ({ tokens: tokens.list() }),
-    'add-token': async (asked) => tokens.add(parseTokenRequest(await asked.json())),
+    'add-token': async (request) => tokens.add(parseTokenRequest(await request.json())),
     'remove-token': async ({ params: { id = '' } }) => {
       if (await tokens.remove(id)) return {}
       throw new CairnError('NOT_FOUND', `this node has no token ${id}`, { hint: 'cairn token ls lists them' })
     },
     origins: () => ({ origins: origins.list() }),
-    'add-origin': async (asked) => {
-      const origin = originOf(check(ACCESS_SCHEMAS.origin, await asked.json()).origin)
+    'add-origin': async (request) => {
+      const origin = originOf(check(ACCESS_SCHEMAS.origin, await request.json()).origin)
       await origins.add(origin)
       return { origin }
     },

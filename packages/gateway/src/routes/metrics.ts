@@ -11,7 +11,7 @@ import { backupReports, type NamedReport } from './backup-reports.ts'
 export const METRICS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
 /** Sampling interval of the event loop delay, ms. Well below the probe timeout. */
-const LOOP_LOOK_MS = 20
+const LOOP_SAMPLE_MS = 20
 const LOOP_QUANTILES = [0.5, 0.99, 1]
 const VERDICTS: readonly Verdict[] = ['healthy', 'under-replicated', 'at-risk', 'lost']
 const STATES: readonly PeerInfo['state'][] = ['alive', 'suspect', 'dead', 'leaving', 'left']
@@ -65,7 +65,7 @@ export function createMetrics(node: CairnNode): Metrics {
 }
 
 function monitorLoopDelay(): IntervalHistogram {
-  const loop = monitorEventLoopDelay({ resolution: LOOP_LOOK_MS })
+  const loop = monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS })
   loop.enable()
   return loop
 }
@@ -246,7 +246,7 @@ function processMetrics(loop: IntervalHistogram | undefined): Metric[] {
   const { user, system } = process.cpuUsage()
   const lateS = (quantile: number): number => {
     const ms = (loop as IntervalHistogram).percentile(quantile * 100) / 1e6
-    return Math.max(0, ms - LOOP_LOOK_MS) / 1_000
+    return Math.max(0, ms - LOOP_SAMPLE_MS) / 1_000
   }
   const late: Sample[] = loop?.count ? LOOP_QUANTILES.map((quantile) => [{ quantile }, lateS(quantile)]) : []
   return [

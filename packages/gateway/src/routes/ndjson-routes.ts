@@ -33,7 +33,7 @@ export function createNdjsonRoutes(
     onBug: (error: unknown) => void
   }
 ): NdjsonRoutes {
-  const late = { patience: LINES_AT_ONCE, lines: true, onBug }
+  const late = { heartbeat: LINES_AT_ONCE, lines: true, onBug }
   let streams = 0
   return {
     async events(res, query) {
@@ -53,11 +53,11 @@ export function createNdjsonRoutes(
       const { network } = queryOf(QUERIES.scrub, query)
       return sendWithHeartbeat(
         res,
-        (asked) => (network === undefined ? node.scrub(asked) : node.scrubNetwork(asked)),
+        (request) => (network === undefined ? node.scrub(request) : node.scrubNetwork(request)),
         late
       )
     },
-    prove: (res, root) => sendWithHeartbeat(res, (asked) => node.proofOf(root, asked), late),
+    prove: (res, root) => sendWithHeartbeat(res, (request) => node.proofOf(root, request), late),
     async leave(res, query) {
       const { force } = queryOf(QUERIES.leave, query)
       // Leaving continues if the client disconnects. Clients without heartbeat support skip leading blanks.

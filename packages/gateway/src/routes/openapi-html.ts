@@ -43,20 +43,20 @@ function operationText(method: string, path: string, operation: Operation): stri
   const query = parameters
     .filter((parameter) => parameter.in === 'query' || parameter.description !== undefined)
     .map(({ name, description, schema }) => {
-      const about = description === undefined ? '' : ` ${escapeHtml(description)}`
-      return `<code>${name}: ${typeText(schema)}</code>${about}`
+      const summary = description === undefined ? '' : ` ${escapeHtml(description)}`
+      return `<code>${name}: ${typeText(schema)}</code>${summary}`
     })
-  const facts: [string, string[]][] = [
+  const rows: [string, string[]][] = [
     ['token', [tokenText(security)]],
     ['asked', query],
     ['body', contentText(requestBody?.content)],
     ['answer', contentText(responses['200']?.content)]
   ]
-  const told = facts
+  const items = rows
     .filter(([, lines]) => lines.length > 0)
     .map(([name, lines]) => `<dt>${name}<dd>${lines.join('<br>')}`)
   const title = `<h2><code>${method} ${escapeHtml(path)}</code></h2>`
-  return `${title}<p>${escapeHtml(summary)}<dl>${told.join('')}</dl>`
+  return `${title}<p>${escapeHtml(summary)}<dl>${items.join('')}</dl>`
 }
 
 function tokenText(security: Operation['security']): string {
@@ -91,8 +91,8 @@ function typeText(schema: Json, indent = ''): string {
   if (type !== 'object') return escapeHtml(String(type ?? 'anything'))
   const fields = Object.entries((properties ?? {}) as Record<string, Json>).map(([name, field]) => {
     const mark = Array.isArray(required) && required.includes(name) ? '' : '?'
-    const about = typeof field.description === 'string' ? `  // ${escapeHtml(field.description)}` : ''
-    return `${inner}${name}${mark}: ${typeText(field, inner)}${about}`
+    const summary = typeof field.description === 'string' ? `  // ${escapeHtml(field.description)}` : ''
+    return `${inner}${name}${mark}: ${typeText(field, inner)}${summary}`
   })
   if (fields.length > 0) return `{\n${fields.join('\n')}\n${indent}}`
   const rest =

@@ -58,11 +58,11 @@ export function describeApi(version: string): Description {
 }
 
 function operationOf(route: Route, { schemas, failure }: { schemas: Named; failure: Content }): Operation {
-  const { about, answer, query } = ROUTE_DOCS[route.name]
+  const { description, answer, query } = ROUTE_DOCS[route.name]
   const content = contentOf(answer, schemas)
   return {
     operationId: route.name,
-    summary: about,
+    summary: description,
     parameters: [...pathParameters(route), ...queryParameters(query, schemas)],
     ...(route.body === 'none' ? {} : { requestBody: { required: true, content: bodyOf(route, schemas) } }),
     ...(route.access === 'open' ? {} : { security: securityOf(route) }),
@@ -91,8 +91,8 @@ const PARAMETERS: Readonly<Record<string, string>> = {
 function pathParameters({ path }: Route): Operation['parameters'] {
   return [...path.matchAll(/[:*](\w+)/g)].map(([, name = '']) => {
     const description = PARAMETERS[name]
-    const about = description === undefined ? {} : { description }
-    return { name, in: 'path', required: true, ...about, schema: { type: 'string' } }
+    const summary = description === undefined ? {} : { description }
+    return { name, in: 'path', required: true, ...summary, schema: { type: 'string' } }
   })
 }
 

@@ -284,13 +284,13 @@ export const ref = shapeOf<RefView>()(
   refUpdate.extend({ rivals: z.array(refRecord), forks: z.array(refRecord), quorum: flag }),
   'Ref'
 )
-const told = z.object({ record: hex, receipts: z.array(hex) })
+const signedRecord = z.object({ record: hex, receipts: z.array(hex) })
 export const draft = shapeOf<RefDraft>()(
   z.discriminatedUnion('type', [
-    z.object({ type: z.literal('draft'), body: hex, chain: z.array(told) }),
+    z.object({ type: z.literal('draft'), body: hex, chain: z.array(signedRecord) }),
     z.object({ type: z.literal('finish'), record: hex }),
     z.object({ type: z.literal('split'), rivals: z.array(hex) }),
-    z.object({ type: z.literal('moved'), best: told.optional() }),
+    z.object({ type: z.literal('moved'), best: signedRecord.optional() }),
     z.object({ type: z.literal('absent') }),
     z.object({ type: z.literal('unknown') })
   ])

@@ -148,11 +148,11 @@ function decrypt(token: string, key: Buffer): Grant | undefined {
 
 function legacyGrant(token: string, cid: string, secret: string): Grant | undefined {
   const [until = '', signature = ''] = token.split('.')
-  const given = Buffer.from(signature)
+  const presented = Buffer.from(signature)
   const right = Buffer.from(
     createHmac('sha256', secret).update(`content ${cid} ${until}`).digest('base64url')
   )
-  if (given.length !== right.length || !timingSafeEqual(given, right)) return undefined
+  if (presented.length !== right.length || !timingSafeEqual(presented, right)) return undefined
   return { cid, path: [], untilMs: Number.parseInt(until, 36), isLegacy: true }
 }
 

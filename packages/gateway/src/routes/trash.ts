@@ -47,27 +47,28 @@ const RESTORE = z.strictObject({
 
 export const TRASH_DOCS = {
   trash: {
-    about: 'Lists the deletions and moves that can be undone, newest first.',
+    description: 'Lists the deletions and moves that can be undone, newest first.',
     answer: { json: z.object({ entries: z.array(ENTRY) }) }
   },
   'edit-paths': {
-    about: 'Deletes or moves files and folders of a plain bucket, as one step that can be undone.',
+    description: 'Deletes or moves files and folders of a plain bucket, as one step that can be undone.',
     body: EDIT,
     answer: { json: z.object({ objects: count, entry: ENTRY.optional() }) }
   },
   'retain-encrypted': {
-    about: 'Adds to the trash entry of an encrypted bucket, whose tree the client has built.',
+    description: 'Adds to the trash entry of an encrypted bucket, whose tree the client has built.',
     body: RETAIN,
     answer: { json: ENTRY }
   },
   'restore-trash': {
-    about: 'Undoes a deletion or move. It overwrites nothing, and purges the entry if all was restored.',
+    description:
+      'Undoes a deletion or move. It overwrites nothing, and purges the entry if all was restored.',
     body: RESTORE,
     answer: {
       json: z.object({ restored: count, present: count, skipped: count, skippedKeys: z.array(z.string()) })
     }
   },
-  'purge-trash': { about: 'Deletes a trash entry for good.', answer: { json: z.object({}) } }
+  'purge-trash': { description: 'Deletes a trash entry for good.', answer: { json: z.object({}) } }
 }
 
 interface TrashRequest extends Work {

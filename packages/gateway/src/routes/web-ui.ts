@@ -11,8 +11,8 @@ export function wantsPage({ headers }: IncomingMessage): boolean {
 
 /** @throws CairnError NOT_FOUND */
 export function sendPage(
-  asked: { req: IncomingMessage; res: ServerResponse },
+  request: { req: IncomingMessage; res: ServerResponse },
   name = 'index.html'
 ): Promise<void> {
-  return sendAsset(asked, { name, media: "'self'" })
+  return sendAsset(request, { name, media: "'self'" })
 }

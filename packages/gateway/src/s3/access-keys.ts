@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, createLru, given, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, createLru, KEYS_BUCKET, omitUndefined } from '@cairn/core'
 import type { Buckets, CairnNode } from '@cairn/node'
 import {
   type AccessKey,
@@ -21,7 +21,7 @@ import {
 import type { Keys } from './signature-v4.ts'
 
 /** The bucket itself is not encrypted, because each key is. */
-const SEALED = { encrypt: false }
+const UNENCRYPTED = { encrypt: false }
 /** Cache age and refresh interval of keys, ms. A removed key stops working within twice this time. */
 const KNOWN_MS = 5_000
 /** After this long without a quorum, ms, a minority rejects all keys: some may have been removed. */
@@ -93,7 +93,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   const confirm = createConfirmation(options, monotonicMs)
 
   /** Stores the key, and removes its other entries. `free` names the entries that must not exist yet. */
-  const keep = async (key: AccessKey, free: readonly string[] = []): Promise<void> => {
+  const store = async (key: AccessKey, free: readonly string[] = []): Promise<void> => {
     const file = await options.files.put(once(await encryptKey(options, key)))
     try {
       const { cid, size, md5 } = file
@@ -149,7 +149,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     },
     async add(request = {}) {
       const key = createKey(now(), request)
-      await buckets.create(KEYS_BUCKET, SEALED)
+      await buckets.create(KEYS_BUCKET, UNENCRYPTED)
       const keys = await list()
       const same = keys.find(
         (other) => isSameKey(other, key) && (request.private ?? !!other.private) === !!other.private
@@ -162,7 +162,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       for (const name of key.buckets ?? []) await buckets.page(name, { limit: 1, ignoreLost: true })
       if (request.private ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, key.buckets))))
         key.private = true
-      await keep(key, entryNamesOf(key.id)).catch((cause: unknown) => {
+      await store(key, entryNamesOf(key.id)).catch((cause: unknown) => {
         if (!CairnError.is(cause, 'PRECONDITION_FAILED')) throw cause
         throw new CairnError(
           'BAD_REQUEST',
@@ -180,7 +180,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       if (found === undefined)
         throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls' })
       const key = { ...found, private: true }
-      await keep(key)
+      await store(key)
       known.delete(id)
       return key
     },
@@ -196,10 +196,10 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       return true
     },
     async begin({ private: isPrivate = false } = {}) {
-      await buckets.create(KEYS_BUCKET, SEALED)
+      await buckets.create(KEYS_BUCKET, UNENCRYPTED)
       if ((await buckets.get(KEYS_BUCKET, BEGUN)) !== undefined) return
       try {
-        await keep({ ...createKey(now(), {}), ...(isPrivate ? { private: true } : {}) }, [BEGUN])
+        await store({ ...createKey(now(), {}), ...(isPrivate ? { private: true } : {}) }, [BEGUN])
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error // another node was faster
       }
@@ -270,7 +270,13 @@ function createKey(createdMs: number, request: KeyRequest): AccessKey {
       `${JSON.stringify(prefix)} is not a valid prefix`,
       'write the start of the keys, without the bucket, a leading slash or a wildcard: logs/'
     )
-  return { id, secret, createdMs, readOnly, ...given({ buckets, prefix, noDelete: noDelete || undefined }) }
+  return {
+    id,
+    secret,
+    createdMs,
+    readOnly,
+    ...omitUndefined({ buckets, prefix, noDelete: noDelete || undefined })
+  }
 }
 
 function isSameKey(one: AccessKey, other: AccessKey): boolean {

@@ -1,6 +1,6 @@
 /** Canned ACLs. All keys belong to one owner, so an ACL is either private or `public-read`. */
 import type { IncomingHttpHeaders } from 'node:http'
-import type { BucketSettings, ObjectFacts } from '@cairn/blocks'
+import type { BucketSettings, ObjectAttributes } from '@cairn/blocks'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
 
@@ -11,7 +11,7 @@ const PRIVATE = ['private', 'bucket-owner-full-control', 'bucket-owner-read']
 export const ACL_ALTERNATIVE =
   'The ACLs are private and public-read. For other access, use presigned URLs or `cairn s3 keys add --help`.'
 
-export function isPublicObject({ headers }: Pick<ObjectFacts, 'headers'>): boolean {
+export function isPublicObject({ headers }: Pick<ObjectAttributes, 'headers'>): boolean {
   return headers?.[ACL_HEADER] === PUBLIC_READ
 }
 

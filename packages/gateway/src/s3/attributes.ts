@@ -23,34 +23,34 @@ interface Page {
 /** The content of each attribute, in S3's order. An object may lack a checksum or parts. */
 const ATTRIBUTES: Readonly<Record<string, (object: StoredObject, page: Page) => (Xml | string)[]>> = {
   ETag: ({ etag }) => [etag], // the only place where S3 omits the quotes
-  Checksum: (object) => tellSums(checksumHeaders(object)),
-  ObjectParts: tellParts,
+  Checksum: (object) => renderSums(checksumHeaders(object)),
+  ObjectParts: renderParts,
   StorageClass: () => ['STANDARD'],
   ObjectSize: ({ size }) => [String(size)]
 }
 
-export async function getObjectAttributes(asked: S3Request): Promise<void> {
-  const names = namesOf(asked)
+export async function getObjectAttributes(request: S3Request): Promise<void> {
+  const names = namesOf(request)
   const page = {
-    after: numberIn(asked, 'x-amz-part-number-marker') ?? 0,
-    limit: Math.min(numberIn(asked, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
+    after: numberIn(request, 'x-amz-part-number-marker') ?? 0,
+    limit: Math.min(numberIn(request, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
   }
-  const object = await requestedObject(asked)
-  const verdict = evaluateConditions(asked, object)
+  const object = await requestedObject(request)
+  const verdict = evaluateConditions(request, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
-  asked.res.setHeader('last-modified', new Date(object.modifiedMs).toUTCString())
-  if (verdict === 'unchanged') return sendEmpty(asked, 304)
-  const told = Object.entries(ATTRIBUTES).flatMap(([name, tell]) => {
-    const contents = names.includes(name) ? tell(object, page) : []
+  request.res.setHeader('last-modified', new Date(object.modifiedMs).toUTCString())
+  if (verdict === 'unchanged') return sendEmpty(request, 304)
+  const elements = Object.entries(ATTRIBUTES).flatMap(([name, render]) => {
+    const contents = names.includes(name) ? render(object, page) : []
     return contents.length === 0 ? [] : [element(name, ...contents)]
   })
-  sendXml(asked, 'GetObjectAttributesResponse', told)
+  sendXml(request, 'GetObjectAttributesResponse', elements)
 }
 
 /** @throws S3Error InvalidArgument if the list is empty or has an unknown attribute */
-function namesOf(asked: S3Request): string[] {
-  const text = headerOf(asked, NAMES_HEADER) ?? ''
+function namesOf(request: S3Request): string[] {
+  const text = headerOf(request, NAMES_HEADER) ?? ''
   const names = text.split(',').map((name) => name.trim())
   if (names.every((name) => Object.hasOwn(ATTRIBUTES, name))) return names
   const known = Object.keys(ATTRIBUTES).join(', ')
@@ -61,19 +61,19 @@ function namesOf(asked: S3Request): string[] {
 }
 
 /** @throws S3Error InvalidArgument */
-function numberIn(asked: S3Request, header: string): number | undefined {
-  const text = headerOf(asked, header)
+function numberIn(request: S3Request, header: string): number | undefined {
+  const text = headerOf(request, header)
   if (text === undefined || text === '') return undefined
   if (/^\d{1,10}$/.test(text)) return Number(text)
   throw new S3Error('InvalidArgument', `${header} must be a non-negative integer.`, { ArgumentName: header })
 }
 
-function tellSums(headers: Readonly<Record<string, string>> = {}): Xml[] {
+function renderSums(headers: Readonly<Record<string, string>> = {}): Xml[] {
   return Object.entries(headers).map(([name, value]) => element(checksumElement(name), value))
 }
 
 /** Parts are numbered from 1 without gaps, as in a GET by part number. */
-function tellParts(object: StoredObject, { after, limit }: Page): Xml[] {
+function renderParts(object: StoredObject, { after, limit }: Page): Xml[] {
   const parts = partSizesOf(object)
   if (parts === undefined) return []
   const { count, sizes } = parts
@@ -93,7 +93,7 @@ function tellParts(object: StoredObject, { after, limit }: Page): Xml[] {
         'Part',
         element('PartNumber', number),
         element('Size', size),
-        ...tellSums(sums[number - 1])
+        ...renderSums(sums[number - 1])
       )
     })
   ]

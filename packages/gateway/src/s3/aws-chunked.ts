@@ -32,7 +32,7 @@ export async function* readChunked(
     yield* readPieces(source, chain)
     if (trailer) await readTrailers(source, chain, trailers)
     else if ((await source.line()) !== '') throw incomplete('data follows the last chunk')
-    if (!(await source.ended())) throw incomplete('data follows the end of the body')
+    if (!(await source.isAtEnd())) throw incomplete('data follows the end of the body')
   } finally {
     await source.close()
   }
@@ -60,7 +60,7 @@ async function readTrailers(
   trailers: Map<string, string>
 ): Promise<void> {
   let signed = ''
-  for (let lines = 1; !(await source.ended()); lines++) {
+  for (let lines = 1; !(await source.isAtEnd()); lines++) {
     const line = await source.line()
     // MinIO's Go client sends an empty line before the signature, and two at the end.
     if (line === '' && lines <= TRAILER_LINES_MAX) continue
@@ -96,7 +96,7 @@ interface Source {
   line(): Promise<string>
   /** The next available bytes: from 1 to `bytesMax`. */
   some(bytesMax: number): Promise<Uint8Array>
-  ended(): Promise<boolean>
+  isAtEnd(): Promise<boolean>
   close(): Promise<unknown>
 }
 
@@ -112,7 +112,7 @@ function createSource(body: AsyncIterable<Uint8Array>): Source {
     return true
   }
   return {
-    ended: async () => !(await more()),
+    isAtEnd: async () => !(await more()),
     close: async () => pieces.return?.(),
     async some(bytesMax) {
       if (!(await more())) throw incomplete('it is truncated')

@@ -114,8 +114,8 @@ export function openChecksums(names: readonly (Algorithm | undefined)[]) {
   for (const name of names) if (name !== undefined) sums.set(name, openSum(name))
   let bytes = 0
   const end = async () => {
-    const ended = [...sums].map(async ([name, sum]) => [name, await sum.end()] as const)
-    const found = new Map(await Promise.all(ended))
+    const digests = [...sums].map(async ([name, sum]) => [name, await sum.end()] as const)
+    const found = new Map(await Promise.all(digests))
     return { bytes, of: (name: Algorithm): string => found.get(name) ?? '' }
   }
   return {
@@ -188,7 +188,7 @@ export async function* receive(req: IncomingMessage, res: ServerResponse): Async
 }
 
 /** Reads and verifies a small body. @throws S3Error EntityTooLarge, BadDigest */
-export async function readWhole(body: Body, bytesMax = XML_BYTES_MAX): Promise<Uint8Array> {
+export async function readAll(body: Body, bytesMax = XML_BYTES_MAX): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let length = 0
   for await (const part of body.bytes) {
@@ -196,8 +196,8 @@ export async function readWhole(body: Body, bytesMax = XML_BYTES_MAX): Promise<U
     if (length > bytesMax) throw new S3Error('EntityTooLarge', `The body is larger than ${bytesMax} bytes.`)
     parts.push(Uint8Array.from(part))
   }
-  const whole = Buffer.concat(parts)
-  await body.add(whole)
-  await body.check(hash('md5', whole))
-  return whole
+  const joined = Buffer.concat(parts)
+  await body.add(joined)
+  await body.check(hash('md5', joined))
+  return joined
 }

@@ -1,6 +1,6 @@
 /** The Get and Put operations of a bucket's versioning and object lock configuration. */
 import type { ObjectLockSetting } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { S3Error } from './errors.ts'
 import { readMode } from './object-lock.ts'
 import { type S3Request, sendEmpty, sendXml } from './request.ts'
@@ -33,8 +33,8 @@ export async function putBucketVersioning(request: S3Request): Promise<void> {
 export async function getObjectLockConfiguration(request: S3Request): Promise<void> {
   const { objectLock } = await settingsOf(request)
   if (objectLock === undefined) {
-    const facts = { BucketName: request.bucket }
-    throw new S3Error('ObjectLockConfigurationNotFoundError', 'The bucket has no object lock.', facts)
+    const details = { BucketName: request.bucket }
+    throw new S3Error('ObjectLockConfigurationNotFoundError', 'The bucket has no object lock.', details)
   }
   const { mode, days, years } = objectLock.defaultRetention ?? {}
   const period =
@@ -64,6 +64,6 @@ function readObjectLock(root: XmlElement): ObjectLockSetting {
   if (rule === undefined) return {}
   const retention = fieldsOf(rule, ['DefaultRetention']).one('DefaultRetention')
   const period = fieldsOf(retention ?? malformed('Rule has no DefaultRetention.'), ['Mode', 'Days', 'Years'])
-  const length = given({ days: period.integer('Days'), years: period.integer('Years') })
+  const length = omitUndefined({ days: period.integer('Days'), years: period.integer('Years') })
   return { defaultRetention: { mode: readMode(period.text('Mode')?.trim()), ...length } }
 }

@@ -1,12 +1,12 @@
 /** Bucket operations: list, create, head, location and delete. */
 import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { opens } from './actions.ts'
 import { escapeBucketName, isBucketName } from './address.ts'
 import { authorize } from './authorization.ts'
-import { openBody, readWhole } from './body.ts'
+import { openBody, readAll } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
 import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
@@ -15,32 +15,32 @@ import { isHidden } from './shared-snapshot.ts'
 import { BUCKET_TAGS_MAX, readTagList, type Tags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 
-export async function listBuckets(asked: S3Request): Promise<void> {
-  const { s3, signed } = asked
-  const prefix = queryOf(asked, 'prefix') ?? ''
+export async function listBuckets(request: S3Request): Promise<void> {
+  const { s3, signed } = request
+  const prefix = queryOf(request, 'prefix') ?? ''
   const buckets = (await s3.buckets.list({ latest: true }))
     .filter(({ name }) => !isHidden(name) && opens(signed.access, name) && name.startsWith(prefix))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
-  const { page, next } = pageOf(buckets, asked)
-  const told = page.map(({ name, createdMs }) => {
+  const { page, next } = pageOf(buckets, request)
+  const elements = page.map(({ name, createdMs }) => {
     const created = new Date(createdMs).toISOString()
     return element('Bucket', element('Name', escapeBucketName(name)), element('CreationDate', created))
   })
-  sendXml(asked, 'ListAllMyBucketsResult', [
+  sendXml(request, 'ListAllMyBucketsResult', [
     owner(),
-    element('Buckets', ...told),
+    element('Buckets', ...elements),
     ...(next === undefined ? [] : [element('ContinuationToken', next)])
   ])
 }
 
 function pageOf<T extends { name: string }>(
   buckets: readonly T[],
-  asked: S3Request
+  request: S3Request
 ): { page: readonly T[]; next: string | undefined } {
-  const limit = Number(queryOf(asked, 'max-buckets') ?? 10_000)
+  const limit = Number(queryOf(request, 'max-buckets') ?? 10_000)
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
     throw new S3Error('InvalidArgument', 'max-buckets must be an integer from 1 to 10000.')
-  const after = Buffer.from(queryOf(asked, 'continuation-token') ?? '', 'base64url').toString()
+  const after = Buffer.from(queryOf(request, 'continuation-token') ?? '', 'base64url').toString()
   const rest = buckets.filter(({ name }) => name > after)
   const page = rest.slice(0, limit)
   const next = rest.length > limit ? Buffer.from(page.at(-1)?.name ?? '').toString('base64url') : undefined
@@ -48,29 +48,29 @@ function pageOf<T extends { name: string }>(
 }
 
 /** New buckets follow S3's naming rules, so that every client can address them. */
-export async function createBucket(asked: S3Request): Promise<void> {
-  const { s3, bucket, req, res, signed } = asked
+export async function createBucket(request: S3Request): Promise<void> {
+  const { s3, bucket, req, res, signed } = request
   if (!isBucketName(bucket))
     throw new S3Error(
       'InvalidBucketName',
       'A bucket name must have 3 to 63 lower-case letters or digits; dots and hyphens are allowed inside.',
       { BucketName: bucket }
     )
-  const body = await readWhole(openBody(req, res, signed, { optional: true }))
-  const settings: InitialSettings = given({
+  const body = await readAll(openBody(req, res, signed, { optional: true }))
+  const settings: InitialSettings = omitUndefined({
     tags: body.length > 0 ? readConfiguration(readXml(body)) : undefined,
     acl: req.headers[ACL_HEADER] === PUBLIC_READ ? ('public-read' as const) : undefined
   })
-  if (settings.acl !== undefined) await authorize(asked, 'write-settings')
-  const isLocked = isLockRequested(asked)
-  const isNew = await s3.buckets.create(bucket, given({ encrypt: s3.encrypt }))
-  if (isLocked) await lockNewBucket(asked, isNew)
+  if (settings.acl !== undefined) await authorize(request, 'write-settings')
+  const isLocked = isLockRequested(request)
+  const isNew = await s3.buckets.create(bucket, omitUndefined({ encrypt: s3.encrypt }))
+  if (isLocked) await lockNewBucket(request, isNew)
   if (Object.keys(settings).length > 0) {
     if (isNew) await changeSettings(s3.buckets, bucket, settings)
     else checkExisting(await (await s3.buckets.snapshot(bucket)).settings(), settings)
   }
   res.setHeader('location', `/${bucket}`)
-  sendEmpty(asked, 200)
+  sendEmpty(request, 200)
 }
 
 type InitialSettings = Pick<BucketSettings, 'acl' | 'tags'>
@@ -83,8 +83,8 @@ function checkExisting(current: BucketSettings, { acl, tags }: InitialSettings):
     throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists with other tags. Use PutBucketTagging.')
 }
 
-function isLockRequested(asked: S3Request): boolean {
-  const text = headerOf(asked, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() ?? 'false'
+function isLockRequested(request: S3Request): boolean {
+  const text = headerOf(request, 'x-amz-bucket-object-lock-enabled')?.toLowerCase() ?? 'false'
   if (text === 'true' || text === 'false') return text === 'true'
   throw new S3Error('InvalidArgument', 'x-amz-bucket-object-lock-enabled must be true or false.')
 }
@@ -120,10 +120,10 @@ function readConfiguration({ name, children }: XmlElement): Tags | undefined {
   return tags
 }
 
-export async function headBucket(asked: S3Request): Promise<void> {
-  await bucketExists(asked)
-  asked.res.setHeader('x-amz-bucket-region', asked.s3.region)
-  sendEmpty(asked, 200)
+export async function headBucket(request: S3Request): Promise<void> {
+  await bucketExists(request)
+  request.res.setHeader('x-amz-bucket-region', request.s3.region)
+  sendEmpty(request, 200)
 }
 
 /** @throws CairnError NOT_FOUND */
@@ -131,12 +131,12 @@ export async function bucketExists({ s3, bucket, signal }: S3Request): Promise<v
   await s3.buckets.page(bucket, { limit: 1, ignoreLost: true, signal })
 }
 
-export async function deleteBucket(asked: S3Request): Promise<void> {
-  await asked.s3.buckets.remove(asked.bucket)
-  sendEmpty(asked, 204)
+export async function deleteBucket(request: S3Request): Promise<void> {
+  await request.s3.buckets.remove(request.bucket)
+  sendEmpty(request, 204)
 }
 
-export async function getBucketLocation(asked: S3Request): Promise<void> {
-  await bucketExists(asked)
-  sendXml(asked, 'LocationConstraint', [asked.s3.region])
+export async function getBucketLocation(request: S3Request): Promise<void> {
+  await bucketExists(request)
+  sendXml(request, 'LocationConstraint', [request.s3.region])
 }

@@ -40,12 +40,12 @@ export interface Expected {
 
 /** The checksum that a request declares. @throws S3Error if there are several, or it is unknown */
 export function expectedChecksum(headers: IncomingHttpHeaders): Expected | undefined {
-  const given = Object.keys(headers).filter((name) => name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name))
+  const present = Object.keys(headers).filter((name) => name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name))
   const trailing = (headerText(headers, 'x-amz-trailer') ?? '')
     .split(',')
     .map((name) => name.trim().toLowerCase())
     .filter((name) => name.startsWith(PREFIX))
-  const [name, another] = [...given, ...trailing]
+  const [name, another] = [...present, ...trailing]
   if (name === undefined) return undefined
   if (another !== undefined) throw new S3Error('InvalidRequest', 'A request may have only one checksum.')
   const algorithm = parseAlgorithm(name.slice(PREFIX.length))
@@ -90,9 +90,9 @@ export function base64Of(hex: string): string {
 }
 
 /** The requested checksum type, or S3's default. @throws S3Error if the algorithm does not support it */
-export function checksumType(algorithm: Algorithm, asked: string | undefined): ChecksumType {
+export function checksumType(algorithm: Algorithm, requested: string | undefined): ChecksumType {
   const usual = algorithm === 'crc64nvme' ? 'FULL_OBJECT' : 'COMPOSITE'
-  const type = asked ?? usual
+  const type = requested ?? usual
   const known = type === 'COMPOSITE' ? algorithm !== 'crc64nvme' : KINDS[algorithm] !== undefined
   if ((type === 'COMPOSITE' || type === 'FULL_OBJECT') && known) return type
   throw new S3Error(

@@ -1,14 +1,14 @@
 /** Conditional requests: reads in the order of RFC 9110, writes as S3 defines them. */
 
 import { CairnError } from '@cairn/core'
-import type { Applied, Buckets, Change, ObjectFacts } from '@cairn/node'
+import type { Applied, Buckets, Change, ObjectAttributes } from '@cairn/node'
 import { evaluateRead, type Verdict } from '../http/conditions.ts'
 import { S3Error } from './errors.ts'
 import { headerOf, type S3Request } from './request.ts'
 
 /** `prefix` is `x-amz-copy-source-` for the source of a copy. */
-export function evaluateConditions(asked: S3Request, facts: ObjectFacts, prefix = ''): Verdict {
-  return evaluateRead((name) => headerOf(asked, prefix + name), facts)
+export function evaluateConditions(request: S3Request, attributes: ObjectAttributes, prefix = ''): Verdict {
+  return evaluateRead((name) => headerOf(request, prefix + name), attributes)
 }
 
 /** Changes one object. @throws S3Error NoSuchKey if If-Match finds no object, PreconditionFailed */

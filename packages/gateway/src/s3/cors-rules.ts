@@ -1,6 +1,6 @@
 /** CORS rules of a bucket: validation, XML, and the choice of the rule for a request. */
 import type { CorsRule } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { S3Error } from './errors.ts'
 import { matchesWildcard } from './wildcard.ts'
 import { element, maybe, type Xml, type XmlElement } from './xml.ts'
@@ -53,7 +53,7 @@ function readRule(rule: XmlElement): CorsRule {
   return {
     origins,
     methods,
-    ...given({
+    ...omitUndefined({
       id: fields.text('ID'),
       allowedHeaders: allowed.length > 0 ? allowed : undefined,
       exposeHeaders: exposed.length > 0 ? exposed : undefined,

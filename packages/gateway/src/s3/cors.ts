@@ -44,10 +44,10 @@ export async function setCorsHeaders(request: UnsignedRequest): Promise<void> {
     await allow(request, { origin, method: headerText(headers, METHOD) ?? method, headers: [] })
 }
 
-async function allow(request: UnsignedRequest, asked: CorsRequest): Promise<CorsRule | undefined> {
-  if (asked.origin.length > ORIGIN_LENGTH_MAX) return undefined
-  const rule = corsRuleFor((await unsignedSettings(request))?.cors ?? [], asked)
-  if (rule !== undefined) setHeaders(request.res, rule, asked.origin)
+async function allow(request: UnsignedRequest, options: CorsRequest): Promise<CorsRule | undefined> {
+  if (options.origin.length > ORIGIN_LENGTH_MAX) return undefined
+  const rule = corsRuleFor((await unsignedSettings(request))?.cors ?? [], options)
+  if (rule !== undefined) setHeaders(request.res, rule, options.origin)
   return rule
 }
 

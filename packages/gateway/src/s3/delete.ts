@@ -3,12 +3,12 @@
  * without a version id adds a delete marker.
  */
 import { NULL_VERSION } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Applied, Change, StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
 import { KEY_BYTES_MAX } from './address.ts'
 import { authorize } from './authorization.ts'
-import { openBody, readWhole } from './body.ts'
+import { openBody, readAll } from './body.ts'
 import { changeOne } from './conditions.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { bypassOf } from './object-lock.ts'
@@ -62,14 +62,14 @@ async function remove(
   if (isPlain(target)) return addedMarker(change, await s3.buckets.change(bucket, [change]))
   const found = await lookUpVersion(await request.snapshot(), key, versionId)
   if (found === undefined || (found.deleteMarker && versionId === undefined)) return undefined
-  if (!isMeant(found, target))
+  if (!matches(found, target))
     throw new S3Error('PreconditionFailed', 'The object does not match the conditions of the delete.', {
       Key: key
     })
   // Compare-and-swap: deletes only the object that was checked above, not a replacement.
   const ifMatch = isConditional(target) && !found.deleteMarker ? (etag ?? found.etag) : undefined
   try {
-    const applied = await changeOne(s3.buckets, bucket, { ...change, ...given({ ifMatch }) })
+    const applied = await changeOne(s3.buckets, bucket, { ...change, ...omitUndefined({ ifMatch }) })
     return versionId === undefined ? addedMarker(change, applied) : found.deleteMarker && versionId
   } catch (error) {
     if (!(error instanceof S3Error && error.code === 'NoSuchKey')) throw error
@@ -84,7 +84,7 @@ function isConditional({ etag, size, modified }: Target): boolean {
 /** True if the delete needs no read and cannot be refused. */
 const isPlain = (target: Target): boolean => target.versionId === undefined && !isConditional(target)
 
-function isMeant(object: StoredObject, { etag, size, modified }: Target): boolean {
+function matches(object: StoredObject, { etag, size, modified }: Target): boolean {
   const seconds = (ms: number): number => Math.floor(ms / 1_000)
   return (
     (etag === undefined || etag === '*' || etag === object.etag) &&
@@ -96,7 +96,7 @@ function isMeant(object: StoredObject, { etag, size, modified }: Target): boolea
 /** Plain deletes form one change. A failed condition, a lock or a foreign version id fails only its entry. */
 export async function deleteObjects(request: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = request
-  const { targets, quiet } = readTargets(readXml(await readWhole(openBody(req, res, signed))))
+  const { targets, quiet } = readTargets(readXml(await readAll(openBody(req, res, signed))))
   for (const { key } of targets) await authorize(request, 'delete', { key })
   const bypass = await bypassOf(request)
   const plain = new Map(

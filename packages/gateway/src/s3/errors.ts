@@ -75,16 +75,16 @@ export class S3Error extends Error {
   override readonly name = 'S3Error'
   readonly code: S3Code
   /** Additional XML elements of the response, such as the allowed size. */
-  readonly facts: Readonly<Record<string, string>>
+  readonly details: Readonly<Record<string, string>>
 
-  constructor(code: S3Code, message: string, facts: Readonly<Record<string, string>> = {}) {
+  constructor(code: S3Code, message: string, details: Readonly<Record<string, string>> = {}) {
     // No stack trace: it is never shown, and existence checks create thousands of these errors.
     const { stackTraceLimit } = Error
     Error.stackTraceLimit = 0
     super(message)
     Error.stackTraceLimit = stackTraceLimit
     this.code = code
-    this.facts = facts
+    this.details = details
   }
 
   get status(): number {

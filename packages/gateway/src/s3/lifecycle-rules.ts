@@ -1,6 +1,6 @@
 /** Lifecycle rules of a bucket: validation, XML, and the header that announces an object's expiry. */
 import { type BucketSettings, expiryOf, type LifecycleRule } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { encode } from './address.ts'
 import { S3Error } from './errors.ts'
@@ -102,7 +102,7 @@ function readRule(rule: XmlElement): LifecycleRule {
     enabled: status === 'Enabled',
     ...(prefix !== undefined && { prefix, hasLegacyPrefix: true }),
     ...(filter && readFilter(filter)),
-    ...given({
+    ...omitUndefined({
       expireDays: expiration.integer('Days'),
       expireAtMs: dateOf(expiration.text('Date')?.trim()),
       expireDeleteMarkers: expiration.boolean('ExpiredObjectDeleteMarker'),
@@ -124,7 +124,7 @@ function readFilter(filter: XmlElement): Partial<LifecycleRule> {
   if (and?.children.length === 0) malformed('An And needs conditions. To select the whole bucket, omit it.')
   const fields: Fields<(typeof FILTERS)[number]> = and === undefined ? outer : fieldsOf(and, FILTERS)
   const tags = fields.all('Tag').map(readTag)
-  return given({
+  return omitUndefined({
     prefix: fields.text('Prefix'),
     tags: tags.length === 0 ? undefined : checkTags(tags, TAGS_MAX),
     largerThan: fields.integer('ObjectSizeGreaterThan'),

@@ -15,11 +15,14 @@ export function owner(name = 'Owner'): Xml {
 }
 
 /** The key encoding that the request selects. @throws S3Error InvalidArgument */
-export function keyWriter(asked: S3Request): { write: (key: string) => string; told: Xml | undefined } {
-  const type = queryOf(asked, 'encoding-type')
-  if (type === undefined || type === '') return { write: (key) => key, told: undefined }
+export function keyWriter(request: S3Request): {
+  write: (key: string) => string
+  encodingElement: Xml | undefined
+} {
+  const type = queryOf(request, 'encoding-type')
+  if (type === undefined || type === '') return { write: (key) => key, encodingElement: undefined }
   if (type !== 'url') throw new S3Error('InvalidArgument', 'encoding-type must be url.')
-  return { write: (key) => encode(key, '/'), told: element('EncodingType', type) }
+  return { write: (key) => encode(key, '/'), encodingElement: element('EncodingType', type) }
 }
 
 interface Listed {
@@ -34,15 +37,15 @@ interface Listed {
 
 /** `writePrefix` encodes the echoed prefix. */
 async function listed(
-  asked: S3Request,
+  request: S3Request,
   after: string | undefined,
-  writePrefix = keyWriter(asked).write
+  writePrefix = keyWriter(request).write
 ): Promise<Listed> {
-  const { s3, bucket, signal } = asked
-  const { write, told } = keyWriter(asked)
-  const prefix = queryOf(asked, 'prefix')
-  const delimiter = queryOf(asked, 'delimiter')
-  const limit = numberOf(asked, 'max-keys', PAGE_MAX, PAGE_MAX)
+  const { s3, bucket, signal } = request
+  const { write, encodingElement } = keyWriter(request)
+  const prefix = queryOf(request, 'prefix')
+  const delimiter = queryOf(request, 'delimiter')
+  const limit = numberOf(request, 'max-keys', PAGE_MAX, PAGE_MAX)
   const found = await s3.buckets.page(bucket, {
     limit: Math.max(limit, 1), // at least one, so that a missing bucket is detected
     signal,
@@ -62,7 +65,7 @@ async function listed(
       element('Prefix', writePrefix(prefix ?? '')),
       delimiter ? element('Delimiter', write(delimiter)) : undefined,
       element('MaxKeys', limit),
-      told,
+      encodingElement,
       element('IsTruncated', page.more)
     ]
   }
@@ -72,13 +75,13 @@ function markerOf(entry: Page['entries'][number]): string {
   return 'key' in entry ? entry.key : entry.prefix
 }
 
-export async function listObjectsV2(asked: S3Request): Promise<void> {
-  const token = queryOf(asked, 'continuation-token')
-  const startAfter = queryOf(asked, 'start-after')
-  const list = await listed(asked, token ? readToken(token) : startAfter)
+export async function listObjectsV2(request: S3Request): Promise<void> {
+  const token = queryOf(request, 'continuation-token')
+  const startAfter = queryOf(request, 'start-after')
+  const list = await listed(request, token ? readToken(token) : startAfter)
   const { page, next, repeated, write } = list
-  const withOwner = queryOf(asked, 'fetch-owner') === 'true'
-  sendXml(asked, 'ListBucketResult', [
+  const withOwner = queryOf(request, 'fetch-owner') === 'true'
+  sendXml(request, 'ListBucketResult', [
     ...repeated,
     element('KeyCount', page.entries.length),
     maybe('ContinuationToken', token),
@@ -88,12 +91,12 @@ export async function listObjectsV2(asked: S3Request): Promise<void> {
   ])
 }
 
-export async function listObjects(asked: S3Request): Promise<void> {
-  const marker = queryOf(asked, 'marker')
+export async function listObjects(request: S3Request): Promise<void> {
+  const marker = queryOf(request, 'marker')
   // botocore decodes every key of this response except the prefix.
-  const list = await listed(asked, marker, (prefix) => prefix)
+  const list = await listed(request, marker, (prefix) => prefix)
   const { next, repeated, write } = list
-  sendXml(asked, 'ListBucketResult', [
+  sendXml(request, 'ListBucketResult', [
     ...repeated,
     element('Marker', write(marker ?? '')),
     next === undefined ? undefined : element('NextMarker', write(next)),
@@ -101,10 +104,10 @@ export async function listObjects(asked: S3Request): Promise<void> {
   ])
 }
 
-function entriesOf({ page, write }: Listed, told: Xml | undefined): Xml[] {
+function entriesOf({ page, write }: Listed, encodingElement: Xml | undefined): Xml[] {
   return page.entries.map((entry) => {
     if (!('key' in entry)) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
-    return element('Contents', element('Key', write(entry.key)), ...objectElements(entry), told)
+    return element('Contents', element('Key', write(entry.key)), ...objectElements(entry), encodingElement)
   })
 }
 

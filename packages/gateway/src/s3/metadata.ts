@@ -1,6 +1,6 @@
 /** Object metadata, and its conversion from and to HTTP headers. */
 import type { IncomingHttpHeaders } from 'node:http'
-import type { ObjectFacts, StoredObject } from '@cairn/node'
+import type { ObjectAttributes, StoredObject } from '@cairn/node'
 import { headerBytes, isPlain, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
@@ -16,7 +16,7 @@ const METADATA_BYTES_MAX = 2_048
 const UNKNOWN_TYPE = 'binary/octet-stream'
 
 export type ObjectMetadata = Pick<
-  ObjectFacts,
+  ObjectAttributes,
   'type' | 'headers' | 'metadata' | 'tags' | 'retention' | 'legalHold'
 >
 
@@ -25,8 +25,8 @@ export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
   const kept = aclHeaders(headers)
   for (const name of STORED_HEADERS) {
     const value = textOf(headers, name)
-    const said = name === 'content-encoding' ? withoutChunks(value) : value
-    if (said) kept[name] = said
+    const cleaned = name === 'content-encoding' ? withoutChunks(value) : value
+    if (cleaned) kept[name] = cleaned
   }
   const type = textOf(headers, 'content-type')
   const names = Object.keys(headers).filter((name) => name.startsWith(META))
@@ -134,7 +134,7 @@ export function headersOf(object: StoredObject, withChecksum: boolean): Record<s
 }
 
 /** The object's checksum headers. Empty if it was stored without a checksum. */
-export function checksumHeaders({ headers = {} }: Pick<ObjectFacts, 'headers'>): Record<string, string> {
+export function checksumHeaders({ headers = {} }: Pick<ObjectAttributes, 'headers'>): Record<string, string> {
   const algorithm = ALGORITHMS.find((each) => headers[checksumHeader(each)] !== undefined)
   if (algorithm === undefined) return {}
   const name = checksumHeader(algorithm)

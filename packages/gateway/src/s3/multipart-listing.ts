@@ -16,35 +16,35 @@ import { element, type Xml } from './xml.ts'
 
 type Entry = { upload: Upload } | { prefix: string }
 
-export async function listMultipartUploads(asked: S3Request): Promise<void> {
-  const { bucket } = asked
-  await bucketExists(asked)
-  const limit = numberOf(asked, 'max-uploads', PAGE_MAX, PAGE_MAX)
-  const { write, told } = keyWriter(asked)
-  const { entries, more } = await entriesOf(asked, limit)
+export async function listMultipartUploads(request: S3Request): Promise<void> {
+  const { bucket } = request
+  await bucketExists(request)
+  const limit = numberOf(request, 'max-uploads', PAGE_MAX, PAGE_MAX)
+  const { write, encodingElement } = keyWriter(request)
+  const { entries, more } = await entriesOf(request, limit)
   const last = entries.at(-1)
   const next = last === undefined || !more ? undefined : last
-  const delimiter = queryOf(asked, 'delimiter')
-  sendXml(asked, 'ListMultipartUploadsResult', [
+  const delimiter = queryOf(request, 'delimiter')
+  sendXml(request, 'ListMultipartUploadsResult', [
     element('Bucket', escapeBucketName(bucket)),
-    element('KeyMarker', write(queryOf(asked, 'key-marker') ?? '')),
-    element('UploadIdMarker', queryOf(asked, 'upload-id-marker') ?? ''),
+    element('KeyMarker', write(queryOf(request, 'key-marker') ?? '')),
+    element('UploadIdMarker', queryOf(request, 'upload-id-marker') ?? ''),
     ...(next === undefined
       ? []
       : [
           element('NextKeyMarker', write('upload' in next ? next.upload.key : next.prefix)),
           element('NextUploadIdMarker', 'upload' in next ? next.upload.id : '')
         ]),
-    element('Prefix', write(queryOf(asked, 'prefix') ?? '')),
+    element('Prefix', write(queryOf(request, 'prefix') ?? '')),
     delimiter ? element('Delimiter', write(delimiter)) : undefined,
     element('MaxUploads', limit),
-    told,
+    encodingElement,
     element('IsTruncated', more),
-    ...entries.map((entry) => tell(entry, write))
+    ...entries.map((entry) => renderEntry(entry, write))
   ])
 }
 
-function tell(entry: Entry, write: (key: string) => string): Xml {
+function renderEntry(entry: Entry, write: (key: string) => string): Xml {
   if ('prefix' in entry) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
   const { key, id, begunMs } = entry.upload
   return element(
@@ -59,12 +59,12 @@ function tell(entry: Entry, write: (key: string) => string): Xml {
 }
 
 /** Groups by the delimiter here, because the stored keys end in an upload id that must not be searched. */
-async function entriesOf(asked: S3Request, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
-  const { s3, bucket } = asked
-  const prefix = queryOf(asked, 'prefix') ?? ''
-  const delimiter = queryOf(asked, 'delimiter')
-  const keyMarker = queryOf(asked, 'key-marker') ?? ''
-  const idMarker = queryOf(asked, 'upload-id-marker') ?? ''
+async function entriesOf(request: S3Request, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
+  const { s3, bucket } = request
+  const prefix = queryOf(request, 'prefix') ?? ''
+  const delimiter = queryOf(request, 'delimiter')
+  const keyMarker = queryOf(request, 'key-marker') ?? ''
+  const idMarker = queryOf(request, 'upload-id-marker') ?? ''
   const entries: Entry[] = []
   let group: string | undefined
   // A key marker alone skips all uploads of that key; every id sorts before `g`.
@@ -80,12 +80,12 @@ async function entriesOf(asked: S3Request, limit: number): Promise<{ entries: En
   return { entries, more: false }
 }
 
-export async function listParts(asked: S3Request): Promise<void> {
-  const { s3, bucket, key } = asked
-  const id = queryOf(asked, 'uploadId') ?? ''
+export async function listParts(request: S3Request): Promise<void> {
+  const { s3, bucket, key } = request
+  const id = queryOf(request, 'uploadId') ?? ''
   const { headers } = await findUpload(s3.buckets, bucket, { key, id })
-  const limit = numberOf(asked, 'max-parts', PAGE_MAX, PAGE_MAX)
-  const after = numberOf(asked, 'part-number-marker', 0, 99_999)
+  const limit = numberOf(request, 'max-parts', PAGE_MAX, PAGE_MAX)
+  const after = numberOf(request, 'part-number-marker', 0, 99_999)
   const parts: UploadedPart[] = []
   let more = false
   for await (const part of partsOf(s3.buckets, bucket, id, after)) {
@@ -94,7 +94,7 @@ export async function listParts(asked: S3Request): Promise<void> {
     parts.push(part)
   }
   const algorithm = headers?.['x-amz-checksum-algorithm']
-  sendXml(asked, 'ListPartsResult', [
+  sendXml(request, 'ListPartsResult', [
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('UploadId', id),
@@ -106,11 +106,11 @@ export async function listParts(asked: S3Request): Promise<void> {
     element('MaxParts', limit),
     element('IsTruncated', more),
     ...(algorithm === undefined ? [] : [element('ChecksumAlgorithm', algorithm)]),
-    ...parts.map(tellPart)
+    ...parts.map(renderPart)
   ])
 }
 
-function tellPart({ number, etag, size, modifiedMs, headers }: UploadedPart): Xml {
+function renderPart({ number, etag, size, modifiedMs, headers }: UploadedPart): Xml {
   const sums = ALGORITHMS.flatMap((each) => {
     const value = headers?.[checksumHeader(each)]
     return value === undefined ? [] : [element(`Checksum${each.toUpperCase()}`, value)]

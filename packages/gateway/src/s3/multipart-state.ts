@@ -133,7 +133,7 @@ export async function abortUpload(
   bucket: string,
   { key, id }: Pick<Upload, 'key' | 'id'>
 ): Promise<boolean> {
-  if (!(await note(buckets, bucket, { key: uploadKey(key, id), ifMatch: '*' }))) return false
+  if (!(await applyIfOpen(buckets, bucket, { key: uploadKey(key, id), ifMatch: '*' }))) return false
   await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
   return true
 }
@@ -153,7 +153,7 @@ export function createUploadSweep(buckets: Buckets, report: Report): () => Promi
     const bugs: unknown[] = []
     for (const { name } of await buckets.list()) {
       try {
-        await lookAt(buckets, name, { before, seen, report })
+        await inspect(buckets, name, { before, seen, report })
       } catch (error) {
         // Another node may be able to read this bucket, and offline voters may be back at the next sweep.
         if (!CairnError.is(error)) bugs.push(error)
@@ -165,7 +165,7 @@ export function createUploadSweep(buckets: Buckets, report: Report): () => Promi
   }
 }
 
-async function lookAt(
+async function inspect(
   buckets: Buckets,
   bucket: string,
   { before, seen, report }: { before: ReadonlyMap<string, string>; seen: Map<string, string>; report: Report }
@@ -176,22 +176,23 @@ async function lookAt(
     settings ??= await (await buckets.snapshot(bucket)).settings()
     left.delete(id)
     const { key: at, ...object } = entry
-    const [md5 = '', looks = '0'] = object.etag.split('-')
+    const [md5 = '', sweeps = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
-    if (isSame && Number(looks) + 1 >= sweepsMaxOf(settings, key)) {
+    if (isSame && Number(sweeps) + 1 >= sweepsMaxOf(settings, key)) {
       if (await abortUpload(buckets, bucket, { key, id }))
         report(`aborted the abandoned upload ${id} of ${JSON.stringify(key)} in ${bucket}`)
       continue
     }
-    const etag = isSame ? `${md5}-${Number(looks) + 1}` : object.etag
+    const etag = isSame ? `${md5}-${Number(sweeps) + 1}` : object.etag
     seen.set(bucket + at, etag)
-    if (isSame) await note(buckets, bucket, { key: at, object: { ...object, etag }, ifMatch: object.etag })
+    if (isSame)
+      await applyIfOpen(buckets, bucket, { key: at, object: { ...object, etag }, ifMatch: object.etag })
   }
   for (const id of left) await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
 }
 
 /** Returns false if the upload has finished, or another node changed it first. */
-async function note(buckets: Buckets, bucket: string, change: Change): Promise<boolean> {
+async function applyIfOpen(buckets: Buckets, bucket: string, change: Change): Promise<boolean> {
   try {
     await buckets.change(bucket, [change])
     return true
@@ -219,11 +220,11 @@ async function idsOfParts(buckets: Buckets, bucket: string): Promise<Set<string>
 async function removeAll(
   buckets: Buckets,
   bucket: string,
-  doomed: AsyncIterable<{ key: string }>
+  obsolete: AsyncIterable<{ key: string }>
 ): Promise<number> {
   let keys: { key: string }[] = []
   let removed = 0
-  for await (const { key } of doomed) {
+  for await (const { key } of obsolete) {
     keys.push({ key })
     removed++
     if (keys.length < PAGE) continue

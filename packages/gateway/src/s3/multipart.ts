@@ -1,12 +1,12 @@
 /** Multipart upload operations. Parts may arrive in any order and through any node. */
 
 import { createHash } from 'node:crypto'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
 import { schemeOf } from '../http/host.ts'
 import { escapeBucketName } from './address.ts'
-import { openBody, openChecksums, readWhole } from './body.ts'
+import { openBody, openChecksums, readAll } from './body.ts'
 import {
   ALGORITHMS,
   type Algorithm,
@@ -74,29 +74,36 @@ const TYPE = 'x-amz-checksum-type'
 
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
-export async function createMultipartUpload(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, res, signal } = asked
-  const facts = await attributesOf(asked)
-  const asks = headerOf(asked, ALGORITHM)
-  const sums = asks === undefined ? {} : sumsAsked(asks, headerOf(asked, TYPE))
+export async function createMultipartUpload(request: S3Request): Promise<void> {
+  const { s3, bucket, key, res, signal } = request
+  const attributes = await attributesOf(request)
+  const asks = headerOf(request, ALGORITHM)
+  const sums = asks === undefined ? {} : requestedSums(asks, headerOf(request, TYPE))
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
-  const sweepsMax = sweepsMaxOf(await settingsOf(asked), key)
-  const origin = { [UPLOAD_ID_HEADER]: id, ...given({ [INITIATOR_HEADER]: asked.signed.accessKeyId }) }
+  const sweepsMax = sweepsMaxOf(await settingsOf(request), key)
+  const origin = {
+    [UPLOAD_ID_HEADER]: id,
+    ...omitUndefined({ [INITIATOR_HEADER]: request.signed.accessKeyId })
+  }
   await withStoredFile(s3, s3.files.put(nothing(), { signal }), async (file) => {
-    const object = objectOf(file, { ...facts, headers: { ...facts.headers, ...sums, ...origin } }, nowMs)
+    const object = objectOf(
+      file,
+      { ...attributes, headers: { ...attributes.headers, ...sums, ...origin } },
+      nowMs
+    )
     await s3.buckets.change(bucket, [{ key: uploadKey(key, id), object }])
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
   res.setHeader('x-amz-abort-date', new Date(nowMs + sweepsMax * SWEEP_MS).toUTCString())
-  sendXml(asked, 'InitiateMultipartUploadResult', [
+  sendXml(request, 'InitiateMultipartUploadResult', [
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('UploadId', id)
   ])
 }
 
-function sumsAsked(name: string, type: string | undefined): Record<string, string> {
+function requestedSums(name: string, type: string | undefined): Record<string, string> {
   const algorithm = parseAlgorithm(name)
   return { [ALGORITHM]: algorithm.toUpperCase(), [TYPE]: checksumType(algorithm, type) }
 }
@@ -108,8 +115,8 @@ function algorithmOf({ headers }: StoredObject): { algorithm: Algorithm; type: C
   return { algorithm, type: checksumType(algorithm, headers?.[TYPE]) }
 }
 
-function uploadOf(asked: S3Request): { key: string; id: string } {
-  return { key: asked.key, id: queryOf(asked, 'uploadId') ?? '' }
+function uploadOf(request: S3Request): { key: string; id: string } {
+  return { key: request.key, id: queryOf(request, 'uploadId') ?? '' }
 }
 
 /** The upload that the request changes. @throws S3Error NoSuchUpload, AccessDenied */
@@ -119,44 +126,46 @@ async function requestedUpload(request: S3Request): Promise<StoredObject> {
   return upload
 }
 
-export async function uploadPart(asked: S3Request): Promise<void> {
-  const { s3, bucket, req, res, signed } = asked
-  const number = partNumber(queryOf(asked, 'partNumber'))
-  const { id } = uploadOf(asked)
-  const upload = await requestedUpload(asked)
+export async function uploadPart(request: S3Request): Promise<void> {
+  const { s3, bucket, req, res, signed } = request
+  const number = partNumber(queryOf(request, 'partNumber'))
+  const { id } = uploadOf(request)
+  const upload = await requestedUpload(request)
   const body = openBody(req, res, signed, { algorithm: algorithmOf(upload)?.algorithm })
-  await withStoredFile(s3, storeBody(asked, body), async (file) => {
+  await withStoredFile(s3, storeBody(request, body), async (file) => {
     const object = objectOf(file, { headers: bodyChecksumHeaders(body) }, s3.now())
     await s3.buckets.change(bucket, [{ key: partKey(id, number), object, ...inlinePayloadOf(file) }])
     for (const [name, value] of Object.entries(object.headers ?? {})) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
-  sendEmpty(asked, 200)
+  sendEmpty(request, 200)
 }
 
-export async function uploadPartCopy(asked: S3Request): Promise<void> {
-  const { s3, bucket, signal } = asked
-  const number = partNumber(queryOf(asked, 'partNumber'))
-  const { id } = uploadOf(asked)
-  const upload = await requestedUpload(asked)
-  checkCopyTarget(asked.signed, upload)
+export async function uploadPartCopy(request: S3Request): Promise<void> {
+  const { s3, bucket, signal } = request
+  const number = partNumber(queryOf(request, 'partNumber'))
+  const { id } = uploadOf(request)
+  const upload = await requestedUpload(request)
+  checkCopyTarget(request.signed, upload)
   const algorithm = algorithmOf(upload)?.algorithm
-  const { object: source } = await copySource(asked)
-  const range = copyRange(headerOf(asked, 'x-amz-copy-source-range'), source.size)
+  const { object: source } = await copySource(request)
+  const range = copyRange(headerOf(request, 'x-amz-copy-source-range'), source.size)
   // The source must be read, because a part's ETag is the MD5 of its bytes.
   const bytes =
-    source.size === 0 ? nothing() : s3.files.get(source.cid, { ...COPY_READ, ...given({ range }), signal })
+    source.size === 0
+      ? nothing()
+      : s3.files.get(source.cid, { ...COPY_READ, ...omitUndefined({ range }), signal })
   const sums = openChecksums([algorithm])
   const storing = s3.files.put(bytes, { signal, beside: sums.add })
   storing.catch(sums.giveUp)
   const part = await withStoredFile(s3, storing, async (file) => {
     const { of } = await sums.end()
     const headers = algorithm && { [checksumHeader(algorithm)]: base64Of(of(algorithm)) }
-    const object = objectOf(file, given({ headers }), s3.now())
+    const object = objectOf(file, omitUndefined({ headers }), s3.now())
     await s3.buckets.change(bucket, [{ key: partKey(id, number), object }])
     return object
   })
-  sendXml(asked, 'CopyPartResult', [
+  sendXml(request, 'CopyPartResult', [
     element('ETag', `"${part.etag}"`),
     element('LastModified', new Date(part.modifiedMs).toISOString()),
     ...Object.entries(part.headers ?? {}).map(([name, value]) => element(checksumElement(name), value))
@@ -179,11 +188,11 @@ function copyRange(text: string | undefined, size: number): ReturnType<typeof pa
   return range
 }
 
-export async function abortMultipartUpload(asked: S3Request): Promise<void> {
-  const { s3, bucket } = asked
-  await requestedUpload(asked)
-  if (!(await abortUpload(s3.buckets, bucket, uploadOf(asked)))) throw noSuchUpload(uploadOf(asked).id)
-  sendEmpty(asked, 204)
+export async function abortMultipartUpload(request: S3Request): Promise<void> {
+  const { s3, bucket } = request
+  await requestedUpload(request)
+  if (!(await abortUpload(s3.buckets, bucket, uploadOf(request)))) throw noSuchUpload(uploadOf(request).id)
+  sendEmpty(request, 204)
 }
 
 interface NamedPart {
@@ -192,28 +201,28 @@ interface NamedPart {
   checksum: { algorithm: Algorithm; value: string } | undefined
 }
 
-export async function completeMultipartUpload(asked: S3Request): Promise<void> {
-  const { bucket, key, req, res, signed } = asked
-  const reportExpiration = await expirationReporter(asked)
-  const named = readParts(readXml(await readWhole(openBody(req, res, signed, { ofParts: true }))))
+export async function completeMultipartUpload(request: S3Request): Promise<void> {
+  const { bucket, key, req, res, signed } = request
+  const reportExpiration = await expirationReporter(request)
+  const named = readParts(readXml(await readAll(openBody(req, res, signed, { ofParts: true }))))
   const etag = etagOf(named)
-  const done = await requestedUpload(asked)
-    .then((upload) => complete(asked, { upload, named, etag }))
+  const done = await requestedUpload(request)
+    .then((upload) => complete(request, { upload, named, etag }))
     .catch(async (error: unknown) => {
       // A retry, or an overlapping request, finds the upload or its parts gone and the object in place.
       if (!(error instanceof S3Error && ['NoSuchUpload', 'InvalidPart'].includes(error.code))) throw error
-      const object = await completed(asked, etag)
+      const object = await completed(request, etag)
       if (object === undefined) throw error
-      checkSize(asked, object.size)
-      setVersionHeader(asked, object.version?.id)
+      checkSize(request, object.size)
+      setVersionHeader(request, object.version?.id)
       return object
     })
   reportExpiration(done)
   const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
     element(checksumElement(name), value)
   )
-  sendXml(asked, 'CompleteMultipartUploadResult', [
-    element('Location', `${schemeOf(req)}://${req.headers.host ?? ''}${encodeURI(asked.path)}`),
+  sendXml(request, 'CompleteMultipartUploadResult', [
+    element('Location', `${schemeOf(req)}://${req.headers.host ?? ''}${encodeURI(request.path)}`),
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),
     element('ETag', `"${etag}"`),
@@ -222,9 +231,9 @@ export async function completeMultipartUpload(asked: S3Request): Promise<void> {
 }
 
 /** The object, if this upload created it from these parts. */
-async function completed(asked: S3Request, etag: string): Promise<StoredObject | undefined> {
-  const { s3, bucket, key } = asked
-  const { id } = uploadOf(asked)
+async function completed(request: S3Request, etag: string): Promise<StoredObject | undefined> {
+  const { s3, bucket, key } = request
+  const { id } = uploadOf(request)
   if ((await s3.buckets.get(bucket, uploadKey(key, id.slice(0, 32)))) !== undefined) return undefined
   const object = await s3.buckets.get(bucket, key)
   return object?.etag === etag && isResultOf(object, id) ? object : undefined
@@ -236,17 +245,17 @@ interface Completing {
   etag: string
 }
 
-async function complete(asked: S3Request, { upload, named, etag }: Completing): Promise<StoredObject> {
-  const { s3, bucket, key, signal } = asked
-  const { id } = uploadOf(asked)
+async function complete(request: S3Request, { upload, named, etag }: Completing): Promise<StoredObject> {
+  const { s3, bucket, key, signal } = request
+  const { id } = uploadOf(request)
   const kept = new Map<number, UploadedPart>()
   for await (const part of partsOf(s3.buckets, bucket, id)) kept.set(part.number, part)
   const parts = choose(named, kept)
   checkSize(
-    asked,
+    request,
     parts.reduce((sum, { size }) => sum + size, 0)
   )
-  const sums = wholeSum(asked, upload, parts)
+  const sums = fullObjectSum(request, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, [INITIATOR_HEADER]: ___, ...headers } = upload.headers ?? {}
   return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
@@ -259,18 +268,18 @@ async function complete(asked: S3Request, { upload, named, etag }: Completing): 
       etag,
       modifiedMs: s3.now()
     }
-    const condition = conditionOf(asked.req.headers)
-    const versionId = newVersionId(asked)
+    const condition = conditionOf(request.req.headers)
+    const versionId = newVersionId(request)
     try {
       const applied = await s3.buckets.change(bucket, [
         { key, object, ...condition, newVersionId: versionId },
         { key: upload.key, ifMatch: '*' },
         ...[...kept.values()].map((part) => ({ key: part.key }))
       ])
-      reportNewVersion(asked, versionId, applied)
+      reportNewVersion(request, versionId, applied)
     } catch (error) {
       if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
-      await findUpload(s3.buckets, bucket, uploadOf(asked)) // another request may have finished it
+      await findUpload(s3.buckets, bucket, uploadOf(request)) // another request may have finished it
       throw await failedCondition(s3.buckets, bucket, { key, ...condition })
     }
     return object
@@ -343,13 +352,13 @@ function etagOf(parts: readonly NamedPart[]): string {
 }
 
 /** @throws S3Error BadDigest if the client expects a different checksum */
-function wholeSum(
-  asked: S3Request,
+function fullObjectSum(
+  request: S3Request,
   upload: StoredObject,
   parts: readonly UploadedPart[]
 ): Record<string, string> {
-  const sent = expectedChecksum(asked.req.headers)
-  const sentType = headerOf(asked, TYPE)
+  const sent = expectedChecksum(request.req.headers)
+  const sentType = headerOf(request, TYPE)
   const asks =
     algorithmOf(upload) ?? (sent && { algorithm: sent.algorithm, type: impliedType(sent, sentType) })
   if (asks === undefined) return {}
@@ -364,15 +373,15 @@ function wholeSum(
   const sum = combineChecksums(algorithm, type, sums)
   if (sum === undefined)
     throw new S3Error('InvalidRequest', `Cannot verify ${name}: name its algorithm in CreateMultipartUpload.`)
-  const expected = headerOf(asked, name)
+  const expected = headerOf(request, name)
   // MinIO's Go client omits the part count suffix.
-  const said = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
-  if (expected !== undefined) verifyChecksum(algorithm, expected, said)
+  const comparable = expected?.includes('-') ? sum : sum.replace(/-\d+$/, '')
+  if (expected !== undefined) verifyChecksum(algorithm, expected, comparable)
   return { [name]: sum, [TYPE]: type, ...writePartChecksums(sums.map(({ checksum }) => checksum ?? '')) }
 }
 
 /** The type of a checksum whose upload named no algorithm. A composite one ends with the number of parts. */
 function impliedType({ algorithm, value }: Expected, type: string | undefined): ChecksumType {
-  const isWhole = algorithm.startsWith('crc') && !value?.includes('-')
-  return checksumType(algorithm, type ?? (isWhole ? 'FULL_OBJECT' : 'COMPOSITE'))
+  const isFullObject = algorithm.startsWith('crc') && !value?.includes('-')
+  return checksumType(algorithm, type ?? (isFullObject ? 'FULL_OBJECT' : 'COMPOSITE'))
 }

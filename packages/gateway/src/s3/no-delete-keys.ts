@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type BucketSettings, fingerprintOf, NULL_VERSION, type Retention } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import type { Applied, Buckets, Change, ObjectFacts, StoredObject } from '@cairn/node'
+import type { Applied, Buckets, Change, ObjectAttributes, StoredObject } from '@cairn/node'
 import { isPublicObject } from './acl-header.ts'
 import { S3Error } from './errors.ts'
 import type { Signed } from './signature-v4.ts'
@@ -90,7 +90,7 @@ function isRepeat({ object }: Change, existing: StoredObject): boolean {
 }
 
 /** @throws S3Error AccessDenied if a copy would publish stored content */
-export function checkCopyTarget({ access }: Signed, target: Pick<ObjectFacts, 'headers'>): void {
+export function checkCopyTarget({ access }: Signed, target: Pick<ObjectAttributes, 'headers'>): void {
   if (access.noDelete && isPublicObject(target))
     throw new S3Error('AccessDenied', 'This access key can add objects, but cannot publish existing ones.')
 }

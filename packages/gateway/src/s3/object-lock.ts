@@ -1,6 +1,6 @@
 /** Retention and legal hold of objects: their headers, and their Get and Put operations. */
 import type { Retention } from '@cairn/blocks'
-import type { ObjectFacts } from '@cairn/node'
+import type { ObjectAttributes } from '@cairn/node'
 import { authorize } from './authorization.ts'
 import { S3Error } from './errors.ts'
 import { checkRetentionLimit } from './no-delete-keys.ts'
@@ -17,7 +17,7 @@ const HOLD_HEADER = 'x-amz-object-lock-legal-hold'
 /** ISO 8601 with a time zone. Without one, nodes in different zones would read different times. */
 const TIME = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d(:\d\d(\.\d{1,9})?)?(Z|[+-]\d\d:\d\d)$/
 
-type Lock = Pick<ObjectFacts, 'retention' | 'legalHold'>
+type Lock = Pick<ObjectAttributes, 'retention' | 'legalHold'>
 type Refuse = (message: string) => never
 
 const invalid: Refuse = (message) => {

@@ -1,7 +1,7 @@
 /** PutObject, GetObject, HeadObject and CopyObject. */
 
 import { checkNotLost } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { Change, StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
@@ -40,25 +40,25 @@ import {
 } from './versions.ts'
 import { element } from './xml.ts'
 
-export async function putObject(asked: S3Request): Promise<void> {
-  await storeObject(asked, openBody(asked.req, asked.res, asked.signed))
-  sendEmpty(asked, 200)
+export async function putObject(request: S3Request): Promise<void> {
+  await storeObject(request, openBody(request.req, request.res, request.signed))
+  sendEmpty(request, 200)
 }
 
 /** Stores the body under the request's key, and sets the response headers. POST forms use it too. */
-export async function storeObject(asked: S3Request, body: Body): Promise<void> {
-  const { s3, res } = asked
-  const facts = await attributesOf(asked)
+export async function storeObject(request: S3Request, body: Body): Promise<void> {
+  const { s3, res } = request
+  const attributes = await attributesOf(request)
   // This also refuses a missing bucket before the body is read.
-  const reportExpiration = asked.isKnownToExist ? undefined : await expirationReporter(asked)
-  if (!asked.isKnownToExist && body.length !== undefined) await checkFitsQuota(asked, body.length)
-  await withStoredFile(s3, storeBody(asked, body), async (file) => {
+  const reportExpiration = request.isKnownToExist ? undefined : await expirationReporter(request)
+  if (!request.isKnownToExist && body.length !== undefined) await checkFitsQuota(request, body.length)
+  await withStoredFile(s3, storeBody(request, body), async (file) => {
     const object = objectOf(
       file,
-      { ...facts, headers: { ...facts.headers, ...bodyChecksumHeaders(body) } },
+      { ...attributes, headers: { ...attributes.headers, ...bodyChecksumHeaders(body) } },
       s3.now()
     )
-    await commitObject(asked, { object, ...inlinePayloadOf(file) })
+    await commitObject(request, { object, ...inlinePayloadOf(file) })
     reportExpiration?.(object)
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
@@ -66,15 +66,15 @@ export async function storeObject(asked: S3Request, body: Body): Promise<void> {
 }
 
 /** What a write's headers say about the new object. */
-export async function attributesOf(asked: S3Request): Promise<ObjectMetadata> {
-  return { ...metadataOf(asked.req.headers), ...taggingOf(asked), ...(await lockOf(asked)) }
+export async function attributesOf(request: S3Request): Promise<ObjectMetadata> {
+  return { ...metadataOf(request.req.headers), ...taggingOf(request), ...(await lockOf(request)) }
 }
 
 /** Puts the object under the request's key and conditions, and reports its version id. */
-async function commitObject(asked: S3Request, content: Pick<Change, 'object' | 'bytes'>): Promise<void> {
-  const { s3, bucket, key, req } = asked
-  const change = { key, ...content, ...conditionOf(req.headers), newVersionId: newVersionId(asked) }
-  reportNewVersion(asked, change.newVersionId, await changeOne(s3.buckets, bucket, change))
+async function commitObject(request: S3Request, content: Pick<Change, 'object' | 'bytes'>): Promise<void> {
+  const { s3, bucket, key, req } = request
+  const change = { key, ...content, ...conditionOf(req.headers), newVersionId: newVersionId(request) }
+  reportNewVersion(request, change.newVersionId, await changeOne(s3.buckets, bucket, change))
 }
 
 /** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
@@ -99,9 +99,13 @@ export function bodyChecksumHeaders(body: Body): Record<string, string> {
   return checksum === undefined ? {} : { [checksumHeader(checksum.algorithm as Algorithm)]: checksum.value }
 }
 
-export function objectOf(file: StoredFile, facts: ObjectMetadata, nowMs: number): Omit<StoredObject, 'key'> {
+export function objectOf(
+  file: StoredFile,
+  attributes: ObjectMetadata,
+  nowMs: number
+): Omit<StoredObject, 'key'> {
   const { cid, size, md5 } = file
-  return { ...facts, cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: nowMs }
+  return { ...attributes, cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: nowMs }
 }
 
 /** Query parameters that override response headers. */
@@ -115,13 +119,13 @@ const OVERRIDES = [
 ]
 
 /** Answers GET and HEAD. */
-export async function getObject(asked: S3Request): Promise<void> {
-  const { s3, req, res } = asked
-  const object = await requestedObject(asked)
+export async function getObject(request: S3Request): Promise<void> {
+  const { s3, req, res } = request
+  const object = await requestedObject(request)
   // Tools send HEAD first, and its response could not say what is wrong.
   if (req.method !== 'HEAD') checkNotLost(object)
-  if (queryOf(asked, 'versionId') === undefined) (await expirationReporter(asked))(object)
-  const verdict = evaluateConditions(asked, object)
+  if (queryOf(request, 'versionId') === undefined) (await expirationReporter(request))(object)
+  const verdict = evaluateConditions(request, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
   if (verdict === 'unchanged') {
@@ -129,13 +133,13 @@ export async function getObject(asked: S3Request): Promise<void> {
     res.end()
     return
   }
-  const { range, status, parts, number } = askedBytes(asked, object)
-  const whole = range === undefined || range.end - range.start + 1 === object.size
-  const checksum = headerOf(asked, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
-  const headers = { ...headersOf(object, checksum && whole), ...lockHeaders(object) }
+  const { range, status, parts, number } = requestedBytes(request, object)
+  const isFullObject = range === undefined || range.end - range.start + 1 === object.size
+  const checksum = headerOf(request, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
+  const headers = { ...headersOf(object, checksum && isFullObject), ...lockHeaders(object) }
   if (checksum && number !== undefined) Object.assign(headers, partChecksumHeaders(object, number))
   for (const name of OVERRIDES) {
-    const value = queryOf(asked, `response-${name}`)
+    const value = queryOf(request, `response-${name}`)
     if (value) headers[name] = headerBytes(value)
   }
   if (status === 206 && range !== undefined)
@@ -148,7 +152,7 @@ export async function getObject(asked: S3Request): Promise<void> {
     res.end()
     return
   }
-  const { signal } = asked
+  const { signal } = request
   const { cid, size } = object
   const release = s3.files.hold?.(cid)
   await sendRange(res, {
@@ -161,7 +165,7 @@ export async function getObject(asked: S3Request): Promise<void> {
   }).finally(release)
 }
 
-interface AskedBytes {
+interface RequestedBytes {
   range: ReturnType<typeof parseRange>
   status: number
   parts?: number | undefined
@@ -169,11 +173,11 @@ interface AskedBytes {
   number?: number
 }
 
-function askedBytes(asked: S3Request, object: StoredObject): AskedBytes {
-  const text = queryOf(asked, 'partNumber')
+function requestedBytes(request: S3Request, object: StoredObject): RequestedBytes {
+  const text = queryOf(request, 'partNumber')
   if (text === undefined) {
-    const isSame = matchesIfRange(headerOf(asked, 'if-range'), object)
-    const range = isSame ? parseRange(headerOf(asked, 'range'), object.size) : undefined
+    const isSame = matchesIfRange(headerOf(request, 'if-range'), object)
+    const range = isSame ? parseRange(headerOf(request, 'range'), object.size) : undefined
     return { range, status: range === undefined ? 200 : 206 }
   }
   const number = partNumber(text)
@@ -197,12 +201,12 @@ export function partNumber(text: string | undefined): number {
  */
 export const COPY_READ = { reuse: true, readAhead: 2 } as const
 
-export async function copyObject(asked: S3Request): Promise<void> {
-  const { s3, bucket, key, req, signal } = asked
-  checkCopyTarget(asked.signed, { headers: aclHeaders(req.headers) })
-  const source = await copySource(asked)
-  const [replace, replaceTags] = [isReplaced(asked, 'metadata'), isReplaced(asked, 'tagging')]
-  const lock = await lockOf(asked)
+export async function copyObject(request: S3Request): Promise<void> {
+  const { s3, bucket, key, req, signal } = request
+  checkCopyTarget(request.signed, { headers: aclHeaders(req.headers) })
+  const source = await copySource(request)
+  const [replace, replaceTags] = [isReplaced(request, 'metadata'), isReplaced(request, 'tagging')]
+  const lock = await lockOf(request)
   const isChanged = replace || replaceTags || 'x-amz-checksum-algorithm' in req.headers
   // Copying an earlier version over its key restores it.
   if (!isChanged && source.versionId === undefined && source.bucket === bucket && source.object.key === key)
@@ -211,25 +215,25 @@ export async function copyObject(asked: S3Request): Promise<void> {
       'Copying an object to itself requires x-amz-metadata-directive: REPLACE.'
     )
   const { cid, size, etag, type, headers = {}, metadata = {}, tags } = source.object
-  const added = { ...(replaceTags ? taggingOf(asked) : given({ tags })), ...lock }
-  const own = replace ? metadataOf(req.headers) : { ...given({ type }), headers, metadata }
-  const requested = headerOf(asked, 'x-amz-checksum-algorithm')
+  const added = { ...(replaceTags ? taggingOf(request) : omitUndefined({ tags })), ...lock }
+  const own = replace ? metadataOf(req.headers) : { ...omitUndefined({ type }), headers, metadata }
+  const requested = headerOf(request, 'x-amz-checksum-algorithm')
   const algorithm = requested === undefined ? undefined : parseAlgorithm(requested)
-  const reportExpiration = await expirationReporter(asked)
-  await sendSlowXml(asked, 'CopyObjectResult', async () => {
-    const checksums = await checksumOfCopy(asked, source.object, algorithm)
+  const reportExpiration = await expirationReporter(request)
+  await sendSlowXml(request, 'CopyObjectResult', async () => {
+    const checksums = await checksumOfCopy(request, source.object, algorithm)
     const isStale = (name: string): boolean =>
       name === ACL_HEADER || (algorithm !== undefined && /^x-amz-(checksum-|mp-sums)/.test(name))
     const others = Object.entries(own.headers ?? {}).filter(([name]) => !isStale(name))
-    const facts = {
+    const attributes = {
       ...own,
       ...added,
       headers: { ...Object.fromEntries(others), ...checksums, ...aclHeaders(req.headers) }
     }
     const modifiedMs = s3.now()
     await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
-      const object = { ...facts, cid: file.cid, size, etag, modifiedMs }
-      await commitObject(asked, { object })
+      const object = { ...attributes, cid: file.cid, size, etag, modifiedMs }
+      await commitObject(request, { object })
       reportExpiration(object)
     })
     return [
@@ -268,23 +272,26 @@ interface CopySource {
 }
 
 /** @throws S3Error if the source is missing, is not accessible, or fails a precondition */
-export async function copySource(asked: S3Request): Promise<CopySource> {
-  const text = headerOf(asked, 'x-amz-copy-source') ?? ''
+export async function copySource(request: S3Request): Promise<CopySource> {
+  const text = headerOf(request, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')
   const [, shown, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
   if (shown === undefined || key === undefined)
     throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
   const versionId = checkVersionId(version)
   const bucket = unescapeBucketName(shown)
-  await authorize(asked, 'read', { bucket, key })
-  const snapshot = await (bucket === asked.bucket ? asked.snapshot() : asked.s3.buckets.snapshot(bucket))
+  await authorize(request, 'read', { bucket, key })
+  const snapshot = await (bucket === request.bucket
+    ? request.snapshot()
+    : request.s3.buckets.snapshot(bucket))
   const object = await lookUpVersion(snapshot, key, versionId)
   if (object === undefined || (object.deleteMarker && versionId === undefined))
     throw noSuchObject(key, versionId)
   if (object.deleteMarker)
     throw new S3Error('InvalidRequest', 'The source of a copy cannot be a delete marker.')
   checkNotLost(object)
-  if (object.version !== undefined) asked.res.setHeader('x-amz-copy-source-version-id', object.version.id)
-  if (evaluateConditions(asked, object, 'x-amz-copy-source-') === 'send') return { bucket, versionId, object }
+  if (object.version !== undefined) request.res.setHeader('x-amz-copy-source-version-id', object.version.id)
+  if (evaluateConditions(request, object, 'x-amz-copy-source-') === 'send')
+    return { bucket, versionId, object }
   throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')
 }

@@ -44,9 +44,9 @@ export function policyAllows(statements: readonly Statement[], request: PolicyRe
       actions.includes(request.action) &&
       resources.some((pattern) => matchesWildcard(pattern, request.resource)) &&
       conditions.every(({ key, isPattern, values }) => {
-        const given = request.context[key]
-        if (given === undefined) return false
-        return values.some((value) => (isPattern ? matchesWildcard(value, given) : value === given))
+        const actual = request.context[key]
+        if (actual === undefined) return false
+        return values.some((value) => (isPattern ? matchesWildcard(value, actual) : value === actual))
       })
   )
 }

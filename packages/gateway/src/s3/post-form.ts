@@ -58,9 +58,9 @@ export async function withForm<T>(
     await parsed
     if (failure !== undefined) throw failure
   }
-  parser.on('field', (given = '', value, _, isTruncated) => {
+  parser.on('field', (fieldName = '', value, _, isTruncated) => {
     if (file !== undefined) return
-    const name = given.toLowerCase()
+    const name = fieldName.toLowerCase()
     fieldsBytes += Buffer.byteLength(name + value)
     if (isTruncated || fieldsBytes > FIELDS_BYTES_MAX) fail(tooLarge())
     else if (fields.has(name)) fail(malformed(`it has two fields named ${name.slice(0, 100)}`))

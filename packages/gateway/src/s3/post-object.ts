@@ -15,7 +15,7 @@ import { storeObject } from './objects.ts'
 import { type Form, withForm } from './post-form.ts'
 import { checkPostPolicy, type PostPolicy, parsePostPolicy } from './post-policy.ts'
 import { type S3Request, sendEmpty } from './request.ts'
-import { noteRequest } from './request-records.ts'
+import { annotateRequest } from './request-records.ts'
 import { noSignedChunks } from './signature-v2.ts'
 import {
   type Access,
@@ -46,7 +46,7 @@ export async function postObject(received: S3Request): Promise<void> {
   await withForm(req.headers['content-type'] ?? '', receive(req, res), async (form) => {
     const key = keyOf(form)
     const { access, accessKeyId } = await authenticateForm(form.fields, s3.keys)
-    noteRequest(res, { key, accessKeyId })
+    annotateRequest(res, { key, accessKeyId })
     const policy = parsePostPolicy(required(form.fields, 'policy'))
     const fields = new Map([...form.fields, ['key', key], ['bucket', escapeBucketName(bucket)]])
     checkPostPolicy(policy, fields, s3.now())
@@ -154,8 +154,8 @@ function sendResult(request: S3Request, fields: Fields): void {
     sendEmpty(request, status === '200' ? 200 : 204)
     return
   }
-  const facts = Object.entries({ Location: location, Bucket: bucket, Key: key, ETag: etag })
-  const { xml } = element('PostResponse', ...facts.map(([name, value]) => element(name, value)))
+  const attributes = Object.entries({ Location: location, Bucket: bucket, Key: key, ETag: etag })
+  const { xml } = element('PostResponse', ...attributes.map(([name, value]) => element(name, value)))
   const body = Buffer.from(XML_DECLARATION + xml)
   res.writeHead(201, { 'content-type': 'application/xml', 'content-length': body.length }).end(body)
 }

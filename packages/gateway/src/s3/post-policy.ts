@@ -27,8 +27,8 @@ export function parsePostPolicy(base64: string): PostPolicy {
   if (!Array.isArray(list)) invalid('It needs a list of "conditions".')
   const policy = { expiresMs, bytesMin: 0, bytesMax: Number.POSITIVE_INFINITY }
   const conditions: PostPolicy['conditions'][number][] = []
-  for (const [given, first, second] of list.flatMap(triplesOf)) {
-    const operator = given.toLowerCase()
+  for (const [input, first, second] of list.flatMap(triplesOf)) {
+    const operator = input.toLowerCase()
     if (operator === 'content-length-range') {
       policy.bytesMin = Math.max(policy.bytesMin, sizeOf(first))
       policy.bytesMax = Math.min(policy.bytesMax, sizeOf(second))
@@ -64,9 +64,9 @@ export function checkPostPolicy(
 ): void {
   if (nowMs > policy.expiresMs) deny('It has expired.')
   for (const { field, operator, value } of policy.conditions) {
-    const given = fields.get(field) ?? ''
-    const all = field === 'content-type' ? [given, ...laterTypes(given)] : [given]
-    const holds = operator === 'eq' ? given === value : all.every((each) => each.startsWith(value))
+    const input = fields.get(field) ?? ''
+    const all = field === 'content-type' ? [input, ...laterTypes(input)] : [input]
+    const holds = operator === 'eq' ? input === value : all.every((each) => each.startsWith(value))
     if (!holds) deny(`This condition does not hold: ${JSON.stringify([operator, `$${field}`, value])}.`)
   }
   const covered = new Set(policy.conditions.map(({ field }) => field))

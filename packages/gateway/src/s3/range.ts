@@ -42,9 +42,9 @@ export interface Part {
 /** @throws S3Error InvalidPart */
 export function partOf({ headers, size }: Pick<StoredObject, 'headers' | 'size'>, number: number): Part {
   const text = headers?.[PARTS_HEADER]
-  const whole = size === 0 ? undefined : { start: 0, end: size - 1 }
+  const fullRange = size === 0 ? undefined : { start: 0, end: size - 1 }
   if (text === undefined) {
-    if (number === 1) return { range: whole, count: undefined }
+    if (number === 1) return { range: fullRange, count: undefined }
     throw noPart(1)
   }
   if (text.startsWith('#'))

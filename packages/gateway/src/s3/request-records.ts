@@ -28,13 +28,13 @@ export interface S3RequestRecord {
 }
 
 /** The part of a record that the dispatcher fills in as it learns it. */
-type RequestNotes = Pick<S3RequestRecord, 'operation' | 'bucket' | 'key' | 'accessKeyId' | 'error'>
+type RequestDetails = Pick<S3RequestRecord, 'operation' | 'bucket' | 'key' | 'accessKeyId' | 'error'>
 
-const NOTES = new WeakMap<ServerResponse, RequestNotes>()
+const REQUEST_DETAILS = new WeakMap<ServerResponse, RequestDetails>()
 
 /** Adds to the record of a request, if one is made. */
-export function noteRequest(res: ServerResponse, more: Partial<RequestNotes>): void {
-  Object.assign(NOTES.get(res) ?? {}, more)
+export function annotateRequest(res: ServerResponse, more: Partial<RequestDetails>): void {
+  Object.assign(REQUEST_DETAILS.get(res) ?? {}, more)
 }
 
 /** Reports the record when the response ends or its connection closes. */
@@ -43,17 +43,17 @@ export function recordRequest(
   res: ServerResponse,
   { atMs, requestId, report }: Pick<S3RequestRecord, 'atMs' | 'requestId'> & { report: RecordSink }
 ): void {
-  const notes: RequestNotes = { operation: 'Unknown' }
-  NOTES.set(res, notes)
+  const details: RequestDetails = { operation: 'Unknown' }
+  REQUEST_DETAILS.set(res, details)
   const startedMs = performance.now()
   const { method = 'GET', headers, socket } = req
   const address = socket.remoteAddress?.replace(/^::ffff:/, '') ?? ''
   res.once('close', () => {
-    const ended = res.writableEnded ? res.statusCode : DISCONNECTED
+    const status = res.writableEnded ? res.statusCode : DISCONNECTED
     report({
-      ...{ atMs, requestId, address, method, ...notes },
+      ...{ atMs, requestId, address, method, ...details },
       // A response that has begun is aborted when it fails.
-      status: notes.error !== undefined && !res.writableEnded ? 500 : ended,
+      status: details.error !== undefined && !res.writableEnded ? 500 : status,
       bytesIn: Number(headers['x-amz-decoded-content-length'] ?? headers['content-length']) || 0,
       bytesOut: (method !== 'HEAD' && Number(res.getHeader('content-length'))) || 0,
       ms: performance.now() - startedMs,

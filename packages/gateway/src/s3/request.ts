@@ -38,8 +38,8 @@ export interface S3Request extends Address {
   signal: AbortSignal
 }
 
-export function queryOf(asked: S3Request, name: string): string | undefined {
-  return queryValue(asked, name)
+export function queryOf(request: S3Request, name: string): string | undefined {
+  return queryValue(request, name)
 }
 
 export function headerOf({ req }: S3Request, name: string): string | undefined {
@@ -91,12 +91,12 @@ export function sendEmpty({ res }: S3Request, status: number): void {
 
 /** An integer query parameter. @throws S3Error InvalidArgument */
 export function numberOf(
-  asked: S3Request,
+  request: S3Request,
   name: string,
   usual: number,
   most = Number.MAX_SAFE_INTEGER
 ): number {
-  const text = queryOf(asked, name)
+  const text = queryOf(request, name)
   if (text === undefined || text === '') return usual
   if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), most)
   throw new S3Error('InvalidArgument', `${name} must be a non-negative integer.`, { ArgumentName: name })

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
 import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
@@ -18,7 +18,7 @@ import { probeOf, sendHealth } from './health.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { sandboxResponse } from './public-access.ts'
 import type { S3Backend, S3Request } from './request.ts'
-import { noteRequest, type RecordSink, recordRequest } from './request-records.ts'
+import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
 import { isWrite, operationNameOf, operationOf, refuseWatch } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
@@ -106,7 +106,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     async answer(req, res) {
       const requestId = nextRequestId()
       if (options.onRequest) recordRequest(req, res, { atMs: now(), requestId, report: options.onRequest })
-      await releases.room()
+      await releases.waitForCapacity()
       res.setHeader(REQUEST_ID, requestId)
       await dispatch(parts, req, res)
     },
@@ -124,16 +124,16 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     port,
     name,
     flag: '--s3-port',
-    ...given({ tls: options.tls })
+    ...omitUndefined({ tls: options.tls })
   })
-  const look = createUploadSweep(buckets, options.onSweep ?? console.error)
-  const looking = setInterval(() => void look().catch(onBug), SWEEP_MS)
-  looking.unref()
+  const sweep = createUploadSweep(buckets, options.onSweep ?? console.error)
+  const sweepTimer = setInterval(() => void sweep().catch(onBug), SWEEP_MS)
+  sweepTimer.unref()
   return {
     url,
     localUrl,
     async close() {
-      clearInterval(looking)
+      clearInterval(sweepTimer)
       await close()
       await releases.all()
     }
@@ -157,11 +157,11 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   const probe = address.hostBucket === undefined ? probeOf(req) : undefined
   if (probe !== undefined) {
-    noteRequest(res, { operation: 'Health' })
+    annotateRequest(res, { operation: 'Health' })
     return sendHealth(res, probe === 'ready' ? parts.ready : undefined)
   }
   const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
-  noteRequest(res, { operation: operationNameOf(request), bucket: address.bucket, key: address.key })
+  annotateRequest(res, { operation: operationNameOf(request), bucket: address.bucket, key: address.key })
   const { buckets, snapshot } = shareSnapshot(s3.buckets, address.bucket, !isWrite(method))
   const unsigned = { ...address, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
@@ -169,7 +169,7 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   refuseWatch(request)
   await setCorsHeaders(unsigned)
   const signed = await authenticate(request, s3.keys, s3.now())
-  noteRequest(res, { accessKeyId: signed.accessKeyId })
+  annotateRequest(res, { accessKeyId: signed.accessKeyId })
   const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
@@ -177,15 +177,15 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
   const received: S3Request = { ...unsigned, s3: { ...s3, buckets }, signed, operation }
-  const asked = operation.signedInBody ? received : await admitOptimistically(received)
+  const options = operation.signedInBody ? received : await admitOptimistically(received)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
-    await sandboxResponse(asked)
+    await sandboxResponse(options)
   }
-  if (operation.name !== 'UploadPartCopy') return operation.run(asked)
+  if (operation.name !== 'UploadPartCopy') return operation.run(options)
   const leave = await copies.acquire(1, signal)
   try {
-    await operation.run(asked)
+    await operation.run(options)
   } finally {
     leave()
   }
@@ -218,8 +218,8 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
  * presigns that of an empty body.
  */
 function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): void {
-  for (const [given, value] of query) {
-    const name = given.toLowerCase()
+  for (const [rawName, value] of query) {
+    const name = rawName.toLowerCase()
     if (name.startsWith('x-amz-checksum-') || !name.startsWith('x-amz-') || SIGNING.test(name)) continue
     headers[name] ??= Buffer.from(value).toString('latin1')
   }
@@ -227,21 +227,21 @@ function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): voi
 
 /** Sends the error, or aborts a response that has begun, so that a truncated one never looks complete. */
 function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): void {
-  noteRequest(res, { error: error.code })
+  annotateRequest(res, { error: error.code })
   if (res.headersSent) {
     res.destroy()
     return
   }
   // Without `100 Continue` the client sends no body, and its next request would be read as the body.
   if (req.headers.expect !== undefined) res.setHeader('connection', 'close')
-  const facts = Object.entries(error.facts).map(([name, value]) => element(name, value))
-  const about = [
+  const details = Object.entries(error.details).map(([name, value]) => element(name, value))
+  const options = [
     element('Resource', req.url ?? ''),
     element('RequestId', `${res.getHeader(REQUEST_ID)}`),
     element('HostId', 'cairn')
   ]
-  const said = [element('Code', error.code), element('Message', error.message)]
-  const body = Buffer.from(errorDocument(...said, ...facts, ...about))
+  const fields = [element('Code', error.code), element('Message', error.message)]
+  const body = Buffer.from(errorDocument(...fields, ...details, ...options))
   // Without a length, some clients wait for the connection to close, even after a HEAD.
   res.writeHead(error.status, { 'content-type': 'application/xml', 'content-length': body.length })
   res.end(req.method === 'HEAD' ? undefined : body)
@@ -250,7 +250,7 @@ function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): v
 interface Releases {
   release(file: StoredFile): void
   /** Waits while too many releases are in progress. */
-  room(): Promise<unknown>
+  waitForCapacity(): Promise<unknown>
   all(): Promise<unknown>
 }
 
@@ -264,7 +264,7 @@ function createReleases(onBug: (error: unknown) => void): Releases {
         .finally(() => running.delete(run))
       running.add(run)
     },
-    room: async () => running.size < RELEASING_MAX || Promise.race(running),
+    waitForCapacity: async () => running.size < RELEASING_MAX || Promise.race(running),
     all: () => Promise.all(running)
   }
 }

@@ -1,6 +1,6 @@
 /** The Get, Put and Delete operations of each stored bucket setting, as rows of the operation table. */
 import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
-import { openBody, readWhole } from './body.ts'
+import { openBody, readAll } from './body.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
 import { minimumSizeHeaders, readLifecycle, readMinimumSize, writeLifecycle } from './lifecycle-rules.ts'
@@ -35,7 +35,7 @@ interface Setting<Name extends keyof BucketSettings> {
 
 /** @throws S3Error EntityTooLarge, BadDigest */
 export function readSettingBody({ req, res, signed }: S3Request): Promise<Uint8Array> {
-  return readWhole(openBody(req, res, signed, { optional: true }), BODY_BYTES_MAX)
+  return readAll(openBody(req, res, signed, { optional: true }), BODY_BYTES_MAX)
 }
 
 function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): Row[] {

@@ -18,10 +18,10 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   ownershipControls: { code: 'OwnershipControlsNotFoundError' }
 }
 
-export async function getBucketSetting(asked: S3Request, name: string): Promise<void> {
-  await bucketExists(asked)
+export async function getBucketSetting(request: S3Request, name: string): Promise<void> {
+  await bucketExists(request)
   const setting = SETTINGS[name] as Setting
   if ('code' in setting)
-    throw new S3Error(setting.code, `The bucket has no ${name}.`, { BucketName: asked.bucket })
-  sendXml(asked, setting.root, setting.contents)
+    throw new S3Error(setting.code, `The bucket has no ${name}.`, { BucketName: request.bucket })
+  sendXml(request, setting.root, setting.contents)
 }

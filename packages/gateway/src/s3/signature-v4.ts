@@ -235,7 +235,7 @@ function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: 
 function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
   const signed = new Set(signedHeaders)
   const open = Object.keys(headers).filter((name) => {
-    return !signed.has(name) && (name === 'host' || (name.startsWith('x-amz-') && !SAYS_ITSELF.has(name)))
+    return !signed.has(name) && (name === 'host' || (name.startsWith('x-amz-') && !ALWAYS_SIGNED.has(name)))
   })
   if (open.length === 0) return
   throw new S3Error('AccessDenied', 'The request has unsigned headers that must be signed.', {
@@ -244,7 +244,7 @@ function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
 }
 
 /** Its value is always part of the canonical request. */
-const SAYS_ITSELF = new Set(['x-amz-content-sha256'])
+const ALWAYS_SIGNED = new Set(['x-amz-content-sha256'])
 
 /** Cache of each access key's latest signing key. The scope changes once a day. */
 const signingKeys = new WeakMap<Access, { scope: string; key: KeyObject }>()

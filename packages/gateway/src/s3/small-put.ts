@@ -3,14 +3,15 @@
  * refuses plain bytes for an encrypted bucket, so the node's last known state may tell that it is plain.
  */
 import { CairnError } from '@cairn/core'
-import { type Buckets, CARRIED_BYTES_MAX, type Change, type Files } from '@cairn/node'
+import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { admit } from './authorization.ts'
 import { type S3Request, withStoredFile } from './request.ts'
 
 /** Like `admit`, which it falls back to for every other request. */
 export async function admitOptimistically(request: S3Request): Promise<S3Request> {
   const { s3, bucket, operation, req } = request
-  const isSmall = operation.name === 'PutObject' && Number(req.headers['content-length']) <= CARRIED_BYTES_MAX
+  const isSmall =
+    operation.name === 'PutObject' && Number(req.headers['content-length']) <= INLINE_FILE_BYTES_MAX
   if (!isSmall || (await s3.buckets.isKnownPlain?.(bucket)) !== true) return await admit(request)
   const change: Buckets['change'] = async (name, changes) => {
     try {

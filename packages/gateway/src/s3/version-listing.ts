@@ -9,7 +9,7 @@ import {
   type VersionListOptions,
   viewOfSnapshot
 } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
 import { escapeBucketName } from './address.ts'
 import { S3Error } from './errors.ts'
@@ -20,7 +20,7 @@ import { element, maybe, type Xml } from './xml.ts'
 type Entry = ObjectVersion | { prefix: string }
 
 export async function listObjectVersions(request: S3Request): Promise<void> {
-  const { write, told } = keyWriter(request)
+  const { write, encodingElement } = keyWriter(request)
   const [prefix = '', delimiter = '', keyMarker = '', versionMarker = ''] = [
     'prefix',
     'delimiter',
@@ -32,7 +32,7 @@ export async function listObjectVersions(request: S3Request): Promise<void> {
   const after = await positionOf(snapshot, keyMarker, versionMarker)
   const entries: Entry[] = []
   let last: Entry | undefined
-  for await (const entry of groupVersions(snapshot, { prefix, delimiter, ...given({ after }) })) {
+  for await (const entry of groupVersions(snapshot, { prefix, delimiter, ...omitUndefined({ after }) })) {
     request.signal.throwIfAborted()
     if (entries.length === limit) {
       last = entries.at(-1)
@@ -45,7 +45,7 @@ export async function listObjectVersions(request: S3Request): Promise<void> {
     element('Prefix', write(prefix)),
     delimiter ? element('Delimiter', write(delimiter)) : undefined,
     element('MaxKeys', limit),
-    told,
+    encodingElement,
     element('IsTruncated', last !== undefined),
     element('KeyMarker', write(keyMarker)),
     element('VersionIdMarker', versionMarker),

@@ -10,7 +10,7 @@ import {
   VERSION_ID_RANDOM_BYTES,
   viewOfSnapshot
 } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Applied, OpenBucket, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
 import { queryOf, type S3Request } from './request.ts'
@@ -87,7 +87,7 @@ export async function amendObject(
   const { version } = await requestedObject(request)
   const versionId = version?.id ?? queryOf(request, 'versionId')
   try {
-    await s3.buckets.change(bucket, [{ key, amend, ...given({ versionId }), ...options }])
+    await s3.buckets.change(bucket, [{ key, amend, ...omitUndefined({ versionId }), ...options }])
   } catch (error) {
     throw CairnError.is(error, 'PRECONDITION_FAILED') ? noSuchObject(key, versionId) : error
   }

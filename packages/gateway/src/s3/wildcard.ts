@@ -2,13 +2,13 @@
 
 /** `*` matches any characters, and `?` exactly one. */
 export function matchesWildcard(pattern: string, text: string): boolean {
-  const [wanted, given] = [[...pattern], [...text]]
+  const [wanted, actual] = [[...pattern], [...text]]
   let [w, g] = [0, 0]
   /** After a mismatch, the last star takes one more character. Earlier stars never need to. */
   let retry: { w: number; g: number } | undefined
-  while (g < given.length) {
+  while (g < actual.length) {
     if (wanted[w] === '*') retry = { w: ++w, g }
-    else if (wanted[w] === '?' || wanted[w] === given[g]) [w, g] = [w + 1, g + 1]
+    else if (wanted[w] === '?' || wanted[w] === actual[g]) [w, g] = [w + 1, g + 1]
     else if (retry === undefined) return false
     else [w, g] = [retry.w, ++retry.g]
   }

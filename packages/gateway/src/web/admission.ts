@@ -14,7 +14,7 @@ const WAITING_MAX = 1_024
 /** Stall time after which a download may be disconnected, ms. Above a round trip and a retransmission. */
 const IDLE_MS = 5_000
 /** Interval between stall checks while requests are queued, ms. */
-const LOOK_MS = 250
+const POLL_MS = 250
 
 /** Runs the work once it is admitted. @throws HttpError if the queue is full */
 export type Admission = (res: ServerResponse, signal: AbortSignal, work: () => Promise<void>) => Promise<void>
@@ -43,7 +43,7 @@ export function createAdmission(nowMs: () => number, answersMax = ANSWERS_MAX): 
   }
   return async (res, signal, work) => {
     const admitted = slots.acquire(1, signal)
-    if (slots.waiting > 0) timer ??= setInterval(cutIdle, LOOK_MS).unref()
+    if (slots.waiting > 0) timer ??= setInterval(cutIdle, POLL_MS).unref()
     const leave = await admitted
     running.set(res, { bytes: -1, atMs: nowMs() })
     res.once(SELF_LIMITED, () => {

@@ -56,8 +56,8 @@ export function carTag({ scope, bytes, repeats }: CarRequest, path: string): str
   return `car.${scope}${range}${repeats ? '.dups' : ''}${path}`
 }
 
-export function carBytes(found: Found, asked: CarRequest, getBlock: GetBlock): AsyncIterable<Uint8Array> {
-  return carOf([found.cid], blocksOf(found, asked, getBlock))
+export function carBytes(found: Found, request: CarRequest, getBlock: GetBlock): AsyncIterable<Uint8Array> {
+  return carOf([found.cid], blocksOf(found, request, getBlock))
 }
 
 /** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be sent twice. */
@@ -73,26 +73,26 @@ interface Item {
   readonly isShard?: boolean
 }
 
-async function* blocksOf(found: Found, asked: CarRequest, getBlock: GetBlock): AsyncGenerator<Block, void> {
+async function* blocksOf(found: Found, request: CarRequest, getBlock: GetBlock): AsyncGenerator<Block, void> {
   const seen = new Set<string>()
   for (const cid of found.way) {
-    if (isInlined(cid) || (!asked.repeats && seen.has(cid.toString()))) continue
+    if (isInlined(cid) || (!request.repeats && seen.has(cid.toString()))) continue
     yield { cid, bytes: await getBlock(cid) }
     seen.add(cid.toString())
   }
   if (isInlined(found.cid)) return
-  const range = found.type === 'file' ? rangeIn(asked.bytes, found.size) : undefined
+  const range = found.type === 'file' ? rangeIn(request.bytes, found.size) : undefined
   const root: Item = { cid: found.cid, depth: 0, ...(range === undefined ? {} : { range }) }
   const walk = depthFirst<Item, Uint8Array>(root, {
     fetch: ({ cid }) => getBlock(cid),
     expand(item, bytes) {
-      if (!asked.repeats && seen.size < REMEMBERED_MAX) seen.add(item.cid.toString())
-      const below = itemsBelow(item, bytes, asked.scope)
+      if (!request.repeats && seen.size < REMEMBERED_MAX) seen.add(item.cid.toString())
+      const below = itemsBelow(item, bytes, request.scope)
       if (below.length > 0 && item.depth === DEPTH_MAX)
         throw new HttpError(422, `a DAG of more than ${DEPTH_MAX} levels`)
       return below
     },
-    skip: ({ cid }) => isInlined(cid) || (!asked.repeats && seen.has(cid.toString()))
+    skip: ({ cid }) => isInlined(cid) || (!request.repeats && seen.has(cid.toString()))
   })
   for await (const { item, value } of walk) yield { cid: item.cid, bytes: value }
 }

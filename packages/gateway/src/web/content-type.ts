@@ -19,23 +19,23 @@ export function needsContent(type: string | undefined): boolean {
 
 /**
  * @param start the first SNIFFED_BYTES of it
- * @param isWhole whether that is all of it
+ * @param isComplete whether that is all of it
  */
 export async function typeOfContent(
   type: string | undefined,
   start: Uint8Array,
-  isWhole: boolean
+  isComplete: boolean
 ): Promise<string> {
-  const text = textIn(start, isWhole)
+  const text = textIn(start, isComplete)
   const kind =
     type ?? (await fileTypeFromBuffer(start))?.mime ?? (text === undefined ? UNKNOWN : kindOf(text))
   // for other encodings the browser uses the page's own declaration
   return TEXT.test(kind) && text !== undefined ? `${kind}; charset=utf-8` : kind
 }
 
-function textIn(start: Uint8Array, isWhole: boolean): string | undefined {
+function textIn(start: Uint8Array, isComplete: boolean): string | undefined {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(start, { stream: !isWhole })
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(start, { stream: !isComplete })
     // biome-ignore lint/suspicious/noControlCharactersInRegex: these are in no text
     return /[\u0000-\u0008\u000e-\u001a\u001c-\u001f]/.test(text) ? undefined : text
   } catch {

@@ -18,8 +18,8 @@ export interface Content {
   hold?(): (() => void) | undefined
 }
 
-export async function sendContent(asked: FileRequest, content: Content): Promise<void> {
-  const { req, res, signal } = asked
+export async function sendContent(request: FileRequest, content: Content): Promise<void> {
+  const { req, res, signal } = request
   const { size, etag, modifiedMs } = content
   const headers: OutgoingHttpHeaders = {
     ...(modifiedMs === undefined ? {} : { 'last-modified': new Date(modifiedMs).toUTCString() }),
@@ -27,8 +27,8 @@ export async function sendContent(asked: FileRequest, content: Content): Promise
     ...content.headers,
     etag: `"${etag}"`
   }
-  if (isUnchanged(asked, content)) return sendUnchanged(asked, headers)
-  const range = askedRange(asked, content)
+  if (isUnchanged(request, content)) return sendUnchanged(request, headers)
+  const range = requestedRange(request, content)
   const length = range === undefined ? size : range.end - range.start + 1
   if (range !== undefined) headers['content-range'] = `bytes ${range.start}-${range.end}/${size}`
   headers['content-length'] = length
@@ -61,7 +61,7 @@ export function sendUnchanged({ res }: FileRequest, headers: OutgoingHttpHeaders
 }
 
 /** The first requested range. Undefined if If-Range names another version. */
-function askedRange({ req }: FileRequest, content: Content): Range | undefined {
+function requestedRange({ req }: FileRequest, content: Content): Range | undefined {
   const { size } = content
   const isSame = matchesIfRange(textOf(req.headers['if-range']), content)
   const range = isSame ? rangeOf(req.headers.range?.split(',', 1)[0], size) : undefined

@@ -34,14 +34,14 @@ export function typeOf(format: keyof typeof TYPES): string {
 /** `?format=` takes precedence over Accept. @throws HttpError */
 export function negotiateFormat(query: URLSearchParams, headers: IncomingHttpHeaders): RequestedFormat {
   const kinds = kindsIn(headers.accept ?? '')
-  const asked = query.get('format')
-  if (asked === null) {
+  const requested = query.get('format')
+  if (requested === null) {
     const first = kinds[0]
     return { format: FORMATS.get(first?.type ?? ''), parameters: first?.parameters ?? new Map() }
   }
-  if (!Object.hasOwn(TYPES, asked))
-    throw new HttpError(400, `there is no format ${asked}: ${Object.keys(TYPES).join(', ')}`)
-  const format = asked as keyof typeof TYPES
+  if (!Object.hasOwn(TYPES, requested))
+    throw new HttpError(400, `there is no format ${requested}: ${Object.keys(TYPES).join(', ')}`)
+  const format = requested as keyof typeof TYPES
   const same = kinds.find(({ type }) => type === TYPES[format])
   return { format, parameters: same?.parameters ?? new Map() }
 }

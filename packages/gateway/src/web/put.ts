@@ -22,16 +22,16 @@ export interface Change {
   req: IncomingMessage
   res: ServerResponse
   nowMs: number
-  late: Pick<HeartbeatOptions, 'patience' | 'onBug'>
+  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
 }
 
 export async function changeFile(site: Writable, address: Address, change: Change): Promise<void> {
   const { req, res, late } = change
-  const place = destinationOf(address)
+  const destination = destinationOf(address)
   const options = { ...late, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
-      await changeNamed(site, place.name, { key: place.key, ...conditionOf(req.headers) })
+      await changeNamed(site, destination.name, { key: destination.key, ...conditionOf(req.headers) })
       return {}
     }
     return sendWithHeartbeat(res, remove, { ...options, send: sendNothing })
@@ -40,7 +40,7 @@ export async function changeFile(site: Writable, address: Address, change: Chang
     res.setHeader('etag', `"${kept.etag}"`)
     sendJson(res, kept)
   }
-  const put = ({ signal }: Work): Promise<Kept> => putFile(site, place, change, signal)
+  const put = ({ signal }: Work): Promise<Kept> => putFile(site, destination, change, signal)
   return sendWithHeartbeat(res, put, { ...options, after: bodyReceived(req), send })
 }
 
@@ -111,6 +111,6 @@ function destinationOf({ root, path, isFolder }: Address): Destination {
 /** Default types of curl and `fetch`. They carry no information, so the file name decides. */
 const UNSAID = /^(application\/(x-www-form-urlencoded|octet-stream)|text\/plain; *charset=utf-8)$/i
 
-function typeFor(given: string | undefined, key: string): string | undefined {
-  return given === undefined || UNSAID.test(given) ? (typeByName(key) ?? given) : given
+function typeFor(declared: string | undefined, key: string): string | undefined {
+  return declared === undefined || UNSAID.test(declared) ? (typeByName(key) ?? declared) : declared
 }

@@ -7,7 +7,7 @@ import {
   type GetBlock,
   hasFolder,
   isInlined,
-  type ObjectFacts,
+  type ObjectAttributes,
   readNode,
   resolvePath,
   type StoredObject
@@ -37,7 +37,7 @@ export interface File extends ResolvedPath {
   /** Bytes. */
   readonly size: number
   /** Object metadata, for a file in a bucket. */
-  readonly facts?: ObjectFacts
+  readonly attributes?: ObjectAttributes
 }
 export type Found =
   | Folder
@@ -66,14 +66,14 @@ export async function find(root: CID, path: readonly string[], getBlock: GetBloc
   return { ...(await classifyBlock(at, getBlock)), roots, way }
 }
 
-type Ended = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
+type PathTarget = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
 
 /** Resolves one segment, or several in a document or bucket. */
 async function step(
   at: CID,
   path: readonly string[],
   getBlock: GetBlock
-): Promise<{ to: CID; used: number } | Ended> {
+): Promise<{ to: CID; used: number } | PathTarget> {
   if (isInlined(at)) throw new HttpError(404, `${at} holds no ${path.join('/')}`)
   if (documentOf(at) !== undefined) return followNames(at, await getBlock(at), path)
   if (path[0] === '') return { to: at, used: 1 } // `a//b` equals `a/b`, as in a file system
@@ -91,7 +91,7 @@ async function step(
   return { to: await resolvePath(at, path.slice(0, 1), known), used: 1 }
 }
 
-async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<Ended> {
+async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<PathTarget> {
   const object = await findObject(bucket, key, getBlock)
   if (object !== undefined) return fileOf(checkNotLost(object))
   const prefix = `${key}/`
@@ -99,8 +99,8 @@ async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<E
   throw new HttpError(404, `there is no ${key}`)
 }
 
-function fileOf({ key: _, cid, size, ...facts }: StoredObject): Omit<File, 'roots' | 'way'> {
-  return { type: 'file', cid, size, facts }
+function fileOf({ key: _, cid, size, ...attributes }: StoredObject): Omit<File, 'roots' | 'way'> {
+  return { type: 'file', cid, size, attributes }
 }
 
 async function classifyBlock(cid: CID, getBlock: GetBlock) {

@@ -28,32 +28,32 @@ const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
 /** Concurrent archives. A stalled one cannot release its read-ahead, which is about 25 MiB. */
 export const ARCHIVES_MAX = 8
 /** Archives queue apart from files, so that stalled ones delay only other archives. */
-const inArchiveTurn = createAdmission(() => performance.now(), ARCHIVES_MAX)
+const archiveAdmission = createAdmission(() => performance.now(), ARCHIVES_MAX)
 
-export async function respond(asked: FileRequest, found: Found): Promise<void> {
-  const { format } = asked.wanted
+export async function respond(request: FileRequest, found: Found): Promise<void> {
+  const { format } = request.wanted
   switch (format) {
     case 'raw':
-      return sendBlock(asked, found)
+      return sendBlock(request, found)
     case 'car':
-      return sendCar(asked, found)
+      return sendCar(request, found)
     case 'tar':
-      return sendTar(asked, found)
+      return sendTar(request, found)
     case 'zip':
-      return sendZip(asked, found)
+      return sendZip(request, found)
   }
-  if (found.type === 'document') return sendDocument(asked, found)
+  if (found.type === 'document') return sendDocument(request, found)
   if (format === 'dag-json' || format === 'dag-cbor')
     throw new HttpError(
       406,
       `${found.cid} is not ${format}: request it without a format, or as raw, car or tar`
     )
-  if (found.type === 'file') return sendFile(asked, found, found.cid)
-  if (found.type === 'directory') return sendFolder(asked, found)
-  return sendContent(asked, {
+  if (found.type === 'file') return sendFile(request, found, found.cid)
+  if (found.type === 'directory') return sendFolder(request, found)
+  return sendContent(request, {
     ...bytesAs(found.target),
     etag: found.cid.toString(),
-    headers: { ...cached(asked), 'content-type': 'inode/symlink' }
+    headers: { ...cached(request), 'content-type': 'inode/symlink' }
   })
 }
 
@@ -73,57 +73,57 @@ function bytesAs(bytes: Uint8Array): Pick<Content, 'size' | 'read'> {
 
 /** The download name: `?filename=`, else the last path segment. */
 function fileName({ address }: FileRequest): string | undefined {
-  const given = address.query.get('filename')
-  if (given === null) return address.path.at(-1)
+  const filename = address.query.get('filename')
+  if (filename === null) return address.path.at(-1)
   try {
-    return decodeURIComponent(given) // listings write it encoded twice
+    return decodeURIComponent(filename) // listings write it encoded twice
   } catch {
-    return given
+    return filename
   }
 }
 
 function dispositionHeaders(
-  asked: FileRequest,
+  request: FileRequest,
   usual: string,
   how: 'inline' | 'attachment' = 'attachment'
 ): OutgoingHttpHeaders {
-  const forced = asked.address.query.get('download') === 'true'
-  const name = asked.address.query.has('filename') ? fileName(asked) : undefined
+  const forced = request.address.query.get('download') === 'true'
+  const name = request.address.query.has('filename') ? fileName(request) : undefined
   return { 'content-disposition': disposition(forced ? 'attachment' : how, name ?? usual) }
 }
 
-async function sendBlock(asked: FileRequest, { cid }: Found): Promise<void> {
+async function sendBlock(request: FileRequest, { cid }: Found): Promise<void> {
   const type = { 'content-type': typeOf('raw') }
-  return sendContent(asked, {
-    ...bytesAs(await asked.getBlock(cid)),
+  return sendContent(request, {
+    ...bytesAs(await request.getBlock(cid)),
     etag: `${cid}.raw`,
-    headers: { ...cached(asked), ...dispositionHeaders(asked, `${cid}.bin`), ...type }
+    headers: { ...cached(request), ...dispositionHeaders(request, `${cid}.bin`), ...type }
   })
 }
 
 /** A streamed response of unknown length. It supports no ranges except `entity-bytes`. */
 async function sendGenerated(
-  asked: FileRequest,
+  request: FileRequest,
   { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
 ): Promise<void> {
-  const { req, res, signal } = asked
-  const all = { 'accept-ranges': 'none', ...cached(asked), ...headers, etag: `W/"${etag}"` }
-  if (isUnchanged(asked, { etag })) return sendUnchanged(asked, all)
+  const { req, res, signal } = request
+  const all = { 'accept-ranges': 'none', ...cached(request), ...headers, etag: `W/"${etag}"` }
+  if (isUnchanged(request, { etag })) return sendUnchanged(request, all)
   if (req.method !== 'HEAD') {
     res.emit(SELF_LIMITED)
-    return inArchiveTurn(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
+    return archiveAdmission(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
   }
   res.writeHead(200, all)
   res.end()
 }
 
-function sendCar(asked: FileRequest, found: Found): Promise<void> {
-  const car = parseCarRequest(asked.address.query, asked.wanted)
+function sendCar(request: FileRequest, found: Found): Promise<void> {
+  const car = parseCarRequest(request.address.query, request.wanted)
   const way = found.way.length === 0 ? '' : `.by.${found.way[0]}`
-  return sendGenerated(asked, {
+  return sendGenerated(request, {
     etag: `${found.cid}.${carTag(car, way)}`,
-    headers: { 'content-type': carType(car), ...dispositionHeaders(asked, `${found.cid}.car`) },
-    read: () => withBlocksHeld(asked.site.files, found.cid, () => carBytes(found, car, asked.getBlock))
+    headers: { 'content-type': carType(car), ...dispositionHeaders(request, `${found.cid}.car`) },
+    read: () => withBlocksHeld(request.site.files, found.cid, () => carBytes(found, car, request.getBlock))
   })
 }
 
@@ -133,36 +133,39 @@ function treeOf({ getBlock }: FileRequest, found: Found): CID | Promise<CID> {
   return prefix === '' ? found.cid : resolvePath(found.cid, prefix.slice(0, -1).split('/'), getBlock)
 }
 
-async function sendTar(asked: FileRequest, found: Found): Promise<void> {
-  const { getBlock, signal, site } = asked
-  const cid = await treeOf(asked, found)
-  return sendGenerated(asked, {
+async function sendTar(request: FileRequest, found: Found): Promise<void> {
+  const { getBlock, signal, site } = request
+  const cid = await treeOf(request, found)
+  return sendGenerated(request, {
     etag: `${cid}.x-tar`,
-    headers: { 'content-type': typeOf('tar'), ...dispositionHeaders(asked, `${cid}.tar`) },
+    headers: { 'content-type': typeOf('tar'), ...dispositionHeaders(request, `${cid}.tar`) },
     read: () => withBlocksHeld(site.files, cid, () => tarOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 
-async function sendZip(asked: FileRequest, found: Found): Promise<void> {
-  const { getBlock, signal, site } = asked
-  const cid = await treeOf(asked, found)
-  return sendGenerated(asked, {
+async function sendZip(request: FileRequest, found: Found): Promise<void> {
+  const { getBlock, signal, site } = request
+  const cid = await treeOf(request, found)
+  return sendGenerated(request, {
     etag: `${cid}.zip`,
     headers: {
       'content-type': typeOf('zip'),
-      ...dispositionHeaders(asked, `${asked.address.path.at(-1) ?? cid}.zip`)
+      ...dispositionHeaders(request, `${request.address.path.at(-1) ?? cid}.zip`)
     },
     read: () => withBlocksHeld(site.files, cid, () => zipOf(cid, { files: site.files, getBlock, signal }))
   })
 }
 
-async function sendDocument(asked: FileRequest, { cid, bytes }: Found & { type: 'document' }): Promise<void> {
+async function sendDocument(
+  request: FileRequest,
+  { cid, bytes }: Found & { type: 'document' }
+): Promise<void> {
   const own = documentOf(cid)
-  if (own === undefined) return sendInlined(asked, cid, bytes)
-  const { format = own } = asked.wanted
+  if (own === undefined) return sendInlined(request, cid, bytes)
+  const { format = own } = request.wanted
   if (format === 'html') {
     const content = { ...bytesAs(Buffer.from(preview(cid, bytes))), etag: `${PREVIEW}_CID-${cid}` }
-    return sendContent(asked, { ...content, headers: { ...cached(asked, A_WEEK), ...HTML } })
+    return sendContent(request, { ...content, headers: { ...cached(request, A_WEEK), ...HTML } })
   }
   if (
     format === 'raw' ||
@@ -174,12 +177,12 @@ async function sendDocument(asked: FileRequest, { cid, bytes }: Found & { type: 
     throw new HttpError(406, `${cid} is ${own}, and cannot be converted`)
   const isJson = own.endsWith('json')
   const name = `${cid}.${isJson ? 'json' : 'cbor'}`
-  return sendContent(asked, {
+  return sendContent(request, {
     ...bytesAs(bytes),
     etag: `${cid}.${format}`,
     headers: {
-      ...cached(asked),
-      ...dispositionHeaders(asked, name, isJson ? 'inline' : 'attachment'),
+      ...cached(request),
+      ...dispositionHeaders(request, name, isJson ? 'inline' : 'attachment'),
       'content-type': typeOf(format)
     }
   })
@@ -187,33 +190,33 @@ async function sendDocument(asked: FileRequest, { cid, bytes }: Found & { type: 
 
 const HTML = { 'content-type': 'text/html; charset=utf-8' }
 
-async function sendInlined(asked: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
-  const type = await typeOfContent(typeByName(fileName(asked)), bytes, true)
-  const headers = { ...cached(asked), ...named(asked), 'content-type': type }
-  return sendContent(asked, { ...bytesAs(bytes), etag: cid.toString(), headers })
+async function sendInlined(request: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
+  const type = await typeOfContent(typeByName(fileName(request)), bytes, true)
+  const headers = { ...cached(request), ...named(request), 'content-type': type }
+  return sendContent(request, { ...bytesAs(bytes), etag: cid.toString(), headers })
 }
 
 /** Content-Disposition of a file: inline unless a download is requested. */
-function named(asked: FileRequest): OutgoingHttpHeaders {
-  const { query } = asked.address
+function named(request: FileRequest): OutgoingHttpHeaders {
+  const { query } = request.address
   if (!query.has('filename') && query.get('download') !== 'true') return {}
-  return dispositionHeaders(asked, fileName(asked) ?? 'download', 'inline')
+  return dispositionHeaders(request, fileName(request) ?? 'download', 'inline')
 }
 
 /** @param version the CID used as ETag: the file's, or the directory's for an index page */
-async function sendFile(asked: FileRequest, file: File, version: CID): Promise<void> {
-  const { site, signal, address } = asked
-  const { cid, size, facts } = file
+async function sendFile(request: FileRequest, file: File, version: CID): Promise<void> {
+  const { site, signal, address } = request
+  const { cid, size, attributes } = file
   const isNamed = 'name' in address.root
-  return sendContent(asked, {
+  return sendContent(request, {
     size,
-    etag: (isNamed ? facts?.etag : undefined) ?? version.toString(),
-    ...(facts === undefined ? {} : { modifiedMs: facts.modifiedMs }),
+    etag: (isNamed ? attributes?.etag : undefined) ?? version.toString(),
+    ...(attributes === undefined ? {} : { modifiedMs: attributes.modifiedMs }),
     headers: {
-      ...cached(asked),
-      'content-type': await typeOfFile(asked, file),
+      ...cached(request),
+      'content-type': await typeOfFile(request, file),
       ...storedHeaders(file, isNamed),
-      ...named(asked)
+      ...named(request)
     },
     hold: () => site.files.hold?.(cid),
     read: (range, readAhead) =>
@@ -221,33 +224,34 @@ async function sendFile(asked: FileRequest, file: File, version: CID): Promise<v
   })
 }
 
-function storedHeaders({ facts }: File, isNamed: boolean): OutgoingHttpHeaders {
+function storedHeaders({ attributes }: File, isNamed: boolean): OutgoingHttpHeaders {
   const kept = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
   return Object.fromEntries(
     kept.flatMap((name) => {
-      const value = facts?.headers?.[name]
+      const value = attributes?.headers?.[name]
       return value === undefined ? [] : [[name, headerBytes(value)]]
     })
   )
 }
 
-async function typeOfFile(asked: FileRequest, { cid, size, facts }: File): Promise<string> {
-  const isSaid = facts?.type !== undefined && !/^(application|binary)\/octet-stream$/.test(facts.type)
-  const type = isSaid ? headerBytes(facts.type as string) : typeByName(fileName(asked))
+async function typeOfFile(request: FileRequest, { cid, size, attributes }: File): Promise<string> {
+  const isDeclared =
+    attributes?.type !== undefined && !/^(application|binary)\/octet-stream$/.test(attributes.type)
+  const type = isDeclared ? headerBytes(attributes.type as string) : typeByName(fileName(request))
   if (!needsContent(type) || size === 0) return type ?? 'text/plain; charset=utf-8'
   const range = { start: 0, end: Math.min(size, SNIFFED_BYTES) - 1 }
   const parts: Uint8Array[] = []
   try {
-    for await (const part of asked.site.files.get(cid, { range, signal: asked.signal })) parts.push(part)
+    for await (const part of request.site.files.get(cid, { range, signal: request.signal })) parts.push(part)
   } catch (error) {
     // the first block is unavailable, but the requested range may be readable
-    if (!CairnError.is(error, 'NO_PROVIDER') || asked.req.headers.range === undefined) throw error
+    if (!CairnError.is(error, 'NO_PROVIDER') || request.req.headers.range === undefined) throw error
   }
   return typeOfContent(type, Buffer.concat(parts), size <= SNIFFED_BYTES)
 }
 
-async function sendFolder(asked: FileRequest, folder: Folder): Promise<void> {
-  const { address, getBlock, res } = asked
+async function sendFolder(request: FileRequest, folder: Folder): Promise<void> {
+  const { address, getBlock, res } = request
   if (!address.isFolder) {
     const query = address.query.size === 0 ? '' : `?${address.query}`
     // the name may later point to a file, so its redirect is temporary
@@ -255,19 +259,19 @@ async function sendFolder(asked: FileRequest, folder: Folder): Promise<void> {
     res.end()
     return
   }
-  const index = await indexOf(folder, asked)
-  if (index !== undefined) return sendFile(withName(asked, 'index.html'), index, folder.cid)
+  const index = await indexOf(folder, request)
+  if (index !== undefined) return sendFile(withName(request, 'index.html'), index, folder.cid)
   const etag = `${LISTING}_CID-${folder.cid}`
-  const headers = { ...cached(asked, A_WEEK), ...HTML }
-  if (isUnchanged(asked, { etag })) return sendUnchanged(asked, { ...headers, etag: `"${etag}"` })
+  const headers = { ...cached(request, A_WEEK), ...HTML }
+  if (isUnchanged(request, { etag })) return sendUnchanged(request, { ...headers, etag: `"${etag}"` })
   const [, space, ...names] = address.written.split('/').slice(0, -1).map(decodeURIComponent)
   const page = await listing(folder, { space: `/${space}`, names }, getBlock)
-  return sendContent(asked, { ...bytesAs(Buffer.from(page)), etag, headers })
+  return sendContent(request, { ...bytesAs(Buffer.from(page)), etag, headers })
 }
 
-function withName(asked: FileRequest, name: string): FileRequest {
-  const { address } = asked
-  return { ...asked, address: { ...address, path: [...address.path, name] } }
+function withName(request: FileRequest, name: string): FileRequest {
+  const { address } = request
+  return { ...request, address: { ...address, path: [...address.path, name] } }
 }
 
 async function indexOf({ cid, prefix = '' }: Folder, { getBlock }: FileRequest): Promise<File | undefined> {

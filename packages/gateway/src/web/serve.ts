@@ -4,7 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
@@ -55,10 +55,10 @@ interface Parts {
   site: Site
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
-  checkToken: (asked: Bearer) => Principal
-  inTurn: Admission
+  checkToken: (request: Bearer) => Principal
+  readAdmission: Admission
   /** Separate from reads, so that stalled uploads delay no download. */
-  inWriteTurn: Admission
+  writeAdmission: Admission
   late: Change['late']
 }
 
@@ -71,9 +71,9 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     hosts: new Set([...LOOPBACK, inBrackets(host), ...hosts].map((name) => name.toLowerCase())),
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
-    inTurn: createAdmission(() => performance.now()),
-    inWriteTurn: createAdmission(() => performance.now()),
-    late: { patience: options.patience ?? HEARTBEAT_TIMING, onBug }
+    readAdmission: createAdmission(() => performance.now()),
+    writeAdmission: createAdmission(() => performance.now()),
+    late: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   const server = createHttpServer({
     answer: (req, res) => dispatch(parts, req, res),
@@ -82,7 +82,13 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     keepAliveMs: KEEP_ALIVE_MS
   })
   answerMalformedRequests(server)
-  return listen(server, { host, port, name: hosts[0], flag: '--files', ...given({ tls: options.tls }) })
+  return listen(server, {
+    host,
+    port,
+    name: hosts[0],
+    flag: '--files',
+    ...omitUndefined({ tls: options.tls })
+  })
 }
 
 /** Headers of every response. */
@@ -116,13 +122,13 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     res.writeHead(204)
     res.end()
   } else if (method === 'GET' || method === 'HEAD')
-    await parts.inTurn(res, signal, () => read(parts, address, { req, res, signal }))
+    await parts.readAdmission(res, signal, () => read(parts, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
     const { authorization } = req.headers
     const holder = parts.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
     checkRight(holder, ['name'], address.root.name)
     const change = { req, res, nowMs: Date.now(), late: parts.late }
-    await parts.inWriteTurn(res, signal, () => changeFile(parts.site, address, change))
+    await parts.writeAdmission(res, signal, () => changeFile(parts.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })
@@ -170,7 +176,7 @@ async function read(
     return site.get(cid, { signal })
   }
   const root = 'cid' in address.root ? address.root.cid : await rootOf(site, address.root)
-  const asked: FileRequest = { site, address, wanted, req, res, getBlock, signal }
+  const request: FileRequest = { site, address, wanted, req, res, getBlock, signal }
   const found = await find(root, address.path, getBlock).catch((error: unknown) => {
     // Gateways answer 404 for content that no node provides.
     if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
@@ -178,7 +184,7 @@ async function read(
   })
   res.setHeader('x-ipfs-path', address.written)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
-  await respond(asked, found)
+  await respond(request, found)
 }
 
 function refusalOf(cause: unknown, onBug: (error: unknown) => void): HttpError {

@@ -10,13 +10,13 @@ import { HttpError } from './http-error.ts'
 const PARTS = ['open.js', 'main.css', 'icon.svg']
 
 /** Undefined for other URLs. @throws HttpError, CairnError BAD_CID */
-export function openPage(asked: { req: IncomingMessage; res: ServerResponse }): Promise<void> | undefined {
-  const { method, url = '' } = asked.req
+export function openPage(request: { req: IncomingMessage; res: ServerResponse }): Promise<void> | undefined {
+  const { method, url = '' } = request.req
   const [, name] = /^\/open\/([^/?]+)\/?(?:\?.*)?$/.exec(url) ?? []
   if (name === undefined) return undefined
   if (method !== 'GET' && method !== 'HEAD')
     throw new HttpError(405, 'share links are read-only', { allow: 'GET, HEAD' })
   const isPart = PARTS.includes(name)
   if (!isPart) parseCid(name)
-  return sendAsset(asked, { name: isPart ? name : 'open.html', media: "'self' blob:" })
+  return sendAsset(request, { name: isPart ? name : 'open.html', media: "'self' blob:" })
 }

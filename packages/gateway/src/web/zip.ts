@@ -26,11 +26,11 @@ async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
     }
     if (entry.path.length === 0 && entry.type === 'directory') continue
     const name = entry.path.length === 0 ? cid.toString() : entry.path.join('/')
-    const about = { name, lastModified: modified(entry) }
-    if (entry.type === 'directory') yield { ...about, name: `${name}/` }
+    const header = { name, lastModified: modified(entry) }
+    if (entry.type === 'directory') yield { ...header, name: `${name}/` }
     else if (entry.type === 'file')
-      yield { ...about, size: entry.size, input: files.get(entry.cid, { signal }) }
-    else yield { ...about, input: entry.target } // a zip has no symlinks that all systems know
+      yield { ...header, size: entry.size, input: files.get(entry.cid, { signal }) }
+    else yield { ...header, input: entry.target } // a zip has no symlinks that all systems know
   }
 }
 

@@ -9,7 +9,7 @@ import {
   type TransferSlot
 } from '../../src/http/admission.ts'
 
-const places = suite('admission')
+const positions = suite('admission')
 
 function script(total: number) {
   const at = { ms: 0 }
@@ -24,15 +24,15 @@ function script(total: number) {
       return retryAfterMs(error)
     }
   }
-  const entered = (place: TransferSlot | number, what?: string): TransferSlot => {
-    assert.type(place, 'object', what)
-    return place as TransferSlot
+  const entered = (position: TransferSlot | number, what?: string): TransferSlot => {
+    assert.type(position, 'object', what)
+    return position as TransferSlot
   }
-  const end = (place: TransferSlot | number): void => entered(place).leave()
+  const end = (position: TransferSlot | number): void => entered(position).leave()
   return { at, ask, end, entered, lost, dropIdle }
 }
 
-places('admits up to the limit, and a double release frees one slot', () => {
+positions('admits up to the limit, and a double release frees one slot', () => {
   const { ask, end, entered } = script(2)
   const [a] = [ask('a'), ask('a')]
   assert.is(ask('b'), 1_000)
@@ -42,7 +42,7 @@ places('admits up to the limit, and a double release frees one slot', () => {
   assert.type(ask('c'), 'number')
 })
 
-places('queued clients are admitted in order, whoever retries first', () => {
+positions('queued clients are admitted in order, whoever retries first', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   assert.type(ask('b'), 'number')
@@ -54,7 +54,7 @@ places('queued clients are admitted in order, whoever retries first', () => {
   entered(ask('b'))
 })
 
-places('a client that retries too late loses its position', () => {
+positions('a client that retries too late loses its position', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   ask('b')
@@ -63,7 +63,7 @@ places('a client that retries too late loses its position', () => {
   entered(ask('c'))
 })
 
-places('the retry time grows with the position, up to a limit', () => {
+positions('the retry time grows with the position, up to a limit', () => {
   const { at, ask, end } = script(2)
   for (let i = 0; i < 40; i++) {
     const one = ask('a')
@@ -72,13 +72,13 @@ places('the retry time grows with the position, up to a limit', () => {
   }
   ask('a')
   ask('a')
-  const told = Array.from({ length: 20 }, (_, i) => ask(`${i}`) as number)
-  assert.ok(told.every((ms, i) => i === 0 || ms >= (told[i - 1] as number)))
-  assert.ok((told[0] as number) < 2_000)
-  assert.is(told.at(-1), 10_000)
+  const reported = Array.from({ length: 20 }, (_, i) => ask(`${i}`) as number)
+  assert.ok(reported.every((ms, i) => i === 0 || ms >= (reported[i - 1] as number)))
+  assert.ok((reported[0] as number) < 2_000)
+  assert.is(reported.at(-1), 10_000)
 })
 
-places('while others wait, the longest-idle transfer is evicted', () => {
+positions('while others wait, the longest-idle transfer is evicted', () => {
   const { at, ask, end, entered, lost, dropIdle } = script(3)
   const [busy, idle, idler] = ['busy', 'idle', 'idler'].map((who) => entered(ask(who))) as [
     TransferSlot,
@@ -87,7 +87,7 @@ places('while others wait, the longest-idle transfer is evicted', () => {
   ]
   idler.awaitClient()
   at.ms = 1_000
-  for (const place of [busy, idle]) place.awaitClient()
+  for (const position of [busy, idle]) position.awaitClient()
   at.ms = IDLE_MS - 1
   busy.resume()
   assert.type(ask('next'), 'number')
@@ -105,7 +105,7 @@ places('while others wait, the longest-idle transfer is evicted', () => {
   assert.equal(lost, ['idler TIMEOUT', 'idle TIMEOUT'], 'once each, and none that the node works for')
 })
 
-places('the queue is bounded, and a client outside it gets only a free slot', () => {
+positions('the queue is bounded, and a client outside it gets only a free slot', () => {
   const { at, ask, end, entered } = script(1)
   const running = ask('a')
   for (let i = 0; i < RESERVATIONS_MAX + 10; i++) assert.type(ask(`b${i}`), 'number')
@@ -114,4 +114,4 @@ places('the queue is bounded, and a client outside it gets only a free slot', ()
   entered(ask('c'))
 })
 
-places.run()
+positions.run()

@@ -15,14 +15,14 @@ const REPORT: UsageReport = { names: [], blocks: 3, bytes: 30 }
 /** Every response counts as slow at once, so machine load does not matter. */
 const IMPATIENT = { linesMs: 0, blanksMs: 0, signMs: 1 }
 
-interface Asked {
+interface Request {
   answer: Response
   reader: ReadableStreamDefaultReader<string>
   end: (how: { value: UsageReport } | { error: unknown }) => void
 }
 
 /** Sends a request whose work lasts until the test ends it. */
-async function asking(accept: string, use: (asked: Asked) => Promise<void>): Promise<void> {
+async function asking(accept: string, use: (requested: Request) => Promise<void>): Promise<void> {
   const node = loneNode()
   const { promise, resolve, reject } = Promise.withResolvers<UsageReport>()
   node.usage = ({ onProgress } = {}) => {
@@ -34,7 +34,7 @@ async function asking(accept: string, use: (asked: Asked) => Promise<void>): Pro
     const answer = await fetch(`${serving.url}/v1/usage`, { headers: { accept } })
     const body = answer.body as ReadableStream<Uint8Array<ArrayBuffer>>
     const reader = body.pipeThrough(new TextDecoderStream()).getReader()
-    const end: Asked['end'] = (how) => ('value' in how ? resolve(how.value) : reject(how.error))
+    const end: Request['end'] = (how) => ('value' in how ? resolve(how.value) : reject(how.error))
     await use({ answer, reader, end })
   } finally {
     resolve(REPORT)
@@ -42,47 +42,47 @@ async function asking(accept: string, use: (asked: Asked) => Promise<void>): Pro
   }
 }
 
-async function rest({ reader }: Asked): Promise<string> {
+async function rest({ reader }: Request): Promise<string> {
   let text = ''
   for (let next = await reader.read(); !next.done; next = await reader.read()) text += next.value
   return text
 }
 
 late('an NDJSON client gets progress, then the result', async () => {
-  await asking('application/x-ndjson, application/json', async (asked) => {
-    assert.is(asked.answer.status, 200)
-    assert.is(asked.answer.headers.get('content-type'), 'application/x-ndjson')
+  await asking('application/x-ndjson, application/json', async (requested) => {
+    assert.is(requested.answer.status, 200)
+    assert.is(requested.answer.headers.get('content-type'), 'application/x-ndjson')
     let text = ''
-    while (!text.includes('"blocks":2')) text += (await asked.reader.read()).value
-    asked.end({ value: REPORT })
-    const lines = (text + (await rest(asked))).trim().split('\n')
+    while (!text.includes('"blocks":2')) text += (await requested.reader.read()).value
+    requested.end({ value: REPORT })
+    const lines = (text + (await rest(requested))).trim().split('\n')
     assert.equal(JSON.parse(lines.at(-1) ?? ''), { ...REPORT, done: true })
   })
 })
 
 late('an error arrives as a line with its retry time', async () => {
-  await asking('application/x-ndjson', async (asked) => {
-    asked.end({ error: new CairnError('BUSY', 'not now') })
-    const last = JSON.parse((await rest(asked)).trim().split('\n').at(-1) ?? '')
+  await asking('application/x-ndjson', async (requested) => {
+    requested.end({ error: new CairnError('BUSY', 'not now') })
+    const last = JSON.parse((await rest(requested)).trim().split('\n').at(-1) ?? '')
     assert.is(last.error.code, 'BUSY')
     assert.is(last.retryAfter, 1)
   })
 })
 
 late('a JSON client gets the result after white space', async () => {
-  await asking('*/*', async (asked) => {
-    assert.is(asked.answer.headers.get('content-type'), 'application/json')
-    const before = (await asked.reader.read()).value ?? ''
+  await asking('*/*', async (requested) => {
+    assert.is(requested.answer.headers.get('content-type'), 'application/json')
+    const before = (await requested.reader.read()).value ?? ''
     assert.match(before, /^\n+$/)
-    asked.end({ value: REPORT })
-    assert.equal(JSON.parse(before + (await rest(asked))), REPORT)
+    requested.end({ value: REPORT })
+    assert.equal(JSON.parse(before + (await rest(requested))), REPORT)
   })
 })
 
 late('a late error aborts a JSON response', async () => {
-  await asking('*/*', async (asked) => {
-    asked.end({ error: new CairnError('TOO_LARGE', 'too many') })
-    const cut = await rest(asked).then(
+  await asking('*/*', async (requested) => {
+    requested.end({ error: new CairnError('TOO_LARGE', 'too many') })
+    const cut = await rest(requested).then(
       () => 'whole',
       () => 'cut'
     )
@@ -96,7 +96,7 @@ late('the response to a slow upload begins as soon as its whole body has arrived
   const upload = node.upload
   node.upload = (id) => {
     const { put, ...rest } = upload(id)
-    return { ...rest, put: (...given) => gate.promise.then(() => put(...given)) }
+    return { ...rest, put: (...supplied) => gate.promise.then(() => put(...supplied)) }
   }
   const serving = await serveNode(node, { onStop: () => {}, patience: IMPATIENT })
   const sending = new AbortController()
@@ -110,15 +110,15 @@ late('the response to a slow upload begins as soon as its whole body has arrived
     }
     const url = `${serving.url}/v1/uploads/${'01'.repeat(16)}/blocks`
     let isAnswered = false
-    const asked = request(url, { method: 'POST', headers, signal: sending.signal })
-    const answered = once(asked, 'response').then(([response]) => {
+    const requested = request(url, { method: 'POST', headers, signal: sending.signal })
+    const answered = once(requested, 'response').then(([response]) => {
       isAnswered = true
       return response as IncomingMessage
     })
-    asked.write(car.subarray(0, 10))
+    requested.write(car.subarray(0, 10))
     await fetch(`${serving.url}/healthz`)
     assert.not(isAnswered)
-    asked.end(car.subarray(10))
+    requested.end(car.subarray(10))
     const answer = await answered
     assert.is(answer.statusCode, 200)
     gate.resolve()

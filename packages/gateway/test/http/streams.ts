@@ -72,16 +72,16 @@ answer('a small complete body is one piece, and the connection stays usable', as
 
 answer('a full disk is reported as such, and other system errors as bugs', () => {
   const bugs: unknown[] = []
-  const told = (code: string) =>
+  const reported = (code: string) =>
     toCairnError(Object.assign(new Error(code), { code, syscall: 'write' }), (bug) => bugs.push(bug)).code
-  assert.equal(['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE'].map(told), [
+  assert.equal(['ENOSPC', 'EDQUOT', 'EROFS', 'EMFILE'].map(reported), [
     'FULL',
     'FULL',
     'READ_ONLY',
     'TOO_MANY_FILES'
   ])
   assert.equal(bugs, [])
-  assert.is(told('ENOENT'), 'INTERNAL')
+  assert.is(reported('ENOENT'), 'INTERNAL')
   assert.is(bugs.length, 1)
 })
 

@@ -4,36 +4,36 @@ import { COMING_BYTES, createUploadMemory } from '../../src/http/upload-memory.t
 
 const MIB = 1024 * 1024
 const SLOW_MS = 10_000
-const rooms = suite('upload memory')
+const groups = suite('upload memory')
 
 function script(total: number) {
   const at = { ms: 0 }
   const never = new AbortController().signal
-  let onLook = (): void => {}
+  let onPoll = (): void => {}
   const { take, used } = createUploadMemory(
     total,
     () => at.ms,
-    () => onLook()
+    () => onPoll()
   )
   /** Resolves after the next attempt to reclaim memory. */
-  const looked = () =>
+  const checked = () =>
     new Promise<void>((resolve) => {
-      onLook = resolve
+      onPoll = resolve
     })
-  return { at, used, looked, take: (announced: number) => take(announced, never) }
+  return { at, used, polled: checked, take: (announced: number) => take(announced, never) }
 }
 
-rooms('a fast upload keeps its whole reservation and stores large groups', async () => {
+groups('a fast upload keeps its whole reservation and stores large groups', async () => {
   const { take, used } = script(32 * MIB)
-  const room = await take(8 * MIB)
-  for (let i = 0; i < 7; i++) assert.ok(room.hold(MIB))
+  const capacity = await take(8 * MIB)
+  for (let i = 0; i < 7; i++) assert.ok(capacity.hold(MIB))
   assert.is(used(), 8 * MIB)
-  room.leave()
-  room.leave()
+  capacity.leave()
+  capacity.leave()
   assert.is(used(), 0)
 })
 
-rooms('stalled uploads with large reservations block nobody', async () => {
+groups('stalled uploads with large reservations block nobody', async () => {
   const { at, take, used } = script(32 * MIB)
   const hung = [await take(18 * MIB), await take(14 * MIB)]
   hung[0]?.hold(3 * MIB)
@@ -46,21 +46,21 @@ rooms('stalled uploads with large reservations block nobody', async () => {
   hung[0]?.handOn()
   hung[0]?.resume()
   assert.is(used(), 2 * COMING_BYTES)
-  for (const room of hung) room.leave()
+  for (const capacity of hung) capacity.leave()
   assert.is(used(), 0)
 })
 
-rooms('time spent storing does not make a client slow', async () => {
-  const { at, take, used, looked } = script(8 * MIB)
-  const room = await take(8 * MIB)
-  room.hold(MIB)
-  room.handOn()
+groups('time spent storing does not make a client slow', async () => {
+  const { at, take, used, polled } = script(8 * MIB)
+  const capacity = await take(8 * MIB)
+  capacity.hold(MIB)
+  capacity.handOn()
   const waiting = take(1_000)
   at.ms = SLOW_MS
-  await looked()
+  await polled()
   assert.is(used(), 8 * MIB)
-  room.leave()
+  capacity.leave()
   ;(await waiting).leave()
 })
 
-rooms.run()
+groups.run()

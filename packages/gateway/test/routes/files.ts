@@ -76,8 +76,8 @@ files('a truncated or empty form stores nothing and gets an error', async () => 
 files('a failed pin reports how many files were stored, and a retry stores each once', async () => {
   await during(async (post, node) => {
     const { pin } = node
-    node.pin = async (cid, asked) => {
-      if (asked?.name !== 'b') return await pin(cid, asked)
+    node.pin = async (cid, requested) => {
+      if (requested?.name !== 'b') return await pin(cid, requested)
       throw new CairnError('TOO_FEW_REPLICAS', 'two voters are away', { hint: 'wait' })
     }
     const form = new FormData()

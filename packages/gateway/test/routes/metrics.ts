@@ -115,8 +115,8 @@ metrics('metrics agree with status', async () => {
   const status = await node.status()
   const made = createMetrics(node)
   try {
-    const said = read(await made.text())
-    const all = (name: string) => Object.fromEntries(said.get(name)?.samples ?? [])
+    const output = read(await made.text())
+    const all = (name: string) => Object.fromEntries(output.get(name)?.samples ?? [])
     const value = (name: string) => all(name)['']
     assert.is(value('cairn_store_blocks'), 1)
     assert.is(value('cairn_store_block_bytes'), status.usage.bytes)
@@ -143,15 +143,15 @@ metrics('metrics agree with status', async () => {
 metrics('the Grafana dashboard uses only metrics that exist', async () => {
   const file = new URL('../../../../docs/grafana.json', import.meta.url)
   const { panels } = JSON.parse(await readFile(file, 'utf8')) as { panels: { targets: { expr: string }[] }[] }
-  const asked = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
-  assert.ok(asked.length >= 10)
+  const requested = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
+  assert.ok(requested.length >= 10)
   const made = createMetrics(hurt())
   try {
-    const said = read(await made.text())
-    for (const expr of asked) {
+    const output = read(await made.text())
+    for (const expr of requested) {
       const names = expr.match(/\bcairn_\w+/g) ?? []
       assert.ok(names.length > 0, expr)
-      for (const name of names) assert.ok(said.has(name), name)
+      for (const name of names) assert.ok(output.has(name), name)
     }
   } finally {
     made.close()
@@ -161,15 +161,15 @@ metrics('the Grafana dashboard uses only metrics that exist', async () => {
 metrics('a scrape starts no repair forecast', async () => {
   const node = hurt()
   const { status } = node
-  const asked: unknown[] = []
+  const requested: unknown[] = []
   node.status = (options) => {
-    asked.push(options?.foretell)
+    requested.push(options?.foretell)
     return status()
   }
   const made = createMetrics(node)
   await made.text()
   made.close()
-  assert.equal(asked, [false])
+  assert.equal(requested, [false])
 })
 
 metrics('the response is valid while the repair ETA is unknown', async () => {
@@ -180,9 +180,9 @@ metrics('the response is valid while the repair ETA is unknown', async () => {
   try {
     const answer = await fetch(`${serving.url}/metrics`)
     assert.is(answer.headers.get('content-type'), METRICS_TYPE)
-    const said = read(await answer.text())
-    assert.not.ok(said.has('cairn_network_safe_in_seconds'))
-    assert.ok(said.has('cairn_store_blocks'))
+    const output = read(await answer.text())
+    assert.not.ok(output.has('cairn_network_safe_in_seconds'))
+    assert.ok(output.has('cairn_store_blocks'))
     assert.is((await fetch(`${serving.url}/metrics`, { method: 'POST' })).status, 405)
   } finally {
     await serving.close()

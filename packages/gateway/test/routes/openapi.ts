@@ -25,7 +25,7 @@ interface Sample {
   /** It is asked again until it is so. */
   soon?: true
 }
-type Samples = (told: Readonly<Record<string, Json>>) => Record<string, Sample>
+type Samples = (reported: Readonly<Record<string, Json>>) => Record<string, Sample>
 
 const BLOCK = new TextEncoder().encode('one block')
 const CID_TEXT = cidOf(BLOCK).toString()
@@ -33,8 +33,8 @@ const OTHER_TEXT = cidOf(new TextEncoder().encode('another')).toString()
 const UPLOAD = { id: '00112233445566778899aabbccddeeff' }
 const PHOTOS = { owner: 'self', name: 'photos' }
 
-/** In the order of the calls: each route once. `told` has what those before it answered. */
-const SAMPLES: Samples = (told) => ({
+/** In the order of the calls: each route once. `reported` has what those before it answered. */
+const SAMPLES: Samples = (reported) => ({
   ...{
     hint: {},
     healthz: {},
@@ -86,7 +86,7 @@ const SAMPLES: Samples = (told) => ({
   'set-ref': { path: PHOTOS, body: { root: CID_TEXT, keep: 2, metadata: { a: 'b' } } },
   ...{ refs: { query: { owner: 'self' } }, ref: { path: PHOTOS, query: { latest: '1' } } },
   'draft-ref': { path: PHOTOS, body: { root: CID_TEXT } },
-  'propose-ref': { path: PHOTOS, body: { record: (told.ref?.ref as Json)?.record } },
+  'propose-ref': { path: PHOTOS, body: { record: (reported.ref?.ref as Json)?.record } },
   'add-mirror': { path: PHOTOS, body: { lagMs: 1_000 } },
   mirrors: {},
   'promote-mirror': { path: PHOTOS, body: { name: 'other' }, soon: true },
@@ -103,31 +103,31 @@ const SAMPLES: Samples = (told) => ({
   'bucket-settings': { path: { name: 'objects' } },
   'add-s3-key': { body: { readOnly: true } },
   's3-keys': {},
-  'remove-s3-key': { path: { id: String(told['add-s3-key']?.id) } },
+  'remove-s3-key': { path: { id: String(reported['add-s3-key']?.id) } },
   'add-token': { body: { may: ['read', 'name:photos'], lifetimeMs: 1_000 } },
   tokens: {},
-  'remove-token': { path: { id: String(told['add-token']?.id) } },
+  'remove-token': { path: { id: String(reported['add-token']?.id) } },
   'add-origin': { body: { origin: 'https://app.example' } },
   origins: {},
   'remove-origin': { path: { origin: 'https://app.example' } },
   ...{ lending: {}, outlook: {}, refuse: { body: { cids: [OTHER_TEXT] } }, refused: {} },
   'renew-leases': { body: {}, status: 400 },
   disks: {},
-  'add-disk': { body: { path: (told.disks?.disks as Json[] | undefined)?.[0]?.path } },
+  'add-disk': { body: { path: (reported.disks?.disks as Json[] | undefined)?.[0]?.path } },
   'drain-disk': { body: { path: '/no/such/disk' }, status: 404 },
   'forget-peer': { path: { id: 'unknown' }, status: 404 },
   'limited-invite': { body: { lifetimeMs: 1_000 } },
   'revoke-invites': {},
   expel: { body: { node: 'unknown' }, status: 404 },
   'add-sign-in': {},
-  'sign-in': { body: { code: String(told['add-sign-in']?.path).split('=')[1] } },
+  'sign-in': { body: { code: String(reported['add-sign-in']?.path).split('=')[1] } },
   'link-content': { path: { cid: CID_TEXT }, query: { title: 'a.bin' } },
   content: {
-    path: { key: String(told['link-content']?.path).split('/')[3] ?? '', path: CID_TEXT },
+    path: { key: String(reported['link-content']?.path).split('/')[3] ?? '', path: CID_TEXT },
     query: { filename: 'a.bin' }
   },
   links: {},
-  'remove-link': { path: { id: String((told.links?.links as Json[] | undefined)?.[0]?.id) } },
+  'remove-link': { path: { id: String((reported.links?.links as Json[] | undefined)?.[0]?.id) } },
   events: { query: { types: 'member,pin' } },
   stop: {},
   leave: { query: { force: '' } }
@@ -142,19 +142,19 @@ openapi('every route is described, takes what its description says, and answers 
     const ids = operations.map(({ operation }) => operation.operationId).sort()
     assert.equal(ids, ROUTES.map(({ name }) => name).sort())
     assert.equal(ids, Object.keys(SAMPLES({})).sort(), 'each is called')
-    const told: Record<string, Json> = {}
+    const reported: Record<string, Json> = {}
     for (const id of Object.keys(SAMPLES({}))) {
       const at = operations.find(({ operation }) => operation.operationId === id)
       if (at === undefined) continue
-      const sample = SAMPLES(told)[id] as Sample
+      const sample = SAMPLES(reported)[id] as Sample
       const ask = () => call(url + addressOf(at.path, at.operation, sample), node.token, { ...at, sample })
       const startedMs = performance.now()
       let answer = await ask()
       while (sample.soon && answer.status !== 200 && performance.now() - startedMs < SOON_MS)
         answer = await ask()
-      assert.is(answer.status, sample.status ?? 200, `${id}: ${JSON.stringify(answer.said)}`)
+      assert.is(answer.status, sample.status ?? 200, `${id}: ${JSON.stringify(answer.body)}`)
       checkAnswer(description, at.operation, answer)
-      told[id] = answer.said as Json
+      reported[id] = answer.body as Json
     }
   })
 })
@@ -205,7 +205,7 @@ function addressOf(
 interface Answer {
   status: number
   type: string | undefined
-  said: unknown
+  body: unknown
 }
 
 async function call(
@@ -224,14 +224,14 @@ async function call(
     headers,
     ...(sent === undefined ? {} : { body: sent as BodyInit })
   })
-  const given = answer.headers.get('content-type')?.split(';')[0]
+  const supplied = answer.headers.get('content-type')?.split(';')[0]
   const isEndless = operation.operationId === 'events'
   if (isEndless) await answer.body?.cancel()
   const text = isEndless ? '' : await answer.text()
-  const isJson = given === 'application/json'
-  const lines = given === 'application/x-ndjson' ? text.trim().split('\n') : []
+  const isJson = supplied === 'application/json'
+  const lines = supplied === 'application/x-ndjson' ? text.trim().split('\n') : []
   const last = isJson ? text : lines.at(-1)
-  return { status: answer.status, type: given, said: last ? JSON.parse(last) : undefined }
+  return { status: answer.status, type: supplied, body: last ? JSON.parse(last) : undefined }
 }
 
 async function oneBlock(): Promise<Uint8Array> {
@@ -244,20 +244,20 @@ async function oneBlock(): Promise<Uint8Array> {
 function checkAnswer(
   { components }: Description,
   operation: Operation,
-  { status, type, said }: Answer
+  { status, type, body }: Answer
 ): void {
   const { content = {} } = operation.responses[status] ?? operation.responses.default ?? {}
   assert.equal(type === undefined ? [] : [type], Object.keys(content), operation.operationId)
   const schema = content[type ?? '']?.schema
-  if (schema === undefined || said === undefined || operation.operationId === 'openapi') return
-  const whole = JSON.stringify({ ...schema, $defs: components.schemas })
-  const strict = JSON.parse(whole.replaceAll('#/components/schemas/', '#/$defs/'), (_, value) =>
+  if (schema === undefined || body === undefined || operation.operationId === 'openapi') return
+  const full = JSON.stringify({ ...schema, $defs: components.schemas })
+  const strict = JSON.parse(full.replaceAll('#/components/schemas/', '#/$defs/'), (_, value) =>
     value?.type === 'object' && value.properties !== undefined && value.additionalProperties === undefined
       ? { ...value, additionalProperties: false }
       : value
   )
-  const { error } = z.fromJSONSchema(strict).safeParse(said)
-  assert.is(error, undefined, `${operation.operationId}: ${error?.message} ${JSON.stringify(said)}`)
+  const { error } = z.fromJSONSchema(strict).safeParse(body)
+  assert.is(error, undefined, `${operation.operationId}: ${error?.message} ${JSON.stringify(body)}`)
 }
 
 openapi.run()

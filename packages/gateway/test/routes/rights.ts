@@ -12,7 +12,7 @@ interface At {
   node: Lone
   stops: () => number
   /** Only the head of the answer, or its JSON when it is an error. */
-  ask(path: string, how?: RequestInit): Promise<{ status: number; headers: Headers; said: string }>
+  ask(path: string, how?: RequestInit): Promise<{ status: number; headers: Headers; body: string }>
   tokenThatMay(...may: Right[]): Promise<string>
 }
 
@@ -24,9 +24,9 @@ async function during(work: (at: At) => Promise<void>, options: Partial<ServeOpt
   const ask: At['ask'] = async (path, how = {}) => {
     const gone = new AbortController()
     const answer = await fetch(serving.url + path, { signal: gone.signal, ...how })
-    const said = answer.ok ? '' : await answer.text()
+    const output = answer.ok ? '' : await answer.text()
     gone.abort() // some answers have no end
-    return { status: answer.status, headers: answer.headers, said }
+    return { status: answer.status, headers: answer.headers, body: output }
   }
   const tokenThatMay = async (...may: Right[]) => (await node.access.tokens.add({ may })).token
   try {
@@ -99,9 +99,9 @@ rights('each route accepts exactly the tokens with its permission', async () => 
       const token = await tokenThatMay(right as Right)
       const opened: string[] = []
       for (const route of ROUTES.filter(({ access }) => access !== 'open')) {
-        const { status, said } = await ask(...askOf(route, token))
-        assert.is.not(status, 401, `${route.path}: ${said}`)
-        const isRefused = status === 403 && /this token does not allow the request/.test(said)
+        const { status, body } = await ask(...askOf(route, token))
+        assert.is.not(status, 401, `${route.path}: ${body}`)
+        const isRefused = status === 403 && /this token does not allow the request/.test(body)
         if (!isRefused) opened.push(`${route.method} ${route.path}`)
       }
       assert.equal(opened.sort(), expected.sort(), right)
@@ -114,11 +114,11 @@ rights('an expired token and a revoked token get different errors', async () => 
   await during(async ({ ask, node }) => {
     const withToken = (token: string) => ask('/v1/status', { headers: { authorization: `Bearer ${token}` } })
     const short = await node.access.tokens.add({ may: ['read'], lifetimeMs: -1 })
-    assert.match((await withToken(short.token)).said, new RegExp(`token ${short.id} expired at 2`))
+    assert.match((await withToken(short.token)).body, new RegExp(`token ${short.id} expired at 2`))
     const long = await node.access.tokens.add({ may: ['read'] })
     assert.is((await withToken(long.token)).status, 200)
     assert.ok(await node.access.tokens.remove(long.id))
-    assert.match((await withToken(long.token)).said, /not valid on this node/)
+    assert.match((await withToken(long.token)).body, /not valid on this node/)
     assert.not.match(JSON.stringify(node.access.tokens.list()), short.token.slice(6))
   })
 })
@@ -134,7 +134,7 @@ rights('a foreign origin gets only the reason for its refusal until it is allowe
         [refused.status, refused.headers.get('access-control-allow-origin')],
         [403, 'https://app.example']
       )
-      assert.match(refused.said, /pages of .*app\.example.* may not use this node.*cairn origin add/)
+      assert.match(refused.body, /pages of .*app\.example.* may not use this node.*cairn origin add/)
       await node.access.origins.add('https://app.example')
       assert.is((await ask('/v1/status', { headers })).status, 200)
       await node.access.origins.remove('https://app.example')

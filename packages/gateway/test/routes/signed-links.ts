@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
 
-async function keepFolder(node: Lone, files: Record<string, string>): Promise<CID> {
+async function storeFolder(node: Lone, files: Record<string, string>): Promise<CID> {
   const entries = []
   for (const [name, text] of Object.entries(files)) {
     for await (const { cid, bytes } of fileBlocks([Buffer.from(text)])) {
@@ -26,8 +26,8 @@ links('a link opens only its own content, in a sandbox', async () => {
   const node = loneNode()
   const serving = await serveNode(node, { freeReads: false, onStop: () => {} })
   try {
-    const root = await keepFolder(node, { 'page.html': '<script>alert(1)</script>', 'a.txt': 'hi' })
-    const other = await keepFolder(node, { 'secret.txt': 'no' })
+    const root = await storeFolder(node, { 'page.html': '<script>alert(1)</script>', 'a.txt': 'hi' })
+    const other = await storeFolder(node, { 'secret.txt': 'no' })
     const post = (headers: Record<string, string>) =>
       fetch(`${serving.url}/v1/content/${root}`, { method: 'POST', headers })
     assert.is((await post({})).status, 401)
@@ -65,7 +65,7 @@ links('a link to one file opens nothing else, and a link of 0.1.0 opens no folde
   const node = loneNode()
   const serving = await serveNode(node, { onStop: () => {} })
   try {
-    const root = await keepFolder(node, { 'a b.txt': 'hi', 'secret.txt': 'no' })
+    const root = await storeFolder(node, { 'a b.txt': 'hi', 'secret.txt': 'no' })
     const made = await fetch(`${serving.url}/v1/content/${root}?path=a+b.txt&lifetimeMs=60000`, {
       method: 'POST'
     })
@@ -97,7 +97,7 @@ links('no response to a link with a path reveals the root CID', async () => {
     const bucket = await applyChanges(empty.cid, changes, async () => empty.bytes)
     for (const block of [...bucket.blocks, { cid: object.cid, bytes }])
       node.blocks.set(keyOf(block.cid), block.bytes)
-    const folder = await keepFolder(node, { 'secret.txt': 'no' })
+    const folder = await storeFolder(node, { 'secret.txt': 'no' })
     const statusOf = async (root: CID, below: string, init: RequestInit = {}): Promise<number> => {
       const made = await fetch(`${serving.url}/v1/content/${root}?path=${below}`, { method: 'POST' })
       const answer = await fetch(serving.url + ((await made.json()) as { path: string }).path, init)
@@ -119,9 +119,9 @@ links('a code signs one browser in, once', async () => {
   const serving = await serveNode(node, { onStop: () => {} })
   try {
     const [, code] = serving.signIn().split('#sign-in=')
-    const signIn = async (said: string | undefined): Promise<unknown> => {
+    const signIn = async (output: string | undefined): Promise<unknown> => {
       const headers = { 'content-type': 'application/json' }
-      const body = JSON.stringify({ code: said })
+      const body = JSON.stringify({ code: output })
       const answer = await fetch(`${serving.url}/v1/sign-in`, { method: 'POST', headers, body })
       return answer.ok ? answer.json() : answer.status
     }

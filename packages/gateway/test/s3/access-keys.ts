@@ -62,12 +62,12 @@ keys('a key works on every node at once, and stops working soon after removal', 
 keys('without a quorum, a node accepts known keys for at most an hour', async () => {
   const { clock, node, buckets } = createNetwork()
   const key = await node().add()
-  let asked = 0
+  let requested = 0
   const apart: Buckets = {
     ...buckets,
     get: async (name, id, options) => {
       if (options?.known === true) return await buckets.get(name, id)
-      if (asked++ === 0) return undefined
+      if (requested++ === 0) return undefined
       throw new CairnError('TOO_FEW_REPLICAS', 'nobody answers')
     }
   }
@@ -76,7 +76,7 @@ keys('without a quorum, a node accepts known keys for at most an hour', async ()
     assert.equal(await alone.find(key.id), key)
     clock.ms += 2_000
   }
-  assert.ok(asked > 0 && asked <= 3_600 / 5, `${asked} times`)
+  assert.ok(requested > 0 && requested <= 3_600 / 5, `${requested} times`)
   clock.ms += 5_000
   assert.is(await alone.find(key.id).catch((error: CairnError) => error.code), 'TOO_FEW_REPLICAS')
   assert.is(

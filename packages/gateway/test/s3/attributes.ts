@@ -27,9 +27,9 @@ const sha256 = (data: Buffer | string): string => createHash('sha256').update(da
 
 async function ask({ client }: Pick<TestS3, 'client'>, more: Partial<GetObjectAttributesRequest> = {}) {
   const command = new GetObjectAttributesCommand({ Bucket, Key, ObjectAttributes: ALL, ...more })
-  const { $metadata: _, LastModified, ...told } = await client.send(command)
+  const { $metadata: _, LastModified, ...reported } = await client.send(command)
   assert.instance(LastModified, Date)
-  return told
+  return reported
 }
 
 /** An object whose metadata claims these parts, which would take gigabytes to upload. */
@@ -75,9 +75,9 @@ attributes(
       Size: each.length,
       ChecksumSHA256: sha256(each)
     }))
-    const whole = await ask(s3)
-    assert.equal(whole.Checksum, { ChecksumSHA256, ChecksumType: 'COMPOSITE' })
-    assert.equal([whole.ObjectParts?.Parts, whole.ObjectParts?.IsTruncated], [parts, false])
+    const full = await ask(s3)
+    assert.equal(full.Checksum, { ChecksumSHA256, ChecksumType: 'COMPOSITE' })
+    assert.equal([full.ObjectParts?.Parts, full.ObjectParts?.IsTruncated], [parts, false])
     assert.equal((await ask(s3, { MaxParts: 1, PartNumberMarker: '1' })).ObjectParts, {
       TotalPartsCount: 3,
       PartNumberMarker: '1',
@@ -175,8 +175,8 @@ attributes(
     assert.is(ChecksumSHA256, sha256(Body.subarray(3)))
     const MultipartUpload = { Parts: [{ PartNumber: 1, ETag, ChecksumSHA256 }] }
     await client.send(new CompleteMultipartUploadCommand({ ...upload, MultipartUpload }))
-    const whole = sha256(Buffer.from(ChecksumSHA256 ?? '', 'base64'))
-    assert.is((await ask(s3)).Checksum?.ChecksumSHA256, `${whole}-1`)
+    const full = sha256(Buffer.from(ChecksumSHA256 ?? '', 'base64'))
+    assert.is((await ask(s3)).Checksum?.ChecksumSHA256, `${full}-1`)
   })
 )
 

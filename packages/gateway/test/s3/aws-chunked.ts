@@ -113,16 +113,16 @@ chunked('chunks decode to the sent bytes, however the network splits them', asyn
   const cases = fc.record({
     data: fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 6 }),
     cuts: fc.array(fc.nat(300), { maxLength: 20 }),
-    ended: fc.boolean()
+    isAtEnd: fc.boolean()
   })
   await fc.assert(
-    fc.asyncProperty(cases, async ({ data, cuts, ended }) => {
+    fc.asyncProperty(cases, async ({ data, cuts, isAtEnd }) => {
       const sent = data.flatMap((each) => [
         Buffer.from(`${each.length.toString(16)}\r\n`),
         each,
         Buffer.from('\r\n')
       ])
-      const end = `0\r\nx-amz-checksum-crc32:AAAAAA==\r\n${ended ? '\r\n' : ''}`
+      const end = `0\r\nx-amz-checksum-crc32:AAAAAA==\r\n${isAtEnd ? '\r\n' : ''}`
       const got = await read(Buffer.concat([...sent, Buffer.from(end)]), { trailer: true }, cuts)
       assert.equal(got.data, Buffer.concat(data))
       assert.is(got.trailers.get('x-amz-checksum-crc32'), 'AAAAAA==')

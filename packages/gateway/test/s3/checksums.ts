@@ -28,13 +28,13 @@ checksums('incremental and combined checksums equal that of the whole', () => {
   const parts = fc.array(fc.uint8Array({ maxLength: 100 }), { minLength: 1, maxLength: 8 })
   fc.assert(
     fc.property(parts, fc.constantFrom<Algorithm>('crc32', 'crc32c', 'crc64nvme'), (data, algorithm) => {
-      const whole = sumOf(algorithm, Buffer.concat(data)).toString('base64')
-      assert.is(sumOf(algorithm, ...data).toString('base64'), whole)
+      const full = sumOf(algorithm, Buffer.concat(data)).toString('base64')
+      assert.is(sumOf(algorithm, ...data).toString('base64'), full)
       const sums = data.map((part) => ({
         size: part.length,
         checksum: sumOf(algorithm, part).toString('base64')
       }))
-      assert.is(combineChecksums(algorithm, 'FULL_OBJECT', sums), whole)
+      assert.is(combineChecksums(algorithm, 'FULL_OBJECT', sums), full)
     })
   )
 })

@@ -83,13 +83,13 @@ test('an encrypted bucket works normally with its key, and not at all without', 
     }
     // The sweep for abandoned uploads also runs on nodes that cannot read the bucket.
     for (const { buckets } of [one.node, two.node]) {
-      const look = createUploadSweep(buckets, (text) => assert.unreachable(text))
-      for (let looks = 0; looks < 3; looks++) await look()
+      const check = createUploadSweep(buckets, (text) => assert.unreachable(text))
+      for (let attempts = 0; attempts < 3; attempts++) await check()
     }
     const [begun] = (await one.node.buckets.page(Bucket, { prefix: '\0upload', limit: 1 })).entries
     assert.match((begun as StoredObject).etag, /-2$/, 'two looks found it as the one before left it')
-    const whole = { ...upload, UploadId, MultipartUpload: { Parts } }
-    const { ETag } = await client.send(new CompleteMultipartUploadCommand(whole))
+    const full = { ...upload, UploadId, MultipartUpload: { Parts } }
+    const { ETag } = await client.send(new CompleteMultipartUploadCommand(full))
     assert.match(`${ETag}`, /-2"$/)
     const film = Buffer.concat(parts)
     assert.ok((await bytesAt(client, 'diary/film')).equals(film))

@@ -209,8 +209,8 @@ multipart(
     const newSweep = () => createUploadSweep(s3.buckets, (text) => reports.push(text))
     let one = newSweep()
     const other = newSweep()
-    for (let looks = 0; looks < SWEEPS_MAX; looks++) {
-      if (looks === 100) one = newSweep() // its node restarts
+    for (let attempts = 0; attempts < SWEEPS_MAX; attempts++) {
+      if (attempts === 100) one = newSweep() // its node restarts
       for (const sweep of [one, other]) await sweep()
       assert.is((await left()).length, 2) // a part of no upload went at once
     }

@@ -187,11 +187,11 @@ test('wildcards match as the equivalent regular expression does', () => {
 })
 
 test('any other value in any place of a policy is refused, unless it grants nothing new', () => {
-  const place = fc.oneof(
+  const position = fc.oneof(
     fc.constantFrom('Effect', 'Principal', 'Action', 'Resource', 'Condition'),
     fc.string()
   )
-  const property = fc.property(place, fc.jsonValue(), (name, value) => {
+  const property = fc.property(position, fc.jsonValue(), (name, value) => {
     const policy = policyOf({ ...READ_ALL, [name]: value })
     const code = refusalOf(() => assert.equal(parsePolicy(policy), parsePolicy(policyOf(READ_ALL))))
     assert.match(code, /^(none|MalformedPolicy)$/)

@@ -70,10 +70,10 @@ serve('a connection stays usable after a failed HEAD', async () => {
     const agent = new Agent({ keepAlive: true, maxSockets: 1 })
     try {
       for (const again of [false, true]) {
-        const asked = request(`${serving.url}/photos/a`, { method: 'HEAD', agent }).end()
-        const [answer] = (await once(asked, 'response')) as [IncomingMessage]
+        const requested = request(`${serving.url}/photos/a`, { method: 'HEAD', agent }).end()
+        const [answer] = (await once(requested, 'response')) as [IncomingMessage]
         assert.is(answer.statusCode, 403)
-        assert.is(asked.reusedSocket, again)
+        assert.is(requested.reusedSocket, again)
         await once(answer.resume(), 'close')
       }
     } finally {
@@ -103,9 +103,9 @@ serve('network errors have their own codes, and a bug is reported to onBug', asy
           )
           assert.unreachable()
         } catch (error) {
-          const told = error as { name: string; message: string; $metadata: { httpStatusCode: number } }
+          const reported = error as { name: string; message: string; $metadata: { httpStatusCode: number } }
           assert.equal(
-            [told.name, told.message, told.$metadata.httpStatusCode],
+            [reported.name, reported.message, reported.$metadata.httpStatusCode],
             [name, 'it is so: wait', status]
           )
         }
@@ -113,7 +113,7 @@ serve('network errors have their own codes, and a bug is reported to onBug', asy
       { files }
     )
   }
-  const told: unknown[] = []
+  const reply: unknown[] = []
   const bug = new TypeError('a bug')
   const files = { ...createMemoryFiles(), put: () => Promise.reject(bug) }
   await withS3(
@@ -122,9 +122,9 @@ serve('network errors have their own codes, and a bug is reported to onBug', asy
       const put = client.send(new PutObjectCommand({ Bucket: 'photos', Key: 'a', Body: 'a' }))
       assert.is(await codeOf(put), 'InternalError')
     },
-    { files, onBug: (error) => told.push(error) }
+    { files, onBug: (error) => reply.push(error) }
   )
-  assert.equal(told, [bug])
+  assert.equal(reply, [bug])
 })
 
 serve('a response that fails midway does not look complete', async () => {

@@ -160,8 +160,8 @@ signature('an unsigned header that S3 acts on is refused', async () => {
     'x-amz-meta-added': 'later',
     authorization: authorizationOf('host;range;x-amz-content-sha256;x-amz-date', GET.signature)
   }
-  const asked = verifyV4({ ...parseAddress(GET.url), method: 'GET', headers }, keys, NOW)
-  assert.is(await codeOf(asked), 'AccessDenied')
+  const requested = verifyV4({ ...parseAddress(GET.url), method: 'GET', headers }, keys, NOW)
+  assert.is(await codeOf(requested), 'AccessDenied')
 })
 
 signature('a presigned URL is valid only for its lifetime', async () => {

@@ -25,7 +25,7 @@ export interface Lone extends CairnNode {
   /** Errors for the next calls of `upload.put` to throw, in order. */
   readonly putErrors: Error[]
   stopped: boolean
-  tell(event: NodeEvent): void
+  emit(event: NodeEvent): void
 }
 
 let nodes = 0
@@ -76,16 +76,16 @@ export function loneNode({
   }
   const upload = (uploadId: string): Upload => ({
     id: uploadId,
-    async put(given, options = {}) {
-      calls.push(`put ${given.length}`)
+    async put(supplied, options = {}) {
+      calls.push(`put ${supplied.length}`)
       const error = putErrors.shift()
       if (error !== undefined) throw error
       let bytes = 0
-      for (const block of given) {
-        keep(blocks, block)
+      for (const block of supplied) {
+        retain(blocks, block)
         bytes += block.bytes.length
       }
-      return outcome(given.length, bytes, options)
+      return outcome(supplied.length, bytes, options)
     },
     async keep(cids, options = {}) {
       calls.push(`keep ${cids.length}`)
@@ -96,17 +96,17 @@ export function loneNode({
         cids.filter((cid) => !blocks.has(keyOf(cid)))
       )
     },
-    async finish(root, about) {
+    async finish(root, options) {
       calls.push('finish')
       if (!blocks.has(keyOf(root))) throw new CairnError('NOT_FOUND', 'the root was not uploaded')
       const pin: Pin = {
         root,
         upload: uploadId,
-        name: about.name,
+        name: options.name,
         replicas,
-        blocks: about.blocks,
-        bytes: about.bytes,
-        ...(about.digests === undefined ? {} : { digests: about.digests }),
+        blocks: options.blocks,
+        bytes: options.bytes,
+        ...(options.digests === undefined ? {} : { digests: options.digests }),
         createdMs: 0,
         lifetimeMs: 0
       }
@@ -136,7 +136,7 @@ export function loneNode({
     stopped: false,
     closed: closed.promise,
     notes: [],
-    tell: (event) => {
+    emit: (event) => {
       for (const listener of listeners) listener(event)
     },
     get client() {
@@ -194,14 +194,14 @@ export function loneNode({
     },
     usage: async () => ({ names: [], blocks: blocks.size, bytes: bytesOf() }),
     async pin(root, { name, replicas: wanted = replicas, lifetimeMs = 0 } = {}) {
-      const facts = { root, upload: '', name, replicas: wanted, blocks: 1, bytes: 1, createdMs: 0 }
-      const pin = { ...facts, lifetimeMs }
+      const attributes = { root, upload: '', name, replicas: wanted, blocks: 1, bytes: 1, createdMs: 0 }
+      const pin = { ...attributes, lifetimeMs }
       pins.set(root.toString(), pin)
       return pin
     },
     async unpin(root, { name } = {}) {
-      const isMeant = name === undefined || pins.get(root.toString())?.name === name
-      if (!isMeant || !pins.delete(root.toString())) throw new CairnError('NOT_FOUND', 'there is no such pin')
+      const matches = name === undefined || pins.get(root.toString())?.name === name
+      if (!matches || !pins.delete(root.toString())) throw new CairnError('NOT_FOUND', 'there is no such pin')
     },
     async get(cid, { signal } = {}) {
       signal?.throwIfAborted()
@@ -283,7 +283,7 @@ export function loneNode({
   return lone
 }
 
-function keep(blocks: Map<BlockKey, Uint8Array>, { cid, bytes }: Block): void {
+function retain(blocks: Map<BlockKey, Uint8Array>, { cid, bytes }: Block): void {
   verifyBlock(cid, bytes) // the gateway must verify first; a bad block must not pass here
   // Copy the bytes: `Buffer.slice` shares memory that the caller reuses.
   blocks.set(keyOf(cid), new Uint8Array(bytes))
@@ -326,7 +326,7 @@ function hex(random: Random, bytes: number): string {
 
 function filesIn(blocks: Map<BlockKey, Uint8Array>): CairnNode['files'] {
   const release = async (): Promise<void> => {}
-  const keepAll = (made: readonly Block[]): void => {
+  const storeAll = (made: readonly Block[]): void => {
     for (const { cid, bytes } of made) blocks.set(keyOf(cid), bytes)
   }
   return {
@@ -341,12 +341,12 @@ function filesIn(blocks: Map<BlockKey, Uint8Array>): CairnNode['files'] {
       for (let next = await made.next(); ; next = await made.next()) {
         if (next.done === true)
           return { cid: next.value.cid, size: next.value.size, md5: hash.digest(), release }
-        keepAll([next.value])
+        storeAll([next.value])
       }
     },
     async join(parts) {
       const { blocks: made, root } = joinFiles(parts)
-      keepAll(made)
+      storeAll(made)
       return { cid: root.cid, size: root.size, md5: new Uint8Array(), release }
     },
     get: (cid, { range } = {}) =>

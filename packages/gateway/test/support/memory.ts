@@ -28,7 +28,7 @@ export interface MemoryFiles extends Files {
 export function createMemoryFiles(): MemoryFiles {
   const files = new Map<string, Buffer>()
   let held = 0
-  const keep = (bytes: Buffer, md5: Uint8Array) => {
+  const retain = (bytes: Buffer, md5: Uint8Array) => {
     const digest = createHash('sha256').update(bytes).digest()
     const cid = CID.createV1(RAW, Digest.create(SHA256, digest))
     files.set(cid.toString(), bytes)
@@ -50,9 +50,9 @@ export function createMemoryFiles(): MemoryFiles {
       for await (const part of source) parts.push(Uint8Array.from(part))
       const bytes = Buffer.concat(parts)
       await beside?.(bytes)
-      return keep(bytes, createHash('md5').update(bytes).digest())
+      return retain(bytes, createHash('md5').update(bytes).digest())
     },
-    join: async (parts) => keep(Buffer.concat(parts.map(({ cid }) => bytesOf(cid))), new Uint8Array(0)),
+    join: async (parts) => retain(Buffer.concat(parts.map(({ cid }) => bytesOf(cid))), new Uint8Array(0)),
     async *get(cid, { range, signal } = {}) {
       const bytes = bytesOf(cid)
       const end = range === undefined ? bytes.length : range.end + 1
@@ -106,12 +106,15 @@ export function createMemoryBuckets(now = () => Date.now()): Buckets {
       }
     },
     async updateSettings(name, update) {
-      const facts = encodeSettings(update(decodeSettings(at(name).objects.get(SETTINGS_KEY))), Date.now())
-      if (rulesMarkOf(decodeSettings(facts)) !== undefined) await api.change(name, [{ key: USAGE_KEY }])
+      const attributes = encodeSettings(
+        update(decodeSettings(at(name).objects.get(SETTINGS_KEY))),
+        Date.now()
+      )
+      if (rulesMarkOf(decodeSettings(attributes)) !== undefined) await api.change(name, [{ key: USAGE_KEY }])
       await api.change(name, [
-        { key: SETTINGS_KEY, object: { ...facts, cid: cidOf(new Uint8Array(0)), size: 0 } }
+        { key: SETTINGS_KEY, object: { ...attributes, cid: cidOf(new Uint8Array(0)), size: 0 } }
       ])
-      return decodeSettings(facts)
+      return decodeSettings(attributes)
     },
     change(name, changes) {
       const committing = commits.then(() => commit(at(name), changes, now()))

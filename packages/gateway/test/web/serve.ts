@@ -20,7 +20,7 @@ const serve = suite('serveFiles')
 const MIB = 1024 * 1024
 
 /** A directory of these files; a path's parents come before it. */
-async function keepTree(node: Lone, files: Record<string, string | Uint8Array>): Promise<CID> {
+async function storeTree(node: Lone, files: Record<string, string | Uint8Array>): Promise<CID> {
   const entries: TreeEntry[] = [{ type: 'directory', path: [] }]
   for (const [name, content] of Object.entries(files)) {
     const path = name.split('/')
@@ -52,15 +52,15 @@ function statusOf(url: string, { method = 'GET', headers = {} }): Promise<number
 
 serve('a file supports whole, range and conditional requests', async () => {
   await withSite(async ({ node, url }) => {
-    const root = await keepTree(node, { 'film.mp4': digits() })
+    const root = await storeTree(node, { 'film.mp4': digits() })
     const film = `${url}/ipfs/${root}/film.mp4`
-    const whole = await fetch(film)
-    assert.is(whole.headers.get('content-type'), 'video/mp4')
-    assert.is(whole.headers.get('cache-control'), 'public, max-age=29030400, immutable')
-    assert.is(whole.headers.get('access-control-allow-origin'), '*')
-    assert.ok(Buffer.from(await whole.arrayBuffer()).equals(digits()))
+    const full = await fetch(film)
+    assert.is(full.headers.get('content-type'), 'video/mp4')
+    assert.is(full.headers.get('cache-control'), 'public, max-age=29030400, immutable')
+    assert.is(full.headers.get('access-control-allow-origin'), '*')
+    assert.ok(Buffer.from(await full.arrayBuffer()).equals(digits()))
 
-    const etag = whole.headers.get('etag') as string
+    const etag = full.headers.get('etag') as string
     const cases: [Record<string, string>, number, string | null, string][] = [
       [{ range: `bytes=${MIB - 2}-${MIB + 1}` }, 206, `bytes ${MIB - 2}-${MIB + 1}/${4 * MIB}`, '0011'],
       [{ range: 'bytes=-3' }, 206, `bytes ${4 * MIB - 3}-${4 * MIB - 1}/${4 * MIB}`, '333'],
@@ -104,7 +104,7 @@ serve('the content type comes from the name, else from the leading bytes', async
       ['noise', Uint8Array.of(0, 255, 3, 4), 'application/octet-stream'],
       ['empty', '', 'text/plain; charset=utf-8']
     ]
-    const root = await keepTree(node, Object.fromEntries(files))
+    const root = await storeTree(node, Object.fromEntries(files))
     for (const [name, , type] of files) {
       const answer = await fetch(`${url}/ipfs/${root}/${name}`)
       assert.is(answer.headers.get('content-type'), type, name)
@@ -118,7 +118,7 @@ serve('the content type comes from the name, else from the leading bytes', async
 
 serve('a directory is its index.html, or a listing in which names are text', async () => {
   await withSite(async ({ node, url }) => {
-    const root = await keepTree(node, { 'site/': '', 'site/index.html': '<p>home', '<i>&.txt': 'x' })
+    const root = await storeTree(node, { 'site/': '', 'site/index.html': '<p>home', '<i>&.txt': 'x' })
     const moved = await fetch(`${url}/ipfs/${root}/site`, { redirect: 'manual' })
     assert.equal([moved.status, moved.headers.get('location')], [301, `/ipfs/${root}/site/`])
     const site = await fetch(`${url}/ipfs/${root}/site`)
@@ -134,7 +134,7 @@ serve('a directory is its index.html, or a listing in which names are text', asy
 
 serve('verifiable blocks are served singly, or for a path, entity or range', async () => {
   await withSite(async ({ node, url }) => {
-    const root = await keepTree(node, { 'a/': '', 'a/film': digits(), 'a/same': '0', same: '0' })
+    const root = await storeTree(node, { 'a/': '', 'a/film': digits(), 'a/same': '0', same: '0' })
     const blocksOf = async (path: string): Promise<string[]> => {
       const answer = await fetch(`${url}/ipfs/${root}${path}`)
       assert.is(answer.status, 200, path)
@@ -163,14 +163,14 @@ serve('verifiable blocks are served singly, or for a path, entity or range', asy
 
 serve('documents are served unchanged, and their links are followed', async () => {
   await withSite(async ({ node, url }) => {
-    const keep = (value: unknown): CID => {
+    const retain = (value: unknown): CID => {
       const bytes = dagCbor.encode(value)
       const cid = CID.createV1(dagCbor.code, cidOf(bytes).multihash)
       node.blocks.set(keyOf(cid), bytes)
       return cid
     }
-    const inner = keep({ hello: 'you' })
-    const outer = keep({ some: [{ link: inner }] })
+    const inner = retain({ hello: 'you' })
+    const outer = retain({ some: [{ link: inner }] })
     const found = await fetch(`${url}/ipfs/${outer}/some/0/link`)
     assert.is(found.headers.get('content-type'), 'application/vnd.ipld.dag-cbor')
     assert.equal(dagCbor.decode(new Uint8Array(await found.arrayBuffer())), { hello: 'you' })
@@ -192,11 +192,11 @@ serve('documents are served unchanged, and their links are followed', async () =
 
 serve('a directory comes as a tar archive', async () => {
   await withSite(async ({ node, url }) => {
-    const root = await keepTree(node, { 'a/': '', 'a/ź.txt': 'hello' })
+    const root = await storeTree(node, { 'a/': '', 'a/ź.txt': 'hello' })
     const answer = await fetch(`${url}/ipfs/${root}?format=tar`)
     const entries = await unpackTar(await answer.arrayBuffer())
-    const told = entries.map(({ header, data }) => [header.name, Buffer.from(data ?? []).toString()])
-    assert.equal(told, [
+    const reported = entries.map(({ header, data }) => [header.name, Buffer.from(data ?? []).toString()])
+    assert.equal(reported, [
       [`${root}/`, ''],
       [`${root}/a/`, ''],
       [`${root}/a/ź.txt`, 'hello']
@@ -232,7 +232,7 @@ serve('a file is put under a name, read there, and removed', async () => {
 })
 
 serve('a slow write gets its headers early and its result as JSON', async () => {
-  const patience = { linesMs: 0, blanksMs: 0, signMs: 10 }
+  const timeoutFactor = { linesMs: 0, blanksMs: 0, signMs: 10 }
   await withSite(
     async ({ url, change }) => {
       const put = await change('PUT', '/name/photos/a', 'one')
@@ -247,7 +247,7 @@ serve('a slow write gets its headers early and its result as JSON', async () => 
       await (await change('DELETE', '/name/photos/a')).text()
       assert.is((await fetch(`${url}/name/photos/a`)).status, 404)
     },
-    { patience }
+    { patience: timeoutFactor }
   )
 })
 
@@ -275,7 +275,7 @@ serve('writes need a token, and foreign pages can read only by CID', async () =>
       const preflight = await fetch(`${url}/name/photos/a`, { method: 'OPTIONS', headers })
       assert.match(preflight.headers.get('access-control-allow-methods') ?? '', /PUT/)
       assert.match(preflight.headers.get('access-control-allow-headers') ?? '', /Authorization/)
-      assert.is(await readable(`/ipfs/${await keepTree(node, {})}/`, 'null'), '*')
+      assert.is(await readable(`/ipfs/${await storeTree(node, {})}/`, 'null'), '*')
 
       const port = new URL(url).port
       assert.is(await statusOf(`${url}/name/photos/a`, { headers: { host: `rebound.example:${port}` } }), 403)

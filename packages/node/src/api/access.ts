@@ -22,7 +22,7 @@ export interface Access {
      * Creates a token. Its text is returned only once, because only its hash is stored.
      * @throws BAD_REQUEST if there are too many tokens
      */
-    add(asked: { may: readonly Right[]; lifetimeMs?: number }): Promise<AccessToken & { token: string }>
+    add(request: { may: readonly Right[]; lifetimeMs?: number }): Promise<AccessToken & { token: string }>
     /** Lists tokens, oldest first, including recently expired ones. */
     list(): AccessToken[]
     /** Returns false if there is no such token. */

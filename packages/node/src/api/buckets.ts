@@ -25,7 +25,7 @@ export type {
   BucketSettings,
   BucketUsage,
   Condition,
-  ObjectFacts,
+  ObjectAttributes,
   Page,
   StoredObject
 } from '@cairn/blocks'

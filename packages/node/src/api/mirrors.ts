@@ -3,7 +3,7 @@ import type { Promoted } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
 import type { RefView } from './refs.ts'
 
-export interface MirrorAsked {
+export interface MirrorRequest {
   /** Maximum replication lag, ms. Default: 5 s. */
   lagMs?: number
   /**
@@ -12,7 +12,7 @@ export interface MirrorAsked {
   leaseMs?: number
 }
 
-export interface PromoteAsked {
+export interface PromoteRequest {
   /** The name of the new ref. Default: the name of the mirrored ref. */
   name?: string
   /** The owner of the new ref. Default: this node. Any other owner must sign the returned draft. */

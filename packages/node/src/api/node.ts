@@ -31,13 +31,13 @@ import type { NodeBuckets } from './buckets.ts'
 import type { NodeDisks } from './disks.ts'
 import type { Files } from './files.ts'
 import type { Flow } from './flow.ts'
-import type { MirrorAsked, PromoteAsked, Promotion } from './mirrors.ts'
+import type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 import type {
   BroughtBlocks,
-  RefAsked,
   RefDraft,
   RefOutcome,
   RefRecordView,
+  RefRequest,
   RefUpdate,
   RefView
 } from './refs.ts'
@@ -70,12 +70,12 @@ export interface Upload {
   /** Claims blocks that may already be stored, without sending them. Reports which ones must be sent. */
   keep(cids: readonly CID[], options?: PutOptions): Promise<Outcome>
   /** Completes the upload. A pin named after the root retains its blocks. */
-  finish(root: CID, about: PinFacts): Promise<Pin>
+  finish(root: CID, details: PinDetails): Promise<Pin>
   /** Ends the upload without a pin. Blocks that nothing else retains are garbage collected. */
   end(): Promise<void>
 }
 
-export interface PinFacts {
+export interface PinDetails {
   name?: string
   replicas?: number
   bytes: number
@@ -85,13 +85,13 @@ export interface PinFacts {
 }
 
 /** Selects among the pins of a root. Each label is a separate pin. */
-export interface PinMeant {
+export interface PinSelector {
   name?: string
   all?: boolean
 }
 
 /** Changes to a pin. Omitted fields keep their value, or take the network's default. */
-export interface PinAsked {
+export interface PinRequest {
   /**
    * The pin's label; each label is a separate pin. If omitted, selects the unlabelled pin, or else the only
    * pin.
@@ -191,13 +191,13 @@ export interface CairnNode {
   ownerSealers?(): Promise<Pick<CairnNode, 'seal' | 'unseal'>[]>
   pins(): Promise<Pin[]>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
-  pin(root: CID, asked?: PinAsked, options?: WorkOptions): Promise<Pin>
+  pin(root: CID, request?: PinRequest, options?: WorkOptions): Promise<Pin>
   /**
    * Removes a pin created by any node; in an open network, only this node's pins. Without a label, removes
    * the unlabelled pin, or else the only pin.
    * @throws NOT_FOUND, or BAD_REQUEST if there are several labels and none was given
    */
-  unpin(root: CID, which?: PinMeant, options?: Pick<WorkOptions, 'onProgress'>): Promise<void>
+  unpin(root: CID, which?: PinSelector, options?: Pick<WorkOptions, 'onProgress'>): Promise<void>
   /**
    * Returns a verified block from this disk or a peer. With `lent` the bytes are not copied: they must not be
    * modified, and large blocks are in shared memory, which `Blob` and `Response` reject. With `ref`, that
@@ -224,7 +224,7 @@ export interface CairnNode {
      */
     set(
       name: string,
-      asked: RefAsked,
+      request: RefRequest,
       owner?: PeerId,
       options?: Pick<WorkOptions, 'onProgress'> & {
         brought?: BroughtBlocks | undefined
@@ -233,7 +233,7 @@ export interface CairnNode {
       }
     ): Promise<RefUpdate & { stored?: Outcome }>
     /** Returns the next record unsigned, for a caller that holds the owner's key elsewhere. */
-    draft(want: RefAsked & { owner: PeerId; name: string }): Promise<RefDraft>
+    draft(want: RefRequest & { owner: PeerId; name: string }): Promise<RefDraft>
     /**
      * Proposes a signed record to the voters. @throws BAD_MESSAGE, or BAD_REQUEST for a record of another
      * name
@@ -252,7 +252,7 @@ export interface CairnNode {
   /** Read replicas of refs, on this node. */
   readonly mirrors: {
     /** Starts mirroring a ref, or changes the mirror's lag or lease. @throws BAD_REQUEST, FULL */
-    add(ref: { owner: PeerId; name: string }, asked?: MirrorAsked): Promise<Mirror>
+    add(ref: { owner: PeerId; name: string }, request?: MirrorRequest): Promise<Mirror>
     list(): Promise<Mirror[]>
     /** Removes a mirror and its claims. Blocks that nothing else retains are collected. @throws NOT_FOUND */
     remove(ref: { owner: PeerId; name: string }): Promise<void>
@@ -261,7 +261,7 @@ export interface CairnNode {
      * mirror. The ref's metadata records its origin.
      * @throws NOT_FOUND, BAD_REQUEST, BUSY
      */
-    promote(ref: { owner: PeerId; name: string }, asked?: PromoteAsked): Promise<Promotion>
+    promote(ref: { owner: PeerId; name: string }, request?: PromoteRequest): Promise<Promotion>
   }
   /**
    * Challenges every holder of every block below the root for a storage proof. @throws the signal's reason
@@ -296,7 +296,7 @@ export interface CairnNode {
    * In a public network: finds the other nodes with this node's encryption key, and renews the leases of
    * their names and pins now. The node does so by itself once they are offline. @throws BAD_REQUEST
    */
-  renewLeases(asked?: LeaseRenewalRequest): Promise<LeaseRenewal>
+  renewLeases(request?: LeaseRenewalRequest): Promise<LeaseRenewal>
   /**
    * Verifies every block on this disk. Corrupt replicas are quarantined, and the call waits for replacements
    * as long as they keep arriving.
@@ -366,14 +366,14 @@ export interface LeaveOptions {
 export type { Block } from '@cairn/blocks'
 export type * from '@cairn/blocks/api'
 export type { Flow } from './flow.ts'
-export type { MirrorAsked, PromoteAsked, Promotion } from './mirrors.ts'
+export type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 export type {
   BroughtBlocks,
-  RefAsked,
   RefDraft,
   RefOutcome,
   RefReceiptView,
   RefRecordView,
+  RefRequest,
   RefUpdate,
   RefView
 } from './refs.ts'

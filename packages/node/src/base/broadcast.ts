@@ -23,7 +23,7 @@ interface Listener<T> {
 
 export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
   const listeners = new Set<Listener<T>>()
-  let ended = false
+  let isDone = false
 
   async function* read(listener: Listener<T>, close: () => void): AsyncGenerator<T, undefined> {
     try {
@@ -35,7 +35,7 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
         }
         const next = listener.waiting.shift()
         if (next !== undefined) yield next
-        else if (ended) return
+        else if (isDone) return
         else await new Promise<void>((resolve) => (listener.wake = resolve))
       }
     } finally {
@@ -62,7 +62,7 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
         listener.over = true
         listener.wake()
       }
-      if (!over && !ended) {
+      if (!over && !isDone) {
         listeners.add(listener)
         signal?.addEventListener('abort', close)
       }
@@ -79,7 +79,7 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
       }
     },
     end() {
-      ended = true
+      isDone = true
       for (const listener of listeners) listener.wake()
     },
     listeners: () => listeners.size

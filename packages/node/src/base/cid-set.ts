@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 const DIGEST_WORDS = 4
 /** Words per entry: the digest prefix, then the CID's number. Numbers start at 1; 0 marks an empty entry. */
 const WORDS = DIGEST_WORDS + 1
-const FIRST_PLACES = 1_024
+const INITIAL_CAPACITY = 1_024
 
 export interface CidSet {
   has(cid: CID): boolean
@@ -28,31 +28,31 @@ export interface CidSetOptions {
 }
 
 export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
-  let table = new Uint32Array(FIRST_PLACES * WORDS)
+  let table = new Uint32Array(INITIAL_CAPACITY * WORDS)
   let size = 0
-  const asked = new Uint32Array(DIGEST_WORDS)
-  const askedBytes = new Uint8Array(asked.buffer)
+  const probe = new Uint32Array(DIGEST_WORDS)
+  const probeBytes = new Uint8Array(probe.buffer)
   /** The digest prefix, in a buffer that the next call overwrites. */
   const wordsOf = ({ code, multihash: { digest } }: CID): Uint32Array => {
-    for (let i = 0; i < askedBytes.length; i++) askedBytes[i] = digest[i] ?? 0
-    if (apart && code !== CODECS.raw) askedBytes[0] = (askedBytes[0] as number) ^ 1
-    return asked
+    for (let i = 0; i < probeBytes.length; i++) probeBytes[i] = digest[i] ?? 0
+    if (apart && code !== CODECS.raw) probeBytes[0] = (probeBytes[0] as number) ^ 1
+    return probe
   }
   const grow = (): void => {
     const old = table
     table = new Uint32Array(2 * old.length)
     for (let at = 0; at < old.length; at += WORDS) {
       const words = old.subarray(at, at + WORDS)
-      if (words[DIGEST_WORDS] !== 0) table.set(words, placeOf(table, words))
+      if (words[DIGEST_WORDS] !== 0) table.set(words, offsetOf(table, words))
     }
   }
-  const numberOf = (cid: CID): number => table[placeOf(table, wordsOf(cid)) + DIGEST_WORDS] as number
+  const numberOf = (cid: CID): number => table[offsetOf(table, wordsOf(cid)) + DIGEST_WORDS] as number
   return {
     has: (cid) => numberOf(cid) > 0,
     indexOf: (cid) => numberOf(cid) - 1,
     add(cid) {
       const words = wordsOf(cid)
-      const at = placeOf(table, words)
+      const at = offsetOf(table, words)
       if (table[at + DIGEST_WORDS] !== 0) return false
       table.set(words, at)
       table[at + DIGEST_WORDS] = ++size
@@ -66,10 +66,10 @@ export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
 }
 
 /** The offset of a digest's entry, or of the free entry that linear probing finds for it. */
-function placeOf(table: Uint32Array, words: Uint32Array): number {
-  const places = table.length / WORDS
-  for (let place = (words[0] as number) % places; ; place = (place + 1) % places) {
-    const at = place * WORDS
+function offsetOf(table: Uint32Array, words: Uint32Array): number {
+  const capacity = table.length / WORDS
+  for (let index = (words[0] as number) % capacity; ; index = (index + 1) % capacity) {
+    const at = index * WORDS
     if (table[at + DIGEST_WORDS] === 0 || isAt(table, at, words)) return at
   }
 }

@@ -1,5 +1,5 @@
 /** Converts any thrown value to a CairnError. Unexpected errors get the code INTERNAL. */
-import { systemWords } from '@cairn/blocks/fs'
+import { systemErrorText } from '@cairn/blocks/fs'
 import { CairnError, isError } from '@cairn/core'
 
 export function asCairnError(error: unknown): CairnError {
@@ -28,5 +28,5 @@ function textOf(error: unknown): string {
   if (!isError(error)) return String(error)
   const { syscall, path } = error as NodeJS.ErrnoException
   if (syscall === undefined) return error.message
-  return `${path === undefined ? '' : `${path}: `}${systemWords(error)}`
+  return `${path === undefined ? '' : `${path}: `}${systemErrorText(error)}`
 }

@@ -111,7 +111,7 @@ export async function makeDirectory(path: string): Promise<void> {
  * (FAT, exFAT).
  * @throws CairnError BAD_CONFIG if it belongs to another user
  */
-export async function keepPrivate(path: string, change?: Parameters<typeof setMode>[2]): Promise<boolean> {
+export async function makePrivate(path: string, change?: Parameters<typeof setMode>[2]): Promise<boolean> {
   if (process.platform === 'win32') return true // no modes; Windows makes user folders private
   const { mode } = await stat(path)
   if ((mode & OTHERS) === 0) return true

@@ -4,16 +4,16 @@
 const LINES_MAX = 20
 const PERIOD_MS = 60_000
 
-/** Wraps `say` with the limit. The first line of a new period reports how many were suppressed. */
-export function throttleLog(say: (text: string) => void, nowMs: () => number): (text: string) => void {
+/** Wraps `log` with the limit. The first line of a new period reports how many were suppressed. */
+export function throttleLog(log: (text: string) => void, nowMs: () => number): (text: string) => void {
   let sinceMs = nowMs()
-  let said = 0
+  let logged = 0
   return (text) => {
     if (nowMs() - sinceMs >= PERIOD_MS) {
-      if (said > LINES_MAX) say(`${said - LINES_MAX} similar log lines were suppressed`)
+      if (logged > LINES_MAX) log(`${logged - LINES_MAX} similar log lines were suppressed`)
       sinceMs = nowMs()
-      said = 0
+      logged = 0
     }
-    if (++said <= LINES_MAX) say(text)
+    if (++logged <= LINES_MAX) log(text)
   }
 }

@@ -3,7 +3,7 @@ import type { Message, PeerId } from '@cairn/core'
 
 export interface RoundTrips {
   sent(to: PeerId, message: Message, nowMs: number): void
-  heard(from: PeerId, message: Message, nowMs: number): void
+  onMessage(from: PeerId, message: Message, nowMs: number): void
   /** The round-trip time of the last answered probe, ms. Undefined before the first. */
   lastMs(peer: PeerId): number | undefined
 }
@@ -16,7 +16,7 @@ export function roundTrips(): RoundTrips {
     sent(to, message, nowMs) {
       if (message.type === 'ping') pings.set(to, { seq: message.seq, atMs: nowMs })
     },
-    heard(from, message, nowMs) {
+    onMessage(from, message, nowMs) {
       if (message.type !== 'ack') return
       const ping = pings.get(from)
       if (ping?.seq !== message.seq) return

@@ -2,7 +2,7 @@
  * Store queries for anti-entropy: the keys of slots, and the presence of a peer's keys. All slots of a
  * request are read in one pass over the index, because reading them one by one dominated repair.
  */
-import { type BlockKey, type CoreAction, claimsDigest, isEnded } from '@cairn/core'
+import { type BlockKey, type CoreAction, claimsDigest, isUnclaimed } from '@cairn/core'
 import type { BlockHead } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -10,19 +10,19 @@ import type { Shell } from '../shell/shell.ts'
 type AntiEntropyDeps = Pick<Shell, 'crypto' | 'store' | 'dispatch' | 'log'>
 
 type ListSlots = CoreAction & { type: 'list-slots' }
-type LookUp = CoreAction & { type: 'look-up' }
+type LookupAction = CoreAction & { type: 'look-up' }
 
 export async function listSlots(shell: AntiEntropyDeps, action: ListSlots): Promise<void> {
   const { token, slots, limit } = action
   const lists = await attempt(shell, 'cannot list the blocks on this disk', async () => {
     const first = slots.filter(({ after }) => after === undefined).map(({ slot }) => slot)
-    const whole = await shell.store.lists(first, limit)
-    const told: ReturnType<typeof entriesOf>[] = []
+    const lists = await shell.store.lists(first, limit)
+    const listed: ReturnType<typeof entriesOf>[] = []
     for (const { slot, after } of slots) {
-      const heads = after === undefined ? whole.get(slot) : await shell.store.list(slot, { after, limit })
-      told.push(entriesOf(shell, heads ?? []))
+      const heads = after === undefined ? lists.get(slot) : await shell.store.list(slot, { after, limit })
+      listed.push(entriesOf(shell, heads ?? []))
     }
-    return told
+    return listed
   })
   // An empty page after a failure would tell the peer that we have what it offered, and a leaving node would
   // exit.
@@ -35,13 +35,13 @@ function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {
     return {
       key,
       size,
-      replicas: isEnded(claims) ? 0 : replicas,
+      replicas: isUnclaimed(claims) ? 0 : replicas,
       claims: claimsDigest(claims, crypto.sha256)
     }
   })
 }
 
-export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookUp): Promise<void> {
+export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookupAction): Promise<void> {
   const found = new Map<BlockKey, { claims: string; held: boolean }>()
   // An unknown block counts as absent. A block that is fetched without need costs one transfer.
   const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))
@@ -50,5 +50,5 @@ export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookUp): P
     const { key, claims, held } = head
     found.set(key, { claims: claimsDigest(claims, shell.crypto.sha256), held })
   }
-  shell.dispatch({ type: 'looked-up', token, found })
+  shell.dispatch({ type: 'lookup-result', token, found })
 }

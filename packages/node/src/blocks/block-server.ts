@@ -27,7 +27,7 @@ type BlockServerDeps = Pick<
   Shell,
   | 'id'
   | 'home'
-  | 'lending'
+  | 'egress'
   | 'network'
   | 'crypto'
   | 'core'
@@ -35,7 +35,7 @@ type BlockServerDeps = Pick<
   | 'damage'
   | 'trusted'
   | 'dispatch'
-  | 'noteForeground'
+  | 'recordForeground'
   | 'changed'
   | 'during'
   | 'nameOf'
@@ -46,7 +46,7 @@ type BlockServerDeps = Pick<
 const READ_MAX = 256
 
 export function bulkServer(shell: () => BlockServerDeps): BulkServer {
-  let turn = 0
+  let rotation = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
   let quotas: Quotas | undefined
@@ -60,7 +60,7 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   })
   return {
     receive(from, entries, signs) {
-      shell().noteForeground()
+      shell().recordForeground()
       quotas ??= createQuotas(shell())
       return shell().during(receive(shell(), quotas, { from, pushed: entries, signs }))
     },
@@ -74,11 +74,11 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
     async read(from, key, forRepair) {
       const reason = refusalToServe(shell(), { from, key, forRepair })
       if (reason !== undefined) return { reason }
-      if (!forRepair) shell().noteForeground()
+      if (!forRepair) shell().recordForeground()
       const block = await read(key)
       if (block !== undefined) {
-        shell().lending.sent(block.bytes.length, Date.now())
-        return { bytes: block.bytes, proofs: proofsOf(block, turn++) }
+        shell().egress.sent(block.bytes.length, Date.now())
+        return { bytes: block.bytes, proofs: proofsOf(block, rotation++) }
       }
       return shell().damage.isDamaged(key) ? { reason: DAMAGED } : undefined
     },
@@ -86,7 +86,7 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
       const block = await known(key)
       if (block === undefined || block.claims.length <= PROOFS_MAX)
         return block?.claims.map(({ proof }) => proof) ?? []
-      const next = claimWindows.get(`${from} ${key}`) ?? turn++
+      const next = claimWindows.get(`${from} ${key}`) ?? rotation++
       claimWindows.set(`${from} ${key}`, next + 1)
       return proofsOf(block, next)
     }
@@ -94,10 +94,10 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
 }
 
 /** If a block has more claims than fit, consecutive calls return different windows of them. */
-function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, turn: number): Uint8Array[] {
+function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, rotation: number): Uint8Array[] {
   const windows = Math.max(1, Math.ceil(claims.length / PROOFS_MAX))
   // The last window overlaps the one before: the receiver takes a short window for the complete list.
-  const first = Math.max(0, Math.min((turn % windows) * PROOFS_MAX, claims.length - PROOFS_MAX))
+  const first = Math.max(0, Math.min((rotation % windows) * PROOFS_MAX, claims.length - PROOFS_MAX))
   return claims.slice(first, first + PROOFS_MAX).map(({ proof }) => proof)
 }
 
@@ -109,7 +109,7 @@ async function receive(
   if (new Set(pushed.map(({ key }) => key)).size !== pushed.length) {
     throw new CairnError('BAD_MESSAGE', 'duplicate block in a frame') // one receipt would name both claims
   }
-  if (shell.core.placed.state !== 'alive') {
+  if (shell.core.placementRecord.state !== 'alive') {
     const reason = 'this node is leaving' // so that the sender tries another node at once
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }

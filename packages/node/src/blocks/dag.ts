@@ -40,9 +40,9 @@ export async function* reachable(
     return bytes
   }
   for await (const { cid, bytes } of dagBlocks(root, getBlock, { unread: true })) {
-    const told = isLeaf(cid) ? sizes.get(`${cid}`) : bytes.length
+    const knownSize = isLeaf(cid) ? sizes.get(`${cid}`) : bytes.length
     sizes.delete(`${cid}`)
-    const size = told ?? (await reader.getBlock(cid)).length
+    const size = knownSize ?? (await reader.getBlock(cid)).length
     yield { cid, size: reader.missing.has(`${cid}`) ? undefined : size }
   }
 }

@@ -23,7 +23,7 @@ const ROOTS_MAX = 4_096
 const BLOCKS_MAX = 1_000_000
 const HOLD_MS_MAX = 24 * 3_600_000
 /** Nodes asked per collection. In a larger network only the grace period protects downloads on the others. */
-const ASKED_MAX = 32
+const QUERIED_MAX = 32
 /** Time to list the held blocks, and for a peer to answer, ms. */
 const LIST_MS = 1_000
 const ANSWER_MS = 3_000
@@ -81,8 +81,8 @@ export async function heldByDownloads(
   shell: DownloadHoldsDeps,
   keys: readonly BlockKey[]
 ): Promise<Set<BlockKey>> {
-  const online = [...shell.core.holders.standing].filter(([id, { living }]) => living && id !== shell.id)
-  const peers = shell.network.genesis === undefined ? online.slice(0, ASKED_MAX) : []
+  const online = [...shell.core.holders.standing].filter(([id, { online }]) => online && id !== shell.id)
+  const peers = shell.network.genesis === undefined ? online.slice(0, QUERIED_MAX) : []
   const held = new Set<BlockKey>()
   for (let at = 0; at < keys.length; at += KEYS_MAX) {
     const some = keys.slice(at, at + KEYS_MAX)

@@ -7,13 +7,13 @@ import {
   type BlockKey,
   type CoreAction,
   claimsDigest,
-  type EndedCopy,
-  isEnded,
+  isUnclaimed,
   type KnownClaims,
   mergeClaims,
   type PeerId,
   replicasOf,
-  type TakeOutcome
+  type TakeOutcome,
+  type TombstonedCopy
 } from '@cairn/core'
 import type { ClaimHead, Entry } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
@@ -46,20 +46,23 @@ type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?:
 
 /** Every request gets an answer, because the core waits for it. */
 export async function takeClaims(shell: GcDeps, action: ActionOf<'take-claims'>): Promise<void> {
-  const { transfer, from, keys, endedForMs } = action
-  const told: Got[] = []
+  const { transfer, from, keys, tombstoneAgeMs } = action
+  const results: Got[] = []
   const exhausted = new Set<BlockKey>()
   try {
-    await shell.transport.fetchBlocks(from, keys, { claimsOnly: true, onBlock: (got) => void told.push(got) })
-    for (const [i, got] of told.entries()) {
+    await shell.transport.fetchBlocks(from, keys, {
+      claimsOnly: true,
+      onBlock: (got) => void results.push(got)
+    })
+    for (const [i, got] of results.entries()) {
       if (got.proofs.length < PROOFS_MAX) continue
-      told[i] = await withAllProofs(shell, from, got)
+      results[i] = await withAllProofs(shell, from, got)
       exhausted.add(got.key)
     }
   } catch (error) {
     shell.log('warn', `cannot fetch claims from ${shell.nameOf(from)}: ${asCairnError(error).message}`)
   }
-  const outcomes = await storeClaims(shell, told, { from, endedForMs, exhausted })
+  const outcomes = await storeClaims(shell, results, { from, tombstoneAgeMs, exhausted })
   shell.changed()
   shell.dispatch({ type: 'claims-taken', transfer, outcomes })
 }
@@ -85,7 +88,7 @@ async function withAllProofs(shell: GcDeps, from: PeerId, first: Got): Promise<G
   return { ...first, proofs: [...proofs.values()] }
 }
 
-interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'> {
+interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'tombstoneAgeMs'> {
   /** Blocks whose claims were requested until the peer sent no new ones. */
   exhausted: ReadonlySet<BlockKey>
 }
@@ -93,23 +96,24 @@ interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'endedForMs'> {
 /** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
 async function storeClaims(
   shell: GcDeps,
-  told: readonly Got[],
-  { from, endedForMs, exhausted }: Source
+  results: readonly Got[],
+  { from, tombstoneAgeMs, exhausted }: Source
 ): Promise<Outcomes> {
   const outcomes: Outcomes = new Map()
   const fresh: Entry[] = []
   try {
-    const heads = await shell.store.knownHeads(told.map(({ key }) => key))
-    for (const [i, got] of told.entries()) {
+    const heads = await shell.store.knownHeads(results.map(({ key }) => key))
+    for (const [i, got] of results.entries()) {
       const { key } = got
       const claims = checkedClaims(shell, got, from)
       const known = heads[i]
       const merged = mergeClaims<ClaimHead>(known?.claims ?? [], claims)
       const kept = known?.held ? claims : claims.filter(({ live }) => !live)
-      const mayKeep = claims.length > 0 && (known?.held === true || isEnded(merged))
-      if (mayKeep && kept.length > 0) fresh.push({ key, claims: kept, endedForMs: endedForMs.get(key) ?? 0 })
+      const mayStore = claims.length > 0 && (known?.held === true || isUnclaimed(merged))
+      if (mayStore && kept.length > 0)
+        fresh.push({ key, claims: kept, endedForMs: tombstoneAgeMs.get(key) ?? 0 })
       const some = got.proofs.length < PROOFS_MAX ? 'taken' : 'partly'
-      const outcome = mayKeep ? some : claims.length === 0 || known === undefined ? 'failed' : 'revived'
+      const outcome = mayStore ? some : claims.length === 0 || known === undefined ? 'failed' : 'revived'
       const digest = exhausted.has(key) ? { merged: claimsDigest(claims, shell.crypto.sha256) } : {}
       outcomes.set(key, { outcome, replicas: replicasOf(merged), ...digest })
     }
@@ -121,7 +125,7 @@ async function storeClaims(
   return outcomes
 }
 
-export async function lookUpClaims(shell: GcDeps, action: ActionOf<'know-claims'>): Promise<void> {
+export async function lookUpClaims(shell: GcDeps, action: ActionOf<'look-up-claims'>): Promise<void> {
   const { token, keys } = action
   const heads = await attempt(shell, 'cannot read the claims of a block', () => shell.store.knownHeads(keys))
   const known = new Map<BlockKey, KnownClaims>()
@@ -129,18 +133,18 @@ export async function lookUpClaims(shell: GcDeps, action: ActionOf<'know-claims'
   shell.dispatch({ type: 'claims-known', token, known })
 }
 
-export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-ended'>): Promise<void> {
+export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-unclaimed'>): Promise<void> {
   const { token, ...options } = action
   const found = await attempt(shell, 'cannot list unclaimed blocks', () =>
     shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
   )
-  const copyWith = ({ key, replicas, claims, forMs }: EndedCopy): EndedCopy => {
+  const copyWith = ({ key, replicas, claims, forMs }: TombstonedCopy): TombstonedCopy => {
     return { key, replicas, claims: registersOf(claims), forMs }
   }
   // A block that can't be read is not reported as gone.
   const { blocks, spent, ...rest } = found ?? { blocks: [], spent: [], slots: [], next: undefined }
   const copies = blocks.map(copyWith)
-  shell.dispatch({ type: 'ended', token, copies, spent: spent.map(copyWith), ...rest })
+  shell.dispatch({ type: 'unclaimed-listed', token, copies, spent: spent.map(copyWith), ...rest })
 }
 
 export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): Promise<void> {

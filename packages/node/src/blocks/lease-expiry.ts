@@ -45,7 +45,7 @@ function liveClaimants({ claims }: BlockHead): string[] {
 
 export async function dropExpired(
   shell: LeaseExpiryDeps,
-  { copies }: ActionOf<'drop-lapsed'>
+  { copies }: ActionOf<'drop-expired'>
 ): Promise<void> {
   const what = 'cannot delete blocks with expired leases'
   await attempt(shell, what, () => shell.store.letGo(copies))

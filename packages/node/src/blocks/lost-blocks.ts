@@ -71,7 +71,7 @@ export function otherNodes({
   core: { refs, holders }
 }: LostBlocksDeps): Record<'online' | 'offline', PeerId[]> {
   if (refs.roster === undefined) return { online: [], offline: [] }
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.living === true
+  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   // A node that is leaving is off the roster, but still has blocks.
   const others = [...new Set([...refs.roster.nodes.keys(), ...[...holders.standing.keys()].filter(isOnline)])]
   return {

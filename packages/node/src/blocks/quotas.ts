@@ -2,7 +2,7 @@
  * Per-owner usage in a public network, the input of core's `overQuota`. Pushed blocks are added as they
  * arrive; a periodic recount accounts for deletions.
  */
-import { chargeOf, overQuota, ownerOfClaim, type PeerId, type QuotaScene, SLOTS } from '@cairn/core'
+import { chargeOf, overQuota, ownerOfClaim, type PeerId, type QuotaContext, SLOTS } from '@cairn/core'
 import type { BlockHead, Entry, Store } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -33,18 +33,25 @@ export function createQuotas(shell: QuotasDeps): Quotas {
     for (const [owner, bytes] of fresh) charge(counted.charged, owner, bytes)
     charged = counted.charged
   }
-  const sceneNow = (): QuotaScene | undefined => {
+  const currentContext = (): QuotaContext | undefined => {
     const { seating } = shell.core.holders
     const rules = shell.network.genesis?.rules
     if (seating === undefined || rules === undefined) return undefined
-    const { config, placed } = shell.core
-    return { rules, seating, self: shell.id, replicas: config.replicas, capacity: placed.capacity, charged }
+    const { config, placementRecord } = shell.core
+    return {
+      rules,
+      seating,
+      self: shell.id,
+      replicas: config.replicas,
+      capacity: placementRecord.capacity,
+      charged
+    }
   }
   return {
     refuse(entries) {
       const refused = new Map<Entry['key'], string>()
-      const scene = sceneNow()
-      if (scene === undefined) return refused
+      const context = currentContext()
+      if (context === undefined) return refused
       if (performance.now() > countedMs + COUNT_MS) {
         countedMs = performance.now()
         const failed = (error: unknown) =>
@@ -56,7 +63,7 @@ export function createQuotas(shell: QuotasDeps): Quotas {
         if (claim === undefined || bytes === undefined) continue
         const owner = ownerOfClaim(claim.proof)
         const size = chargeOf(bytes.length)
-        const why = overQuota({ ...scene, charged }, owner, size)
+        const why = overQuota({ ...context, charged }, owner, size)
         if (why !== undefined) refused.set(key, why)
         else for (const sums of [charged, fresh]) charge(sums, owner, size)
       }

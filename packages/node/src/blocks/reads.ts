@@ -45,13 +45,13 @@ interface Waiting {
 }
 
 /** Bytes per transfer that may be in flight to the disk, so that blocks share syncs. A guess. */
-const KEEPING_BYTES_MAX = 8 * 1024 * 1024
+const STORING_BYTES_MAX = 8 * 1024 * 1024
 /** Blocks per local lookup or peer request. Callers limit their bytes. */
-const LOOK_MAX = 256
+const LOOKUP_BATCH_MAX = 256
 /** Blocks that are stored with one call. */
-const KEEP_MAX = 256
+const STORE_BATCH_MAX = 256
 /** Interval between repair progress events, ms. */
-const TELL_MS = 1_000
+const PROGRESS_MS = 1_000
 /** How many holders an error names. */
 const TRIED_NAMED_MAX = 8
 /** Reason reported for a holder that has no replica. */
@@ -67,11 +67,11 @@ interface State {
   /** Transfers under way, by the core's number. */
   transfers: Map<number, AbortController>
   repaired: ReturnType<typeof repairs>
-  keep(entry: Entry): Promise<Answer['items'][number]>
+  store(entry: Entry): Promise<Answer['items'][number]>
   /** Reads and verifies a local block. */
-  look(key: BlockKey): Promise<Uint8Array | undefined>
+  readLocal(key: BlockKey): Promise<Uint8Array | undefined>
   /** Reads a local block without verifying it. */
-  lookOnly(key: BlockKey): Promise<Uint8Array | undefined>
+  readUnverified(key: BlockKey): Promise<Uint8Array | undefined>
   /** Asks core to fetch a block from other nodes. */
   want(block: Wanted): void
 }
@@ -83,10 +83,10 @@ interface Wanted {
 
 export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
-  const keep = (entries: readonly Entry[]) => shell().during(storeFetched(shell(), entries))
-  const look = (asTheyAre: boolean) =>
+  const store = (entries: readonly Entry[]) => shell().during(storeFetched(shell(), entries))
+  const readLocal = (asTheyAre: boolean) =>
     batched((keys: readonly BlockKey[]) => shell().store.getMany(keys, asTheyAre), {
-      max: LOOK_MAX,
+      max: LOOKUP_BATCH_MAX,
       schedule: setImmediate
     })
   // some reads may have been cancelled since
@@ -98,16 +98,16 @@ export function createReads(shell: () => ReadsDeps): Reads {
       )
       return []
     },
-    { max: LOOK_MAX, schedule: setImmediate }
+    { max: LOOKUP_BATCH_MAX, schedule: setImmediate }
   )
   const state: State = {
     shell,
     waiting,
     transfers: new Map(),
     repaired: repairs(shell),
-    keep: batched(keep, { max: KEEP_MAX, schedule: setImmediate }),
-    look: look(false),
-    lookOnly: look(true),
+    store: batched(store, { max: STORE_BATCH_MAX, schedule: setImmediate }),
+    readLocal: readLocal(false),
+    readUnverified: readLocal(true),
     want: (wanted) => void want(wanted)
   }
   return {
@@ -120,11 +120,11 @@ export function createReads(shell: () => ReadsDeps): Reads {
       waiting.delete(key)
       // If the block was found, it came some other way and is on this disk. If not, it may have come
       // meanwhile.
-      void shell().during(lastLook(shell(), key, { readers, tried: found ? [] : tried }))
+      void shell().during(lastAttempt(shell(), key, { readers, tried: found ? [] : tried }))
     },
     repaired: () => ({ ...state.repaired.all }),
     close(error) {
-      state.repaired.tell()
+      state.repaired.report()
       for (const abort of state.transfers.values()) abort.abort(error)
       for (const readers of waiting.values()) for (const reader of readers) reader.reject(error)
       waiting.clear()
@@ -148,7 +148,7 @@ async function getBlock(
   signal?.throwIfAborted()
   state.shell().usable()
   const key = keyOf(cid)
-  const local = await (asItIs ? state.lookOnly(key) : state.look(key))
+  const local = await (asItIs ? state.readUnverified(key) : state.readLocal(key))
   if (local !== undefined) return local
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   state.shell().usable()
@@ -194,45 +194,45 @@ function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array): void {
 function startTransfer(state: State, action: Fetch): void {
   const { shell, transfers } = state
   const { transfer, purpose } = action
-  const ended = (reason: string | undefined): void => {
+  const finish = (reason: string | undefined): void => {
     transfers.delete(transfer)
-    shell().dispatch({ type: 'fetch-ended', transfer, reason })
+    shell().dispatch({ type: 'fetch-finished', transfer, reason })
   }
   // A repair that a reader waits for goes ahead even if the block cannot be stored.
   const isAwaited = (): boolean => action.keys.some((key) => state.waiting.has(key))
   if (purpose === 'repair' && isOutOfSpace(shell().store.usage()) && !isAwaited()) {
-    ended('no free space on this node')
+    finish('no free space on this node')
     return
   }
   const abort = new AbortController()
   transfers.set(transfer, abort)
-  void fetchAll(state, action, abort.signal).then(ended)
+  void fetchAll(state, action, abort.signal).then(finish)
 }
 
 /** Fetches the blocks of a transfer, and stores several at a time. Resolves with why it ended early. */
 async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promise<string | undefined> {
-  const keeping = new Map<Promise<void>, number>()
+  const storing = new Map<Promise<void>, number>()
   let bytes = 0
   const onBlock = async (got: Got): Promise<void> => {
     const size = got.bytes?.length ?? 0
     const done: Promise<void> = takeBlock(state, action, got).finally(() => {
       bytes -= size
-      keeping.delete(done)
+      storing.delete(done)
     })
     done.catch(() => undefined) // awaited below with all others
-    keeping.set(done, size)
+    storing.set(done, size)
     bytes += size
-    while (bytes > KEEPING_BYTES_MAX) await Promise.race(keeping.keys())
+    while (bytes > STORING_BYTES_MAX) await Promise.race(storing.keys())
   }
   try {
     const { from, keys, yields } = action
     await state.shell().transport.fetchBlocks(from, keys, { signal, yields, onBlock })
-    await Promise.all(keeping.keys())
+    await Promise.all(storing.keys())
     return undefined
   } catch (error) {
     return asCairnError(error).message
   } finally {
-    await Promise.allSettled(keeping.keys())
+    await Promise.allSettled(storing.keys())
   }
 }
 
@@ -241,32 +241,32 @@ async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
   const shell = state.shell()
   const { transfer, from, purpose } = action
   const { key, bytes } = got
-  const say = (outcome: 'held' | 'absent' | 'corrupt' | 'failed', reason?: string): void => {
+  const report = (outcome: 'held' | 'absent' | 'corrupt' | 'failed', reason?: string): void => {
     const fetched = { type: 'fetched', transfer, key, outcome } as const
     shell.dispatch(reason === undefined ? fetched : { ...fetched, reason })
   }
-  if (bytes === undefined) return say('absent', absenceReason(got))
+  if (bytes === undefined) return report('absent', absenceReason(got))
   const size = bytes.length
   try {
     await verifySoon(key, bytes, purpose === 'read')
   } catch (error) {
-    if (CairnError.is(error, 'BUSY')) return say('failed', error.message)
+    if (CairnError.is(error, 'BUSY')) return report('failed', error.message)
     shell.log('warn', `${shell.nameOf(from)} sent corrupt bytes for ${cidOfKey(key, 'raw')}`)
-    return say('corrupt', `${size} bytes that do not match the CID`)
+    return report('corrupt', `${size} bytes that do not match the CID`)
   }
   deliver(state, key, bytes)
   if (purpose === 'read') {
     blockBuffers.give(bytes)
-    return say('held')
+    return report('held')
   }
   const claims = checkedClaims(shell, got, from)
-  if (claims.length === 0) return say('failed', 'it came without a claim')
-  const item = await state.keep({ key, bytes, claims, verified: true })
+  if (claims.length === 0) return report('failed', 'it came without a claim')
+  const item = await state.store({ key, bytes, claims, verified: true })
   blockBuffers.give(bytes)
-  if (item.outcome !== 'held') return say('failed', item.reason)
+  if (item.outcome !== 'held') return report('failed', item.reason)
   state.repaired.add(size)
   // Reported first, so that core records which node supplied the claims.
-  say('held')
+  report('held')
   shell.dispatch({ type: 'stored', keys: [key] })
 }
 
@@ -279,7 +279,7 @@ async function storeFetched(shell: ReadsDeps, entries: readonly Entry[]): Promis
   return entries.map(({ key }) => outcome.get(key) as Answer['items'][number])
 }
 
-async function lastLook(
+async function lastAttempt(
   shell: ReadsDeps,
   key: BlockKey,
   { readers, tried }: { readers: ReadonlySet<Waiting>; tried: readonly Tried[] }
@@ -302,24 +302,24 @@ async function lastLook(
 /** Counts repaired blocks, and emits an event at most once a second. */
 function repairs(shell: () => ReadsDeps) {
   const all = { blocks: 0, bytes: 0 }
-  let told = { ...all }
+  let progress = { ...all }
   let timer: NodeJS.Timeout | undefined
-  const tell = (): void => {
+  const report = (): void => {
     clearTimeout(timer)
     timer = undefined
-    const [blocks, bytes] = [all.blocks - told.blocks, all.bytes - told.bytes]
+    const [blocks, bytes] = [all.blocks - progress.blocks, all.bytes - progress.bytes]
     if (blocks === 0) return
     const left = shell().core.fetches.wants.byKey.size
     shell().events.emit({ type: 'repair', blocks, bytes, left, atMs: Date.now() })
-    told = { ...all }
+    progress = { ...all }
   }
   return {
     all,
-    tell,
+    report,
     add(size: number): void {
       all.blocks++
       all.bytes += size
-      timer ??= setTimeout(tell, TELL_MS)
+      timer ??= setTimeout(report, PROGRESS_MS)
     }
   }
 }
@@ -346,16 +346,15 @@ function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
 function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const hindered = tried.filter(({ reason }) => reason !== ABSENT)
-  const told = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
+  const reasons = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
     return `${shell.nameOf(peer)}: ${reason ?? outcome}`
   })
   const isDamagedHere = shell.damage.isDamaged(keyOf(cid))
   const isAlone = shell.core.holders.standing.size <= 1
   const corrupt = isAllDamaged(tried) || (isDamagedHere && isAlone)
-  if (isDamagedHere) told.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
-  return new CairnError(
-    corrupt ? 'BLOCK_CORRUPT' : 'NO_PROVIDER',
-    `no node could provide ${cid}: ${told.length > 0 ? told.join('; ') : describeAttempts(shell, tried)}`,
-    { hint: `cairn status ${cid} lists its holders; retry later` }
-  )
+  if (isDamagedHere) reasons.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
+  const cause = reasons.length > 0 ? reasons.join('; ') : describeAttempts(shell, tried)
+  return new CairnError(corrupt ? 'BLOCK_CORRUPT' : 'NO_PROVIDER', `no node could provide ${cid}: ${cause}`, {
+    hint: `cairn status ${cid} lists its holders; retry later`
+  })
 }

@@ -21,8 +21,8 @@ export function receiptItem({ crypto }: ReceiptsDeps, entry: Pick<Entry, 'key' |
 
 /** A receipt of this node for blocks that are durable here. */
 export function receiptFor(shell: ReceiptsDeps, items: readonly ReceiptItem[]): Uint8Array {
-  const facts = { network: shell.network.id, holder: shell.id, timeMs: Date.now() }
-  return encodeReceipt(signReceipt(facts, items, shell.crypto))
+  const fields = { network: shell.network.id, holder: shell.id, timeMs: Date.now() }
+  return encodeReceipt(signReceipt(fields, items, shell.crypto))
 }
 
 /** A receipt with the list of its blocks, so that anybody can check it later. */

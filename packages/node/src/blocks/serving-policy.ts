@@ -4,7 +4,7 @@ import { actingHolders, type BlockKey, CairnError, type PeerId, slotOf } from '@
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 
-type ServingPolicyDeps = Pick<Shell, 'home' | 'lending' | 'network' | 'core'>
+type ServingPolicyDeps = Pick<Shell, 'home' | 'egress' | 'network' | 'core'>
 
 /** Reason given to a reader when the local replica was corrupt. */
 export const DAMAGED = 'its copy was damaged and is put aside'
@@ -14,12 +14,12 @@ export const DAMAGED = 'its copy was damaged and is put aside'
  * network would lose a replica with each failed disk.
  */
 export function refusalToServe(
-  { home, core, lending, network }: ServingPolicyDeps,
+  { home, core, egress, network }: ServingPolicyDeps,
   { from, key, forRepair }: { from: PeerId; key: BlockKey; forRepair: boolean }
 ): string | undefined {
-  const keepsIt = () => actingHolders(core.holders, slotOf(key), network.replicas).includes(from)
-  if (home.refused.has(key) && !(forRepair && keepsIt())) return 'its owner refuses to serve it'
-  return lending.refusal(Date.now())
+  const isHolder = () => actingHolders(core.holders, slotOf(key), network.replicas).includes(from)
+  if (home.refused.has(key) && !(forRepair && isHolder())) return 'its owner refuses to serve it'
+  return egress.refusal(Date.now())
 }
 
 /** @throws CairnError FORBIDDEN for a block that the operator refuses to serve */

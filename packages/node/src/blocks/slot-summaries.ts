@@ -29,13 +29,13 @@ const PIECE = 1_024
  * continue and no caller waits, a piece with this many blocks is followed by a pause of this many times its
  * duration. Summaries then take a tenth of the time, whatever the size of the store.
  */
-const PACED_BLOCKS_MIN = 8 * PIECE
+const THROTTLED_BLOCKS_MIN = 8 * PIECE
 const PAUSE_FACTOR = 9
 const PAUSE_MS_MAX = 10_000
 /** Pieces after which a paced read ends, so that the anti-entropy requests waiting for it are served. */
-const PACED_PIECES_MAX = SLOTS / PIECE
+const THROTTLED_PIECES_MAX = SLOTS / PIECE
 /** Polling interval, ms: blocks may have been deleted, or a read may have failed. */
-const LOOK_AGAIN_MS = 5_000
+const RECHECK_MS = 5_000
 
 /** For this long after the store was last full, garbage is collected without a grace period, ms. */
 const URGENT_GC_MS = 120_000
@@ -53,29 +53,29 @@ export interface Summaries {
 }
 
 /** Surplus replicas are retained while less than this fraction of the capacity is used. A guess. */
-const SPARES_SHARE = 0.5
+const SURPLUS_SHARE = 0.5
 
 /** True if the space of surplus replicas is needed. */
 function isLowOnSpace(usage: Usage): boolean {
-  return isOutOfSpace(usage) || usage.diskBytes > SPARES_SHARE * usage.capacity
+  return isOutOfSpace(usage) || usage.diskBytes > SURPLUS_SHARE * usage.capacity
 }
 
-type State = 'room' | 'full' | 'read-only'
+type State = 'writable' | 'full' | 'read-only'
 
-const SAID: Record<State, ['info' | 'warn' | 'error', string]> = {
-  room: ['info', 'space is available again: accepting new blocks'],
+const MESSAGES: Record<State, ['info' | 'warn' | 'error', string]> = {
+  writable: ['info', 'space is available again: accepting new blocks'],
   full: ['warn', 'full: stored blocks are kept, and new blocks go to other nodes'],
   'read-only': ['error', 'no disk accepts writes: new blocks go to other nodes; check cairn disk ls']
 }
 
 function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {
   if (readOnly) return 'read-only'
-  return full || diskBytes >= capacity ? 'full' : 'room'
+  return full || diskBytes >= capacity ? 'full' : 'writable'
 }
 
 /** True if the node should advertise that it accepts no new blocks. */
 export function isOutOfSpace(usage: Usage): boolean {
-  return stateOf(usage) !== 'room'
+  return stateOf(usage) !== 'writable'
 }
 
 function blocksIn(summaries: readonly SlotSummary[]): number {
@@ -105,20 +105,20 @@ export function startSummaries(
   let urgentUntilMs = Number.NEGATIVE_INFINITY
   const roots = new Map<PeerId, string>()
 
-  const look = (): void => {
+  const check = (): void => {
     const usage = store.usage()
     if (isLowOnSpace(usage) !== isShort) {
       isShort = !isShort
-      dispatch({ type: 'room', isShort })
+      dispatch({ type: 'free-space', isShort })
     }
     const before = state
     state = stateOf(usage)
     if (state === 'full') urgentUntilMs = nowMs() + URGENT_GC_MS
     if (nowMs() < urgentUntilMs && store.endedTotal().blocks > 0) dispatch({ type: 'collect-now' })
     if (state === before) return
-    if (state === 'room' || before === 'room')
-      dispatch({ type: 'describe', facts: { full: state !== 'room' } })
-    log(...SAID[state])
+    if (state === 'writable' || before === 'writable')
+      dispatch({ type: 'describe', metadata: { full: state !== 'writable' } })
+    log(...MESSAGES[state])
     if (usage.diskFull) log('warn', 'the disk is full before the capacity is reached: free disk space')
   }
   /** Ends early when the writes stop, a caller waits or the node stops. */
@@ -136,18 +136,18 @@ export function startSummaries(
   const read = async (): Promise<void> => {
     dirty = false
     wereMany = false
-    for (let paced = 0; !stopped; ) {
+    for (let throttled = 0; !stopped; ) {
       const startedMs = nowMs()
       const summaries = await store.changes(PIECE)
       if (summaries.length > 0) dispatch({ type: 'summaries', summaries })
       if (summaries.length < PIECE) break
       wereMany = true
-      if (!dirty || flushing > 0 || blocksIn(summaries) < PACED_BLOCKS_MIN) continue
-      if (++paced > PACED_PIECES_MAX) break // `dirty` schedules the rest
+      if (!dirty || flushing > 0 || blocksIn(summaries) < THROTTLED_BLOCKS_MIN) continue
+      if (++throttled > THROTTLED_PIECES_MAX) break // `dirty` schedules the rest
       await pause(PAUSE_FACTOR * (nowMs() - startedMs))
     }
     failed = false
-    look()
+    check()
   }
   const run = (): Promise<void> => {
     clearTimeout(timer)
@@ -172,8 +172,8 @@ export function startSummaries(
   }
   const again = setInterval(() => {
     if (failed) later()
-    else look()
-  }, LOOK_AGAIN_MS)
+    else check()
+  }, RECHECK_MS)
   return {
     changed() {
       dirty = true

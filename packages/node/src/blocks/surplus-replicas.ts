@@ -7,7 +7,7 @@ import {
   type BlockKey,
   type Copy,
   type CoreAction,
-  isEnded,
+  isUnclaimed,
   type KnownClaims,
   type Register
 } from '@cairn/core'
@@ -20,11 +20,11 @@ type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log'>
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
 /** Bytes of an incarnation id, which is unique per run of a store. */
-const LIFE_BYTES = 8
+const RUN_ID_BYTES = 8
 
 /** Numbers this run, by the store's id and how often it was opened, both of which are durable. */
 export function incarnationOf({ id, openings }: Pick<Identity, 'id' | 'openings'>): string {
-  return hash('sha256', `${id} ${openings}`).slice(0, 2 * LIFE_BYTES)
+  return hash('sha256', `${id} ${openings}`).slice(0, 2 * RUN_ID_BYTES)
 }
 
 /** Replicas listed per slot and call. A slot has few surplus replicas. */
@@ -32,14 +32,14 @@ const LIST_LIMIT = 256
 
 /** Always answers, even after a failure, because core waits for it. */
 export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'list-copies'>): Promise<void> {
-  const { token, places, limit } = action
-  const slots = [...new Set(places.map(({ slot }) => slot))]
+  const { token, partitions, limit } = action
+  const slots = [...new Set(partitions.map(({ slot }) => slot))]
   const lists = await attempt(shell, 'cannot list surplus replicas', () =>
     shell.store.lists(slots, LIST_LIMIT)
   )
-  const copies = places.flatMap(({ slot, replicas }) => {
+  const copies = partitions.flatMap(({ slot, replicas }) => {
     const heads = lists?.get(slot) ?? []
-    return heads.filter((head) => !head.mirrored && !isEnded(head.claims) && head.replicas === replicas)
+    return heads.filter((head) => !head.mirrored && !isUnclaimed(head.claims) && head.replicas === replicas)
   })
   shell.dispatch({ type: 'copies', token, copies: copies.slice(0, limit).map(copyOf) })
 }
@@ -62,10 +62,7 @@ export async function verifyCopies(
   shell.dispatch({ type: 'verified', token, known })
 }
 
-export async function trimReplicas(
-  shell: SurplusReplicasDeps,
-  { copies }: ActionOf<'let-go'>
-): Promise<void> {
+export async function trimReplicas(shell: SurplusReplicasDeps, { copies }: ActionOf<'trim'>): Promise<void> {
   await attempt(shell, 'cannot delete surplus replicas', () => shell.store.letGo(copies))
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()

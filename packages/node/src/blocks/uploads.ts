@@ -17,8 +17,8 @@ import {
   readReceipt,
   type SettledBlock,
   signChange,
-  UPLOAD_ENDED,
-  UPLOAD_LIVE
+  UPLOAD_LIVE,
+  UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
@@ -146,14 +146,14 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
 function sweep(state: State): Promise<void> {
   return state.journal.sweep(async (upload, keys, { begun, replicas }) => {
     const id = idOf(state.shell(), upload, begun)
-    const claim = { ...claimOf(state.shell(), id), sequence: UPLOAD_ENDED, live: false }
+    const claim = { ...claimOf(state.shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
     await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
   })
 }
 
 type Options = NonNullable<Parameters<Uploads['put']>[2]>
 
-interface Asked {
+interface UploadRequest {
   upload: string
   keys: readonly BlockKey[]
   /** Optional details of each block, by key. */
@@ -163,7 +163,7 @@ interface Asked {
 /** The replication factor of a put. @throws CairnError BAD_REQUEST */
 export function replicasOf(
   shell: UploadsDeps,
-  { upload, keys }: Pick<Asked, 'upload' | 'keys'>,
+  { upload, keys }: Pick<UploadRequest, 'upload' | 'keys'>,
   options: Options
 ): number {
   if (!UPLOAD_ID.test(upload)) throw new CairnError('BAD_REQUEST', `invalid upload id: ${upload}`)
@@ -175,11 +175,11 @@ export function replicasOf(
   throw new CairnError('BAD_REQUEST', `a block has 1 to ${REPLICAS_MAX} replicas, not ${replicas}`)
 }
 
-async function putBlocks(state: State, asked: Asked, options: Options): Promise<Outcome> {
+async function putBlocks(state: State, request: UploadRequest, options: Options): Promise<Outcome> {
   const shell = state.shell()
-  const { upload, blocks, keys } = asked
+  const { upload, blocks, keys } = request
   const { signal, ack = 'all', graceful = false, reserve = false } = options
-  const replicas = replicasOf(shell, asked, options)
+  const replicas = replicasOf(shell, request, options)
   const claim = options.claim ?? (await ownClaim(state, upload, { keys, replicas }))
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   shell.usable() // after the end nobody would settle the put
@@ -208,7 +208,7 @@ async function ownClaim(
   upload: string,
   { keys, replicas }: { keys: readonly BlockKey[]; replicas: number }
 ): Promise<Claimant> {
-  const begun = await journal.note(upload, keys, replicas)
+  const begun = await journal.record(upload, keys, replicas)
   return { ...claimOf(shell(), idOf(shell(), upload, begun)), sequence: UPLOAD_LIVE, live: true }
 }
 
@@ -241,17 +241,17 @@ function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, 
   const start = () =>
     to === shell.id ? shell.during(storeLocally(shell, entries, put)) : sendTo(shell, action, entries, put)
   const sending = put.reserve ? announceReserved(shell, to, keys).then(start) : start()
-  const ended = (): void => {
+  const finish = (): void => {
     put.users--
     release(put)
   }
-  sending.finally(ended).then(
+  sending.finally(finish).then(
     (answer) => {
       if (answer !== undefined) shell.dispatch({ type: 'answered', transfer, items: answer.items })
-      shell.dispatch({ type: 'send-ended', transfer, reason: 'not answered' })
+      shell.dispatch({ type: 'send-finished', transfer, reason: 'not answered' })
     },
     (error: unknown) => {
-      shell.dispatch({ type: 'send-ended', transfer, reason: asCairnError(error).message })
+      shell.dispatch({ type: 'send-finished', transfer, reason: asCairnError(error).message })
     }
   )
 }
@@ -353,7 +353,7 @@ function checkAnswer(shell: UploadsDeps, holder: PeerId, answer: Answer, put: Pu
   try {
     const receipt = answer.receipt ?? new Uint8Array()
     const { statement } = readReceipt(receipt, { network: shell.network.id, holder, items }, shell.crypto)
-    shell.clocks.heard(holder, statement.timeMs)
+    shell.clocks.receive(holder, statement.timeMs)
     put.receipts?.push(heldReceipt(receipt, items))
     return answer.items
   } catch (error) {

@@ -5,7 +5,7 @@
 import { type Block, isInlined, linksOf } from '@cairn/blocks'
 import { CairnError, INLINE_MARK, METADATA_MAX, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { RefAsked, RefRecordView } from '../api/refs.ts'
+import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../names/trees.ts'
@@ -16,12 +16,12 @@ import type { BucketRef } from './trees.ts'
 export type BucketRefsDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
 
 /** Attempts of a quorum read. Each takes up to a second, and busy or just-failed voters need longer. */
-const LOOKS_MAX = 5
+const READ_ATTEMPTS_MAX = 5
 /**
  * Minimum interval between quorum reads that several callers share, ms. Each costs this node and a voter a
  * message, and the callers of a commit tend to read at the same moment.
  */
-const LOOK_APART_MS = 1
+const READ_SPACING_MS = 1
 
 export interface NewRoot {
   readonly root: CID
@@ -35,7 +35,7 @@ export interface NewRoot {
 
 export interface BucketRefs {
   /** Quorum read of the ref. A deleted bucket has no root. @throws TOO_FEW_REPLICAS */
-  look(name: string): Promise<RefRecordView | undefined>
+  readLatest(name: string): Promise<RefRecordView | undefined>
   /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   latest(name: string): Promise<BucketRef>
   /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
@@ -43,29 +43,29 @@ export interface BucketRefs {
   /** The version in this node's memory, if the bucket exists there. It may be arbitrarily old. */
   local(name: string): BucketRef | undefined
   /** Stores and claims the new blocks, then updates the ref to the new root. */
-  point(name: string, to: NewRoot, asked: Omit<RefAsked, 'root'>): Promise<RefRecordView>
+  point(name: string, to: NewRoot, request: Omit<RefRequest, 'root'>): Promise<RefRecordView>
 }
 
 export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs {
-  const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), LOOK_APART_MS)
+  const latest = coalesce((name) => refs.get({ owner: claimer.id, name }, { latest: true }), READ_SPACING_MS)
 
   const bucketRefs: BucketRefs = {
-    async look(name) {
-      for (let looks = 1; ; looks++) {
+    async readLatest(name) {
+      for (let attempts = 1; ; attempts++) {
         try {
           return await latest(name)
         } catch (error) {
-          if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || looks >= LOOKS_MAX) throw error
+          if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || attempts >= READ_ATTEMPTS_MAX) throw error
         }
       }
     },
-    latest: async (name) => thatIsThere(name, await bucketRefs.look(name)),
+    latest: async (name) => thatIsThere(name, await bucketRefs.readLatest(name)),
     known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
     local(name) {
       const found = refs.local({ owner: claimer.id, name })
       return found?.root && { ...found, root: found.root }
     },
-    point: (name, { nodes, files = [], ...roots }, asked) => {
+    point: (name, { nodes, files = [], ...roots }, request) => {
       const made = nodes.map((block) => ({ ...block, verified: true as const }))
       const added = {
         ...roots,
@@ -73,9 +73,9 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
         ack: 'quorum' as const,
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
-      const marked = withInlineMark(asked, () => roots.reserve !== true && refs.canInline(added.blocks))
+      const marked = withInlineMark(request, () => roots.reserve !== true && refs.canInline(added.blocks))
       // A lifetime would end the bucket's versions and locks with it.
-      const lifetime = asked.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
+      const lifetime = request.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
       const update = { ...marked, ...lifetime, root: roots.root, settle: true }
       return refs.set(name, update, claimer, { added, bucket: true })
     }
@@ -84,12 +84,15 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
 }
 
 /** Marks the update as an inline commit if it can be one, and drops the mark of its predecessor. */
-function withInlineMark(asked: Omit<RefAsked, 'root'>, canInline: () => boolean): Omit<RefAsked, 'root'> {
-  const { ifSequence = 0 } = asked
-  if (asked.metadata === undefined) return asked
-  const { [INLINE_MARK]: _, ...metadata } = asked.metadata
+function withInlineMark(
+  request: Omit<RefRequest, 'root'>,
+  canInline: () => boolean
+): Omit<RefRequest, 'root'> {
+  const { ifSequence = 0 } = request
+  if (request.metadata === undefined) return request
+  const { [INLINE_MARK]: _, ...metadata } = request.metadata
   const isInline = ifSequence > 0 && Object.keys(metadata).length < METADATA_MAX && canInline()
-  return { ...asked, metadata: isInline ? { ...metadata, [INLINE_MARK]: `${ifSequence + 1}` } : metadata }
+  return { ...request, metadata: isInline ? { ...metadata, [INLINE_MARK]: `${ifSequence + 1}` } : metadata }
 }
 
 function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {

@@ -9,7 +9,7 @@ import {
   decodeSettings,
   EMPTY_FILE,
   emptyBucket,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   LIFECYCLE_MARK,
   NO_USAGE,
   openRequest,
@@ -106,7 +106,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
-      const ref = await votes.look(toRefName(typed))
+      const ref = await votes.readLatest(toRefName(typed))
       const secret = ref?.root && (await contents.secretOf({ ...ref, root: ref.root }))
       return secret && createFiles(shell, secret)
     },
@@ -221,7 +221,7 @@ async function newPlainBucket(isCounted: boolean): Promise<NewBucket> {
 /** @throws CairnError WRONG_SECRET */
 async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> {
   const [secret] = await secrets()
-  if (secret !== undefined) return await emptySealedBucket(secret)
+  if (secret !== undefined) return await emptyEncryptedBucket(secret)
   throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {
     hint: 'create one on its machine: cairn key phrase'
   })

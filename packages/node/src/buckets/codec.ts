@@ -3,13 +3,13 @@ import {
   type RequestedChange as Change,
   checkKey,
   cidOf,
-  decodeFacts,
-  encodeFacts,
-  FACTS_BYTES_MAX,
+  decodeObjectAttributes,
+  encodeObjectAttributes,
   isVersionId,
   keptAs,
   NO_ETAG,
   NULL_VERSION,
+  OBJECT_ATTRIBUTES_BYTES_MAX,
   parseCid,
   type VersionOptions
 } from '@cairn/blocks'
@@ -20,8 +20,8 @@ import {
   type Decoded,
   decode,
   encode,
-  given,
   list,
+  omitUndefined,
   optional,
   REF_NAME_BYTES_MAX,
   struct,
@@ -29,7 +29,7 @@ import {
   u8,
   varint
 } from '@cairn/core'
-import { CARRIED_BYTES_MAX } from '../api/files.ts'
+import { INLINE_FILE_BYTES_MAX } from '../api/files.ts'
 import type { Batch, Reply } from './batch.ts'
 
 const KEY_BYTES_MAX = 2_048
@@ -52,14 +52,16 @@ const optionsCodec = struct({
   versionId: optional(text(ID_CHARS_MAX)),
   ifUnchanged: optional(text(ID_CHARS_MAX)),
   time: optional(struct({ earliestMs: varint, latestMs: varint })),
-  amend: optional(bytes(FACTS_BYTES_MAX))
+  amend: optional(bytes(OBJECT_ATTRIBUTES_BYTES_MAX))
 })
 const changeCodec = struct({
   key: text(KEY_BYTES_MAX),
   ifMatch: optional(text(ETAG_BYTES_MAX)),
   ifNoneMatch: optional(text(ETAG_BYTES_MAX)),
-  object: optional(struct({ cid: text(CID_CHARS_MAX), size: varint, facts: bytes(FACTS_BYTES_MAX) })),
-  bytes: optional(bytes(CARRIED_BYTES_MAX)),
+  object: optional(
+    struct({ cid: text(CID_CHARS_MAX), size: varint, attributes: bytes(OBJECT_ATTRIBUTES_BYTES_MAX) })
+  ),
+  bytes: optional(bytes(INLINE_FILE_BYTES_MAX)),
   options: optionsCodec
 })
 const versionCodec = struct({ epoch: varint, sequence: varint })
@@ -90,47 +92,58 @@ export function encodeBatch(name: string, batch: Batch, relay: boolean): Uint8Ar
   return encode(batchCodec, { ...batch, name, callers, resent: Number(batch.resent), relay: Number(relay) })
 }
 
-function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: carried, ...options }: Change) {
+function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: inlined, ...options }: Change) {
   const { cid, size } = object ?? {}
-  const about = object && { cid: `${cid}`, size: size as number, facts: encodeFacts(object) }
+  const encoded = object && {
+    cid: `${cid}`,
+    size: size as number,
+    attributes: encodeObjectAttributes(object)
+  }
   // An ETag that is too long matches nothing, however it ends.
   return {
     key,
     ifMatch: ifMatch?.slice(0, ETAG_CHARS_MAX),
     ifNoneMatch: ifNoneMatch?.slice(0, ETAG_CHARS_MAX),
-    object: about,
-    bytes: carried,
+    object: encoded,
+    bytes: inlined,
     options: optionsMessage(options)
   }
 }
 
 function optionsMessage(options: VersionOptions): Decoded<typeof optionsCodec> {
   const { newVersionId, versionId, ifUnchanged, time, amend } = options
-  const { retention, ...facts } = amend ?? {}
+  const { retention, ...attributes } = amend ?? {}
   const set = { ...options, newTags: amend?.tags !== undefined, noRetention: retention === 'none' }
   const flags = (Object.keys(FLAGS) as (keyof typeof FLAGS)[]).reduce(
     (sum, name) => sum | (set[name] ? FLAGS[name] : 0),
     0
   )
   const amended = {
-    ...facts,
+    ...attributes,
     ...(typeof retention === 'object' && { retention }),
     etag: NO_ETAG,
     modifiedMs: 0
   }
-  return { flags, newVersionId, versionId, ifUnchanged, time, amend: amend && encodeFacts(amended) }
+  return {
+    flags,
+    newVersionId,
+    versionId,
+    ifUnchanged,
+    time,
+    amend: amend && encodeObjectAttributes(amended)
+  }
 }
 
 function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): VersionOptions {
   const flag = (name: keyof typeof FLAGS) => (flags & FLAGS[name]) !== 0 || undefined
-  const { tags, headers, retention, legalHold } = amend === undefined ? {} : decodeFacts(amend)
-  const amended = given({
+  const { tags, headers, retention, legalHold } = amend === undefined ? {} : decodeObjectAttributes(amend)
+  const amended = omitUndefined({
     tags: flag('newTags') && (tags ?? {}),
     headers,
     retention: flag('noRetention') ? ('none' as const) : retention,
     legalHold
   })
-  return given({
+  return omitUndefined({
     ...rest,
     ifSole: flag('ifSole'),
     preserve: flag('preserve'),
@@ -160,16 +173,16 @@ function checkOptions(change: Change): void {
  */
 export function checkChanges(changes: readonly Change[]): void {
   for (const change of changes) {
-    const { key, object, bytes: carried } = change
+    const { key, object, bytes: inlined } = change
     checkKey(key)
     checkOptions(change)
-    if (object !== undefined) encodeFacts(object)
-    if (carried === undefined) continue
-    if (carried.length > CARRIED_BYTES_MAX)
-      throw new CairnError('TOO_LARGE', `an inlined file can have at most ${CARRIED_BYTES_MAX} bytes`, {
+    if (object !== undefined) encodeObjectAttributes(object)
+    if (inlined === undefined) continue
+    if (inlined.length > INLINE_FILE_BYTES_MAX)
+      throw new CairnError('TOO_LARGE', `an inlined file can have at most ${INLINE_FILE_BYTES_MAX} bytes`, {
         hint: 'store the file before the change'
       })
-    if (object === undefined || !cidOf(carried).equals(keptAs(object.cid)))
+    if (object === undefined || !cidOf(inlined).equals(keptAs(object.cid)))
       throw new CairnError(
         'BLOCK_CORRUPT',
         `the inlined bytes of ${JSON.stringify(key)} do not match its CID`
@@ -190,16 +203,22 @@ function changeOf({
   ifMatch,
   ifNoneMatch,
   object,
-  bytes: carried,
+  bytes: inlined,
   options
 }: ReturnType<typeof changeMessage>): Change {
   return {
     key,
-    ...given({ ifMatch, ifNoneMatch, bytes: carried }),
+    ...omitUndefined({ ifMatch, ifNoneMatch, bytes: inlined }),
     ...optionsOf(options),
     ...(object === undefined
       ? {}
-      : { object: { cid: parseCid(object.cid), size: object.size, ...decodeFacts(object.facts) } })
+      : {
+          object: {
+            cid: parseCid(object.cid),
+            size: object.size,
+            ...decodeObjectAttributes(object.attributes)
+          }
+        })
   }
 }
 
@@ -237,6 +256,6 @@ export function decodeReply(answer: Uint8Array): Reply {
   return { type: 'committed', version, outcome: outcomes }
 }
 
-function errorOf({ hint, ...about }: Decoded<typeof errorCodec>): CairnError {
-  return CairnError.from({ ...about, ...given({ hint }) })
+function errorOf({ hint, ...encoded }: Decoded<typeof errorCodec>): CairnError {
+  return CairnError.from({ ...encoded, ...omitUndefined({ hint }) })
 }

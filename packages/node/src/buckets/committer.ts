@@ -31,8 +31,8 @@ import {
   createBatchCommitter,
   createBucketLeader,
   type Edit,
-  given,
   leaderView,
+  omitUndefined,
   type PreparedCommit,
   withEdit
 } from '@cairn/core'
@@ -80,7 +80,7 @@ interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
 
 export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Committer {
   const register: BucketRegister<RefRecordView, Update> = {
-    read: (name) => io(parts.refs.look(name)),
+    read: (name) => io(parts.refs.readLatest(name)),
     swap: (name, proposal) => io(swap(shell, parts, name, proposal))
   }
   const ports = { runtime: systemRuntime, traits: REQUEST_TRAITS, register }
@@ -98,11 +98,11 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
   })
   const newMetadata = () => ({ [BUCKET_CREATED]: `${Date.now()}`, by: shell.id })
   return {
-    async change(name, asked) {
+    async change(name, request) {
       shell.usable()
-      const changes = asked.map(withBytes)
+      const changes = request.map(withBytes)
       checkChanges(changes)
-      return given({ versioning: await runTask(leader.write(name, changes)) })
+      return omitUndefined({ versioning: await runTask(leader.write(name, changes)) })
     },
     create(name, build) {
       const empty = () =>
@@ -166,10 +166,10 @@ async function swap(
   name: string,
   { from, to, metadata, reserve }: BucketProposal<RefRecordView, Update>
 ): Promise<RefRecordView> {
-  const asked = { ifSequence: from?.sequence ?? 0, metadata }
+  const request = { ifSequence: from?.sequence ?? 0, metadata }
   const before = from?.root
   if (to === 'removed') {
-    return await shell.refs.set(name, { ...asked, root: undefined, settle: true }, shell.claimer, {
+    return await shell.refs.set(name, { ...request, root: undefined, settle: true }, shell.claimer, {
       bucket: true
     })
   }
@@ -183,7 +183,7 @@ async function swap(
   const retention = before === undefined ? { keep: 0 } : {}
   const roots = { ...update, before: before ?? update.root, reserve }
   const after = await refs.point(name, roots, {
-    ...asked,
+    ...request,
     ...retention,
     metadata: withMarks(to === 'same' ? metadata : withEdit(from, metadata, edit), marks)
   })

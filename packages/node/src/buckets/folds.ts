@@ -9,8 +9,8 @@ import {
   CairnError,
   DEDUP_KEY,
   fromRefName,
-  livingSlotCarriers,
   members,
+  onlineSlotCarriers,
   type RefRecord
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -106,11 +106,11 @@ function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
   const { refs, holders } = core
   const isMixed = !allNodesSupport(core, 'bucket-deltas')
   const led: RefRecord[] = []
-  for (const { entry } of refs.table.carried.values()) {
+  for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
     if (record?.root === undefined || record.owner !== claimer.id) continue
     if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
-    if (isMixed || livingSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
+    if (isMixed || onlineSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
   }
   return led
 }

@@ -2,7 +2,7 @@
 import { promiseTask } from '@cairn/blocks'
 import { type BatchTransport, CairnError, type ForwardedBatch, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import { QUESTION_BYTES_MAX } from '../net/rpc.ts'
+import { MESSAGE_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Reply, Request } from './batch.ts'
 import { decodeBatch, decodeReply, encodeBatch, encodeReply } from './codec.ts'
@@ -43,7 +43,7 @@ export function createBatchTransport(
   return {
     *forward(peer, { name, batch, relay }) {
       const content = encodeBatch(name, batch, relay)
-      if (content.length > QUESTION_BYTES_MAX) return 'unsendable'
+      if (content.length > MESSAGE_BYTES_MAX) return 'unsendable'
       const answer = yield* promiseTask(ask(peer, content))
       return answer === undefined ? 'outdated' : decodeReply(answer)
     },

@@ -14,7 +14,7 @@ import {
   SETTINGS_KEY,
   type StoredObject
 } from '@cairn/blocks'
-import { type AgreedTime, CairnError, given } from '@cairn/core'
+import { type AgreedTime, CairnError, omitUndefined } from '@cairn/core'
 import type { Buckets, OpenBucket } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
 import { hasStopped } from './flatten.ts'
@@ -107,7 +107,13 @@ async function sweepBucket(
   const record = async (before: Pick<StoredObject, 'etag'> | undefined, after: string | undefined) => {
     const etag = times.clockMs.toString(16).padStart(32, '0')
     // The settings entry has the empty file, encrypted if the bucket is.
-    const object = { cid: settings.cid, size: 0, etag, modifiedMs: times.clockMs, metadata: given({ after }) }
+    const object = {
+      cid: settings.cid,
+      size: 0,
+      etag,
+      modifiedMs: times.clockMs,
+      metadata: omitUndefined({ after })
+    }
     const condition = before === undefined ? { ifNoneMatch: '*' } : { ifMatch: before.etag }
     await buckets.change(name, [{ key: LIFECYCLE_KEY, object, ...condition }])
     return object
@@ -140,17 +146,22 @@ async function* expiredAfter(
   })
   const read = async () => (await versions.next()).value as ObjectVersion | undefined
   const batch: ExpiryChange[] = []
-  let place: { replacedMs: number | undefined; newer: number } = { replacedMs: undefined, newer: 0 }
+  let position: { replacedMs: number | undefined; newer: number } = { replacedMs: undefined, newer: 0 }
   for (let version = await read(), judged = 1; version !== undefined; judged++) {
     const next = await read()
     const hasOlder = next?.key === version.key
-    const change = expiryChange(rules, version, { ...place, hasOlder, sinceMs: snapshot.sinceMs ?? 0 }, nowMs)
+    const change = expiryChange(
+      rules,
+      version,
+      { ...position, hasOlder, sinceMs: snapshot.sinceMs ?? 0 },
+      nowMs
+    )
     if (change !== undefined) batch.push(change)
     const isEnd = next === undefined || (!hasOlder && judged >= VERSIONS_PER_SNAPSHOT)
     if (isEnd || batch.length >= DELETES_MAX) yield batch.splice(0)
     if (isEnd) return next && version.key
-    const newer = place.newer + Number(!version.isLatest && !version.deleteMarker)
-    place = hasOlder ? { replacedMs: version.modifiedMs, newer } : { replacedMs: undefined, newer: 0 }
+    const newer = position.newer + Number(!version.isLatest && !version.deleteMarker)
+    position = hasOlder ? { replacedMs: version.modifiedMs, newer } : { replacedMs: undefined, newer: 0 }
     version = next
   }
   return undefined

@@ -5,7 +5,7 @@ import {
   CairnError,
   decode,
   encode,
-  isLiving,
+  isOnline,
   members,
   nearestAgreedTime,
   type PeerId,
@@ -59,10 +59,10 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
   }
   const readClocks = async (): Promise<AgreedTime> => {
     const all = peers()
-    const asked = all.filter(({ state }) => isLiving(state)).slice(0, PEERS_MAX)
+    const queried = all.filter(({ state }) => isOnline(state)).slice(0, PEERS_MAX)
     const offsets: number[] = []
     const first = Promise.withResolvers<void>()
-    const answers = asked.map(async ({ id }) => {
+    const answers = queried.map(async ({ id }) => {
       const offset = await offsetOf(id)
       if (offset === undefined) return
       offsets.push(offset)

@@ -7,6 +7,7 @@ import { setImmediate as othersFirst } from 'node:timers/promises'
 import {
   type BucketRemains,
   CODECS,
+  ciphertextIn,
   type Damage,
   dagBlocks,
   EMPTY_FILE,
@@ -19,7 +20,6 @@ import {
   readNode,
   retryConflicts,
   salvageBucket,
-  sealedIn,
   withMarks
 } from '@cairn/blocks'
 import {
@@ -31,9 +31,9 @@ import {
   DAMAGED_MARK,
   DEDUP_KEY,
   fromRefName,
-  given,
   isSwapConflict,
   KEYS_BUCKET,
+  omitUndefined,
   refId
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -152,7 +152,7 @@ async function rebuildBucket(
     if (shell.claimer.shared && !allNodesSupport(shell.core, 'lost-objects')) throw notUpgraded(ref.name)
     const added = new Map<string, Pending>(nodes)
     if (empty !== undefined)
-      added.set(`${keptAs(empty.cid)}`, { cid: keptAs(empty.cid), ...given({ bytes: empty.bytes }) })
+      added.set(`${keptAs(empty.cid)}`, { cid: keptAs(empty.cid), ...omitUndefined({ bytes: empty.bytes }) })
     // The blocks of an earlier root may have been released, so all are claimed again.
     const skip = (cid: CID) => !added.has(`${cid}`) && (!usesHistory() || scan.isLost(cid))
     const get = async (cid: CID) => added.get(`${cid}`)?.bytes ?? (await shell.reads.get(cid))
@@ -179,7 +179,7 @@ async function openRemains(job: Job, ref: BucketRef) {
   const secrets = await shell.secrets()
   const open = async (cid: CID) => {
     const bytes = new Uint8Array(await shell.reads.get(cid))
-    return (sealedIn(cid, bytes) && (await openPart(secrets, cid, bytes))) ?? { bytes, secret: undefined }
+    return (ciphertextIn(cid, bytes) && (await openPart(secrets, cid, bytes))) ?? { bytes, secret: undefined }
   }
   // Roots from before a removal belong to another bucket.
   const end = ref.history.findIndex(({ root }) => root === undefined)

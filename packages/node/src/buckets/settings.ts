@@ -7,7 +7,7 @@ import {
   rulesMarkOf,
   SETTINGS_KEY
 } from '@cairn/blocks'
-import { CairnError, given, isSwapConflict } from '@cairn/core'
+import { CairnError, isSwapConflict, omitUndefined } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
 
@@ -32,16 +32,16 @@ export async function updateSettings(
     const current = decodeSettings(entry)
     const next = update(current)
     if (JSON.stringify(next) === JSON.stringify(current)) return current
-    const facts = encodeSettings(next, Date.now())
+    const attributes = encodeSettings(next, Date.now())
     if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await prepareRules(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {
       carried: true
     })
     const condition = entry === undefined ? { ifNoneMatch: '*' } : { ifMatch: entry.etag }
     try {
-      const object = { ...facts, cid, size }
-      await buckets.change(name, [{ key: SETTINGS_KEY, object, ...given({ bytes }), ...condition }])
-      return decodeSettings(facts)
+      const object = { ...attributes, cid, size }
+      await buckets.change(name, [{ key: SETTINGS_KEY, object, ...omitUndefined({ bytes }), ...condition }])
+      return decodeSettings(attributes)
     } catch (error) {
       if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
       throw new CairnError('REF_STALE', error.message, { cause: error })

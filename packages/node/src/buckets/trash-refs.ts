@@ -42,11 +42,11 @@ interface Slot {
   readonly entry: TrashEntry | undefined
 }
 
-export function createTrashRefs(shell: BucketRefsDeps, votes: Pick<BucketRefs, 'look'>): TrashRefs {
+export function createTrashRefs(shell: BucketRefsDeps, votes: Pick<BucketRefs, 'readLatest'>): TrashRefs {
   const { refs, claimer } = shell
   const names = createLru<string, string>({ max: REMEMBERED_MAX })
   const read = async (name: string): Promise<Slot> => {
-    const ref = await votes.look(name)
+    const ref = await votes.readLatest(name)
     return { name, ref, entry: ref && trashEntryOf(ref) }
   }
   const slotOf = async (id: string, listed: () => Promise<RefRecordView[]>): Promise<Slot | undefined> => {

@@ -1,6 +1,6 @@
 /** Trash API of a node: runs the edits and restores of `blocks/src/trash` on this node's buckets. */
 
-import { openLabel, sealedIn, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
+import { ciphertextIn, openLabel, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, fromRefName, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
@@ -66,7 +66,7 @@ export function createTrash(parts: TrashParts): Trash {
       // A plain tree could hold objects with attributes that the caller may not set, such as a public ACL.
       const nodes = update.nodes.map(checkedNode)
       const hasRoot = update.root.equals(update.before) || nodes.some(({ cid }) => cid.equals(update.root))
-      if (!hasRoot || nodes.some(({ cid, bytes }) => sealedIn(cid, bytes) === undefined))
+      if (!hasRoot || nodes.some(({ cid, bytes }) => ciphertextIn(cid, bytes) === undefined))
         throw new CairnError('BAD_REQUEST', 'these are not the nodes of an encrypted bucket')
       return await retain(parts, name, update, true)
     },

@@ -9,6 +9,7 @@ import {
   type Block,
   type BucketSnapshot,
   bucketOver,
+  ciphertextIn,
   encryptedRoot,
   FOLD_KEY,
   findObject,
@@ -27,7 +28,6 @@ import {
   readNode,
   recordCids,
   sealBucket,
-  sealedIn,
   writeBucket
 } from '@cairn/blocks'
 import { BUCKET_CREATED, CairnError, createLru, fromRefName } from '@cairn/core'
@@ -122,7 +122,7 @@ export function createBucketTrees(
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const kept = new Uint8Array(await reads.get(cid, signal))
     // Encryption keys are read from disk each time.
-    const part = sealedIn(cid, kept) && (await openPart(await secrets(), cid, kept))
+    const part = ciphertextIn(cid, kept) && (await openPart(await secrets(), cid, kept))
     if (part !== undefined) openedWith.set(part.bytes, part.secret)
     const bytes = part?.bytes ?? kept
     remember(cid, bytes)

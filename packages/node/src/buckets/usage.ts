@@ -11,7 +11,7 @@ import {
   USAGE_KEY,
   viewOfSnapshot
 } from '@cairn/blocks'
-import { createLru, given } from '@cairn/core'
+import { createLru, omitUndefined } from '@cairn/core'
 import type { Buckets, OpenBucket } from '../api/buckets.ts'
 import { coalesce } from '../base/batcher.ts'
 
@@ -40,7 +40,9 @@ export function createUsageCounter(buckets: Pick<Buckets, 'snapshot' | 'change'>
     if (encrypted === undefined) return await buckets.change(name, [{ key: USAGE_KEY }])
     const { cid, size, bytes, release } = await encrypted.put(noBytes(), { carried: true })
     const object = { cid, size, etag: NO_ETAG, modifiedMs: 0 }
-    return await buckets.change(name, [{ key: USAGE_KEY, object, ...given({ bytes }) }]).finally(release)
+    return await buckets
+      .change(name, [{ key: USAGE_KEY, object, ...omitUndefined({ bytes }) }])
+      .finally(release)
   }
   return {
     count: coalesce(async (name) => {

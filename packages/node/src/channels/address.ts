@@ -42,8 +42,8 @@ export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
 }
 
 /** Filters a peer's advertised addresses. Loopback is dropped if the peer is on another machine. */
-export function usableAddresses(said: readonly string[], seen: Multiaddr): string[] {
-  const read = said.map(readAddress).filter((address) => address !== undefined)
+export function usableAddresses(advertised: readonly string[], seen: Multiaddr): string[] {
+  const read = advertised.map(readAddress).filter((address) => address !== undefined)
   return read.filter((address) => isLoopback(seen) || !isLoopback(address)).map(withoutPeer)
 }
 
@@ -51,32 +51,32 @@ export function usableAddresses(said: readonly string[], seen: Multiaddr): strin
 export function dialError(cause: unknown, addresses: readonly Multiaddr[]): CairnError {
   if (CairnError.is(cause)) return cause
   const where = addresses.map(String).join(', ')
-  const { words, hint } = explain(cause)
-  return new CairnError('UNREACHABLE', `${where}: ${words}`, { cause, hint })
+  const { message, hint } = explain(cause)
+  return new CairnError('UNREACHABLE', `${where}: ${message}`, { cause, hint })
 }
 
-function explain(cause: unknown): { words: string; hint: string } {
+function explain(cause: unknown): { message: string; hint: string } {
   const names = errorsOf(cause).flatMap((one) =>
     isError(one) ? [one.name, errnoOf(one) ?? '', one.message] : []
   )
   const any = (pattern: RegExp): boolean => names.some((name) => pattern.test(name))
   if (any(/dial self/i)) {
-    return { words: 'that is this node itself', hint: 'give the address of another node' }
+    return { message: 'that is this node itself', hint: 'give the address of another node' }
   }
   if (any(/UnexpectedPeer|does not match expected remote identity/)) {
     return {
-      words: 'another node answers there',
+      message: 'another node answers there',
       hint: 'get a new invite from a node of the network: cairn invite'
     }
   }
   if (any(/ENOTFOUND|EAI_AGAIN/) && !any(/ECONNREFUSED/)) {
-    return { words: 'the name does not resolve', hint: "check the name, and this machine's DNS settings" }
+    return { message: 'the name does not resolve', hint: "check the name, and this machine's DNS settings" }
   }
   if (any(/ECONNREFUSED/)) {
     return {
-      words: 'nothing listens there',
+      message: 'nothing listens there',
       hint: 'check that the node is running, and check its address and port'
     }
   }
-  return { words: 'no answer', hint: 'check the address, the network connection and any firewall' }
+  return { message: 'no answer', hint: 'check the address, the network connection and any firewall' }
 }

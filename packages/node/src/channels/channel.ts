@@ -63,7 +63,7 @@ export interface WireEvents {
    * @param isReused the wire overwrites the piece after this call, so it is always copied
    */
   received(piece: Uint8Array, isReused?: boolean): boolean
-  ended(): void
+  onEnd(): void
   closed(cause?: unknown): void
 }
 
@@ -73,7 +73,7 @@ export function makeChannel(
   wireOn: (events: WireEvents) => Wire
 ): ByteChannel {
   const gone = new AbortController()
-  let turn: Promise<void> = Promise.resolve()
+  let tail: Promise<void> = Promise.resolve()
 
   const lost = (cause?: unknown): CairnError => {
     if (CairnError.is(gone.signal.reason)) return gone.signal.reason
@@ -89,7 +89,7 @@ export function makeChannel(
   const incoming = new ReadAhead({ stallMs, stalled, lost, wire: () => wire })
   const wire: Wire = wireOn({
     received: (piece, isReused) => incoming.received(piece, isReused),
-    ended: () => incoming.ended(),
+    onEnd: () => incoming.onEnd(),
     closed(cause) {
       gone.abort(lost(cause))
       incoming.fail()
@@ -114,10 +114,10 @@ export function makeChannel(
     },
     gone: gone.signal,
     send(parts) {
-      const mine = turn.then(async () => {
+      const mine = tail.then(async () => {
         for (const chunk of chunksOf(partsOf(parts))) await write(chunk)
       })
-      turn = mine.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
+      tail = mine.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
       return mine
     },
     fill: (target, patient) => incoming.fill(target, patient),
@@ -126,7 +126,7 @@ export function makeChannel(
       for (let left = bytes; left > 0; left -= scrap.length) await incoming.fill(scrap.subarray(0, left))
     },
     async close() {
-      await turn
+      await tail
       try {
         await wire.end(stallMs)
       } catch (cause) {

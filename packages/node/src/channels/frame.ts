@@ -98,8 +98,8 @@ export function malformed(what: string): CairnError {
 
 /** An error's message as printable ASCII, truncated to fit a frame. */
 export function reasonOf(cause: unknown): string {
-  const words = isError(cause) ? cause.message : String(cause)
-  return words.replace(/[^\x20-\x7e]/g, '?').slice(0, REASON_BYTES_MAX)
+  const message = isError(cause) ? cause.message : String(cause)
+  return message.replace(/[^\x20-\x7e]/g, '?').slice(0, REASON_BYTES_MAX)
 }
 
 export function encodeHeader(value: Message): Uint8Array {
@@ -116,12 +116,12 @@ export function encodeEntries(
   id: number,
   entries: readonly OutEntry[]
 ): Uint8Array[] {
-  const said = entries.map(({ key, bytes: block, proofs }) => ({
+  const headers = entries.map(({ key, bytes: block, proofs }) => ({
     key,
     size: block?.length,
     proofs: proofs.map((proof) => proof.length)
   }))
-  const parts = [encodeHeader({ type, id, entries: said })]
+  const parts = [encodeHeader({ type, id, entries: headers })]
   for (const { bytes: block, proofs } of entries) {
     parts.push(...proofs)
     if (block !== undefined) parts.push(block)

@@ -3,7 +3,7 @@
  * loopback sends nothing outside its machine.
  */
 import { randomBytes } from 'node:crypto'
-import { CairnError, type Looking, type PeerId } from '@cairn/core'
+import { CairnError, type DiscoveryMode, type PeerId } from '@cairn/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import multicastDns, { type MulticastDNS, type ResponsePacket } from 'multicast-dns'
 import { errnoOf } from '../base/files.ts'
@@ -31,7 +31,7 @@ export interface LanOptions {
 
 export interface Lan {
   /** Queries now, or every few seconds with `always`. Responds to queries until set to `off`. */
-  look(how: Looking | 'always'): void
+  discover(how: DiscoveryMode | 'always'): void
   close(): void
 }
 
@@ -78,7 +78,7 @@ export function createLan(options: LanOptions): Lan {
   }
 
   return {
-    look(how) {
+    discover(how) {
       if (how === 'off') return close()
       if (sockets.length === 0) sockets = interfacesOf(options.listen).map(open)
       if (how !== 'answer') ask()

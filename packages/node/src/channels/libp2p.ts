@@ -48,9 +48,9 @@ export async function makeLibp2p(options: {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
   /** Multiplier for all timeouts. */
-  patience?: number | undefined
+  timeoutFactor?: number | undefined
 }): Promise<Libp2p<Parts>> {
-  const { patience = 1 } = options
+  const { timeoutFactor = 1 } = options
   const muxers = yamux({
     keepAliveInterval: KEEP_ALIVE_MS,
     maxInboundStreams: STREAMS_A_CONNECTION_MAX,
@@ -73,10 +73,10 @@ export async function makeLibp2p(options: {
       maxIncomingPendingConnections: INBOUND_PENDING_MAX,
       maxParallelDials: DIALS_AT_ONCE_MAX,
       maxDialQueueLength: DIALS_QUEUED_MAX,
-      addressDialTimeout: patience * ADDRESS_DIAL_MS,
-      inboundUpgradeTimeout: patience * UPGRADE_MS,
-      inboundStreamProtocolNegotiationTimeout: patience * UPGRADE_MS,
-      outboundStreamProtocolNegotiationTimeout: patience * UPGRADE_MS,
+      addressDialTimeout: timeoutFactor * ADDRESS_DIAL_MS,
+      inboundUpgradeTimeout: timeoutFactor * UPGRADE_MS,
+      inboundStreamProtocolNegotiationTimeout: timeoutFactor * UPGRADE_MS,
+      outboundStreamProtocolNegotiationTimeout: timeoutFactor * UPGRADE_MS,
       reconnectRetries: 0
     },
     // SWIM detects failures. Other nodes would reject libp2p's ping as an unknown protocol.
@@ -102,7 +102,7 @@ export async function makeLibp2p(options: {
       listeners: ({ transportManager }) => ({ addresses: () => transportManager.getAddrs() })
     }
   })
-  keepNoPeers(libp2p)
+  disablePeerStore(libp2p)
   return libp2p
 }
 
@@ -118,7 +118,7 @@ const silent: Logger = Object.assign(() => {}, {
  * Disables libp2p's peer store. The membership table makes it redundant, and it costs 30 ms per start plus
  * some time per connection.
  */
-function keepNoPeers({ peerStore }: Libp2p<Parts>): void {
+function disablePeerStore({ peerStore }: Libp2p<Parts>): void {
   const forget = async (id: PeerId): Promise<Peer> => {
     return { id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }
   }

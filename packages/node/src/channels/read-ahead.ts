@@ -15,7 +15,7 @@ interface Due {
   filled: number
   patient: boolean
   sinceMs: number
-  resolve(whole: boolean): void
+  resolve(isComplete: boolean): void
   reject(error: Error): void
 }
 
@@ -78,7 +78,7 @@ export class ReadAhead {
     return isReused
   }
 
-  ended(): void {
+  onEnd(): void {
     if (this.#end === 'open') this.#end = 'ended'
     this.#clear()
   }

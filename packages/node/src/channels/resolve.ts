@@ -12,15 +12,15 @@ export type Lookup = (name: string) => Promise<{ address: string; family: number
 const ofSystem: Lookup = (name) => lookup(name, { all: true })
 
 /** Skips names that do not resolve, because another address may work. */
-export async function resolveNames(addresses: readonly string[], look = ofSystem): Promise<string[]> {
-  const all = await Promise.all(addresses.map((address) => resolveName(address, look)))
+export async function resolveNames(addresses: readonly string[], lookup = ofSystem): Promise<string[]> {
+  const all = await Promise.all(addresses.map((address) => resolveName(address, lookup)))
   return all.flat()
 }
 
-async function resolveName(address: string, look: Lookup): Promise<string[]> {
+async function resolveName(address: string, lookup: Lookup): Promise<string[]> {
   const [, kind, name, rest] = /^\/dns([46]?)\/([^/]+)(\/.*)$/.exec(address) ?? []
   if (name === undefined) return [address]
-  const found = await look(name).catch(() => [])
+  const found = await lookup(name).catch(() => [])
   return found
     .filter(({ family }) => kind === '' || Number(kind) === family)
     .slice(0, ADDRESSES_A_NAME_MAX)

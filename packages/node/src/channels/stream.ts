@@ -17,9 +17,9 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
   stream.addEventListener('message', ({ data }) => {
     for (const piece of ArrayBuffer.isView(data) ? [data] : data) events.received(piece)
   })
-  stream.addEventListener('end', () => events.ended())
+  stream.addEventListener('end', () => events.onEnd())
   stream.addEventListener('close', (event) => events.closed(event.error))
-  if (stream.readableEnded) queueMicrotask(() => events.ended())
+  if (stream.readableEnded) queueMicrotask(() => events.onEnd())
   // If the connection is already closed, no event will report it.
   if (OVER.includes(stream.status)) queueMicrotask(() => events.closed())
 

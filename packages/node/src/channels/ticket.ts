@@ -61,8 +61,8 @@ export function createTickets(): Tickets {
       const own = [...open.values()].filter((ticket) => ticket.peer === peer)
       if (open.size >= TICKETS_MAX || own.length >= TICKETS_A_PEER_MAX) return undefined
       const ticket = { identity: randomBytes(IDENTITY_BYTES).toString('hex'), key: randomBytes(KEY_BYTES) }
-      const about = { peer, key: ticket.key, ...(take === undefined ? {} : { take }) }
-      open.set(ticket.identity, { ...about, untilMs: nowMs + TICKET_MS })
+      const details = { peer, key: ticket.key, ...(take === undefined ? {} : { take }) }
+      open.set(ticket.identity, { ...details, untilMs: nowMs + TICKET_MS })
       return ticket
     },
     redeem(identity, nowMs) {

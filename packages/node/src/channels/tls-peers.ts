@@ -120,12 +120,12 @@ export function createSecure(options: SecureOptions): Secure {
     },
     disconnect(peer) {
       state.listener?.disconnect(peer)
-      for (const [channel, to] of [...dialled]) if (to === peer) channel.abort(givenUp(peer))
+      for (const [channel, to] of [...dialled]) if (to === peer) channel.abort(abandoned(peer))
     },
     channels: () => ({ dialled: dialled.size, accepted: state.listener?.channels() ?? 0 }),
     async close() {
       state.closing.abort(new CairnError('UNREACHABLE', 'this node is closing'))
-      for (const [channel, peer] of [...dialled]) channel.abort(givenUp(peer))
+      for (const [channel, peer] of [...dialled]) channel.abort(abandoned(peer))
       await state.listener?.close()
     }
   }
@@ -140,7 +140,7 @@ function isBlocked(map: Lru<PeerId, Blocked>, peer: PeerId): boolean {
   return (map.get(peer)?.untilMs ?? 0) > performance.now()
 }
 
-function keep({ dialled }: State, channel: ByteChannel, peer: PeerId): void {
+function register({ dialled }: State, channel: ByteChannel, peer: PeerId): void {
   dialled.set(channel, peer)
   channel.gone.addEventListener('abort', () => dialled.delete(channel))
 }
@@ -160,7 +160,7 @@ async function openTo(
   if (taken !== undefined || isHidden || isBlocked(blocked, peer)) return taken
   const channel = await dial(state, peer, { over, signal })
   signal.throwIfAborted()
-  if (channel !== undefined) keep(state, channel, peer)
+  if (channel !== undefined) register(state, channel, peer)
   return channel
 }
 
@@ -228,9 +228,9 @@ async function dialCaller(
     const host = gate.mayDial(at) ? hostOf(at) : undefined
     if (ticket === undefined || host === undefined)
       throw new Error('a callback request without a ticket or host')
-    const about = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
-    const channel = await connectChannel({ host, ...ticket }, about)
-    keep(state, channel, peer)
+    const details = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
+    const channel = await connectChannel({ host, ...ticket }, details)
+    register(state, channel, peer)
     addChannel(called, peer, channel)
     void serve(peer, channel)
     await frames.write(DIALLED, { signal })
@@ -253,7 +253,7 @@ async function giveTicket({ listener, tickets }: State, stream: Stream, peer: Pe
   }
 }
 
-const givenUp = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
+const abandoned = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
 
 /** Returns undefined if the peer has no ticket now or does not answer. The fallback may still work. */
 async function askTicket(connection: Connection, signal: AbortSignal) {

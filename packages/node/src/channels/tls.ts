@@ -5,7 +5,7 @@
  */
 import { constants } from 'node:crypto'
 import { type ConnectionOptions, connect, type EphemeralKeyInfo, type TLSSocket } from 'node:tls'
-import { noteGarbage } from '@cairn/blocks'
+import { recordGarbage } from '@cairn/blocks'
 import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError } from '@cairn/core'
 import { type ByteChannel, type ChannelLimits, makeChannel, type Wire, type WireEvents } from './channel.ts'
@@ -48,7 +48,7 @@ export function acceptedChannel(socket: TLSSocket, peer: string, limits: Channel
   return makeChannel(peer, limits, (events) => {
     socket.on('data', (piece: Buffer) => {
       if (events.received(piece)) freeNow(piece)
-      else noteGarbage(piece.length)
+      else recordGarbage(piece.length)
     })
     return socketWire(socket, events)
   })
@@ -86,8 +86,8 @@ export async function connectChannel(
     await secured(socket as unknown as TLSSocket, signal)
     return channel
   } catch (cause) {
-    const words = `${peer} can't be reached by TLS at ${host}:${port}`
-    const error = new CairnError(signal.aborted ? 'TIMEOUT' : 'UNREACHABLE', words, { cause })
+    const message = `${peer} can't be reached by TLS at ${host}:${port}`
+    const error = new CairnError(signal.aborted ? 'TIMEOUT' : 'UNREACHABLE', message, { cause })
     channel.abort(error)
     throw error
   }
@@ -120,7 +120,7 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
   let sentBytes = 0
   let wake: (() => void) | undefined
   let problem: Error | undefined
-  socket.on('end', () => events.ended())
+  socket.on('end', () => events.onEnd())
   socket.on('error', (error) => {
     problem = error
   })

@@ -10,7 +10,7 @@ const BATCH_BLOCKS = 512
 
 export interface Batches {
   put(blocks: readonly Block[]): Promise<unknown>
-  place: Pick<MemoryShare, 'bytes'>
+  memory: Pick<MemoryShare, 'bytes'>
 }
 
 /**
@@ -20,7 +20,7 @@ export interface Batches {
 export async function putInBatches(
   first: readonly Block[],
   blocks: AsyncIterator<Block, Root>,
-  { put, place }: Batches
+  { put, memory }: Batches
 ): Promise<Root> {
   const underWay = new Set<Promise<void>>()
   const failed = Promise.withResolvers<never>()
@@ -52,11 +52,11 @@ export async function putInBatches(
         return next.value
       }
       batch.push(next.value)
-      const most = Math.min(BATCH_BYTES, place.bytes() / 2)
+      const most = Math.min(BATCH_BYTES, memory.bytes() / 2)
       if (sizeOf(batch) < most && batch.length < BATCH_BLOCKS) continue
       send(batch)
       batch = []
-      while (sent > 0 && sent + most > place.bytes()) await Promise.race(underWay)
+      while (sent > 0 && sent + most > memory.bytes()) await Promise.race(underWay)
     }
   }
   try {

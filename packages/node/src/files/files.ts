@@ -5,8 +5,8 @@ import {
   type Block,
   createOpener,
   isEncrypted,
+  joinEncrypted,
   joinFiles,
-  joinSealed,
   READ_AHEAD_BLOCKS,
   type Root,
   readFile,
@@ -15,9 +15,9 @@ import {
 import { blockBuffers } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import {
-  CARRIED_BYTES_MAX,
   type FileOptions,
   type Files,
+  INLINE_FILE_BYTES_MAX,
   type PutFileOptions,
   type StoredFile
 } from '../api/files.ts'
@@ -30,7 +30,7 @@ import { borrowLeaves } from './borrowed-leaves.ts'
 import { chunkFile } from './chunking.ts'
 import { inlinedFile, readIfInlinable } from './inline.ts'
 import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
-import { grouped, type KeepBlocks } from './small-files.ts'
+import { grouped, type StoreBlocks } from './small-files.ts'
 
 export type FilesDeps = Pick<
   Shell,
@@ -60,7 +60,7 @@ export async function endUpload(shell: FilesDeps, id: string): Promise<void> {
 }
 
 interface StoreFileOptions extends PutFileOptions {
-  place: MemoryShare
+  memory: MemoryShare
 }
 
 /** @param secret encrypts every file, for use in an encrypted bucket */
@@ -82,22 +82,22 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
       )
     return { put, release: () => endUpload(shell, id) }
   }
-  const keep: KeepBlocks = async (blocks, options) => {
+  const store: StoreBlocks = async (blocks, options) => {
     const { put, release } = openUpload()
     await put(blocks, options)
     return release
   }
-  const keepSmall = grouped(keep)
+  const storeSmall = grouped(store)
 
   /** A failure releases all blocks stored so far. */
-  const keepLarge = async (
+  const storeLarge = async (
     first: readonly Block[],
     blocks: AsyncIterator<Block, Root>,
-    { place, ...options }: StoreFileOptions
+    { memory, ...options }: StoreFileOptions
   ): Promise<Omit<StoredFile, 'md5'>> => {
     const { put, release } = openUpload()
     try {
-      const all = { place, put: (batch: readonly Block[]) => put(batch, options) }
+      const all = { memory, put: (batch: readonly Block[]) => put(batch, options) }
       const { cid, size } = await putInBatches(first, blocks, all)
       return { cid, size, release }
     } catch (error) {
@@ -106,16 +106,16 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     }
   }
 
-  const keepAll = async (
+  const storeAll = async (
     blocks: AsyncGenerator<Block, Root>,
     options: StoreFileOptions
   ): Promise<Omit<StoredFile, 'md5'>> => {
     const first = (await blocks.next()).value as Block
     const second = await blocks.next()
-    if (second.done !== true) return await keepLarge([first, second.value], blocks, options)
+    if (second.done !== true) return await storeLarge([first, second.value], blocks, options)
     const { cid, size } = second.value
-    if (options.carried !== true || first.bytes.length > CARRIED_BYTES_MAX)
-      return { cid, size, release: await keepSmall(first, options) }
+    if (options.carried !== true || first.bytes.length > INLINE_FILE_BYTES_MAX)
+      return { cid, size, release: await storeSmall(first, options) }
     const bytes = new Uint8Array(first.bytes) // long-lived, so copied out of the pool
     releaseBuffers([first])
     return { cid, size, bytes, release: async () => {} }
@@ -135,18 +135,18 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   }
 
   const putAny: Files['put'] = async (source, options = {}) => {
-    const place = takeMemoryShare()
+    const memory = takeMemoryShare()
     const { beside } = options
-    const { blocks: plain, md5 } = chunkFile(source, { place, beside, reuse: secret !== undefined })
+    const { blocks: plain, md5 } = chunkFile(source, { memory, beside, reuse: secret !== undefined })
     const blocks = secret === undefined ? plain : sealFile(secret, plain)
     try {
-      return { ...(await keepAll(blocks, { ...options, place })), md5: await md5() }
+      return { ...(await storeAll(blocks, { ...options, memory })), md5: await md5() }
     } catch (error) {
       // Not awaited, because the source may be stalled.
       blocks.return(undefined as never).catch(() => {})
       throw error
     } finally {
-      place.leave()
+      memory.leave()
     }
   }
 
@@ -154,13 +154,13 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     async put(source, options = {}) {
       if (options.carried !== true || secret !== undefined) return await putAny(source, options)
       const read = await readIfInlinable(source)
-      return await ('whole' in read ? inlinedFile(read.whole, options) : putAny(read.longer, options))
+      return await ('complete' in read ? inlinedFile(read.complete, options) : putAny(read.longer, options))
     },
     async join(parts, options = {}): Promise<StoredFile> {
       if (parts.some(({ cid }) => isEncrypted(cid) !== (secret !== undefined)))
         return await files.put(inOrder(parts, options), options)
-      const { blocks, root } = await (secret === undefined ? joinFiles(parts) : joinSealed(secret, parts))
-      const release = blocks.length === 0 ? async () => {} : await keep(blocks, options)
+      const { blocks, root } = await (secret === undefined ? joinFiles(parts) : joinEncrypted(secret, parts))
+      const release = blocks.length === 0 ? async () => {} : await store(blocks, options)
       return { cid: root.cid, size: root.size, md5: new Uint8Array(), release }
     },
     async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) {

@@ -5,12 +5,12 @@
 import { hash } from 'node:crypto'
 import { type ByteSource, cidOf } from '@cairn/blocks'
 import { concat, pieceBytes } from '@cairn/core'
-import { CARRIED_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
+import { INLINE_FILE_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 
 /** Returns a small source whole, or else a stream that replays it from the start. */
 export async function readIfInlinable(
   source: ByteSource
-): Promise<{ whole: Uint8Array } | { longer: AsyncIterable<Uint8Array> }> {
+): Promise<{ complete: Uint8Array } | { longer: AsyncIterable<Uint8Array> }> {
   const pieces = Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]()
   const read: Uint8Array[] = []
   let length = 0
@@ -18,9 +18,9 @@ export async function readIfInlinable(
     const piece = new Uint8Array(pieceBytes(next.value)) // a copy, since the piece may be overwritten
     read.push(piece)
     length += piece.length
-    if (length > CARRIED_BYTES_MAX) return { longer: joined(read, pieces) }
+    if (length > INLINE_FILE_BYTES_MAX) return { longer: joined(read, pieces) }
   }
-  return { whole: read.length === 1 ? (read[0] as Uint8Array) : concat(read) }
+  return { complete: read.length === 1 ? (read[0] as Uint8Array) : concat(read) }
 }
 
 async function* joined(

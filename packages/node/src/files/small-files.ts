@@ -3,7 +3,7 @@
  * regardless of the block count, so files that arrive during an upload share the next one.
  */
 import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { FileOptions } from '../api/files.ts'
 
 /** Limits of one shared upload. */
@@ -13,10 +13,10 @@ const BYTES_MAX = 8 * 1024 * 1024
 type Release = () => Promise<void>
 
 /** Stores and claims blocks. Resolves with the function that releases the claim. */
-export type KeepBlocks = (blocks: readonly Block[], options: FileOptions) => Promise<Release>
+export type StoreBlocks = (blocks: readonly Block[], options: FileOptions) => Promise<Release>
 
 /** Stores one block per call, with a separate queue for each combination of `replicas` and `ack`. */
-export function grouped(keep: KeepBlocks): (block: Block, options: FileOptions) => Promise<Release> {
+export function grouped(store: StoreBlocks): (block: Block, options: FileOptions) => Promise<Release> {
   const queues = new Map<string, GroupCommit<Block, Release>>()
   return (block, { replicas, ack }) => {
     const key = `${replicas} ${ack}`
@@ -25,7 +25,7 @@ export function grouped(keep: KeepBlocks): (block: Block, options: FileOptions) 
       createGroupCommit<Block, Release>({
         fit: fitting,
         async commit(blocks) {
-          return blocks.map(shared(blocks.length, await keep(blocks, given({ replicas, ack }))))
+          return blocks.map(shared(blocks.length, await store(blocks, omitUndefined({ replicas, ack }))))
         },
         onIdle: () => queues.delete(key)
       })

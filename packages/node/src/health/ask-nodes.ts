@@ -1,5 +1,5 @@
 /** Scatter-gather over the online nodes, with bounded concurrency and one deadline. */
-import { isLiving, members, type PeerId } from '@cairn/core'
+import { isOnline, members, type PeerId } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
 /** Time for all answers, ms: as long as the three tries of the block survey together. */
@@ -8,7 +8,7 @@ const TIMEOUT_MS = 3_000
 const REQUESTS_MAX = 32
 
 export function onlineNodes({ core }: Pick<Shell, 'core'>): PeerId[] {
-  return members(core.membership).flatMap(({ id, state }) => (isLiving(state) ? [id] : []))
+  return members(core.membership).flatMap(({ id, state }) => (isOnline(state) ? [id] : []))
 }
 
 /** The result lacks the peers whose request failed or was too slow. */
@@ -21,14 +21,14 @@ export async function askNodes<T extends object>(
   const timer = setTimeout(timeout.resolve, timeoutMs, 'late')
   const answers = new Map<PeerId, T>()
   const waiting = peers.values()
-  const askInTurn = async (): Promise<void> => {
+  const queryNext = async (): Promise<void> => {
     for (const peer of waiting) {
       const answer = await Promise.race([ask(peer).catch(() => 'silent' as const), timeout.promise])
       if (answer === 'late') return
       if (answer !== 'silent') answers.set(peer, answer)
     }
   }
-  await Promise.all(Array.from({ length: REQUESTS_MAX }, askInTurn))
+  await Promise.all(Array.from({ length: REQUESTS_MAX }, queryNext))
   clearTimeout(timer)
   return answers
 }

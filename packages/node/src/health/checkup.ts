@@ -1,7 +1,7 @@
 /** Measurements of this node's machine for `cairn doctor`: clock offsets, file descriptors and DNS names. */
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Outlook } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { errnoOf } from '../base/files.ts'
 import { dnsNameOf } from '../channels/address.ts'
 import { resolveNames } from '../channels/resolve.ts'
@@ -15,7 +15,7 @@ export async function checkup(shell: Pick<Shell, 'transport' | 'nameOf'>): Promi
     measureClocks(shell),
     unresolvedNames(shell.transport.addresses())
   ])
-  return { clocks, unresolved, ...given({ openFiles: countOpenFiles() }) }
+  return { clocks, unresolved, ...omitUndefined({ openFiles: countOpenFiles() }) }
 }
 
 /** Undefined on systems without /proc. Synchronous, because a hung disk may block the thread pool. */

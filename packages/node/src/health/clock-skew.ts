@@ -13,7 +13,7 @@ const APART_MS = 2 * 60_000
 /** Interval between warnings about the same peer, ms. */
 const AGAIN_MS = 24 * 3_600_000
 /** Peers whose last warning is remembered. The oldest entry is evicted first. */
-const TOLD_MAX = 1_000
+const WARNED_MAX = 1_000
 /** The RPC that returns a node's wall clock. `buckets/peer-clocks.ts` answers it. */
 export const CLOCK_SUBJECT = 'bucket clock/1'
 /** Limits of a measurement: the peers asked, and the wait for each, ms. */
@@ -41,19 +41,19 @@ export async function measureClocks({
 }
 
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {
-  const told = createLru<PeerId, true>({
-    max: TOLD_MAX,
+  const warned = createLru<PeerId, true>({
+    max: WARNED_MAX,
     ttl: { ms: AGAIN_MS, nowMs: () => performance.now() }
   })
   return {
-    heard(peer, timeMs, nowMs = Date.now()) {
+    receive(peer, timeMs, nowMs = Date.now()) {
       const aheadMs = timeMs - nowMs
       if (Math.abs(aheadMs) < APART_MS) {
-        told.delete(peer)
+        warned.delete(peer)
         return
       }
-      if (told.get(peer) !== undefined) return
-      told.set(peer, true)
+      if (warned.get(peer) !== undefined) return
+      warned.set(peer, true)
       const way = aheadMs > 0 ? 'ahead of' : 'behind'
       const what = `the clock of ${nameOf(peer)} is ${apart(Math.abs(aheadMs))} ${way} this machine's`
       log('warn', `${what}: correct the wrong clock, or data with a lifetime will expire at the wrong time`)

@@ -18,8 +18,8 @@ const VERSION = 1
 const ENTRIES_MAX = 1_000
 const SHOWN_MAX = 20
 /** Interval between checks for repaired blocks, ms, and blocks per check. */
-const LOOK_MS = 1_000
-const LOOKED_UP_MAX = 256
+const POLL_MS = 1_000
+const LOOKUPS_MAX = 256
 
 interface Entry {
   key: BlockKey
@@ -61,23 +61,23 @@ export async function openDamageLog(
     const failed = (error: unknown): void => log('warn', `${path}: ${asCairnError(error).message}`)
     writing = writing.then(() => writeAtomically(path, text)).catch(failed)
   }
-  const look = async (): Promise<void> => {
-    const some = [...missing].slice(0, LOOKED_UP_MAX)
+  const check = async (): Promise<void> => {
+    const some = [...missing].slice(0, LOOKUPS_MAX)
     const heads = await store.heads(some)
     const absent = some.filter((_, i) => heads[i] === undefined)
     const wanted = new Map(kept.entries.flatMap(({ key, replicas }) => (replicas ? [[key, replicas]] : [])))
-    const spared = await besides(absent.flatMap((key) => ({ key, replicas: wanted.get(key) ?? 0 })))
+    const unneeded = await besides(absent.flatMap((key) => ({ key, replicas: wanted.get(key) ?? 0 })))
     some.forEach((key, i) => {
       missing.delete(key)
-      if (heads[i] === undefined && !spared.has(key))
+      if (heads[i] === undefined && !unneeded.has(key))
         missing.add(key) // moved to the end, so that the others are checked too
-      else heal(kept, key, spared.has(key))
+      else heal(kept, key, unneeded.has(key))
     })
   }
   const arm = (): void => {
     timer ??= setTimeout(() => {
       const healed = kept.healed
-      look()
+      check()
         .catch((error: unknown) =>
           log('warn', `cannot update the damage log: ${asCairnError(error).message}`)
         )
@@ -86,7 +86,7 @@ export async function openDamageLog(
           if (isNew || kept.healed > healed) write()
           if (missing.size > 0 && !closed) arm()
         })
-    }, LOOK_MS)
+    }, POLL_MS)
   }
   let closed = false
   if (missing.size > 0) arm()

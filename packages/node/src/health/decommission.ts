@@ -30,7 +30,7 @@ type DecommissionDeps = Pick<
 >
 
 /** Polling interval during the handover, ms. */
-const LOOK_MS = 200
+const POLL_MS = 200
 /** A handover without progress is given up after this, ms. Retries of a repair are up to 30 s apart. */
 const STALL_MS = 60_000
 /** Time for the final messages to be sent, ms. */
@@ -81,7 +81,7 @@ async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs
       least = left.blocks
       movedMs = performance.now()
     } else if (performance.now() - movedMs > stallMs) throw stalled(left.blocks)
-    await wait(LOOK_MS, undefined, signal === undefined ? {} : { signal }).catch((error: unknown) => {
+    await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch((error: unknown) => {
       throw signal?.aborted ? signal.reason : error
     })
   }

@@ -5,10 +5,10 @@ import {
   CairnError,
   decode,
   encode,
-  given,
   list,
   MEMBER_LIMITS,
   mergeRosters,
+  omitUndefined,
   type PeerId,
   peerIdCodec,
   planRevocation,
@@ -54,9 +54,9 @@ export async function expelNode(
 ): Promise<Expulsion> {
   const { expelled, ledger } = privateNetworkOf(shell).gatekeeper.admission()
   const listed = allNodes(shell)
-  const isMeant = (id: PeerId) =>
+  const matches = (id: PeerId) =>
     id === text || (shell.nameOf(id) === text && listed.every(({ name }) => name !== text))
-  const unlisted = [...expelled, ...shell.home.forgotten.ids()].findLast(isMeant)
+  const unlisted = [...expelled, ...shell.home.forgotten.ids()].findLast(matches)
   const id = unlisted ?? (selectNodes([`node:${text}`], listed)[0] as PeerId)
   const name = shell.nameOf(id)
   if (id === shell.id) {
@@ -66,7 +66,7 @@ export async function expelNode(
   }
   const earlierMs = ledger.rotations.find(({ body }) => body.target === id)?.body.atMs
   if (earlierMs === undefined) await replaceSecret(shell, id, options)
-  return { id, name, ...given({ earlierMs }), ...(await confirmations(shell)) }
+  return { id, name, ...omitUndefined({ earlierMs }), ...(await confirmations(shell)) }
 }
 
 /** @throws CairnError BAD_REQUEST, WRONG_VERSION, BUSY, NO_MAJORITY, TOO_LARGE */

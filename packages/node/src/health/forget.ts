@@ -7,7 +7,7 @@ import {
   CairnError,
   decode,
   encode,
-  isLiving,
+  isOnline,
   isStillLost,
   list,
   type Member,
@@ -49,7 +49,7 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
   const member = listedNodes(shell).find((one) => one.id === id)
   if (member === undefined)
     throw new CairnError('NOT_FOUND', `no node has the id ${id}`, { hint: 'cairn peers lists the nodes' })
-  if (isLiving(member.state)) {
+  if (isOnline(member.state)) {
     throw new CairnError('BAD_REQUEST', `${shell.nameOf(id)} is online: only a dead node can be forgotten`, {
       hint: 'stop it first'
     })
@@ -57,11 +57,11 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
   await forgetHere(shell, [member])
   if (!shell.claimer.shared) return
   const others = onlineNodes(shell).filter((peer) => peer !== shell.id)
-  const told = await askNodes(others, async (peer) => {
+  const replies = await askNodes(others, async (peer) => {
     if (!(await exchange(shell, peer))) await shell.transport.ask(peer, FORGET_ONE, Buffer.from(id))
     return {}
   })
-  for (const peer of others.filter((one) => !told.has(one))) {
+  for (const peer of others.filter((one) => !replies.has(one))) {
     shell.log(
       'warn',
       `${shell.nameOf(peer)} did not answer, and lists ${shell.nameOf(id)} until it reconnects`

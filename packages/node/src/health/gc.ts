@@ -8,7 +8,7 @@ import type { Shell } from '../shell/shell.ts'
 type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable'>
 
 /** Polling interval, ms. */
-const LOOK_MS = 200
+const POLL_MS = 200
 /** Time without progress after which the rest is left to wait for peers, ms. Longer than a GC round. */
 const STALL_MS = 15_000
 /**
@@ -33,7 +33,7 @@ export async function collectGarbage(
   shell.dispatch({ type: 'collect-now' })
   let hurriedMs = movedMs
   while (left.blocks > 0 && performance.now() - movedMs < STALL_MS) {
-    await wait(LOOK_MS)
+    await wait(POLL_MS)
     signal?.throwIfAborted()
     shell.usable()
     const next = shell.store.endedTotal()

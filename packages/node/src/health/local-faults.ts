@@ -4,7 +4,7 @@ import type { DiskStatus } from '@cairn/blocks'
 import type { CairnError } from '@cairn/core'
 import type { Safety } from '../api/node.ts'
 
-export interface LocalFacts {
+export interface LocalState {
   /** Listed nodes, including this one. */
   members: number
   disks: readonly Pick<DiskStatus, 'path' | 'state'>[]
@@ -14,7 +14,7 @@ export interface LocalFacts {
   lockout: string | undefined
 }
 
-export function withLocalFaults(safety: Safety, local: LocalFacts): Safety {
+export function withLocalFaults(safety: Safety, local: LocalState): Safety {
   const { exclusion, lockout } = local
   if (exclusion !== undefined) {
     // The other nodes are running, so the advice for lost quorums would be wrong.
@@ -25,7 +25,7 @@ export function withLocalFaults(safety: Safety, local: LocalFacts): Safety {
   return lockout === undefined ? result : { ...result, reason: `${result.reason}; ${lockout}` }
 }
 
-function withOfflineDisks(safety: Safety, { members, disks }: LocalFacts): Safety {
+function withOfflineDisks(safety: Safety, { members, disks }: LocalState): Safety {
   if (safety.verdict === 'lost') return safety
   // A block is counted through its copies, so one whose only copy is offline does not show as missing.
   const offline = disks.filter(({ state }) => state === 'missing' || state === 'failed')

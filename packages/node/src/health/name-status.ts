@@ -77,7 +77,7 @@ export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] 
   for (const { id, state } of members(shell.core.membership)) if (state === 'left') gone.add(id)
   const { refs, holders } = shell.core
   // A former voter keeps the record that replaced it and gets no later ones, so it cannot judge the name.
-  const current = [...refs.table.carried.values()].filter(({ entry }) => {
+  const current = [...refs.table.stored.values()].filter(({ entry }) => {
     return entry.forks.length > 0 || isStoredBy(refs.table, holders, entry.id, shell.id)
   })
   const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false

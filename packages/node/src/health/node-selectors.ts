@@ -12,13 +12,13 @@ export function selectNodes(texts: readonly string[], all: readonly Member[]): P
   const lost = new Set<PeerId>()
   for (const text of texts) {
     const [kind, name] = [text.slice(0, 5), text.slice(5)]
-    const meant = kind === 'zone:' ? inZone(name, all) : kind === 'node:' ? [named(name, all)] : undefined
-    if (meant === undefined) {
+    const matches = kind === 'zone:' ? inZone(name, all) : kind === 'node:' ? [named(name, all)] : undefined
+    if (matches === undefined) {
       throw new CairnError('BAD_REQUEST', `${text} is neither a node nor a zone`, {
         hint: 'use node:NAME, node:ID or zone:ZONE; cairn peers lists them'
       })
     }
-    for (const { id } of meant) lost.add(id)
+    for (const { id } of matches) lost.add(id)
   }
   if (lost.size > DATA_LIMITS.lossMembers) {
     throw new CairnError('TOO_LARGE', `cannot check the loss of ${lost.size} nodes at once`, {
@@ -29,19 +29,19 @@ export function selectNodes(texts: readonly string[], all: readonly Member[]): P
 }
 
 function inZone(zone: string, all: readonly Member[]): Member[] {
-  const meant = all.filter((member) => member.zone === zone)
-  if (meant.length === 0) throw unknown(`no node is in zone ${zone}`)
-  return meant
+  const matches = all.filter((member) => member.zone === zone)
+  if (matches.length === 0) throw unknown(`no node is in zone ${zone}`)
+  return matches
 }
 
 function named(name: string, all: readonly Member[]): Member {
-  const meant = all.filter((member) => {
+  const matches = all.filter((member) => {
     return member.name === name || (name.length >= ID_CHARS_MIN && member.id.startsWith(name))
   })
-  const [one] = meant
+  const [one] = matches
   if (one === undefined) throw unknown(`no node is called ${name}`)
-  if (meant.length > 1) {
-    throw new CairnError('BAD_REQUEST', `${meant.length} nodes are called ${name}`, {
+  if (matches.length > 1) {
+    throw new CairnError('BAD_REQUEST', `${matches.length} nodes are called ${name}`, {
       hint: 'name it by its id: cairn peers'
     })
   }

@@ -15,12 +15,12 @@ type ReachabilityDeps = Pick<Shell, 'network' | 'core' | 'transport' | 'during' 
 
 const SUBJECT = 'outlook'
 /** Limit on peers asked to dial back. */
-const ASKED_MAX = 5
+const QUERIED_MAX = 5
 /** Limit on ports dialled per node. */
 const PORTS_MAX = 4
 const ADDRESS_BYTES_MAX = 100
 
-const question = struct({ ports: list(u16, PORTS_MAX) })
+const request = struct({ ports: list(u16, PORTS_MAX) })
 const answer = struct({ host: optional(text(ADDRESS_BYTES_MAX)), reached: list(u16, PORTS_MAX) })
 
 /** @param opened additional ports that a router forwards to this node */
@@ -29,13 +29,13 @@ export async function outlookOf(
   opened: readonly number[] = []
 ): Promise<Outlook> {
   const ports = [...new Set([...transport.ports(), ...opened])].slice(0, PORTS_MAX)
-  const content = encode(question, { ports })
-  const asked = transport.connectedPeers().slice(0, ASKED_MAX)
+  const content = encode(request, { ports })
+  const peers = transport.connectedPeers().slice(0, QUERIED_MAX)
   const answers = await Promise.all(
-    asked.map(async (peer) => {
+    peers.map(async (peer) => {
       // the peer may be offline
-      const said = await transport.ask(peer, SUBJECT, content).catch(() => undefined)
-      return said === undefined ? [] : [{ by: peer, ...decode(answer, said) }]
+      const reply = await transport.ask(peer, SUBJECT, content).catch(() => undefined)
+      return reply === undefined ? [] : [{ by: peer, ...decode(answer, reply) }]
     })
   )
   const seen = answers.flat().map(({ by, host, reached }) => ({
@@ -67,9 +67,9 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
  * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping by UPnP.
  */
 export function createExternalAddresses(shell: () => ReachabilityDeps): ExternalAddresses {
-  let isLooking = false
+  let isChecking = false
   let isOver = false
-  let told = ''
+  let lastLogged = ''
   let door: PortMappings | undefined
   let askRouterMs = Number.NEGATIVE_INFINITY
   const close = async (): Promise<void> => {
@@ -84,7 +84,7 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
     if (isOver) await close()
     if (door !== undefined) log('info', `the router now forwards port ${door.ports.join(', ')}`)
   }
-  const look = async (): Promise<void> => {
+  const check = async (): Promise<void> => {
     const { transport, log } = shell()
     let { seen } = await outlookOf(shell(), door?.ports)
     if (seen.length > 0 && agreedAddresses(seen).length === 0 && monotonicMs() >= askRouterMs) {
@@ -94,16 +94,16 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
     if (seen.length === 0) return
     const agreed = agreedAddresses(seen)
     transport.learned(agreed)
-    if (agreed.length > 0 && agreed.join() !== told)
+    if (agreed.length > 0 && agreed.join() !== lastLogged)
       log('info', `others reach this node at ${agreed.join(', ')}`)
-    told = agreed.join()
+    lastLogged = agreed.join()
   }
   return {
     seek() {
-      if (isLooking || isOver || !shell().transport.lacksAddress()) return
-      isLooking = true
-      const looked = attempt(shell(), 'cannot determine the external address of this node', look)
-      void shell().during(looked.finally(() => (isLooking = false)))
+      if (isChecking || isOver || !shell().transport.lacksAddress()) return
+      isChecking = true
+      const checked = attempt(shell(), 'cannot determine the external address of this node', check)
+      void shell().during(checked.finally(() => (isChecking = false)))
     },
     async close() {
       isOver = true
@@ -115,8 +115,8 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
 /** Serves dial-back requests, one per peer at a time. */
 export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): void {
   const under = new Set<PeerId>()
-  const look: RpcResponder = async (from, content) => {
-    const { ports } = decode(question, content)
+  const check: RpcResponder = async (from, content) => {
+    const { ports } = decode(request, content)
     const host = shell.transport.hostOf(from)
     if (host === undefined || under.has(from)) return encode(answer, { host, reached: [] })
     under.add(from)
@@ -127,5 +127,5 @@ export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): 
       under.delete(from)
     }
   }
-  shell.rpcHandlers.set(SUBJECT, look)
+  shell.rpcHandlers.set(SUBJECT, check)
 }

@@ -6,9 +6,9 @@ import type { Forecast } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Minimum polling interval, ms. Each poll surveys all nodes. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** The interval grows to this share of the elapsed time. */
-const LOOK_PART = 0.05
+const POLL_SHARE = 0.05
 /** Time after which an unfinished repair is no longer tracked, ms. */
 const LIMIT_MS = 24 * 3_600_000
 
@@ -27,7 +27,7 @@ export function createForecasts(shell: Pick<Shell, 'events'>, isSafe: () => Prom
   const watch = async (etaMs: number, left: { blocks: number; bytes: number }): Promise<void> => {
     const sinceMs = performance.now()
     for (let soFarMs = 0; soFarMs < LIMIT_MS; soFarMs = performance.now() - sinceMs) {
-      const waitMs = Math.max(LOOK_MS, LOOK_PART * soFarMs)
+      const waitMs = Math.max(POLL_MS, POLL_SHARE * soFarMs)
       await new Promise((resolve) => setTimeout(resolve, waitMs).unref())
       if (!(await isSafe())) continue
       const tookSeconds = (performance.now() - sinceMs) / 1_000

@@ -22,7 +22,7 @@ const BEGIN_MS = 10_000
 /** Finished runs that are remembered, because peers poll until they get the result. */
 const RUNS_MAX = 8
 
-type ScrubReply = Extract<ScrubMessage, { type: 'tell-scrub' }>
+type ScrubReply = Extract<ScrubMessage, { type: 'scrub-progress' }>
 const NOTHING = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
 
 export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNode['scrub']): NetworkScrubs {
@@ -30,20 +30,20 @@ export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNod
   const asking = new Map<string, Map<PeerId, ScrubReply & { atMs: number }>>()
   let beganMs = Number.NEGATIVE_INFINITY
 
-  const tell = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
+  const send = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
 
   const begin = (run: string): ScrubReply => {
-    const refused: ScrubReply = { type: 'tell-scrub', run, state: 'refused', ...NOTHING }
+    const refused: ScrubReply = { type: 'scrub-progress', run, state: 'refused', ...NOTHING }
     if (shell().network.open || performance.now() - beganMs < BEGIN_MS) return refused
     beganMs = performance.now()
-    const note = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
+    const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
       served.set(run, { ...(served.get(run) ?? refused), state, ...progress })
     }
-    note('running', {})
-    own({ onProgress: (progress) => note('running', progress) }).then(
-      (result) => note('done', result),
+    record('running', {})
+    own({ onProgress: (progress) => record('running', progress) }).then(
+      (result) => record('done', result),
       (error: unknown) => {
-        note('refused', {})
+        record('refused', {})
         shell().log('warn', `a scrub requested by another node failed: ${asCairnError(error).message}`)
       }
     )
@@ -52,45 +52,45 @@ export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNod
   }
 
   return {
-    heard(from, message) {
-      if (message.type === 'ask-scrub') tell(from, served.get(message.run) ?? begin(message.run))
+    receive(from, message) {
+      if (message.type === 'scrub-request') send(from, served.get(message.run) ?? begin(message.run))
       else asking.get(message.run)?.set(from, { ...message, atMs: performance.now() })
     },
     async run({ onProgress, signal }) {
       const run = randomBytes(SCRUB_RUN_BYTES).toString('hex')
-      const told = new Map<PeerId, ScrubReply & { atMs: number }>()
-      asking.set(run, told)
+      const replies = new Map<PeerId, ScrubReply & { atMs: number }>()
+      asking.set(run, replies)
       const startMs = performance.now()
-      const note = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
-        const before = told.get(shell().id) ?? { type: 'tell-scrub', run, state, ...NOTHING }
-        told.set(shell().id, { ...before, state, ...progress, atMs: performance.now() })
+      const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
+        const before = replies.get(shell().id) ?? { type: 'scrub-progress', run, state, ...NOTHING }
+        replies.set(shell().id, { ...before, state, ...progress, atMs: performance.now() })
       }
-      note('running', {})
-      const options = { onProgress: (progress: ScrubProgress) => note('running', progress) }
+      record('running', {})
+      const options = { onProgress: (progress: ScrubProgress) => record('running', progress) }
       const ours = own(signal === undefined ? options : { ...options, signal }).then(
-        (result) => note('done', result),
-        () => note('refused', {})
+        (result) => record('done', result),
+        () => record('refused', {})
       )
       try {
-        const others = livingOthers(shell())
+        const others = onlineOthers(shell())
         const isOpen = (id: PeerId) => {
-          const { state, atMs } = told.get(id) ?? { state: 'running', atMs: startMs }
+          const { state, atMs } = replies.get(id) ?? { state: 'running', atMs: startMs }
           return state === 'running' && performance.now() - atMs < SILENT_MS
         }
-        while (others.some(isOpen) || told.get(shell().id)?.state === 'running') {
-          for (const id of others.filter(isOpen)) tell(id, { type: 'ask-scrub', run })
-          onProgress?.(sumOf([...told.values()]))
+        while (others.some(isOpen) || replies.get(shell().id)?.state === 'running') {
+          for (const id of others.filter(isOpen)) send(id, { type: 'scrub-request', run })
+          onProgress?.(sumOf([...replies.values()]))
           await wait(ASK_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
           signal?.throwIfAborted()
           shell().usable()
         }
         const all = [shell().id, ...others].map((id): MemberScrub => {
-          const said = told.get(id)
-          const state = said === undefined || said.state === 'running' ? 'silent' : said.state
-          const { blocks, bytes, damaged, refetched, besides } = said ?? NOTHING
+          const reply = replies.get(id)
+          const state = reply === undefined || reply.state === 'running' ? 'silent' : reply.state
+          const { blocks, bytes, damaged, refetched, besides } = reply ?? NOTHING
           return { peer: id, name: shell().nameOf(id), state, blocks, bytes, damaged, refetched, besides }
         })
-        const { total: _, ...sum } = sumOf([...told.values()])
+        const { total: _, ...sum } = sumOf([...replies.values()])
         return { ...sum, members: all }
       } finally {
         asking.delete(run)
@@ -100,9 +100,9 @@ export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNod
   }
 }
 
-function livingOthers({ core, id: self }: ScrubNetworkDeps): PeerId[] {
-  const living = members(core.membership).filter(({ state }) => state === 'alive' || state === 'suspect')
-  return living.flatMap(({ id }) => (id === self ? [] : [id]))
+function onlineOthers({ core, id: self }: ScrubNetworkDeps): PeerId[] {
+  const online = members(core.membership).filter(({ state }) => state === 'alive' || state === 'suspect')
+  return online.flatMap(({ id }) => (id === self ? [] : [id]))
 }
 
 function sumOf(all: readonly ScrubProgress[]): ScrubProgress {

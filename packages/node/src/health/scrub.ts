@@ -7,9 +7,9 @@ import type { CairnNode, ScrubOptions, ScrubResult } from '../api/node.ts'
 /** Time without a repaired replica after which waiting stops, ms. Longer than `retryMaxMs`. */
 const STALL_MS = 45_000
 /** Interval between checks for repaired replicas, ms. */
-const LOOK_MS = 200
+const POLL_MS = 200
 /** Blocks checked per poll. A disk may have lost very many. */
-const LOOKED_UP = 64
+const LOOKUPS_PER_POLL = 64
 
 export type Scrubbed = Pick<DiskStore, 'heads' | 'scrubNow' | 'scrubStatus' | 'usage'>
 
@@ -53,8 +53,8 @@ async function scrub(
     ...{ blocks, bytes },
     ...{ damaged: damaged.size, refetched: damaged.size - missing.length - besides, besides }
   })
-  for (let waitedMs = 0; missing.length > 0 && waitedMs < STALL_MS; waitedMs += LOOK_MS) {
-    await wait(LOOK_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
+  for (let waitedMs = 0; missing.length > 0 && waitedMs < STALL_MS; waitedMs += POLL_MS) {
+    await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
     signal?.throwIfAborted()
     usable()
     if (await dropRepaired(disk, missing)) waitedMs = 0
@@ -68,7 +68,7 @@ async function scrub(
 
 /** Looks up the first blocks in `missing`, and removes those that are held again. False if none was. */
 async function dropRepaired(disk: Scrubbed, missing: BlockKey[]): Promise<boolean> {
-  const some = missing.splice(0, LOOKED_UP)
+  const some = missing.splice(0, LOOKUPS_PER_POLL)
   const held = await disk.heads(some)
   const absent = some.filter((_, i) => held[i] === undefined)
   missing.push(...absent) // moved to the end, so that unrepairable blocks do not hide the others

@@ -2,8 +2,8 @@
 import { keyOf } from '@cairn/blocks'
 import {
   counted,
-  isEnded,
-  isLiving,
+  isOnline,
+  isUnclaimed,
   type Member,
   members,
   type PeerId,
@@ -48,28 +48,28 @@ export function reasonOf(
   shell: StatusTextDeps,
   { verdict, wanted, fewer, short, silent }: ReasonInput
 ): string {
-  const placed = membersPlaced(shell)
+  const located = membersInPlacement(shell)
   const quiet = quietText(shell, silent)
   const blocks = counted(short, 'block')
-  if (placed.length < wanted) {
+  if (located.length < wanted) {
     const newcomers = newcomersOf(shell)
     const need = wanted === 1 ? '1 copy needs 1 node' : `${wanted} copies need ${wanted} nodes`
-    const [is, has] = placed.length === 1 ? ['is', 'has'] : ['are', 'have']
+    const [is, has] = located.length === 1 ? ['is', 'has'] : ['are', 'have']
     const wait =
       newcomers.length === 0
-        ? `${need}, and ${placed.length} ${is} online: ${blocks} to copy once a node joins or comes back`
-        : `${need} with a seat, and ${placed.length} ${has} one: ${blocks} to copy once a new node ` +
+        ? `${need}, and ${located.length} ${is} online: ${blocks} to copy once a node joins or comes back`
+        : `${need} with a seat, and ${located.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell)}${quiet}`
   }
   if (verdict === 'healthy') {
-    const zones = zonesText(placed, wanted)
+    const zones = zonesText(located, wanted)
     return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${quiet}`
   }
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
   const able = takersIn(shell.core.holders).length
   if (able < wanted) {
-    const unable = `${placed.length - able} of ${placed.length} nodes are full or have no writable disk`
+    const unable = `${located.length - able} of ${located.length} nodes are full or have no writable disk`
     return `${blocks} to copy once there is free space: ${unable}${quiet}`
   }
   const braked = repairPausedFor(shell.core)
@@ -111,7 +111,7 @@ export async function unpinnedReason(
   if (lost > 0) return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${perhaps}${quiet}`
   for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
     if (claims.length === 0) continue
-    if (!isEnded(claims)) return undefined
+    if (!isUnclaimed(claims)) return undefined
     return `nothing keeps it any more: it was removed, and will be collected${quiet}`
   }
   return undefined
@@ -145,7 +145,7 @@ function offlineText(shell: StatusTextDeps): string {
   const away = offlineNodes(shell)
   if (away.length === 0) return ''
   const text = `; offline: ${namesOf(shell, away)}`
-  return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isLiving(state))
+  return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isOnline(state))
     ? text
     : `${text}. ${whyAlone(shell, away)}`
 }
@@ -166,7 +166,9 @@ const MOVED =
 
 /** Warning for a node that reaches none of the peers it remembers. */
 export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
-  const nearby = shell.transport.looks() ? ' This node is searching for them on the local network.' : ''
+  const nearby = shell.transport.usesDiscovery()
+    ? ' This node is searching for them on the local network.'
+    : ''
   const why = whyAlone(shell, missed)
   return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${nearby} ${why}`
 }
@@ -177,14 +179,14 @@ function quietText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
 }
 
 /** Nodes whose replicas count. In a public network they need a seat. */
-function membersPlaced({ core: { membership, holders } }: StatusTextDeps): Member[] {
+function membersInPlacement({ core: { membership, holders } }: StatusTextDeps): Member[] {
   const { standing, newcomers } = holders
-  return members(membership).filter(({ id }) => standing.get(id)?.living && !newcomers.has(id))
+  return members(membership).filter(({ id }) => standing.get(id)?.online && !newcomers.has(id))
 }
 
 /** If there are fewer zones than copies, losing a zone takes several copies of a block. */
-function zonesText(placed: readonly Member[], wanted: number): string {
-  const zones = new Set(placed.map(({ zone, id }) => zone ?? id))
+function zonesText(counted: readonly Member[], wanted: number): string {
+  const zones = new Set(counted.map(({ zone, id }) => zone ?? id))
   return zones.size >= wanted ? '' : `, in ${zones.size === 1 ? 'one zone' : `${zones.size} zones`} only`
 }
 

@@ -44,7 +44,7 @@ export type StatusDeps = Pick<
 /** Network-wide health. */
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. `StatusOptions` describes `foretell`. */
-  tell(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
+  assess(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
   /** The forecast of the last completed repair. */
   forecast(): Forecast | undefined
 }
@@ -56,7 +56,7 @@ export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): Safe
   })
   const compared = surveysOf(shell)
   return {
-    async tell(without, foretell = true) {
+    async assess(without, foretell = true) {
       const [present, names] = await Promise.all([compared(), nameProblems(shell, without)])
       const counted = without === undefined ? present : await survey(shell, without)
       const tally =
@@ -64,11 +64,11 @@ export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): Safe
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
       const surveyed = safetyFromSurvey(shell, answer, without)
       const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
-      const told = withNames(withCatchUp(shell, blocks), names.problems)
+      const report = withNames(withCatchUp(shell, blocks), names.problems)
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
-      if (etaMs === undefined) return told
-      if (etaMs > 0 && foretell) forecasts.made(etaMs, told.repairing)
-      return { ...told, etaSeconds: Math.ceil(etaMs / 1_000) }
+      if (etaMs === undefined) return report
+      if (etaMs > 0 && foretell) forecasts.made(etaMs, report.repairing)
+      return { ...report, etaSeconds: Math.ceil(etaMs / 1_000) }
     },
     forecast: forecasts.last
   }
@@ -87,7 +87,7 @@ function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
 /** A voter that is catching up counts in no quorum, so one more loss may block names. */
 function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
   const { refs, holders } = shell.core
-  const behind = catchingUp(refs).filter((id) => holders.standing.get(id)?.living)
+  const behind = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
   if (behind.length === 0) return safety
   const verdict = safety.verdict === 'healthy' ? 'under-replicated' : safety.verdict
   const text = `catching up on names after a restore or damage, and not yet voting: ${namesOf(shell, behind)}`
@@ -169,20 +169,20 @@ function byCopiesOf(
 ): Pick<Safety, 'byCopies' | 'bytesByCopies'> & { fewer: number } {
   const byCopies = new Array<number>(wanted + 1).fill(0)
   const bytesByCopies = [...byCopies]
-  const whole = { blocks: tally.blocks, bytes: tally.bytes }
+  const totals = { blocks: tally.blocks, bytes: tally.bytes }
   for (const { copies, blocks, bytes } of tally.short) {
     // These have a copy, and are below their own higher replication factor.
     if (copies > 0 && wanted === 1) continue
     const at = Math.min(copies, wanted - 1)
     byCopies[at] = (byCopies[at] ?? 0) + blocks
     bytesByCopies[at] = (bytesByCopies[at] ?? 0) + bytes
-    whole.blocks -= blocks
-    whole.bytes -= bytes
+    totals.blocks -= blocks
+    totals.bytes -= bytes
   }
   // They count as fully replicated, because programs treat every index below `wanted` as a shortage.
   const fewer = tally.enough.filter(({ copies }) => copies < wanted)
-  byCopies[wanted] = Math.max(0, whole.blocks)
-  bytesByCopies[wanted] = Math.max(0, whole.bytes)
+  byCopies[wanted] = Math.max(0, totals.blocks)
+  bytesByCopies[wanted] = Math.max(0, totals.bytes)
   return { byCopies, bytesByCopies, fewer: fewer.reduce((sum, { blocks }) => sum + blocks, 0) }
 }
 
@@ -213,8 +213,12 @@ export interface DagStatusOptions {
 }
 
 /** Asks every online node which blocks of a DAG it holds. */
-export async function safetyOfDag(shell: StatusDeps, root: CID, asked: DagStatusOptions): Promise<DagStatus> {
-  const { wanted, onProgress, signal, without, prefix } = asked
+export async function safetyOfDag(
+  shell: StatusDeps,
+  root: CID,
+  request: DagStatusOptions
+): Promise<DagStatus> {
+  const { wanted, onProgress, signal, without, prefix } = request
   const gone = new Set(without)
   const counted = newCount(wanted)
   let batch: Reached[] = []
@@ -247,7 +251,7 @@ export async function safetyOfDag(shell: StatusDeps, root: CID, asked: DagStatus
     if (batch.length === INQUIRY_KEYS) await count()
   }
   await count()
-  return dagStatus(shell, root, counted, asked)
+  return dagStatus(shell, root, counted, request)
 }
 
 interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {

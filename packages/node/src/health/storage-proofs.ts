@@ -5,9 +5,9 @@
 import { randomBytes } from 'node:crypto'
 import { keyOf } from '@cairn/blocks'
 import {
-  type Asked,
   actingHolders,
   type BlockKey,
+  type ChallengedRange,
   members,
   NONCE_BYTES,
   type PeerId,
@@ -42,7 +42,7 @@ interface Batch {
   nonce: Uint8Array
   keys: BlockKey[]
   /** The answers that each holder must give. */
-  asked: Map<PeerId, Asked[]>
+  challenges: Map<PeerId, ChallengedRange[]>
 }
 
 interface Tally extends Pick<ProofResult, 'byProofs' | 'blocks' | 'bytes' | 'unread'> {
@@ -86,38 +86,42 @@ export async function proofOf(
 }
 
 function newBatch(): Batch {
-  return { nonce: randomBytes(NONCE_BYTES), keys: [], asked: new Map() }
+  return { nonce: randomBytes(NONCE_BYTES), keys: [], challenges: new Map() }
 }
 
 function addBlock(
   shell: StorageProofsDeps,
-  { nonce, keys, asked }: Batch,
+  { nonce, keys, challenges }: Batch,
   { key, bytes, wanted }: { key: BlockKey; bytes: Uint8Array; wanted: number }
 ): void {
   keys.push(key)
   const range = rangeOf(key, bytes.length, randomFraction())
   for (const holder of actingHolders(shell.core.holders, slotOf(key), wanted)) {
     const digest = proveRange({ nonce, holder, ...range }, bytes, shell.crypto.sha256)
-    const items = asked.get(holder) ?? []
-    asked.set(holder, items)
+    const items = challenges.get(holder) ?? []
+    challenges.set(holder, items)
     if (digest !== undefined) items.push({ ...range, digest })
   }
 }
 
 async function challenge(
   shell: StorageProofsDeps,
-  { nonce, keys, asked }: Batch,
+  { nonce, keys, challenges }: Batch,
   tally: Tally
 ): Promise<void> {
   const proofs = new Map<BlockKey, number>(keys.map((key) => [key, 0]))
   const answers = await Promise.all(
-    [...asked].map(async ([to, items]) => ({ to, items, said: await answersOf(shell, { to, nonce, items }) }))
+    [...challenges].map(async ([to, items]) => ({
+      to,
+      items,
+      expected: await answersOf(shell, { to, nonce, items })
+    }))
   )
-  for (const { to, items, said } of answers) {
+  for (const { to, items, expected } of answers) {
     const count = tally.holders.get(to) ?? { asked: 0, proven: 0, absent: 0, wrong: 0, silent: 0 }
     tally.holders.set(to, count)
     items.forEach(({ key }, i) => {
-      const answer = said[i] ?? 'silent'
+      const answer = expected[i] ?? 'silent'
       count.asked++
       count[answer]++
       if (answer === 'proven') proofs.set(key, (proofs.get(key) ?? 0) + 1)
@@ -131,7 +135,7 @@ async function challenge(
 
 async function answersOf(
   shell: StorageProofsDeps,
-  { to, nonce, items }: { to: PeerId; nonce: Uint8Array; items: readonly Asked[] }
+  { to, nonce, items }: { to: PeerId; nonce: Uint8Array; items: readonly ChallengedRange[] }
 ): Promise<Proven[]> {
   if (to === shell.id) return ownAnswers(shell, items)
   const answer = await ask(shell, { type: 'challenge', to, nonce, items })
@@ -140,7 +144,7 @@ async function answersOf(
 }
 
 /** Reads our own copies again. The store verifies them. */
-async function ownAnswers(shell: StorageProofsDeps, items: readonly Asked[]): Promise<Proven[]> {
+async function ownAnswers(shell: StorageProofsDeps, items: readonly ChallengedRange[]): Promise<Proven[]> {
   const answers: Proven[] = []
   for (const { key } of items) answers.push((await shell.store.get(key)) === undefined ? 'absent' : 'proven')
   return answers

@@ -38,34 +38,35 @@ export async function countSurplusReplicas(
   without: readonly PeerId[]
 ): Promise<Tally> {
   if (!tally.short.some(({ copies, blocks }) => copies === 0 && blocks > 0)) return tally
-  const told = await atRiskKeys(shell, without)
+  const atRisk = await atRiskKeys(shell, without)
   const gone = new Set(without)
   const left = new Map<BlockKey, number>()
-  const keys = [...told.keys.keys()]
+  const keys = [...atRisk.keys.keys()]
   for (let i = 0; i < keys.length; i += INQUIRY_KEYS) {
     const some = keys.slice(i, i + INQUIRY_KEYS)
     const { holders } = await inquire(shell, some)
     for (const key of some) left.set(key, (holders.get(key) ?? []).filter((peer) => !gone.has(peer)).length)
   }
-  return counted(tally, told, left)
+  return counted(tally, atRisk, left)
 }
 
 /** Blocks with no holder left, as reported by every online node, including those treated as lost. */
 async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<AtRiskReports> {
-  const told: AtRiskReports = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
+  const atRisk: AtRiskReports = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
   for (const { id, state } of members(shell.core.membership)) {
     let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
-    for (let pages = 0; from !== undefined && pages < PAGES_MAX && told.keys.size < KEYS_MAX; pages++) {
-      const page = await ask(shell, { type: 'ask-doomed', of: id, without, from })
-      if (page.type !== 'doomed') throw new TypeError('unexpected reply to a request for at-risk blocks')
+    for (let pages = 0; from !== undefined && pages < PAGES_MAX && atRisk.keys.size < KEYS_MAX; pages++) {
+      const page = await ask(shell, { type: 'list-at-risk', of: id, without, from })
+      if (page.type !== 'at-risk-listed')
+        throw new TypeError('unexpected reply to a request for at-risk blocks')
       for (const one of page.keys ?? []) {
-        told.keys.set(one.key, one)
-        change(told.count, one.size, 1)
+        atRisk.keys.set(one.key, one)
+        change(atRisk.count, one.size, 1)
       }
       from = page.next
     }
   }
-  return told
+  return atRisk
 }
 
 /** Moves the looked-up blocks to their actual replica counts. */
@@ -110,10 +111,10 @@ export async function keptByOthers(
     return replicas > 0 && !actingHolders(holders, slotOf(key), replicas).includes(shell.id)
   })
   if (stray.length === 0) return new Set()
-  const told = await inquire(
+  const atRisk = await inquire(
     shell,
     stray.map(({ key }) => key)
   )
-  const others = (key: BlockKey) => (told.holders.get(key) ?? []).filter((peer) => peer !== shell.id).length
+  const others = (key: BlockKey) => (atRisk.holders.get(key) ?? []).filter((peer) => peer !== shell.id).length
   return new Set(stray.flatMap(({ key, replicas }) => (others(key) >= replicas ? [key] : [])))
 }

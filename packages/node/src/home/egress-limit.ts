@@ -3,34 +3,34 @@ const HOUR_MS = 3_600_000
 const MINUTE_MS = 60_000
 const DAY_HOURS = 24
 
-export interface LendingLimits {
+export interface EgressLimits {
   /** Egress limits per hour and per day, in bytes. Unlimited if absent. */
   hourBytes?: number | undefined
   dayBytes?: number | undefined
 }
 
 /** Bytes sent, keyed by hours since 1970. */
-export type LentHours = Record<string, number>
+export type EgressHours = Record<string, number>
 
-export interface Lent extends LendingLimits {
+export interface EgressUsage extends EgressLimits {
   sentInHour: number
   sentInDay: number
 }
 
-export interface Lending {
+export interface Egress {
   /** The reason to refuse further egress, or undefined while under the limits. */
   refusal(nowMs: number): string | undefined
   sent(bytes: number, nowMs: number): void
-  told(nowMs: number): Lent
+  usage(nowMs: number): EgressUsage
   /** The counters to persist for the next start. */
-  hours(nowMs: number): LentHours
+  hours(nowMs: number): EgressHours
 }
 
-export function createLending(kept: LentHours, limits: LendingLimits): Lending {
+export function createEgress(kept: EgressHours, limits: EgressLimits): Egress {
   const { hourBytes = Number.POSITIVE_INFINITY, dayBytes = Number.POSITIVE_INFINITY } = limits
   const hours = new Map(Object.entries(kept).map(([hour, bytes]) => [Number(hour), bytes]))
   const now = (nowMs: number): number => Math.floor(nowMs / HOUR_MS)
-  const told = (nowMs: number): Lent => {
+  const usage = (nowMs: number): EgressUsage => {
     const hour = now(nowMs)
     // also drop future hours, recorded while the clock was ahead
     for (const one of hours.keys()) if (one <= hour - DAY_HOURS || one > hour) hours.delete(one)
@@ -39,7 +39,7 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
   }
   return {
     refusal(nowMs) {
-      const { sentInHour, sentInDay } = told(nowMs)
+      const { sentInHour, sentInDay } = usage(nowMs)
       if (sentInDay >= dayBytes) return 'the node has reached its upload limit for the last 24 h'
       if (sentInHour < hourBytes) return undefined
       const minutes = Math.ceil((HOUR_MS - (nowMs % HOUR_MS)) / MINUTE_MS)
@@ -49,9 +49,9 @@ export function createLending(kept: LentHours, limits: LendingLimits): Lending {
       const hour = now(nowMs)
       hours.set(hour, (hours.get(hour) ?? 0) + bytes)
     },
-    told,
+    usage,
     hours(nowMs) {
-      told(nowMs)
+      usage(nowMs)
       return Object.fromEntries(hours)
     }
   }
@@ -62,20 +62,20 @@ const SAVE_MS = 60_000
 
 /** Saves the counters periodically. Returns a function that stops and saves them once more. */
 export function persistEgress(
-  lending: Pick<Lending, 'hours'>,
-  { save, failed }: { save(hours: LentHours): Promise<void>; failed(error: unknown): void }
+  egress: Pick<Egress, 'hours'>,
+  { save, failed }: { save(hours: EgressHours): Promise<void>; failed(error: unknown): void }
 ): () => Promise<void> {
-  let kept = JSON.stringify(lending.hours(Date.now()))
-  const look = async (): Promise<void> => {
-    const hours = lending.hours(Date.now())
+  let kept = JSON.stringify(egress.hours(Date.now()))
+  const check = async (): Promise<void> => {
+    const hours = egress.hours(Date.now())
     const now = JSON.stringify(hours)
     if (now === kept) return
     kept = now
     await save(hours).catch(failed)
   }
-  const timer = setInterval(look, SAVE_MS)
+  const timer = setInterval(check, SAVE_MS)
   return async () => {
     clearInterval(timer)
-    await look()
+    await check()
   }
 }

@@ -55,13 +55,13 @@ export async function openGatekeeper(
   network: string
 ): Promise<Gatekeeper> {
   const crypto = cryptoOf(identity)
-  const inTurn = serialQueue()
+  const serialize = serialQueue()
   const listeners: (() => void)[] = []
   const newSecret = (): string => randomBytes(NETWORK_SECRET_BYTES).toString('hex')
   let admission = admissionOf(decodeStored(await ledger(network)), crypto.sha256)
   let savedDigest = admission.digest
   const update: Gatekeeper['update'] = (change) =>
-    inTurn(async () => {
+    serialize(async () => {
       const next = change(admission, { self: identity.id, network, crypto, nowMs: Date.now(), newSecret })
       try {
         if (next.digest !== savedDigest) await saveLedger(network, encode(ledgerCodec, next.ledger))

@@ -88,10 +88,10 @@ export function decodeGenesis(bytes: Uint8Array, id: string): Genesis {
   return { ...rest, rules: knownRules(record), salt: Buffer.from(salt).toString('base64url') }
 }
 
-function knownRules(told: SeatRules): SeatRules {
+function knownRules(rules: SeatRules): SeatRules {
   try {
-    const known = checkSeatRules(told)
-    const added = Object.keys(told).find((name) => !Object.hasOwn(known, name))
+    const known = checkSeatRules(rules)
+    const added = Object.keys(rules).find((name) => !Object.hasOwn(known, name))
     if (added === undefined) return known
     throw new RangeError(`"${added}" is new`)
   } catch (cause) {

@@ -10,10 +10,10 @@ import { join, resolve } from 'node:path'
 import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { Access, SharedLinks } from '../api/access.ts'
-import { keepPrivate, makeDirectory, readIfExists, writeAtomically } from '../base/files.ts'
+import { makeDirectory, makePrivate, readIfExists, writeAtomically } from '../base/files.ts'
 import { type AccessRecord, createAccess } from './access.ts'
 import { type Blocklist, createBlocklist } from './blocklist.ts'
-import type { LendingLimits, LentHours } from './egress-limit.ts'
+import type { EgressHours, EgressLimits } from './egress-limit.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
 import { decodeGenesis, encodeGenesis, type Genesis } from './genesis.ts'
 import { type Identity, openIdentity, readIdentity } from './identity.ts'
@@ -113,7 +113,7 @@ const linksFile = z.object({
   )
 })
 const refusedFile = z.object({ ...version, cids: z.array(z.string()) })
-const lentFile = z.object({ ...version, hours: z.record(z.string(), z.number()) })
+const egressFile = z.object({ ...version, hours: z.record(z.string(), z.number()) })
 
 const runningFile = z.object({ pid: z.int(), url: z.string(), addresses: z.array(z.string()) })
 
@@ -129,7 +129,7 @@ export interface Settings {
   /** Whether its permissionless network is confined to this machine or LAN. */
   local?: boolean | undefined
   /** Egress limits. */
-  lend?: LendingLimits | undefined
+  lend?: EgressLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined
   /** Whether it joined its network with a version that has the directory of names. */
@@ -174,8 +174,8 @@ export interface Home {
   readonly refused: Blocklist
   readonly links: SharedLinks
   /** Bytes sent to other nodes, per hour. */
-  readonly lent: LentHours
-  saveLent(hours: LentHours): Promise<void>
+  readonly egressHours: EgressHours
+  saveEgress(hours: EgressHours): Promise<void>
   /** Whether the directory is unreadable by other users. */
   readonly isPrivate: boolean
   network(): Promise<Network | undefined>
@@ -198,7 +198,7 @@ const BEFORE_START = new Set([
   ...['cairn.toml', 'token', 'access.json', 'node.json', 'network.json', 'members.json', 'running.json'],
   ...['cache', 'cluster', 'keys', 'store', 'log', 'lost+found', '.DS_Store']
 ])
-const NOTES = /^lock|\.(log|pid|out|err)$/
+const RUNTIME_FILES = /^lock|\.(log|pid|out|err)$/
 
 /**
  * Refuses a directory with unrelated files, which a node would make private and fill with data.
@@ -207,10 +207,10 @@ const NOTES = /^lock|\.(log|pid|out|err)$/
 export async function refuseOther(home: string): Promise<void> {
   const names = await readdir(home)
   if (names.includes('identity.key')) return
-  const others = names.filter((name) => !BEFORE_START.has(name) && !NOTES.test(name))
+  const others = names.filter((name) => !BEFORE_START.has(name) && !RUNTIME_FILES.test(name))
   if (others.length === 0) return
-  const told = others.slice(0, 3).join(', ') + (others.length > 3 ? ', …' : '')
-  throw new CairnError('BAD_CONFIG', `${home} is not a Cairn data directory, and is not empty: ${told}`, {
+  const shown = others.slice(0, 3).join(', ') + (others.length > 3 ? ', …' : '')
+  throw new CairnError('BAD_CONFIG', `${home} is not a Cairn data directory, and is not empty: ${shown}`, {
     hint: `choose a new folder: ${join(home, 'cairn')}`
   })
 }
@@ -223,7 +223,7 @@ export async function openHome(path: string): Promise<Home> {
   const home = resolve(path)
   await makeDirectory(home)
   await refuseOther(home)
-  const isPrivate = await keepPrivate(home)
+  const isPrivate = await makePrivate(home)
   const lock = await takeLock(home)
   try {
     await readRecord(home, 'node.json', settingsFile)
@@ -232,7 +232,7 @@ export async function openHome(path: string): Promise<Home> {
     const gone = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
     const refused = (await readRecord(home, 'refused.json', refusedFile))?.cids ?? []
     const links = (await readRecord(home, 'links.json', linksFile))?.links ?? []
-    const lent = (await readRecord(home, 'lent.json', lentFile))?.hours ?? {}
+    const egressHours = (await readRecord(home, 'lent.json', egressFile))?.hours ?? {}
     const allowed = (await readRecord(home, 'access.json', accessFile)) as AccessRecord | undefined
     await rm(join(home, 'left.json'), { force: true })
     return {
@@ -246,8 +246,8 @@ export async function openHome(path: string): Promise<Home> {
       ),
       refused: createBlocklist(refused, (cids) => writeRecord(home, 'refused.json', { cids })),
       links: createSharedLinks(links, (all) => writeRecord(home, 'links.json', { links: all })),
-      lent,
-      saveLent: (hours) => writeRecord(home, 'lent.json', { hours }),
+      egressHours,
+      saveEgress: (hours) => writeRecord(home, 'lent.json', { hours }),
       isPrivate,
       network: () => readNetwork(home, true),
       saveNetwork: (network) => writeRecord(home, 'network.json', network),
@@ -280,7 +280,7 @@ async function openToken(path: string): Promise<string> {
     await writeAtomically(path, `${token}\n`)
     return token
   }
-  await keepPrivate(path)
+  await makePrivate(path)
   const token = kept.toString().trim()
   if (token.length >= TOKEN_BYTES) return token
   throw new CairnError('BAD_CONFIG', `${path} does not contain a token`, {
@@ -291,7 +291,7 @@ async function openToken(path: string): Promise<string> {
 async function readNetwork(home: string, guard: boolean): Promise<Network | undefined> {
   const kept = await readRecord(home, 'network.json', networkFile)
   if (kept === undefined) return undefined
-  if (guard) await keepPrivate(join(home, 'network.json'))
+  if (guard) await makePrivate(join(home, 'network.json'))
   const { id, open, replicas, secret, genesis } = kept
   if (genesis !== undefined) {
     // validated like a genesis from a peer: a rule edited by hand would harm the other nodes
@@ -312,11 +312,11 @@ async function readRecord<T>(home: string, name: string, form: z.ZodType<T>): Pr
   const content = await readIfExists(path)
   if (content === undefined) return undefined
   const record = parseJson(content, path)
-  const said = (record as { version?: unknown } | null)?.version
-  if (typeof said === 'number' && said > HOME_VERSION) {
+  const found = (record as { version?: unknown } | null)?.version
+  if (typeof found === 'number' && found > HOME_VERSION) {
     throw new CairnError(
       'NEWER_VERSION',
-      `${path} has format version ${said}; this cairn reads up to ${HOME_VERSION}`,
+      `${path} has format version ${found}; this cairn reads up to ${HOME_VERSION}`,
       {
         hint: 'run the newer cairn that wrote it'
       }
@@ -352,7 +352,7 @@ export async function removeRunning(home: string): Promise<void> {
 }
 
 /** Information about a data directory for the CLI, whether or not its node is running. */
-export interface HomeFacts {
+export interface HomeInfo {
   id: PeerId
   name: string
   network: { id: string; open: boolean; replicas: number; rules?: SeatRules } | undefined
@@ -365,7 +365,7 @@ export interface HomeFacts {
 }
 
 /** Reads a data directory without locking it. Returns undefined if no node was ever started there. */
-export async function readHome(path: string): Promise<HomeFacts | undefined> {
+export async function readHome(path: string): Promise<HomeInfo | undefined> {
   const home = resolve(path)
   const identity = await readIdentity(join(home, 'identity.key'))
   const token = (await readIfExists(join(home, 'token')))?.toString().trim()
@@ -375,13 +375,13 @@ export async function readHome(path: string): Promise<HomeFacts | undefined> {
   return {
     id: identity.id,
     name: settings?.name ?? nameOf(identity.id),
-    network: network && factsOf(network),
+    network: network && networkInfoOf(network),
     ...(await readRunning(home)),
     token
   }
 }
 
-function factsOf({ id, open, replicas, genesis }: Network): NonNullable<HomeFacts['network']> {
+function networkInfoOf({ id, open, replicas, genesis }: Network): NonNullable<HomeInfo['network']> {
   return { id, open, replicas, ...(genesis && { rules: genesis.rules }) }
 }
 
@@ -389,8 +389,8 @@ async function readRunning(home: string): Promise<Partial<Running>> {
   const pid = await lockHolder(home)
   if (pid === undefined) return {}
   const content = await readIfExists(join(home, 'running.json'))
-  const said = content && runningFile.safeParse(parseJson(content, join(home, 'running.json')))
+  const found = content && runningFile.safeParse(parseJson(content, join(home, 'running.json')))
   // The file may be left over from a killed process, if the current one has not written its own yet.
-  if (said === undefined || !said.success || said.data.pid !== pid) return { pid }
-  return said.data
+  if (found === undefined || !found.success || found.data.pid !== pid) return { pid }
+  return found.data
 }

@@ -14,7 +14,7 @@ import {
 } from '@libp2p/crypto/keys'
 import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey, peerIdFromString } from '@libp2p/peer-id'
-import { keepPrivate, readIfExists, writeAtomically } from '../base/files.ts'
+import { makePrivate, readIfExists, writeAtomically } from '../base/files.ts'
 
 /** The DER prefixes before the 32 bytes of a seed and of a public key (RFC 8410). */
 const SEED_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex')
@@ -38,7 +38,7 @@ export interface Identity {
 export async function openIdentity(path: string): Promise<Identity> {
   const kept = await readIdentity(path)
   if (kept !== undefined) {
-    await keepPrivate(path)
+    await makePrivate(path)
     return kept
   }
   const privateKey = await generateKeyPair('Ed25519')

@@ -31,14 +31,14 @@ interface Owner {
 /** @throws CairnError LOCKED if a live process holds the lock; the message names it if possible */
 export async function takeLock(home: string): Promise<Lock> {
   const kernel = await holdKernelLock(home)
-  const highest = await highestNote(home)
+  const highest = await highestLockNumber(home)
   const owner = highest === 0 ? undefined : await readOwner(home, highest)
   if (kernel === undefined) throw locked(home, owner)
   registerReserve(home, () => dropBallast(storeIn(home))) // until the open store registers its own
   try {
-    if (owner !== undefined && owner.kernel !== true && (await isLiving(owner))) throw locked(home, owner)
+    if (owner !== undefined && owner.kernel !== true && (await isRunning(owner))) throw locked(home, owner)
     const number = highest + 1 // older versions trust the highest number
-    await writeAtomically(notePath(home, number), `${JSON.stringify(await self())}\n`)
+    await writeAtomically(lockPath(home, number), `${JSON.stringify(await self())}\n`)
     await removeBelow(home, number)
     return { release: () => release(home, number, kernel) }
   } catch (cause) {
@@ -64,9 +64,9 @@ async function holdKernelLock(home: string): Promise<HeldLock | undefined> {
 
 /** The PID of the live lock holder, if it is visible from this process. */
 export async function lockHolder(home: string): Promise<number | undefined> {
-  const highest = await highestNote(home)
+  const highest = await highestLockNumber(home)
   const owner = highest === 0 ? undefined : await readOwner(home, highest)
-  return owner !== undefined && (await isLiving(owner)) ? owner.pid : undefined
+  return owner !== undefined && (await isRunning(owner)) ? owner.pid : undefined
 }
 
 function locked(home: string, owner: Owner | undefined): CairnError {
@@ -76,20 +76,20 @@ function locked(home: string, owner: Owner | undefined): CairnError {
   })
 }
 
-const notePath = (home: string, number: number) => join(home, `lock-${number}`)
+const lockPath = (home: string, number: number) => join(home, `lock-${number}`)
 
-async function noteNumbers(home: string): Promise<number[]> {
+async function lockNumbers(home: string): Promise<number[]> {
   const names = await readdir(home)
   return names.map((name) => Number(/^lock-(\d+)$/.exec(name)?.[1] ?? 0)).filter((number) => number > 0)
 }
 
-async function highestNote(home: string): Promise<number> {
-  return (await noteNumbers(home)).reduce((most, number) => Math.max(most, number), 0)
+async function highestLockNumber(home: string): Promise<number> {
+  return (await lockNumbers(home)).reduce((most, number) => Math.max(most, number), 0)
 }
 
 async function removeBelow(home: string, number: number): Promise<void> {
-  for (const other of await noteNumbers(home)) {
-    if (other < number) await rm(notePath(home, other), { force: true })
+  for (const other of await lockNumbers(home)) {
+    if (other < number) await rm(lockPath(home, other), { force: true })
   }
 }
 
@@ -99,7 +99,7 @@ async function removeBelow(home: string, number: number): Promise<void> {
  */
 async function release(home: string, number: number, kernel: HeldLock): Promise<void> {
   try {
-    await writeAtomically(notePath(home, number), '{}\n')
+    await writeAtomically(lockPath(home, number), '{}\n')
   } finally {
     // A hung write may still land, so the lock is then left to the exit of the process.
     await unlessHung(home, () => kernel.release()).finally(() => forgetReserve(home))
@@ -110,14 +110,14 @@ async function self(): Promise<Owner> {
   return { pid: process.pid, started: await startOf(process.pid), boot: await bootId(), kernel: true }
 }
 
-async function isLiving(owner: Owner): Promise<boolean> {
+async function isRunning(owner: Owner): Promise<boolean> {
   if (owner.boot !== (await bootId())) return false
   if (owner.started !== '') return (await startOf(owner.pid)) === owner.started
   return exists(owner.pid)
 }
 
 async function readOwner(home: string, number: number): Promise<Owner | undefined> {
-  const content = await readIfExists(notePath(home, number))
+  const content = await readIfExists(lockPath(home, number))
   const [pid, started, boot, kernel] = ['pid', 'started', 'boot', 'kernel'].map((field) => {
     return fieldOf(content, field)
   })

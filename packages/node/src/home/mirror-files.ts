@@ -41,7 +41,7 @@ export interface MirrorFile {
 export interface MirrorFiles {
   /** The mirrors that were there at the start. */
   readonly found: readonly MirrorFile[]
-  keep(one: MirrorFile): Promise<void>
+  persist(one: MirrorFile): Promise<void>
 }
 
 interface Reading {
@@ -65,11 +65,11 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
   return {
     found,
     /** Writes are serialized, so that an earlier state never replaces a later one. */
-    keep({ id, kept: { ref, lagMs, leaseMs, generation, whole }, removed }) {
-      const root = whole && {
-        record: toHex(whole.record.bytes),
-        blocks: whole.blocks,
-        bytes: whole.bytes
+    persist({ id, kept: { ref, lagMs, leaseMs, generation, complete }, removed }) {
+      const root = complete && {
+        record: toHex(complete.record.bytes),
+        blocks: complete.blocks,
+        bytes: complete.bytes
       }
       const content = { version: 1, ...ref, lagMs, leaseMs, generation, whole: root, removed }
       return serial(() => writeAtomically(join(directory, `${id}.json`), `${JSON.stringify(content)}\n`))
@@ -82,7 +82,7 @@ function readFile(text: string, path: string, { network, crypto, log }: Reading)
     const { owner, name, lagMs, leaseMs, generation, whole, removed } = file.parse(JSON.parse(text))
     const ref = { owner: owner as PeerId, name }
     const root = whole && { ...whole, record: readRef(fromHex(whole.record), network, crypto) }
-    const kept = { ref, lagMs, leaseMs, generation, whole: root }
+    const kept = { ref, lagMs, leaseMs, generation, complete: root }
     return { id: refId(ref, crypto.sha256), kept, removed }
   } catch (cause) {
     const known = ['SyntaxError', 'RangeError'].some((name) => isError(cause, name))

@@ -49,16 +49,16 @@ export interface Invite {
 }
 
 /** @throws CairnError BAD_CONFIG for invalid rules */
-export function newNetwork(facts: {
+export function newNetwork(options: {
   open: boolean
   replicas?: number | undefined
   /** Makes the network permissionless. */
   rules?: SeatRules | undefined
 }): Network {
   const id = randomBytes(NETWORK_ID_BYTES).toString('hex')
-  const replicas = facts.replicas ?? REPLICAS_DEFAULT
-  if (facts.rules !== undefined) return networkOf(newGenesis(replicas, facts.rules))
-  if (facts.open) return { id, open: true, replicas }
+  const replicas = options.replicas ?? REPLICAS_DEFAULT
+  if (options.rules !== undefined) return networkOf(newGenesis(replicas, options.rules))
+  if (options.open) return { id, open: true, replicas }
   return { id, open: false, replicas, secret: randomBytes(SECRET_BYTES).toString('base64url') }
 }
 

@@ -75,8 +75,8 @@ const options = z.strictObject({
  * @param configKeys the allowed keys of `config`
  * @throws CairnError BAD_CONFIG, naming the key and the closest known one
  */
-export function checkOptions(given: unknown, configKeys: readonly string[]): NodeOptions {
-  const checked = options.safeParse(given)
+export function checkOptions(input: unknown, configKeys: readonly string[]): NodeOptions {
+  const checked = options.safeParse(input)
   if (!checked.success) throw refuse(checked.error.issues)
   for (const key of Object.keys(checked.data.config ?? {})) {
     if (!configKeys.includes(key)) throw unknownKey(`config.${key}`, key, configKeys)

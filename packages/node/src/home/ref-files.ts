@@ -27,9 +27,9 @@ export interface RefFiles {
   /** The loaded state, for the core. */
   readonly options: RefOptions
   /** Resolves once these bytes, or later ones of the same ref, are durable. */
-  keep(id: string, bytes: Uint8Array): Promise<void>
+  persist(id: string, bytes: Uint8Array): Promise<void>
   /** Schedules a write that nobody waits for. */
-  note(id: string, bytes: Uint8Array): void
+  persistSoon(id: string, bytes: Uint8Array): void
   /** Resolves once all earlier states are durable. */
   flush(): Promise<void>
   drop(id: string): Promise<void>
@@ -39,7 +39,7 @@ export interface RefFiles {
   /** Bytes of logged blocks that are in memory. */
   backlogBytes(): number
   /** Stores the boot counter and the voter state, once all earlier states are durable. */
-  keepBoot(boot: number, voter: Uint8Array): Promise<void>
+  persistBoot(boot: number, voter: Uint8Array): Promise<void>
   /** Writes a last checkpoint. Nothing can be stored afterwards. */
   close(): Promise<void>
 }
@@ -73,15 +73,15 @@ export async function openRefFiles(
 
   const writeFiles = async (isLast = false): Promise<void> => {
     const isDue = isLast || journal.isLong(backlog.bytes()) || (hasBlocks && backlog.bytes() === 0)
-    const forget = isDue ? journal.turn() : undefined
-    const carried = isDue ? backlog.all() : []
-    if (isDue) hasBlocks = carried.length > 0
+    const forget = isDue ? journal.rotate() : undefined
+    const rewritten = isDue ? backlog.all() : []
+    if (isDue) hasBlocks = rewritten.length > 0
     const batch = behind
     behind = new Map()
     try {
       // The states may hold votes that promise these blocks.
       await journal.blocksSynced()
-      if (carried.length > 0) await journal.addBlocks(carried)
+      if (rewritten.length > 0) await journal.addBlocks(rewritten)
       if (batch.size > 0) await write(batch, journal.position())
       // Without the old log, a file must have its new content.
       if (isDue) await write(new Map(), journal.position())
@@ -109,7 +109,7 @@ export async function openRefFiles(
     }, afterMs)
     timer.unref() // the state is already in the write-ahead log
   }
-  const note = (id: string, bytes: Uint8Array): void => {
+  const persistSoon = (id: string, bytes: Uint8Array): void => {
     behind.set(id, bytes)
     dropped.delete(id)
     later(BEHIND_MS)
@@ -121,13 +121,13 @@ export async function openRefFiles(
   return {
     options,
     flush,
-    keep(id, bytes) {
-      note(id, bytes)
+    persist(id, bytes) {
+      persistSoon(id, bytes)
       if (unlogged.has(id)) unlogged.set(id, bytes)
       return journal.add(id, bytes)
     },
-    note(id, bytes) {
-      note(id, bytes)
+    persistSoon(id, bytes) {
+      persistSoon(id, bytes)
       unlogged.set(id, bytes)
     },
     logBlocks(hash, blocks) {
@@ -147,7 +147,7 @@ export async function openRefFiles(
         if (dropped.delete(id)) await write(new Map([[id, undefined]]), journal.position())
       })
     },
-    async keepBoot(next, voter) {
+    async persistBoot(next, voter) {
       await flush()
       await writeChecksummed(join(directory, VOTER_FILE), voter)
       if (next !== boot) await writeAtomically(join(directory, BOOT_FILE), `${next}\n`)

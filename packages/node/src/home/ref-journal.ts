@@ -67,13 +67,15 @@ export interface RefJournal {
   unsyncedBytes(): number
   /** Undefined if nothing was written since the last rotation. */
   position(): JournalPosition | undefined
-  /** Whether the log file is due for rotation by `turn`. @param carried bytes that would be copied */
-  isLong(carried?: number): boolean
+  /**
+   * Whether the log file is due for rotation by `rotate`. @param rewrittenBytes bytes that would be copied
+   */
+  isLong(rewrittenBytes?: number): boolean
   /**
    * Rotates the log. Call the returned function to delete the earlier files once their contents are durable
    * elsewhere.
    */
-  turn(): () => Promise<void>
+  rotate(): () => Promise<void>
   /** Call after the last `add`. */
   close(): Promise<void>
 }
@@ -167,8 +169,8 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
     },
     unsyncedBytes: () => unsynced,
     position: () => (synced?.number === number ? synced : undefined),
-    isLong: (carried = 0) => sizeOf(number) > FILE_BYTES + 2 * carried || isFull(),
-    turn() {
+    isLong: (rewrittenBytes = 0) => sizeOf(number) > FILE_BYTES + 2 * rewrittenBytes || isFull(),
+    rotate() {
       const before = number++
       return async () => {
         await removeJournals(directory, before)

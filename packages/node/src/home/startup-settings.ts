@@ -1,6 +1,6 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, counted, given } from '@cairn/core'
+import { CairnError, counted, omitUndefined } from '@cairn/core'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'
 import { MEMORY_HOME } from './memory.ts'
@@ -20,20 +20,23 @@ export async function resolveSettings(
   let capacity = options.capacity ?? kept?.capacity
   if (capacity === undefined) {
     capacity = await defaultCapacity(home.path)
-    const note = `capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`
-    if (!options.disks?.length) notes.push(note)
+    const notice = `capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`
+    if (!options.disks?.length) notes.push(notice)
   }
   return {
     listen: options.listen ?? kept?.listen ?? [...(isReached ? LISTEN_ALL : LISTEN_DEFAULT)],
-    ...given({ advertise: options.advertise ?? kept?.advertise, seeds: options.seeds ?? kept?.seeds }),
+    ...omitUndefined({
+      advertise: options.advertise ?? kept?.advertise,
+      seeds: options.seeds ?? kept?.seeds
+    }),
     capacity,
     ...(zone === undefined ? {} : { zone }),
     name: options.name ?? kept?.name ?? nameOf(home.identity.id),
     incarnation: kept?.incarnation ?? 0,
-    ...given({ lend: options.lend ?? kept?.lend }),
+    ...omitUndefined({ lend: options.lend ?? kept?.lend }),
     ...(local === undefined ? {} : { local }),
     ...(kept?.hidden === true ? { hidden: true } : {}),
-    ...given({ expectsDirectory: kept?.expectsDirectory })
+    ...omitUndefined({ expectsDirectory: kept?.expectsDirectory })
   }
 }
 
@@ -50,7 +53,7 @@ export function networkToMake({ create, join, mdns, home }: NodeOptions): Networ
 }
 
 /** Adds a note if `create` asks for a different network than the data directory already has. */
-export function noteIgnored({ create }: NodeOptions, known: Network | undefined, notes: string[]): void {
+export function warnIfIgnored({ create }: NodeOptions, known: Network | undefined, notices: string[]): void {
   if (known === undefined || create === undefined) return
   const { open = false, replicas = known.replicas, rules } = create
   const isOther =
@@ -60,19 +63,19 @@ export function noteIgnored({ create }: NodeOptions, known: Network | undefined,
   if (!isOther) return
   const kind = known.genesis === undefined ? (known.open ? 'open' : 'private') : 'public'
   const is = `${kind}, ${counted(known.replicas, 'replica')}`
-  notes.push(
+  notices.push(
     `this data directory already has a network (${known.id}: ${is}), which is unchanged. ` +
       'To create another, use a new data directory: --home DIR'
   )
 }
 
 /** Reads the saved peer addresses. A damaged file is tolerated, because peers also dial this node. */
-export async function keptMembers(home: Home, notes: string[]) {
+export async function keptMembers(home: Home, notices: string[]) {
   try {
     return await home.members()
   } catch (cause) {
     if (!CairnError.is(cause, 'BAD_CONFIG')) throw cause
-    notes.push(`${cause.message}: known addresses were forgotten`)
+    notices.push(`${cause.message}: known addresses were forgotten`)
     return []
   }
 }

@@ -22,7 +22,7 @@ const ENDING = /^([0-9a-f]{32})\.(\d+)\.ending$/
 
 export interface UploadJournal {
   /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
-  note(upload: string, keys: readonly BlockKey[], replicas: number): Promise<number>
+  record(upload: string, keys: readonly BlockKey[], replicas: number): Promise<number>
   /**
    * Hands an upload's claims over to a pin, so that they no longer end automatically, even if the pin fails.
    * Returns the start time, or undefined if there are no claims or the upload was ever abandoned.
@@ -39,13 +39,13 @@ export interface UploadJournal {
 export type EndBatch = (
   upload: string,
   keys: readonly BlockKey[],
-  about: { begun: number; replicas: number }
+  options: { begun: number; replicas: number }
 ) => Promise<void>
 
 export function openUploadJournal(home: string): UploadJournal {
   const directory = join(home, 'uploads')
-  const givenUp = openAbandonedUploads(home)
-  const heads = new Map<string, { begun: number; notedMs: number }>()
+  const abandoned = openAbandonedUploads(home)
+  const heads = new Map<string, { begun: number; recordedMs: number }>()
   const pathOf = (upload: string) => join(directory, `${upload}.open`)
   let last = 0
   let sweeping: Promise<void> = Promise.resolve()
@@ -87,16 +87,16 @@ export function openUploadJournal(home: string): UploadJournal {
     }
   }
   return {
-    note: (upload, keys, replicas) =>
+    record: (upload, keys, replicas) =>
       serialUnlessHung(async () => {
         const begun = heads.get(upload)?.begun ?? (await begin(upload, replicas))
-        heads.set(upload, { begun, notedMs: performance.now() })
+        heads.set(upload, { begun, recordedMs: performance.now() })
         await withDiskReserve(directory, () => append(pathOf(upload), rowsOf(keys)))
         return begun
       }),
     adopt: (upload) =>
       serialUnlessHung(async () => {
-        if (await givenUp.has(upload)) return undefined
+        if (await abandoned.has(upload)) return undefined
         const begun = heads.get(upload)?.begun ?? (await headOf(pathOf(upload)))?.begun
         heads.delete(upload)
         await rm(pathOf(upload), { force: true })
@@ -104,21 +104,22 @@ export function openUploadJournal(home: string): UploadJournal {
       }),
     finish: (upload) => serialUnlessHung(() => finish(upload)),
     async abandon(idleMs) {
-      const ended: string[] = []
+      const finished: string[] = []
       for (const name of await namesIn(directory)) {
         const upload = OPEN.exec(name)?.[1]
         if (upload === undefined) continue
         const isOver = await serial(async () => {
-          const { notedMs } = heads.get(upload) ?? {}
-          const restedMs = notedMs === undefined ? await ageOf(pathOf(upload)) : performance.now() - notedMs
+          const { recordedMs } = heads.get(upload) ?? {}
+          const restedMs =
+            recordedMs === undefined ? await ageOf(pathOf(upload)) : performance.now() - recordedMs
           if (restedMs < idleMs) return false
-          await givenUp.add(upload) // first, so that a crash in between only distrusts the claims
+          await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
           await finish(upload)
           return true
         })
-        if (isOver) ended.push(upload)
+        if (isOver) finished.push(upload)
       }
-      return ended
+      return finished
     },
     sweep(end) {
       sweeping = sweeping.catch(() => undefined).then(() => sweep(end)) // its caller handled it

@@ -1,9 +1,9 @@
 /** In-process dispatch of client requests, with the same routes and JSON as the HTTP gateway. */
 import { type BucketQuota, type BucketSettings, HIDDEN, parseCid, type TrashUpdate } from '@cairn/blocks'
 import type { Call } from '@cairn/client/parts'
-import { CairnError, fromHex, fromRefName, given, type PeerId, type RefVersion } from '@cairn/core'
+import { CairnError, fromHex, fromRefName, omitUndefined, type PeerId, type RefVersion } from '@cairn/core'
 import type { Change } from '../api/buckets.ts'
-import type { BroughtBlocks, CairnNode, PutBlock, PutOptions, RefAsked } from '../api/node.ts'
+import type { BroughtBlocks, CairnNode, PutBlock, PutOptions, RefRequest } from '../api/node.ts'
 import type { TrashEdit, TrashStep } from '../api/trash.ts'
 import { toJson } from '../base/json.ts'
 import { blocksIn } from '../blocks/small-car.ts'
@@ -11,7 +11,7 @@ import { blocksIn } from '../blocks/small-car.ts'
 type Node = Omit<CairnNode, 'client'>
 type Json = Record<string, unknown>
 
-interface Asked {
+interface RouteRequest {
   /** The path segments that match the route's `:` placeholders. */
   params: readonly string[]
   query: URLSearchParams
@@ -20,56 +20,58 @@ interface Asked {
   blocks(): Promise<PutBlock[]>
   signal?: AbortSignal
 }
-type Answer = (node: Node, asked: Asked) => unknown
+type Answer = (node: Node, request: RouteRequest) => unknown
 
 /** @throws CairnError from the node; BAD_REQUEST for routes that only a server has */
 export async function inProcessRoutes(node: Node, call: Call): Promise<unknown> {
   const { pathname, searchParams: query } = new URL(call.path, 'http://node')
-  const words = pathname.split('/').slice(2).map(decodeURIComponent)
+  const segments = pathname.split('/').slice(2).map(decodeURIComponent)
   const found = ANSWERS.find(({ method, path }) => {
-    const fits = path.length === words.length && path.every((word, i) => word === ':' || word === words[i])
+    const fits =
+      path.length === segments.length &&
+      path.every((segment, i) => segment === ':' || segment === segments[i])
     return method === (call.method ?? 'GET') && fits
   })
   if (found === undefined) {
-    throw new CairnError('BAD_REQUEST', `${words.join('/')} is not available on an in-process node`, {
+    throw new CairnError('BAD_REQUEST', `${segments.join('/')} is not available on an in-process node`, {
       hint: 'serve the node with serveNode, and connect with createClient({ url })'
     })
   }
   const { body = '{}', signal } = call
-  const told = await found.answer(node, {
-    params: words.filter((_, i) => found.path[i] === ':'),
+  const result = await found.answer(node, {
+    params: segments.filter((_, i) => found.path[i] === ':'),
     query,
     body: typeof body === 'string' ? (JSON.parse(body) as Json) : {},
     // copied, because the caller reuses the buffer while replication may still be in progress
     blocks: () => blocksIn(new Uint8Array(body as Uint8Array)),
     ...(signal === undefined ? {} : { signal })
   })
-  return JSON.parse(toJson(told ?? {}))
+  return JSON.parse(toJson(result ?? {}))
 }
 
 const ref = ([owner, name]: readonly string[]) => ({ owner: owner as PeerId, name: name as string })
 const cid = ([text = '']: readonly string[]) => parseCid(text)
-const upload = (node: Node, { params: [id = ''] }: Asked) => node.upload(id)
+const upload = (node: Node, { params: [id = ''] }: RouteRequest) => node.upload(id)
 const treeIn = ({ before, root, nodes, files }: Json) => ({
   before: before === undefined ? undefined : parseCid(String(before)),
   root: parseCid(String(root)),
   nodes: (nodes as string[]).map((text) => new Uint8Array(Buffer.from(text, 'base64url'))),
   files: (files as string[]).map(parseCid)
 })
-const signalOption = ({ signal }: Asked) => (signal === undefined ? {} : { signal })
+const signalOption = ({ signal }: RouteRequest) => (signal === undefined ? {} : { signal })
 
-function losses({ query }: Asked): { without?: string[]; replicas?: number } {
+function losses({ query }: RouteRequest): { without?: string[]; replicas?: number } {
   const replicas = query.has('replicas') ? Number(query.get('replicas')) : undefined
-  return given({ without: query.has('without') ? query.getAll('without') : undefined, replicas })
+  return omitUndefined({ without: query.has('without') ? query.getAll('without') : undefined, replicas })
 }
 
-function putOptions({ query, signal }: Asked): PutOptions {
-  const asked = Object.fromEntries(query) as Pick<PutOptions, 'ack'> & { replicas?: string }
-  const replicas = asked.replicas === undefined ? undefined : Number(asked.replicas)
-  return given({ ack: asked.ack, replicas, receipts: query.has('receipts'), signal })
+function putOptions({ query, signal }: RouteRequest): PutOptions {
+  const request = Object.fromEntries(query) as Pick<PutOptions, 'ack'> & { replicas?: string }
+  const replicas = request.replicas === undefined ? undefined : Number(request.replicas)
+  return omitUndefined({ ack: request.ack, replicas, receipts: query.has('receipts'), signal })
 }
 
-function refAsked({ body: { root, ifRoot, ...rest } }: Asked): RefAsked {
+function refRequest({ body: { root, ifRoot, ...rest } }: RouteRequest): RefRequest {
   return {
     ...rest,
     root: root === null ? undefined : root === 'same' ? root : parseCid(String(root)),
@@ -77,7 +79,7 @@ function refAsked({ body: { root, ifRoot, ...rest } }: Asked): RefAsked {
   }
 }
 
-const QUESTIONS: Readonly<Record<string, Answer>> = {
+const ROUTES: Readonly<Record<string, Answer>> = {
   'GET node': (node) => ({
     ...{ id: node.id, name: node.name, version: node.version, api: 1, network: node.network },
     ...{ addresses: node.addresses(), home: node.home, usage: node.stored() }
@@ -99,14 +101,14 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'POST invites': (node, { body }) => ({ invite: node.invite(body) }),
   'DELETE invites': (node, { query }) => node.revokeInvites({ force: query.has('force') }),
   'POST expulsions': (node, { body, query }) => node.expel(String(body.node), { force: query.has('force') }),
-  'GET status': (node, asked) => node.status(losses(asked)),
-  'GET status/:': (node, asked) =>
-    node.statusOf(cid(asked.params), { ...losses(asked), ...signalOption(asked) }),
-  'GET usage': (node, asked) => node.usage(signalOption(asked)),
-  'GET gc': (node, asked) => node.gc(signalOption(asked)),
-  'POST gc': (node, asked) => node.gc({ ...signalOption(asked), now: true }),
+  'GET status': (node, request) => node.status(losses(request)),
+  'GET status/:': (node, request) =>
+    node.statusOf(cid(request.params), { ...losses(request), ...signalOption(request) }),
+  'GET usage': (node, request) => node.usage(signalOption(request)),
+  'GET gc': (node, request) => node.gc(signalOption(request)),
+  'POST gc': (node, request) => node.gc({ ...signalOption(request), now: true }),
   'GET pins': async (node) => ({ pins: await node.pins(), all: true }),
-  'POST pins/:': (node, asked) => node.pin(cid(asked.params), asked.body, signalOption(asked)),
+  'POST pins/:': (node, request) => node.pin(cid(request.params), request.body, signalOption(request)),
   'DELETE pins/:': (node, { params, query }) => {
     const name = query.get('name')
     return node.unpin(cid(params), { all: query.has('all'), ...(name === null ? {} : { name }) })
@@ -118,23 +120,24 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'GET refs/:/:': async (node, { params, query }) => ({
     ref: await node.refs.get(ref(params), { latest: query.has('latest') })
   }),
-  'POST refs/:/:': async (node, asked) => {
-    const { owner, name } = ref(asked.params)
-    const { car, ack, ...body } = asked.body as Json & Pick<BroughtBlocks, 'ack'>
+  'POST refs/:/:': async (node, request) => {
+    const { owner, name } = ref(request.params)
+    const { car, ack, ...body } = request.body as Json & Pick<BroughtBlocks, 'ack'>
     const blocks = typeof car === 'string' ? await blocksIn(fromHex(car)) : undefined
-    const brought = blocks && { blocks, ...given({ ack }) }
+    const brought = blocks && { blocks, ...omitUndefined({ ack }) }
     const to = String(owner) === 'self' ? node.id : owner
-    return node.refs.set(name, refAsked({ ...asked, body }), to, { brought })
+    return node.refs.set(name, refRequest({ ...request, body }), to, { brought })
   },
-  'POST refs/:/:/draft': (node, asked) => node.refs.draft({ ...refAsked(asked), ...ref(asked.params) }),
+  'POST refs/:/:/draft': (node, request) =>
+    node.refs.draft({ ...refRequest(request), ...ref(request.params) }),
   'POST refs/:/:/propose': (node, { body }) => node.refs.propose(fromHex(String(body.record))),
   'GET mirrors': async (node) => ({ mirrors: await node.mirrors.list() }),
   'POST mirrors/:/:': (node, { params, body }) => node.mirrors.add(ref(params), body),
   'DELETE mirrors/:/:': (node, { params }) => node.mirrors.remove(ref(params)),
   'POST mirrors/:/:/promote': (node, { params, body }) => node.mirrors.promote(ref(params), body),
   'POST buckets': async (node, { body: { name, encrypt } }) => {
-    const asked = given({ encrypt: encrypt as boolean | undefined })
-    return { created: await node.buckets.create(String(name), asked) }
+    const request = omitUndefined({ encrypt: encrypt as boolean | undefined })
+    return { created: await node.buckets.create(String(name), request) }
   },
   'POST buckets/:': async (node, { params: [written = ''], body }) => {
     const name = fromRefName(written)
@@ -152,8 +155,8 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'POST buckets/:/root': (node, { params: [written = ''], body }) => {
     return node.buckets.replace(fromRefName(written), {
       id: String(body.id),
-      ...given({ base: body.base as RefVersion | undefined, resent: body.resent === true }),
-      ...given({ step: body.step as string | undefined }),
+      ...omitUndefined({ base: body.base as RefVersion | undefined, resent: body.resent === true }),
+      ...omitUndefined({ step: body.step as string | undefined }),
       ...treeIn(body)
     })
   },
@@ -162,7 +165,7 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
   'GET trash': async (node) => ({ entries: await node.buckets.trash.list() }),
   'DELETE trash/:': (node, { params: [id = ''] }) => node.buckets.trash.purge(id),
   'POST buckets/:/edits': (node, { params: [written = ''], body, signal }) =>
-    node.buckets.trash.edit(fromRefName(written), body as Json & TrashEdit, given({ signal })),
+    node.buckets.trash.edit(fromRefName(written), body as Json & TrashEdit, omitUndefined({ signal })),
   'POST buckets/:/trash': (node, { params: [written = ''], body }) =>
     node.buckets.trash.retain(fromRefName(written), {
       ...(body as Json & TrashUpdate & TrashStep),
@@ -170,32 +173,36 @@ const QUESTIONS: Readonly<Record<string, Answer>> = {
       action: 'delete'
     }),
   'POST buckets/:/trash/:/restore': (node, { params: [written = '', id = ''], body, signal }) =>
-    node.buckets.trash.restore(fromRefName(written), id, { ...body, ...given({ signal }) }),
+    node.buckets.trash.restore(fromRefName(written), id, { ...body, ...omitUndefined({ signal }) }),
   'GET buckets/:/usage': (node, { params: [written = ''] }) => node.buckets.usage(fromRefName(written)),
   'POST buckets/:/settings': async (node, { params: [written = ''], body }) => {
     const quota = body.quota as BucketQuota | null
     const update = ({ quota: _, ...others }: BucketSettings) => (quota ? { ...others, quota } : others)
     return { settings: await node.buckets.updateSettings(fromRefName(written), update) }
   },
-  'POST salvage': (node, asked) =>
-    node.buckets.salvage(String(asked.body.name), { ...asked.body, ...signalOption(asked) }),
+  'POST salvage': (node, request) =>
+    node.buckets.salvage(String(request.body.name), { ...request.body, ...signalOption(request) }),
   'GET tokens': (node) => ({ tokens: node.access.tokens.list() }),
   'GET origins': (node) => ({ origins: node.access.origins.list() }),
-  'POST uploads/:/blocks': async (node, asked) =>
-    upload(node, asked).put(await asked.blocks(), putOptions(asked)),
-  'POST uploads/:/keep': (node, asked) =>
-    upload(node, asked).keep((asked.body.cids as string[]).map(parseCid), putOptions(asked)),
-  'POST uploads/:/finish': (node, asked) => {
-    const { root, digests, ...about } = asked.body as { root: string; digests?: string }
-    const facts = about as { bytes: number; blocks: number; name?: string }
+  'POST uploads/:/blocks': async (node, request) =>
+    upload(node, request).put(await request.blocks(), putOptions(request)),
+  'POST uploads/:/keep': (node, request) =>
+    upload(node, request).keep((request.body.cids as string[]).map(parseCid), putOptions(request)),
+  'POST uploads/:/finish': (node, request) => {
+    const { root, digests, ...details } = request.body as { root: string; digests?: string }
+    const attributes = details as { bytes: number; blocks: number; name?: string }
     const record = digests === undefined ? {} : { digests: parseCid(digests) }
-    const { replicas } = putOptions(asked)
-    return upload(node, asked).finish(parseCid(root), { ...facts, ...record, ...given({ replicas }) })
+    const { replicas } = putOptions(request)
+    return upload(node, request).finish(parseCid(root), {
+      ...attributes,
+      ...record,
+      ...omitUndefined({ replicas })
+    })
   },
-  'POST uploads/:/end': (node, asked) => upload(node, asked).end()
+  'POST uploads/:/end': (node, request) => upload(node, request).end()
 }
 
-const ANSWERS = Object.entries(QUESTIONS).map(([question, answer]) => {
-  const [method, path = ''] = question.split(' ')
+const ANSWERS = Object.entries(ROUTES).map(([route, answer]) => {
+  const [method, path = ''] = route.split(' ')
   return { method, path: path.split('/'), answer }
 })

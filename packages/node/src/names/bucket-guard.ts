@@ -7,14 +7,14 @@ import {
   bytesAt,
   CODECS,
   checkDeletable,
+  ciphertextIn,
   type GetBlock,
   getObject,
   listVersions,
   openPart,
   pageOf,
   readNode,
-  refMarksOf,
-  sealedIn
+  refMarksOf
 } from '@cairn/blocks'
 import {
   CairnError,
@@ -89,7 +89,7 @@ async function openBucket(
   const getBlock: GetBlock = async (cid) => {
     const pending = added?.blocks.find((block) => block.cid.equals(cid))?.bytes
     const bytes = pending ?? (await bytesAt(cid, (stored) => reads.get(stored)))
-    return (sealedIn(cid, bytes) && (await openPart(await secrets(), cid, bytes)))?.bytes ?? bytes
+    return (ciphertextIn(cid, bytes) && (await openPart(await secrets(), cid, bytes)))?.bytes ?? bytes
   }
   try {
     if (readNode(root, await getBlock(root)).type !== 'bucket') return undefined

@@ -4,7 +4,7 @@
  */
 import { appendFile, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { NOTED_ROOTS_MAX, type NotedRoot } from '@cairn/core'
+import { LOGGED_ROOTS_MAX, type LoggedRoot } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import { withDiskReserve } from '../base/disk-reserve.ts'
@@ -17,27 +17,27 @@ const UNWRITTEN_MAX = 8
 const UNWRITTEN_NAMES_MAX = 10_000
 const FILE = /^([0-9a-f]{64})\.claimed$/
 
-const notedFile = z.object({
+const logFile = z.object({
   claimed: z.array(z.object({ root: z.string(), sequence: z.int(), replicas: z.int() }))
 })
-type Texts = z.infer<typeof notedFile>['claimed']
+type Texts = z.infer<typeof logFile>['claimed']
 
 /** Calls for one name must be serialized. */
-export interface ClaimNotes {
-  of(id: string): Promise<readonly NotedRoot[]>
+export interface ClaimLog {
+  of(id: string): Promise<readonly LoggedRoot[]>
   /** Replaces the name's log. Written once it resolves. */
-  keep(id: string, noted: readonly NotedRoot[]): Promise<void>
+  persist(id: string, logged: readonly LoggedRoot[]): Promise<void>
   /** Appends in memory, and writes in batches. */
-  add(id: string, noted: readonly NotedRoot[]): Promise<void>
+  add(id: string, logged: readonly LoggedRoot[]): Promise<void>
   /** Whether so many roots were appended that the oldest will soon be dropped. */
   isFilling(id: string): boolean
   /** Names with a log from an earlier run. */
   names(): Promise<string[]>
 }
 
-export function openClaimNotes(directory: string): ClaimNotes {
+export function openClaimLog(directory: string): ClaimLog {
   const pathOf = (id: string) => join(directory, `${id}.claimed`)
-  const unwritten = new Map<string, readonly NotedRoot[]>()
+  const unwritten = new Map<string, readonly LoggedRoot[]>()
   /** The number of roots appended to a name's file since it was last written whole. */
   const appended = new Map<string, number>()
   /** Names that have a log file. Most have none, so this saves each update a file lookup. */
@@ -60,24 +60,24 @@ export function openClaimNotes(directory: string): ClaimNotes {
       const onDisk = (await written()).has(id) ? (await readTexts(pathOf(id))).flatMap(ofText) : []
       return [...onDisk, ...(unwritten.get(id) ?? [])]
     },
-    keep: (id, noted) => write(id, noted.map(asText)),
-    async add(id, noted) {
-      const recent = [...(unwritten.get(id) ?? []), ...noted]
+    persist: (id, logged) => write(id, logged.map(asText)),
+    async add(id, logged) {
+      const recent = [...(unwritten.get(id) ?? []), ...logged]
       unwritten.set(id, recent)
       if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
       const isThere = (await written()).has(id)
       const claimed = recent.map(asText)
       const count = (appended.get(id) ?? 0) + claimed.length
-      if (!isThere || count > NOTED_ROOTS_MAX) {
+      if (!isThere || count > LOGGED_ROOTS_MAX) {
         const before = isThere ? await readTexts(pathOf(id)) : []
-        return await write(id, [...before, ...claimed].slice(-NOTED_ROOTS_MAX))
+        return await write(id, [...before, ...claimed].slice(-LOGGED_ROOTS_MAX))
       }
       const line = `\n${JSON.stringify({ claimed })}`
       await withDiskReserve(pathOf(id), () => appendFile(pathOf(id), line, { mode: 0o600 }))
       unwritten.delete(id)
       appended.set(id, count)
     },
-    isFilling: (id) => 2 * (appended.get(id) ?? 0) > NOTED_ROOTS_MAX,
+    isFilling: (id) => 2 * (appended.get(id) ?? 0) > LOGGED_ROOTS_MAX,
     names: async () => [...(await written())]
   }
 }
@@ -87,18 +87,18 @@ async function readTexts(path: string): Promise<Texts> {
   const lines = (await readIfExists(path))?.toString().split('\n') ?? []
   return lines.flatMap((line) => {
     try {
-      return notedFile.parse(JSON.parse(line)).claimed
+      return logFile.parse(JSON.parse(line)).claimed
     } catch {
       return []
     }
   })
 }
 
-function ofText(one: Texts[number]): NotedRoot[] {
+function ofText(one: Texts[number]): LoggedRoot[] {
   const root = parseCid(one.root)
   return root === undefined ? [] : [{ ...one, root }]
 }
 
-function asText(one: NotedRoot): Texts[number] {
+function asText(one: LoggedRoot): Texts[number] {
   return { ...one, root: `${CID.decode(one.root)}` }
 }

@@ -6,7 +6,7 @@ import { dagBlocks, keyOf } from '@cairn/blocks'
 import { type BlockKey, bestRef, CairnError, fromRefName, type PeerId, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
-import type { BroughtBlocks, RefAsked, RefUpdate } from '../api/refs.ts'
+import type { BroughtBlocks, RefRequest, RefUpdate } from '../api/refs.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -18,18 +18,22 @@ type InlineCreateDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs'>
 export async function nameBrought(
   shell: InlineCreateDeps,
   name: string,
-  { asked, by, brought }: { asked: RefAsked; by: Pick<Claimer, 'id' | 'crypto'>; brought: BroughtBlocks }
+  {
+    request,
+    by,
+    brought
+  }: { request: RefRequest; by: Pick<Claimer, 'id' | 'crypto'>; brought: BroughtBlocks }
 ): Promise<RefUpdate & { stored: Outcome }> {
-  const { root } = asked
-  if (root === undefined || root === 'same') throw notWhole('it has no root')
+  const { root } = request
+  if (root === undefined || root === 'same') throw incomplete('it has no root')
   checkNone(shell, name, by.id)
-  const trees = await wholeTrees(root, asked, brought)
+  const trees = await completeTrees(root, request, brought)
   let stored: Outcome | undefined
   const onStored = (outcome: Outcome): void => {
     stored = outcome
   }
   const added = { root, trees, blocks: brought.blocks, ack: brought.ack ?? 'all', onStored }
-  const set = await shell.refs.set(name, { ...asked, settle: true, ifSequence: 0 }, by, { added })
+  const set = await shell.refs.set(name, { ...request, settle: true, ifSequence: 0 }, by, { added })
   // Another node created the same name with the same content concurrently, and stored it.
   if (stored === undefined) throw new CairnError('REF_STALE', `${fromRefName(name)} was created concurrently`)
   return { ...set, stored }
@@ -47,11 +51,15 @@ function checkNone({ id, core, crypto }: InlineCreateDeps, name: string, owner: 
 }
 
 /** The roots that the name will retain. Checks that each tree is complete. */
-async function wholeTrees(root: CID, { metadata = {} }: RefAsked, { blocks }: BroughtBlocks): Promise<CID[]> {
+async function completeTrees(
+  root: CID,
+  { metadata = {} }: RefRequest,
+  { blocks }: BroughtBlocks
+): Promise<CID[]> {
   const known = new Map<BlockKey, Uint8Array>(blocks.map(({ cid, bytes }) => [keyOf(cid), bytes]))
   const get = async (cid: CID): Promise<Uint8Array> => {
     const bytes = known.get(keyOf(cid))
-    if (bytes === undefined) throw notWhole(`${cid} is missing`)
+    if (bytes === undefined) throw incomplete(`${cid} is missing`)
     return isLeaf(cid) ? NOTHING : bytes
   }
   const entries = Object.entries(metadata).map(([key, value]) => ({ key, value }))
@@ -60,7 +68,7 @@ async function wholeTrees(root: CID, { metadata = {} }: RefAsked, { blocks }: Br
   return trees
 }
 
-function notWhole(why: string): CairnError {
+function incomplete(why: string): CairnError {
   return new CairnError('BAD_REQUEST', `the content sent with the name is incomplete: ${why}`, {
     hint: 'send the blocks as an upload, and then set the name'
   })

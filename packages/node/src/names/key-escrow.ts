@@ -60,20 +60,22 @@ export function escrowOf({ home, network, refs, log }: EscrowDeps, secret: Uint8
     keys: async () => (await refs.list(owner.id)).flatMap(open),
     async deposit() {
       const { id, privateKey } = home.identity
-      const sealed = Buffer.from(sealer.seal(privateKey.raw.subarray(0, SEED_BYTES))).toString('base64url')
-      const metadata = { [PIN_MARK]: '1', [ESCROW_KEY]: sealed }
+      const ciphertext = Buffer.from(sealer.seal(privateKey.raw.subarray(0, SEED_BYTES))).toString(
+        'base64url'
+      )
+      const metadata = { [PIN_MARK]: '1', [ESCROW_KEY]: ciphertext }
       // Only refs with a root are listed. Nobody reads this block, so it may expire.
       const bytes = toUtf8(id)
       const root = cidOf(bytes)
       const added = { root, blocks: [{ cid: root, bytes }], ack: 'one' as const }
       // All records of an entry have the same key, so a second first record does no harm.
-      const asked = { root, metadata, anew: true, settle: true }
+      const request = { root, metadata, anew: true, settle: true }
       const by = { id: owner.id, crypto: cryptoOf(owner) }
       try {
-        await refs.set(id, asked, by, { added })
+        await refs.set(id, request, by, { added })
       } catch (error) {
         if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-        await refs.set(id, { ...asked, recover: true }, by, { added })
+        await refs.set(id, { ...request, recover: true }, by, { added })
       }
     }
   }

@@ -15,7 +15,7 @@ import {
   type PeerId,
   type RefRecord,
   readRef,
-  type SiblingScene,
+  type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
@@ -69,11 +69,11 @@ export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): Leas
   const rules = shell.network.genesis?.rules
   const pause = (ms: number) => delay(ms, undefined, { signal: over.signal, ref: false })
   const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
-  const round = async (asked: Round) => {
+  const round = async (request: Round) => {
     // The leases of others must not wait for this node's deposit. Its failure is thrown afterwards.
     const exchanged = exchangeKeys()
     await Promise.allSettled([exchanged])
-    const renewal = await shell.during(serial('names', () => keepUp(state, asked)))
+    const renewal = await shell.during(serial('names', () => renewAll(state, request)))
     await exchanged
     return renewal
   }
@@ -108,7 +108,7 @@ async function awaitSecret({ secrets }: RenewalDeps, pause: (ms: number) => Prom
 }
 
 function hasPeers({ id, core }: RenewalDeps): boolean {
-  return [...core.holders.standing].some(([peer, { living }]) => peer !== id && living)
+  return [...core.holders.standing].some(([peer, { online }]) => peer !== id && online)
 }
 
 function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined {
@@ -116,10 +116,10 @@ function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined
   return first && `upkeep failed for ${counted(failed.length, 'name')}: ${first.reason}`
 }
 
-async function keepUp(state: State, { keys, offlineOnly }: Round) {
+async function renewAll(state: State, { keys, offlineOnly }: Round) {
   const { shell } = state
   const siblings = state.siblings.signers().map(({ id }) => id)
-  const scene: SiblingScene = { self: shell.id, siblings, holders: shell.core.holders }
+  const context: SiblingContext = { self: shell.id, siblings, holders: shell.core.holders }
   const owners: RenewedOwner[] = []
   const failed: LeaseRenewal['failed'] = []
   const listed = new Map<string, string>()
@@ -130,7 +130,7 @@ async function keepUp(state: State, { keys, offlineOnly }: Round) {
       const record = recordOf(shell, ref)
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
       try {
-        await keepOne(state, scene, record, !offlineOnly || keys.includes(owner))
+        await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
         renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
       } catch (error) {
         if (!CairnError.is(error)) throw error
@@ -148,14 +148,14 @@ function recordOf({ network, crypto }: RenewalDeps, { record }: RefRecordView): 
   return readRef(record, network.id, { ...crypto, verify: () => true }) // listed records are verified
 }
 
-async function keepOne(
+async function renewOne(
   { shell, siblings }: State,
-  scene: SiblingScene,
+  context: SiblingContext,
   record: RefRecord,
-  isAsked: boolean
+  isRequested: boolean
 ): Promise<void> {
-  if (isAsked || needsRenewal(scene, record.owner)) await shell.refs.claims.renew(record)
-  if (!needsVotersFromSibling(scene, record)) return
+  if (isRequested || needsRenewal(context, record.owner)) await shell.refs.claims.renew(record)
+  if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause

@@ -39,17 +39,20 @@ export async function latestNames(shell: ListingDeps, list: () => Promise<Listed
     })
   }
   const listed = await list()
-  const heard = new Set(listed.heard)
-  if (!knowEveryName(refs, heard)) throw incomplete()
+  const responders = new Set(listed.responders)
+  if (!knowEveryName(refs, responders)) throw incomplete()
   const records = recordsIn(shell, listed)
   const views = new Map<string, RefRecordView | undefined>(
     records.map((one) => [one.id, recordView(shell, one)])
   )
-  const unsure = [...listed.pending, ...records.filter((record) => mayBeSuperseded(record, heard))].values()
-  const readInTurn = async (): Promise<void> => {
+  const unsure = [
+    ...listed.pending,
+    ...records.filter((record) => mayBeSuperseded(record, responders))
+  ].values()
+  const readNext = async (): Promise<void> => {
     for (const { id, owner, name } of unsure) views.set(id, await latest(owner, name))
   }
-  await Promise.all(Array.from({ length: READS_MAX }, readInTurn))
+  await Promise.all(Array.from({ length: READS_MAX }, readNext))
   return sorted([...views.values()].filter((view) => view !== undefined))
 }
 

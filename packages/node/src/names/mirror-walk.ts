@@ -104,7 +104,7 @@ function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): stri
 
 export interface Held {
   /** Totals of the walk of the first root. */
-  whole: Walked
+  totals: Walked
   /** Whether the other roots were walked completely too. Only then is every unmarked block garbage. */
   isAll: boolean
 }
@@ -114,7 +114,7 @@ export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<Held> 
   const { signal } = walk
   const [first, ...rest] = walk.roots as [CID, ...CID[]]
   const hold = holder(shell, walk)
-  const held: Held = { whole: { ...(await hold(first)) }, isAll: true }
+  const held: Held = { totals: { ...(await hold(first)) }, isAll: true }
   for (const root of rest) {
     try {
       await hold(root)
@@ -139,8 +139,8 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
     (keys) => shell.store.mirroredSizes(keys, claimant),
     BATCHING
   )
-  const keep = batched<{ key: BlockKey; bytes: Uint8Array }, undefined>(async (blocks) => {
-    await keepAll(shell, walk, blocks)
+  const store = batched<{ key: BlockKey; bytes: Uint8Array }, undefined>(async (blocks) => {
+    await storeAll(shell, walk, blocks)
     return blocks.map(() => undefined)
   }, BATCHING)
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
@@ -154,12 +154,12 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
     }
     const bytes = await shell.reads.get(cid, signal)
     sizes.set(key, bytes.length)
-    if (size === undefined) await keep({ key, bytes })
+    if (size === undefined) await store({ key, bytes })
     return leaf ? NOTHING : bytes
   }
-  const about = { readAhead: READ_AHEAD_BLOCKS, skip: (cid: CID) => met.has(cid) }
+  const options = { readAhead: READ_AHEAD_BLOCKS, skip: (cid: CID) => met.has(cid) }
   return async (root) => {
-    for await (const { cid } of dagBlocks(root, getBlock, about)) {
+    for await (const { cid } of dagBlocks(root, getBlock, options)) {
       signal.throwIfAborted()
       const key = keyOf(cid)
       marks.add(key)
@@ -173,7 +173,7 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
   }
 }
 
-async function keepAll(
+async function storeAll(
   shell: MirrorWalkDeps,
   { id, generation }: Walk,
   blocks: readonly { key: BlockKey; bytes: Uint8Array }[]
@@ -205,26 +205,26 @@ function claimsOf(
   { id, generation, live }: { id: string; generation: number; live: boolean },
   keys: readonly BlockKey[]
 ): Map<BlockKey, HeldClaim> {
-  const about = { network: network.id, owner, kind: 'mirror', id } as const
-  const change: Change = { ...about, sequence: generation, live, replicas: 1, lifetimeMs: 0 }
+  const options = { network: network.id, owner, kind: 'mirror', id } as const
+  const change: Change = { ...options, sequence: generation, live, replicas: 1, lifetimeMs: 0 }
   return signChange(change, [...new Set(keys)], crypto)
 }
 
 /**
- * Ends the mirror's claims on all blocks that `keeps` rejects. Returns their number.
+ * Ends the mirror's claims on all blocks that `retains` rejects. Returns their number.
  * @throws the signal's reason
  */
 export async function freeRest(
   shell: MirrorWalkDeps,
   { id, generation, signal }: Pick<Walk, 'id' | 'generation' | 'signal'>,
-  keeps: (key: BlockKey) => boolean
+  retains: (key: BlockKey) => boolean
 ): Promise<number> {
   const claimant = mirrorClaimant(shell, id)
   let freed = 0
   for (let fromSlot: number | undefined = 0; fromSlot !== undefined; ) {
     signal.throwIfAborted()
     const page = await shell.store.listMirrored({ claimant, fromSlot, limit: PAGE })
-    const keys = page.keys.filter((key) => !keeps(key))
+    const keys = page.keys.filter((key) => !retains(key))
     if (keys.length > 0) {
       const claims = claimsOf(shell, { id, generation, live: false }, keys)
       const entries = keys.map((key) => ({ key, claim: claims.get(key) as HeldClaim }))

@@ -18,7 +18,7 @@ import {
   refId
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import type { MirrorAsked } from '../api/mirrors.ts'
+import type { MirrorRequest } from '../api/mirrors.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { MirrorFile, MirrorFiles } from '../home/mirror-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
@@ -77,15 +77,15 @@ export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles):
   const generations = new Map(files.found.map(({ id, kept }) => [id, kept.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {
-    add: (ref, asked = {}) => addMirror(state, ref, asked),
+    add: (ref, request = {}) => addMirror(state, ref, request),
     list: () => [...shell().core.mirrors.byId.values()].map((mirror) => viewOf(state, mirror)),
     async remove(ref) {
       await endMirror(state, knownMirror(state, ref).id)
     },
-    async promote(ref, asked = {}) {
+    async promote(ref, request = {}) {
       shell().usable()
       const mirror = knownMirror(state, ref)
-      const promotion = await promote(shell(), mirror, asked)
+      const promotion = await promote(shell(), mirror, request)
       // The new ref has claimed the blocks, so the mirror's claims may end.
       if (promotion.type === 'promoted') await endMirror(state, mirror.id)
       return promotion
@@ -126,14 +126,14 @@ function background({ shell }: State, work: Promise<void>): void {
     .catch((error: unknown) => shell().log('error', asCairnError(error).message))
 }
 
-function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-look' }>): void {
+function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-poll' }>): void {
   switch (action.type) {
     case 'mirror-fetch':
       state.generations.set(action.id, action.generation)
       void fetchRoot(state, action) // reads wait for peers, so a stop does not await this
       return
-    case 'mirror-keep':
-      background(state, keepMirror(state, action))
+    case 'mirror-persist':
+      background(state, persistMirror(state, action))
       return
     case 'mirror-free':
       background(state, freeBlocks(state, action))
@@ -149,7 +149,7 @@ function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-loo
   }
 }
 
-function checkAsked(lagMs: number, leaseMs: number | undefined): void {
+function checkOptions(lagMs: number, leaseMs: number | undefined): void {
   if (!Number.isInteger(lagMs) || lagMs < LAG_MS_LEAST || lagMs > LAG_MS_MOST) {
     throw new CairnError('BAD_REQUEST', `the lag must be 1 s to 24 h, not ${lagMs} ms`)
   }
@@ -158,11 +158,11 @@ function checkAsked(lagMs: number, leaseMs: number | undefined): void {
   }
 }
 
-async function addMirror(state: State, ref: RefName, asked: MirrorAsked): Promise<MirrorView> {
+async function addMirror(state: State, ref: RefName, request: MirrorRequest): Promise<MirrorView> {
   const { shell, files, dropping, generations } = state
-  const { lagMs = MIRROR_LAG_MS, leaseMs } = asked
+  const { lagMs = MIRROR_LAG_MS, leaseMs } = request
   shell().usable()
-  checkAsked(lagMs, leaseMs)
+  checkOptions(lagMs, leaseMs)
   const id = refId({ ...ref, name: checkRefName(ref.name) }, shell().crypto.sha256)
   await dropping.get(id)
   if (mirrorOf(state, id) === undefined && shell().core.mirrors.byId.size >= MIRRORS_MAX) {
@@ -171,8 +171,8 @@ async function addMirror(state: State, ref: RefName, asked: MirrorAsked): Promis
     })
   }
   const generation = generations.get(id) ?? 0
-  const kept: KeptMirror = { ref, lagMs, leaseMs, generation, whole: undefined }
-  await files.keep({ id, kept: { ...kept, ...keptOf(mirrorOf(state, id)) }, removed: undefined })
+  const kept: KeptMirror = { ref, lagMs, leaseMs, generation, complete: undefined }
+  await files.persist({ id, kept: { ...kept, ...keptOf(mirrorOf(state, id)) }, removed: undefined })
   shell().dispatch({ type: 'mirror', id, kept })
   await shell().eventsProcessed()
   return viewOf(state, mirrorOf(state, id) as Mirror)
@@ -198,35 +198,35 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
   const marks = createMarks()
   work.marks = undefined
   work.walked = { blocks: 0, bytes: 0 }
-  const said = { type: 'mirror-fetched', id, generation } as const
+  const event = { type: 'mirror-fetched', id, generation } as const
   try {
     const walk = { id, generation, roots: rootsOf(record), signal, marks }
-    const { whole, isAll } = await holdAll(shell(), { ...walk, onProgress: (now) => (work.walked = now) })
+    const { totals, isAll } = await holdAll(shell(), { ...walk, onProgress: (now) => (work.walked = now) })
     // Unreadable blocks may become available again, so nothing is collected until the next update.
     work.marks = isAll ? marks : undefined
-    shell().dispatch({ ...said, outcome: { type: 'whole', ...whole } })
+    shell().dispatch({ ...event, outcome: { type: 'complete', ...totals } })
   } catch (error) {
     if (signal.aborted) return
     const { code, message: reason } = asCairnError(error)
     const isLost = code === 'NO_PROVIDER' || code === 'BLOCK_CORRUPT'
     shell().log('warn', `the mirror of ${record.name} could not fetch sequence ${record.sequence}: ${reason}`)
-    shell().dispatch({ ...said, outcome: { type: isLost ? 'lost' : 'failed', reason } })
+    shell().dispatch({ ...event, outcome: { type: isLost ? 'lost' : 'failed', reason } })
   } finally {
     work.walked = undefined
   }
 }
 
-async function keepMirror(state: State, { id, kept }: Action<'mirror-keep'>): Promise<void> {
+async function persistMirror(state: State, { id, kept }: Action<'mirror-persist'>): Promise<void> {
   const { shell, files, generations } = state
   const { generation } = kept
   generations.set(id, generation)
   try {
-    await files.keep({ id, kept, removed: undefined })
-    shell().dispatch({ type: 'mirror-kept', id, generation })
+    await files.persist({ id, kept, removed: undefined })
+    shell().dispatch({ type: 'mirror-persisted', id, generation })
   } catch (error) {
     const failed = asCairnError(error).message
     shell().log('error', `could not save a mirror's state: ${failed}`)
-    shell().dispatch({ type: 'mirror-kept', id, generation, failed })
+    shell().dispatch({ type: 'mirror-persisted', id, generation, failed })
   }
 }
 
@@ -253,15 +253,15 @@ async function dropMirror(state: State, { id, kept }: Pick<MirrorFile, 'id' | 'k
   // Higher than the generation of every claim, including those of a running fetch.
   const generation = (generations.get(id) ?? kept.generation) + 1
   generations.set(id, generation)
-  const gone = { id, kept: { ...kept, generation, whole: undefined } }
-  await files.keep({ ...gone, removed: 'ending' })
+  const gone = { id, kept: { ...kept, generation, complete: undefined } }
+  await files.persist({ ...gone, removed: 'ending' })
   const { signal } = new AbortController()
   await freeRest(state.shell(), { id, generation, signal }, () => false)
-  await files.keep({ ...gone, removed: 'ended' })
+  await files.persist({ ...gone, removed: 'ended' })
 }
 
 function keptOf(mirror: Mirror | undefined): Partial<KeptMirror> {
-  return mirror === undefined ? {} : { generation: mirror.generation, whole: mirror.whole }
+  return mirror === undefined ? {} : { generation: mirror.generation, complete: mirror.complete }
 }
 
 function noMirror(name: string): CairnError {
@@ -272,15 +272,15 @@ function noMirror(name: string): CairnError {
 
 function viewOf({ shell, works }: State, mirror: Mirror): MirrorView {
   const walked = works.get(mirror.id)?.walked
-  const { ref, whole, best, target, phase, reason, lagMs, leaseMs, leasedUntilMs } = mirror
+  const { ref, complete, best, target, phase, reason, lagMs, leaseMs, leasedUntilMs } = mirror
   const nowMs = monotonicMs() - shell().core.stalledMs
-  const { updates, ms, heardMs } = mirrorLag(mirror, nowMs)
+  const { updates, ms, lastReplyMs } = mirrorLag(mirror, nowMs)
   const view: MirrorView = { ...ref, phase, lag: { wantedMs: lagMs, ms: Math.round(ms) } }
   if (leaseMs !== undefined) {
     view.lease = { ms: leaseMs, leftMs: Math.max(0, Math.round(leasedUntilMs - nowMs)) }
   }
-  if (whole?.record.root !== undefined) {
-    const { record, blocks, bytes } = whole
+  if (complete?.record.root !== undefined) {
+    const { record, blocks, bytes } = complete
     const root = CID.decode(record.root as Uint8Array)
     const digests = digestRoots(record, { parseCid }).kept.map((one) => CID.decode(one))
     view.whole = { sequence: record.sequence, epoch: record.epoch, root, blocks, bytes, digests }
@@ -290,7 +290,7 @@ function viewOf({ shell, works }: State, mirror: Mirror): MirrorView {
     view.primary = best.root === undefined ? at : { ...at, root: CID.decode(best.root) }
   }
   if (updates !== undefined) view.lag.updates = updates
-  if (heardMs !== undefined) view.lag.heardMs = Math.round(heardMs)
+  if (lastReplyMs !== undefined) view.lag.heardMs = Math.round(lastReplyMs)
   if (phase === 'resting' && reason !== undefined) view.reason = reason
   if (phase === 'fetching' && target !== undefined) {
     view.fetching = { sequence: target.sequence, blocks: walked?.blocks ?? 0, bytes: walked?.bytes ?? 0 }

@@ -51,7 +51,7 @@ export async function findOrphans(shell: OrphansDeps, known: readonly PeerId[]):
 /** Copies the current state of an owner's names and pins, without their history. Overwrites nothing. */
 export async function adoptOrphans(
   shell: OrphansDeps,
-  pins: Pick<Pins, 'keep'>,
+  pins: Pick<Pins, 'pinStored'>,
   owner: PeerId
 ): Promise<Pick<LeaseRenewal, 'owners' | 'failed'>> {
   const copied: RefRecordView[] = []
@@ -63,7 +63,7 @@ export async function adoptOrphans(
       if (pin === undefined) await copyName(shell, ref)
       else {
         const { root, name, replicas, lifetimeMs } = pin
-        await pins.keep(root, { replicas, lifetimeMs, ...(name === undefined ? {} : { name }) })
+        await pins.pinStored(root, { replicas, lifetimeMs, ...(name === undefined ? {} : { name }) })
       }
       copied.push(ref)
     } catch (error) {

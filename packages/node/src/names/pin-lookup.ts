@@ -13,40 +13,44 @@ import { MORE, pinOf, short } from './pin-record.ts'
 const LABEL_HASH_BYTES = 16
 const NO_BYTES = new Uint8Array()
 
-export interface PlacedPin {
+export interface LocatedPin {
   name: string
   pin: Pin
 }
 
 /** The ref of an existing or future pin. */
-export interface PinPlace {
+export interface PinLocation {
   name: string
   now: RefRecordView | undefined
 }
 
-export interface PinPlaces {
+export interface PinLocations {
   /**
    * The pin with this label, or the name for it. `first` must be marked as having siblings before it is
    * created.
    */
-  at(root: CID, label: string | undefined): Promise<PinPlace & { first?: RefRecordView }>
+  at(root: CID, label: string | undefined): Promise<PinLocation & { first?: RefRecordView }>
   /** All pins of a root. Looks for more only if the first pin is marked as having siblings. */
-  of(root: CID): Promise<PlacedPin[]>
+  of(root: CID): Promise<LocatedPin[]>
   /**
    * All pins of a root, found by scanning all names. The first pin may be missing, or written by an older
    * node.
    */
-  all(root: CID): Promise<PlacedPin[]>
+  all(root: CID): Promise<LocatedPin[]>
 }
 
-export function pinPlaces({ claimer, refs, crypto }: Pick<Shell, 'claimer' | 'refs' | 'crypto'>): PinPlaces {
+export function pinLocations({
+  claimer,
+  refs,
+  crypto
+}: Pick<Shell, 'claimer' | 'refs' | 'crypto'>): PinLocations {
   const { id: owner } = claimer
   const get = (name: string) => refs.get({ owner, name })
   const nameOf = (root: CID, label: string | undefined): string => {
     const hash = label === undefined ? NO_BYTES : crypto.sha256(toUtf8(label)).subarray(0, LABEL_HASH_BYTES)
     return `${root.toV1()}~${toHex(hash)}`
   }
-  const all = async (root: CID): Promise<PlacedPin[]> => {
+  const all = async (root: CID): Promise<LocatedPin[]> => {
     const pins = (await refs.list(owner)).map((ref) => ({ name: ref.name, pin: pinOf(ref) }))
     return pins.flatMap(({ name, pin }) => (pin?.root.toV1().equals(root.toV1()) ? [{ name, pin }] : []))
   }
@@ -73,11 +77,11 @@ export function pinPlaces({ claimer, refs, crypto }: Pick<Shell, 'claimer' | 're
 }
 
 /** The default pin when no label is given: the unlabelled one, or else the only one. */
-export function meantOf(pins: readonly PlacedPin[]): PlacedPin | undefined {
+export function defaultPinOf(pins: readonly LocatedPin[]): LocatedPin | undefined {
   return pins.find(({ pin }) => pin.name === undefined) ?? (pins.length === 1 ? pins[0] : undefined)
 }
 
-export function severalPins(root: CID, pins: readonly PlacedPin[]): CairnError {
+export function severalPins(root: CID, pins: readonly LocatedPin[]): CairnError {
   const labels = pins.map(({ pin }) => JSON.stringify(pin.name)).join(', ')
   return new CairnError('BAD_REQUEST', `${pins.length} pins keep ${root}, with these titles: ${labels}`, {
     hint: `choose one to remove: cairn pin rm ${root} --title TITLE; or --all of them`

@@ -11,19 +11,19 @@ import {
   claimsAnew,
   claimsWith,
   hasPastClaims,
-  isSpared,
+  isReplacedVersion,
   refId,
   sameClaims
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { OnWork, Pin, PinAsked, PinMeant } from '../api/node.ts'
-import type { RefAsked, RefRecordView } from '../api/refs.ts'
+import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
+import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
-import { meantOf, type PlacedPin, pinPlaces, severalPins } from './pin-lookup.ts'
+import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
 import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
 import { blocksBelow } from './trees.ts'
 
@@ -35,7 +35,7 @@ type PinsDeps = Pick<
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
 /** Interval between scans for finished uploads, ms. */
-const LOOK_MS = 20_000
+const SCAN_MS = 20_000
 
 export interface Pins {
   /** All pins that the online nodes know. */
@@ -45,12 +45,12 @@ export interface Pins {
   /** Creates or updates the pin of an upload, and finishes that upload. @throws TOO_FEW_REPLICAS */
   add(pin: Pin): Promise<Pin>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
-  keep(root: CID, asked: PinAsked, onProgress?: OnWork): Promise<Pin>
+  pinStored(root: CID, options: PinRequest, onProgress?: OnWork): Promise<Pin>
   /**
    * Removes a pin. Without a label, removes the unlabelled pin, or else the only one.
    * @throws NOT_FOUND, BAD_REQUEST if that is ambiguous
    */
-  remove(root: CID, which?: PinMeant, onProgress?: OnWork): Promise<void>
+  remove(root: CID, which?: PinSelector, onProgress?: OnWork): Promise<void>
   /** Starts the periodic task that ends the claims of finished uploads. */
   start(): void
   stop(): void
@@ -59,7 +59,7 @@ export interface Pins {
 /** State shared by the functions below. */
 interface State {
   shell: PinsDeps
-  places: ReturnType<typeof pinPlaces>
+  locations: ReturnType<typeof pinLocations>
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
   serial: ReturnType<typeof serialQueueByKey>
 }
@@ -72,29 +72,29 @@ interface Next {
 }
 
 export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
-  const state: State = { shell, places: pinPlaces(shell), serial: serialQueueByKey() }
+  const state: State = { shell, locations: pinLocations(shell), serial: serialQueueByKey() }
   const ofSiblings = (): State[] =>
     siblings().map((claimer) => {
       const signing = { ...shell, claimer }
-      return { ...state, shell: signing, places: pinPlaces(signing) }
+      return { ...state, shell: signing, locations: pinLocations(signing) }
     })
   let timer: NodeJS.Timeout | undefined
   return {
     list: async () => (await shell.refs.list()).flatMap((ref) => pinOf(ref) ?? []),
     async replicasOf(root) {
-      const wanted = (await state.places.of(root)).map(({ pin }) => pin.replicas)
+      const wanted = (await state.locations.of(root)).map(({ pin }) => pin.replicas)
       return wanted.length === 0 ? undefined : Math.max(...wanted)
     },
     add: (pin) => state.serial(`${pin.root}`, () => add(state, pin)),
-    keep: (root, asked, onProgress) =>
+    pinStored: (root, options, onProgress) =>
       state.serial(`${root}`, async () => {
-        const holder = await stateWithPin(ofSiblings(), root, asked.name)
-        return await keep(holder ?? state, root, { asked, onProgress })
+        const holder = await stateWithPin(ofSiblings(), root, options.name)
+        return await pinStored(holder ?? state, root, { request: options, onProgress })
       }),
     remove: (root, which = {}, onProgress) => remove([state, ...ofSiblings()], root, { which, onProgress }),
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
-      const everyMs = Math.min(LOOK_MS, uploadIdleMs, uploadIdleFullMs)
+      const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
       timer = setInterval(() => background(shell, endUploads(shell)), everyMs)
       timer.unref()
     },
@@ -118,16 +118,16 @@ async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void
 
 /** Applies `next` to a pin's current state by compare-and-swap, and retries after a conflict. */
 async function change(
-  { shell, places }: State,
+  { shell, locations }: State,
   { root, name: label }: Pick<Pin, 'root' | 'name'>,
   next: (now: RefRecordView | undefined) => Promise<Next | Pin>
 ): Promise<Pin> {
   for (let tries = 1; ; tries++) {
-    const { name, now, first } = await places.at(root, label)
+    const { name, now, first } = await locations.at(root, label)
     const made = await next(now)
     if ('root' in made) return made
     try {
-      if (first !== undefined) await noteMore(shell, first)
+      if (first !== undefined) await markSiblings(shell, first)
       await set(shell, name, { next: made, now })
       if (hasPastClaims(made.claims)) {
         background(shell, shell.refs.tidyPast({ owner: shell.claimer.id, name }))
@@ -140,11 +140,11 @@ async function change(
 }
 
 /** Marks the first pin as having siblings, before one is created. */
-async function noteMore(shell: PinsDeps, first: RefRecordView): Promise<void> {
+async function markSiblings(shell: PinsDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
-  const about = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
-  await setRef(shell, name, { ...about, metadata, ifSequence: sequence })
+  const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
+  await setRef(shell, name, { ...options, metadata, ifSequence: sequence })
 }
 
 async function set(
@@ -152,10 +152,10 @@ async function set(
   name: string,
   { next, now }: { next: Next; now: RefRecordView | undefined }
 ): Promise<void> {
-  await setRef(shell, name, { ...askedOf(next, now), anew: true })
+  await setRef(shell, name, { ...requestOf(next, now), anew: true })
 }
 
-function askedOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefAsked {
+function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
   const { root, replicas, lifetimeMs } = pin
   const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
   const metadata = { ...metadataOf(pin, digests), ...claims, ...more }
@@ -166,18 +166,18 @@ function askedOf({ pin, digests, claims }: Next, now: RefRecordView | undefined)
 async function setRef(
   shell: PinsDeps,
   name: string,
-  { ifSequence, ...asked }: RefAsked,
+  { ifSequence, ...options }: RefRequest,
   onProgress?: OnWork
 ): Promise<void> {
   const { refs, claimer } = shell
-  const about = { ...asked, settle: true }
+  const details = { ...options, settle: true }
   try {
-    await refs.set(name, ifSequence === undefined ? about : { ...about, ifSequence }, claimer, {
+    await refs.set(name, ifSequence === undefined ? details : { ...details, ifSequence }, claimer, {
       onProgress
     })
   } catch (error) {
     if (!CairnError.is(error, 'TOO_FEW_REPLICAS') && !CairnError.is(error, 'REF_CONFLICT')) throw error
-    await refs.set(name, { ...about, recover: true }, claimer, { onProgress })
+    await refs.set(name, { ...details, recover: true }, claimer, { onProgress })
   }
 }
 
@@ -189,7 +189,7 @@ function isNewHere({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
 /** Creates a root's first pin without a read before the vote. Returns false if there is one. */
 async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolean> {
   try {
-    await refs.set(`${next.pin.root.toV1()}`, { ...askedOf(next, undefined), settle: true }, claimer)
+    await refs.set(`${next.pin.root.toV1()}`, { ...requestOf(next, undefined), settle: true }, claimer)
     return true
   } catch (error) {
     if (CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')) return false
@@ -232,22 +232,22 @@ async function add(state: State, pin: Pin): Promise<Pin> {
 }
 
 /** The label of the default pin when none is given. Automatic temporary pins are never the default. */
-async function labelOf({ places }: State, root: CID): Promise<string | undefined> {
-  const pins = (await places.of(root)).filter(({ pin }) => !isSpared(pin))
-  return meantOf(pins)?.pin.name
+async function labelOf({ locations }: State, root: CID): Promise<string | undefined> {
+  const pins = (await locations.of(root)).filter(({ pin }) => !isReplacedVersion(pin))
+  return defaultPinOf(pins)?.pin.name
 }
 
 /** Pins content that is already stored, or changes its pin. */
-async function keep(
+async function pinStored(
   state: State,
   root: CID,
-  { asked, onProgress }: { asked: PinAsked; onProgress: OnWork | undefined }
+  { request, onProgress }: { request: PinRequest; onProgress: OnWork | undefined }
 ): Promise<Pin> {
-  const name = asked.name ?? (await labelOf(state, root))
+  const name = request.name ?? (await labelOf(state, root))
   return await change(state, { root, name }, async (now) => {
     const known = now && pinOf(now)
     const before = known ?? { ...(await newPin(state.shell, root, onProgress)), name }
-    const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = asked
+    const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
     const lasts = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
     const claims = lasts ? sameClaims(now) : claimsAnew(now)
@@ -263,7 +263,7 @@ async function stateWithPin(
 ): Promise<State | undefined> {
   for (const state of states) {
     const name = short(label ?? (await labelOf(state, root)))
-    if ((await state.places.of(root)).some(({ pin }) => pin.name === name)) return state
+    if ((await state.locations.of(root)).some(({ pin }) => pin.name === name)) return state
   }
   return undefined
 }
@@ -272,30 +272,30 @@ async function stateWithPin(
 async function remove(
   states: readonly [State, ...State[]],
   root: CID,
-  { which, onProgress }: { which: PinMeant; onProgress: OnWork | undefined }
+  { which, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
 ): Promise<void> {
   const find = async (how: 'of' | 'all') => {
-    const lists = states.map(async ({ shell, places }) =>
-      (await places[how](root)).map((placed) => ({ ...placed, shell }))
+    const lists = states.map(async ({ shell, locations }) =>
+      (await locations[how](root)).map((located) => ({ ...located, shell }))
     )
-    return meantIn(root, (await Promise.all(lists)).flat(), which)
+    return selectPin(root, (await Promise.all(lists)).flat(), which)
   }
   const known = await find('of')
-  const meant = known.length > 0 ? known : await find('all')
-  if (meant.length === 0) throw noPin(root, states[0].shell.claimer.shared)
-  for (const { name, shell } of meant) await setRef(shell, name, { root: undefined }, onProgress)
+  const resolved = known.length > 0 ? known : await find('all')
+  if (resolved.length === 0) throw noPin(root, states[0].shell.claimer.shared)
+  for (const { name, shell } of resolved) await setRef(shell, name, { root: undefined }, onProgress)
 }
 
 /** @throws CairnError BAD_REQUEST if there are several labels and none is given */
-function meantIn<T extends PlacedPin>(
+function selectPin<T extends LocatedPin>(
   root: CID,
   pins: readonly T[],
-  { name, all = false }: PinMeant
+  { name, all = false }: PinSelector
 ): readonly T[] {
   if (all) return pins
   if (name !== undefined) return pins.filter(({ pin }) => pin.name === short(name))
   const distinct = [...new Map(pins.map((one) => [one.pin.name, one])).values()]
-  const one = meantOf(distinct)
+  const one = defaultPinOf(distinct)
   if (one === undefined && distinct.length > 1) throw severalPins(root, distinct)
   return pins.filter(({ pin }) => pin.name === one?.pin.name)
 }
@@ -312,8 +312,8 @@ async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<
   for await (const _ of blocksBelow(shell, root, cidSet(), get)) onProgress?.({ blocks: ++blocks })
   const { replicas } = shell.network
   const bytes = size.of(root) ?? (await contentBytes(shell, root))
-  const about = { root, upload: '', name: undefined, replicas, blocks, bytes, lifetimeMs: 0 }
-  return { ...about, createdMs: Date.now() }
+  const options = { root, upload: '', name: undefined, replicas, blocks, bytes, lifetimeMs: 0 }
+  return { ...options, createdMs: Date.now() }
 }
 
 /** The content size of a tree. Also works for a bucket, a single leaf, and a tree with unreadable entries. */

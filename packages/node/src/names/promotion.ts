@@ -18,7 +18,7 @@ import {
   signRef
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import type { PromoteAsked, Promotion } from '../api/mirrors.ts'
+import type { PromoteRequest, Promotion } from '../api/mirrors.ts'
 import type { RefView } from '../api/refs.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -29,7 +29,7 @@ type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'>
 
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const STEADY_MS = 60_000
-const LOOK_MS = 20
+const POLL_MS = 20
 /** Maximum later roots listed in the promoted ref's metadata. They fit a value of 512 bytes. */
 const BEYOND_NAMED_MAX = 7
 
@@ -39,7 +39,7 @@ type RefName = { owner: PeerId; name: string }
 export async function promote(
   shell: PromotionDeps,
   mirror: Mirror,
-  { name = mirror.ref.name, owner = shell.id }: PromoteAsked
+  { name = mirror.ref.name, owner = shell.id }: PromoteRequest
 ): Promise<Promotion> {
   const next = { owner, name: checkRefName(name) }
   const { id } = mirror
@@ -50,15 +50,15 @@ export async function promote(
       isNew(shell, mirror.ref, next),
       steady(mirror)
     ])
-    const { whole } = mirror
-    if (whole === undefined) {
+    const { complete } = mirror
+    if (complete === undefined) {
       throw new CairnError('NOT_FOUND', `the mirror of ${mirror.ref.name} has no complete version yet`, {
         hint: 'cairn mirror ls shows its progress'
       })
     }
     const from = lineageOf(shell, mirror, known)
     const lineage = written(from)
-    const { record: old } = whole
+    const { record: old } = complete
     const named = { ...old, metadata: withoutPin(old.metadata) }
     const body = await withDerivedMarks(
       shell,
@@ -98,12 +98,12 @@ async function steady(mirror: Mirror): Promise<void> {
         hint: 'try again in a minute'
       })
     }
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS))
   }
 }
 
 function lineageOf({ core }: PromotionDeps, mirror: Mirror, known: RefView | undefined): Promoted {
-  const { record } = mirror.whole as NonNullable<Mirror['whole']>
+  const { record } = mirror.complete as NonNullable<Mirror['complete']>
   const lag = mirrorLag(mirror, monotonicMs() - core.stalledMs)
   const past = known === undefined ? [] : [known, ...known.history]
   const beyond = past
@@ -119,7 +119,7 @@ function lineageOf({ core }: PromotionDeps, mirror: Mirror, known: RefView | und
     behind: {
       updates: lag.updates ?? 0,
       ms: Math.round(lag.ms),
-      ...(lag.heardMs === undefined ? {} : { heardMs: Math.round(lag.heardMs) }),
+      ...(lag.lastReplyMs === undefined ? {} : { heardMs: Math.round(lag.lastReplyMs) }),
       beyond,
       begun: known?.rivals.length ?? 0
     }

@@ -18,6 +18,6 @@ export async function readConfirmingAbsence(
   if (found !== undefined || options.latest === true || ref.owner !== claimer.id) return found
   const isPin = parseCid(ref.name.split('~')[0] as string) !== undefined
   const roster = [...(core.refs.roster?.nodes.keys() ?? [])]
-  const isAnyOffline = roster.some((id) => core.holders.standing.get(id)?.living !== true)
+  const isAnyOffline = roster.some((id) => core.holders.standing.get(id)?.online !== true)
   return isAnyOffline && !isPin ? await refs.get(ref, { latest: true }) : undefined
 }

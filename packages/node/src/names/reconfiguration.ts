@@ -19,30 +19,30 @@ export interface Renewal {
 }
 
 export function createRenewals<T extends Renewal>(
-  renew: (asked: T) => Promise<RefResult>,
+  renew: (request: T) => Promise<RefResult>,
   log: (text: string) => void,
   { nowMs, nameOf }: { nowMs: () => number; nameOf: (peer: PeerId) => string }
-): (asked: T) => Promise<void> {
-  const places = createSemaphore(AT_ONCE_MAX)
-  const asked = new Set<string>()
+): (request: T) => Promise<void> {
+  const semaphore = createSemaphore(AT_ONCE_MAX)
+  const request = new Set<string>()
   const failed = new Set<string>()
   let quietMs = QUIET_MS
-  let sayAtMs = Number.NEGATIVE_INFINITY
+  let logAtMs = Number.NEGATIVE_INFINITY
 
-  const tell = (reason: string): void => {
+  const report = (reason: string): void => {
     const now = nowMs()
-    if (now < sayAtMs) return
-    quietMs = now < sayAtMs + quietMs ? Math.min(2 * quietMs, QUIET_MAX_MS) : QUIET_MS
-    sayAtMs = now + quietMs
+    if (now < logAtMs) return
+    quietMs = now < logAtMs + quietMs ? Math.min(2 * quietMs, QUIET_MAX_MS) : QUIET_MS
+    logAtMs = now + quietMs
     const more = failed.size > 1 ? `; the same for ${failed.size - 1} other names` : ''
     log(`could not replace offline voters: ${reason}${more}`)
     failed.clear()
   }
   return async (one) => {
     const key = `${one.owner} ${one.name}`
-    if (asked.has(key) || asked.size >= WAITING_MAX) return
-    asked.add(key)
-    await places.take(1)
+    if (request.has(key) || request.size >= WAITING_MAX) return
+    request.add(key)
+    await semaphore.take(1)
     try {
       const result = await renew(one)
       failed.delete(key)
@@ -50,10 +50,10 @@ export function createRenewals<T extends Renewal>(
       failed.add(key)
       const silent = result.type === 'too-few' ? result.silent.map((peer) => nameOf(peer as PeerId)) : []
       const named = result.type === 'too-few' ? { ...result, silent } : result
-      tell(refFailure(one.name, named, () => 'another root').message)
+      report(refFailure(one.name, named, () => 'another root').message)
     } finally {
-      places.give(1)
-      asked.delete(key)
+      semaphore.give(1)
+      request.delete(key)
     }
   }
 }

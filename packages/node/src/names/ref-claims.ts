@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import {
   type Holding,
-  type NotedRoot,
+  type LoggedRoot,
   type RefRecord,
   toGiveUp,
   toHex,
@@ -15,7 +15,7 @@ import {
 import { CID } from 'multiformats/cid'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Added } from '../shell/subsystems.ts'
-import { openClaimNotes } from './claim-log.ts'
+import { openClaimLog } from './claim-log.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 import { claimTrees, putter, type RefClaimsDeps } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
@@ -53,34 +53,34 @@ export function createRefClaims(
   home: string,
   end: TombstoneWriter['end']
 ): RefClaims {
-  const notes = openClaimNotes(join(home, 'refs'))
+  const claimLog = openClaimLog(join(home, 'refs'))
   const due = new Set<string>()
   let opened = false
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
   return {
-    hold: (record, last, given, inline) =>
+    hold: (record, last, input, inline) =>
       serial(record.id, async () => {
         const { id, root } = record
         // When another writer's proposal is finished first, the added blocks are not its own: their claims
         // would never end.
-        const added = root && given?.root.equals(CID.decode(root)) ? given : undefined
+        const added = root && input?.root.equals(CID.decode(root)) ? input : undefined
         const by = nameClaimer(shell())
         const brief = added && toHold(by, record, last, [])
         if (added !== undefined && brief !== undefined && isAll(brief, added)) {
           const own = treesOf(added).map(toHex)
-          await notes.add(
+          await claimLog.add(
             id,
-            brief.noted.filter(({ root }) => own.includes(toHex(root)))
+            brief.logged.filter(({ root }) => own.includes(toHex(root)))
           )
           due.add(id)
           if (inline?.(brief) === true) return
           await putter(shell(), brief, added)(added.blocks)
           return
         }
-        const holding = toHold(by, record, last, await notes.of(id))
+        const holding = toHold(by, record, last, await claimLog.of(id))
         if (holding === undefined) return
-        await notes.keep(id, holding.noted)
+        await claimLog.persist(id, holding.logged)
         due.add(id)
         // No other node has these blocks yet, and the walk of the tree needs them.
         if (added !== undefined) await putter(shell(), holding, added)(added.blocks)
@@ -88,45 +88,45 @@ export function createRefClaims(
       }),
     renew: (record) =>
       serial(record.id, async () => {
-        const noted = await notes.of(record.id)
-        const holding = toHold(nameClaimer(shell()), record, undefined, noted)
-        const known = new Set(noted.map(({ root }) => toHex(root)))
+        const logged = await claimLog.of(record.id)
+        const holding = toHold(nameClaimer(shell()), record, undefined, logged)
+        const known = new Set(logged.map(({ root }) => toHex(root)))
         if (holding === undefined || holding.roots.every((root) => known.has(toHex(root)))) return
         await claimTrees(shell(), holding)
         // Logged last, so that an interrupted renewal is repeated.
-        await notes.keep(record.id, holding.noted)
+        await claimLog.persist(record.id, holding.logged)
         due.add(record.id)
       }),
     async holdForks(best, forks) {
       const holding = await serial(best.id, async () => {
-        const planned = toHoldForks(nameClaimer(shell()), { best, forks }, await notes.of(best.id))
-        if (planned !== undefined) await notes.keep(best.id, planned.noted)
+        const planned = toHoldForks(nameClaimer(shell()), { best, forks }, await claimLog.of(best.id))
+        if (planned !== undefined) await claimLog.persist(best.id, planned.logged)
         due.add(best.id)
         return planned
       })
       // Outside the queue, so that the name's updates do not wait for the walk.
       return holding === undefined ? 0 : await claimTrees(shell(), holding)
     },
-    claimed: notes.names,
-    isUrgent: notes.isFilling,
+    claimed: claimLog.names,
+    isUrgent: claimLog.isFilling,
     async check(best, forks, past = []) {
       const { id } = best
-      const noted = await serial(id, () => notes.of(id))
-      const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, noted)
+      const logged = await serial(id, () => claimLog.of(id))
+      const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, logged)
       // Newest first, because the root of a bucket often contains the roots before it.
       const roots = [...past, ...ends.roots.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
       if (roots.length > 0) await end({ ...ends, roots })
       await serial(id, async () => {
-        const now = await notes.of(id)
-        const over = new Set(noted.filter((one) => !left.includes(one)).map(nameOfNote))
-        const rest = now.filter((one) => !over.has(nameOfNote(one)))
-        if (isOver && now.length === noted.length) due.delete(id)
-        if (rest.length < now.length) await notes.keep(id, rest)
+        const now = await claimLog.of(id)
+        const over = new Set(logged.filter((one) => !left.includes(one)).map(logKeyOf))
+        const rest = now.filter((one) => !over.has(logKeyOf(one)))
+        if (isOver && now.length === logged.length) due.delete(id)
+        if (rest.length < now.length) await claimLog.persist(id, rest)
       })
     },
     async due() {
-      const names = opened ? [] : await notes.names()
+      const names = opened ? [] : await claimLog.names()
       opened = true
       for (const id of names) due.add(id)
       return [...due]
@@ -149,6 +149,6 @@ function isAll({ roots, except }: Holding, added: Added): boolean {
   )
 }
 
-function nameOfNote({ root, sequence }: NotedRoot): string {
+function logKeyOf({ root, sequence }: LoggedRoot): string {
   return `${toHex(root)} ${sequence}`
 }

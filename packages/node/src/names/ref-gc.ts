@@ -9,7 +9,7 @@ import { release } from './ref-updates.ts'
  * blocks that it released. Undefined while there is no quorum.
  */
 async function finalRecord(state: State, record: RefRecord): Promise<RefRecord | undefined> {
-  const best = state.shell().core.refs.table.carried.get(record.id)?.entry.best
+  const best = state.shell().core.refs.table.stored.get(record.id)?.entry.best
   if (best?.record.hash === record.hash && isFinal(best)) return record
   try {
     return await readLatest(state, record, (entry) => entry.best?.record)
@@ -19,19 +19,19 @@ async function finalRecord(state: State, record: RefRecord): Promise<RefRecord |
   }
 }
 
-export async function tidy(state: State, { id, record, expired }: ActionOf<'tidy-ref'>): Promise<void> {
+export async function tidy(state: State, { id, record, expired }: ActionOf<'collect-ref'>): Promise<void> {
   const { shell } = state
-  const told = { type: 'ref-tidied', id, hash: record.hash, expired } as const
+  const event = { type: 'ref-collected', id, hash: record.hash, expired } as const
   const isGone = record.root === undefined || expired
   // The core retries it.
-  if (!isGone && !isDue(state, id)) return shell().dispatch({ ...told, failed: true, throttled: true })
+  if (!isGone && !isDue(state, id)) return shell().dispatch({ ...event, failed: true, throttled: true })
   try {
     const final = await finalRecord(state, record)
     const applies = final !== undefined && (!expired || final.hash === record.hash)
     if (applies) await release(state, final, { expired })
-    shell().dispatch({ ...told, failed: !applies })
+    shell().dispatch({ ...event, failed: !applies })
   } catch (error) {
-    shell().dispatch({ ...told, failed: true })
+    shell().dispatch({ ...event, failed: true })
     throw error
   }
 }
@@ -50,7 +50,7 @@ export async function claimForks(state: State, { best, forks }: ActionOf<'claim-
 
 export async function claimKnownForks({ shell, claims }: State): Promise<void> {
   const { id, claimer, core } = shell()
-  for (const { entry } of [...core.refs.table.carried.values()]) {
+  for (const { entry } of [...core.refs.table.stored.values()]) {
     const forks = entry.forks.map(({ record }) => record)
     const best = entry.best?.record
     if (best && forks.length > 0 && (claimer.shared || best.owner === id)) await claims.holdForks(best, forks)
@@ -73,7 +73,7 @@ export async function checkClaims(state: State): Promise<void> {
 
 /** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */
 export async function finalEntry(state: State, id: string, latest = false): Promise<RefEntry | undefined> {
-  const { entry } = await ask<'ref-read-over'>(state, { type: 'ref-read', id, latest })
+  const { entry } = await ask<'ref-read-finished'>(state, { type: 'ref-read', id, latest })
   const { best, forks } = entry
   const record = best && (await finalRecord(state, best.record))
   if (best === undefined || record === undefined) return undefined

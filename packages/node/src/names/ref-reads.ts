@@ -16,9 +16,14 @@ import { type ActionOf, ask, type RefsDeps, type State, votersOnline } from './r
 import { claimAndPropose, renewRef } from './ref-updates.ts'
 import { viewOf } from './ref-views.ts'
 
-function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-over'>> {
+function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-finished'>> {
   const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
-  return ask<'ref-read-over'>(state, { type: 'ref-read', id, latest, own: ref.owner === state.shell().id })
+  return ask<'ref-read-finished'>(state, {
+    type: 'ref-read',
+    id,
+    latest,
+    own: ref.owner === state.shell().id
+  })
 }
 
 export async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {

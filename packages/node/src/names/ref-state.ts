@@ -22,7 +22,7 @@ export type RefsDeps = Pick<
   | 'events'
   | 'trusted'
   | 'dispatch'
-  | 'noteForeground'
+  | 'recordForeground'
   | 'changed'
   | 'during'
   | 'usable'
@@ -31,7 +31,7 @@ export type RefsDeps = Pick<
 >
 
 export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
-type Question =
+type CoreRequest =
   Extract<RefEvent, { request: number }> extends infer E
     ? E extends RefEvent
       ? Omit<E, 'request'>
@@ -56,12 +56,12 @@ export interface State {
 }
 
 /** Sends a request to the core, and resolves with the answering action of type `T`. */
-export function ask<T extends RefAction['type']>(state: State, question: Question): Promise<ActionOf<T>> {
+export function ask<T extends RefAction['type']>(state: State, query: CoreRequest): Promise<ActionOf<T>> {
   state.shell().usable()
   const request = state.nextRequest++
   const { promise, resolve, reject } = Promise.withResolvers<RefAction>()
   state.waiting.set(request, { resolve, reject })
-  state.shell().dispatch({ ...question, request } as RefEvent)
+  state.shell().dispatch({ ...query, request } as RefEvent)
   return promise as Promise<ActionOf<T>>
 }
 

@@ -22,7 +22,7 @@ import {
   signRef,
   toLetGo
 } from '@cairn/core'
-import type { RefAsked, RefOutcome, RefUpdate } from '../api/refs.ts'
+import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
@@ -33,17 +33,17 @@ import { outcomeView, rootText, updateOf } from './ref-views.ts'
 import { nameClaimer } from './trees.ts'
 
 interface Change {
-  asked: RefAsked
+  request: RefRequest
   by: Pick<Claimer, 'id' | 'crypto'>
   means: RefUpdateOptions
 }
 
-export async function setRef(state: State, name: string, { asked, by, means }: Change): Promise<RefUpdate> {
+export async function setRef(state: State, name: string, { request, by, means }: Change): Promise<RefUpdate> {
   const shell = state.shell()
-  if (name === DIRECTORY_NAME && asked.root !== 'same') {
+  if (name === DIRECTORY_NAME && request.root !== 'same') {
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
-  const want = wantOf(by.id, checkRefName(name), asked)
+  const want = wantOf(by.id, checkRefName(name), request)
   const result = await update(state, want, { crypto: by.crypto, ...means })
   if (result.type === 'acknowledged') return updateOf(shell, result)
   if (result.type !== 'too-few') throw refFailure(name, result, rootText)
@@ -162,7 +162,7 @@ export async function release(
   { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
 ): Promise<void> {
   const forks = shell()
-    .core.refs.table.carried.get(record.id)
+    .core.refs.table.stored.get(record.id)
     ?.entry.forks.map((fork) => fork.record)
   for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
     if (record.root === undefined || expired) await ending.end(one, onProgress)
@@ -170,8 +170,8 @@ export async function release(
   }
 }
 
-export function wantOf(owner: PeerId, name: string, asked: RefAsked): RefWant {
-  const { root, ifRoot, metadata, ...rest } = asked
+export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWant {
+  const { root, ifRoot, metadata, ...rest } = request
   return {
     ...rest,
     owner,

@@ -23,7 +23,7 @@ import { nameClaimer } from './trees.ts'
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
  */
-const LOOK_MS = 20_000
+const SCAN_MS = 20_000
 
 const BEHIND_TEXT =
   'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
@@ -52,7 +52,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
   let timer: NodeJS.Timeout | undefined
   return {
     get: (ref, { latest = false } = {}) => getRef(state, ref, latest),
-    set: (name, asked, by = shell(), means = {}) => setRef(state, name, { asked, by, means }),
+    set: (name, request, by = shell(), means = {}) => setRef(state, name, { request, by, means }),
     draft: async (want) => draftView(await draftOf(state, want)),
     propose: (bytes, name, means = {}) => proposeRef(state, bytes, { name, means }),
     async list(owner, { latest = false } = {}) {
@@ -75,7 +75,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     },
     reconfigure: (ref) => renewRef(state, ref),
     perform(action) {
-      if (action.type === 'keep-boot' && action.isBehind !== isBehind) {
+      if (action.type === 'persist-boot' && action.isBehind !== isBehind) {
         isBehind = action.isBehind
         if (isBehind) shell().log('warn', BEHIND_TEXT)
         else shell().log('info', 'this node has caught up on the names, and votes again')
@@ -93,12 +93,12 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)
-      timer = setInterval(() => look(state), LOOK_MS)
+      timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
     },
     close(error) {
       clearInterval(timer)
-      for (const { id, bytes } of unkeptRefs(shell().core.refs)) files.note(id, bytes)
+      for (const { id, bytes } of unkeptRefs(shell().core.refs)) files.persistSoon(id, bytes)
       background(state, files.close())
       for (const { reject } of state.waiting.values()) reject(error)
       state.waiting.clear()
@@ -109,12 +109,12 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
 function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'renew-ref' }>): void {
   const { files, waiting } = state
   switch (action.type) {
-    case 'keep-ref':
-      if (action.awaited) background(state, confirm(state, action.token, keep(files, action)))
-      else files.note(action.id, action.bytes)
+    case 'persist-ref':
+      if (action.awaited) background(state, confirm(state, action.token, persist(files, action)))
+      else files.persistSoon(action.id, action.bytes)
       return
     case 'log-blocks':
-      state.shell().noteForeground()
+      state.shell().recordForeground()
       background(state, confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
       return
     case 'release-blocks':
@@ -123,10 +123,10 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
     case 'drop-ref':
       background(state, files.drop(action.id))
       return
-    case 'keep-boot':
-      background(state, confirm(state, action.token, files.keepBoot(action.boot, action.bytes)))
+    case 'persist-boot':
+      background(state, confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
       return
-    case 'tidy-ref':
+    case 'collect-ref':
       background(state, tidy(state, action))
       return
     case 'claim-forks':
@@ -141,9 +141,9 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
   }
 }
 
-async function keep(files: RefFiles, { id, bytes, barrier }: ActionOf<'keep-ref'>): Promise<void> {
+async function persist(files: RefFiles, { id, bytes, barrier }: ActionOf<'persist-ref'>): Promise<void> {
   if (barrier === true) await files.flush()
-  await files.keep(id, bytes)
+  await files.persist(id, bytes)
 }
 
 /** Reports the end of a write to the core, if it has asked for that with a token. */
@@ -151,15 +151,15 @@ async function confirm({ shell }: State, token: number | undefined, write: Promi
   if (token === undefined) return await write
   try {
     await write
-    shell().dispatch({ type: 'ref-kept', token, atMs: Date.now() })
+    shell().dispatch({ type: 'ref-persisted', token, atMs: Date.now() })
   } catch (error) {
     const failed = asCairnError(error).message
     shell().log('error', `could not save a name: ${failed}`)
-    shell().dispatch({ type: 'ref-kept', token, atMs: Date.now(), failed })
+    shell().dispatch({ type: 'ref-persisted', token, atMs: Date.now(), failed })
   }
 }
 
-function look(state: State): void {
+function scan(state: State): void {
   state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
   reportSpace(state.shell(), state.files)
   state.checking ??= checkClaims(state).finally(() => {

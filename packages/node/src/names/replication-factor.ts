@@ -8,9 +8,9 @@ import type { Shell } from '../shell/shell.ts'
 type ReplicationFactorDeps = Pick<Shell, 'home' | 'network' | 'claimer' | 'core' | 'refs' | 'during' | 'log'>
 
 /** Polling interval, ms. Few networks ever change the value, and existing data is changed at once. */
-const LOOK_MS = 30_000
+const POLL_MS = 30_000
 /** Polling interval per node of the network, ms, because all nodes ask the same voters. */
-const LOOK_MS_A_MEMBER = 100
+const POLL_MS_PER_NODE = 100
 
 /** Polls until the returned function is called. */
 export function followCopies(shell: ReplicationFactorDeps): () => void {
@@ -19,9 +19,9 @@ export function followCopies(shell: ReplicationFactorDeps): () => void {
   let isOver = false
   const later = (): void => {
     if (isOver) return
-    const everyMs = Math.max(LOOK_MS, LOOK_MS_A_MEMBER * shell.core.holders.placement.size)
+    const everyMs = Math.max(POLL_MS, POLL_MS_PER_NODE * shell.core.holders.placement.size)
     // A failed read is retried in the next round.
-    timer = setTimeout(() => void shell.during(look(shell)).then(later, later), everyMs)
+    timer = setTimeout(() => void shell.during(check(shell)).then(later, later), everyMs)
     timer.unref()
   }
   later()
@@ -31,7 +31,7 @@ export function followCopies(shell: ReplicationFactorDeps): () => void {
   }
 }
 
-async function look({ claimer, home, log, network, refs }: ReplicationFactorDeps): Promise<void> {
+async function check({ claimer, home, log, network, refs }: ReplicationFactorDeps): Promise<void> {
   const found = await refs.get({ owner: claimer.id, name: COPIES_NAME })
   if (found?.root === undefined || found.replicas === network.replicas) return
   await home.saveNetwork({ ...network, replicas: found.replicas })

@@ -73,10 +73,10 @@ export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, sibli
   return {
     ...refs,
     get: (ref, options) => (isShared(ref.owner, ref.name) ? find(ref.name, options) : refs.get(ref, options)),
-    async set(name, asked, by, means) {
-      if (!isShared(by?.id ?? id, name)) return await refs.set(name, asked, by, means)
+    async set(name, request, by, means) {
+      if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, means)
       const owner = (await find(name))?.owner
-      return await refs.set(name, asked, siblings.signers().find((one) => one.id === owner) ?? by, means)
+      return await refs.set(name, request, siblings.signers().find((one) => one.id === owner) ?? by, means)
     },
     async list(owner, options) {
       if (!isShared(owner)) return await refs.list(owner, options)

@@ -73,14 +73,14 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
   const notBeforeMs = createLru<string, number>({ max: WALKS_MAX })
   const walkKept = async ({ id, except }: TreeClaims): Promise<Found> => {
     const startedMs = performance.now()
-    const keep = createFound()
+    const retained = createFound()
     notBeforeMs.set(id, Number.POSITIVE_INFINITY) // a second walk would double the memory
     try {
-      for (const root of except) await addKept(shell(), id, CID.decode(root), keep)
-      return keep
+      for (const root of except) await addKept(shell(), id, CID.decode(root), retained)
+      return retained
     } finally {
-      const endedMs = performance.now()
-      notBeforeMs.set(id, endedMs + (endedMs - startedMs) / SHARE_OF_TIME)
+      const finishedMs = performance.now()
+      notBeforeMs.set(id, finishedMs + (finishedMs - startedMs) / SHARE_OF_TIME)
     }
   }
   return {
@@ -94,15 +94,15 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
         count: 0
       }
       const failures: CairnError[] = []
-      let keep: Found | undefined
+      let retained: Found | undefined
       try {
         for (const root of claims.roots.map((bytes) => CID.decode(bytes))) {
-          if (keep?.followed.has(root) || (await claimOn(shell(), claims, root))?.live === false) continue
-          keep ??= await walkKept(claims)
-          const failure = await gather(shell(), claims, { root, keep, ends, onProgress })
+          if (retained?.followed.has(root) || (await claimOn(shell(), claims, root))?.live === false) continue
+          retained ??= await walkKept(claims)
+          const failure = await gather(shell(), claims, { root, retained, ends, onProgress })
           if (failure !== undefined) failures.push(failure)
         }
-        keep = undefined // frees its memory, since the rest may take minutes
+        retained = undefined // frees its memory, since the rest may take minutes
         await writeTombstones(shell(), claims, ends, onProgress)
       } finally {
         await Promise.all([ends.leaves, ends.twigs, ends.nodes].map((spool) => spool.close()))
@@ -117,15 +117,15 @@ export function createTombstoneWriter(shell: () => TombstonesDeps, home: string)
  * Marks all blocks below a retained root. It must find every one, because an unmarked block would be
  * released. It passes a lost block only in a name whose damage the user has confirmed.
  */
-async function addKept(shell: TombstonesDeps, id: string, root: CID, keep: Found): Promise<void> {
+async function addKept(shell: TombstonesDeps, id: string, root: CID, retained: Found): Promise<void> {
   const get = (cid: CID) =>
     shell.reads.get(cid).catch(async (error: unknown) => {
       const best = bestRef(shell.core.refs, id)
       if (best && isDamaged(best) && isAllOnline(shell) && (await isLost(shell, cid, error))) return NOTHING
       throw error
     })
-  for await (const _ of findBelow(root, keep, get)) {
-    if (keep.blocks.size <= KEPT_MAX) continue
+  for await (const _ of findBelow(root, retained, get)) {
+    if (retained.blocks.size <= KEPT_MAX) continue
     throw new CairnError(
       'TOO_LARGE',
       `${root} has over ${KEPT_MAX} blocks: its earlier versions are not collected`
@@ -147,7 +147,7 @@ interface Ends {
  * Yields the batches of tombstones in order. The last leaves share a batch with their ancestors if those are
  * few. The roots have the last batches to themselves, because nobody looks below an ended root.
  */
-async function* inTurn({ leaves, twigs, nodes, roots }: Ends): AsyncGenerator<BlockKey[], void> {
+async function* inDeletionOrder({ leaves, twigs, nodes, roots }: Ends): AsyncGenerator<BlockKey[], void> {
   let next: BlockKey[] = []
   for (const list of [leaves.sorted(BATCH_BLOCKS), twigs.sorted(BATCH_BLOCKS), nodes.backwards()]) {
     for await (const keys of list) {
@@ -169,7 +169,12 @@ async function* inTurn({ leaves, twigs, nodes, roots }: Ends): AsyncGenerator<Bl
 async function gather(
   shell: TombstonesDeps,
   claims: TreeClaims,
-  { root, keep, ends, onProgress }: { root: CID; keep: Found; ends: Ends; onProgress?: OnWork | undefined }
+  {
+    root,
+    retained,
+    ends,
+    onProgress
+  }: { root: CID; retained: Found; ends: Ends; onProgress?: OnWork | undefined }
 ): Promise<CairnError | undefined> {
   const get = async (cid: CID): Promise<Uint8Array> => {
     try {
@@ -195,7 +200,7 @@ async function gather(
   }
   try {
     // A block that two roots share is found, and ended, only once.
-    for await (const { cids, isTwig } of findBelow(root, keep, get)) {
+    for await (const { cids, isTwig } of findBelow(root, retained, get)) {
       for (const cid of cids) found.push({ cid, isTwig })
       if (found.length >= SMALL_TREE_BLOCKS) await spool()
       onProgress?.({ blocks: ends.count + found.length })
@@ -216,18 +221,18 @@ async function writeTombstones(
 ): Promise<void> {
   const { kind, id, sequence, live, replicas } = claims
   const claim = { kind, id, sequence, live, by: shell.claimer }
-  let ended = 0
-  for await (const keys of inTurn(ends)) {
+  let written = 0
+  for await (const keys of inDeletionOrder(ends)) {
     await shell.uploads.claim(uploadFor(claims), keys, { replicas, ack: 'quorum', claim })
-    ended += keys.length
-    onProgress?.({ blocks: ended, of: ends.count })
+    written += keys.length
+    onProgress?.({ blocks: written, of: ends.count })
   }
 }
 
 /** False in a network without a roster, where that cannot be known. */
 function isAllOnline({ core: { refs, holders } }: TombstonesDeps): boolean {
   return (
-    refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.living)
+    refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.online)
   )
 }
 

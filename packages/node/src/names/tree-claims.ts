@@ -77,8 +77,8 @@ export function putter(
       graceful,
       reserve
     })
-  return async (whole) => {
-    const batch = alone ? await claimHere(shell, holding, whole) : whole
+  return async (complete) => {
+    const batch = alone ? await claimHere(shell, holding, complete) : complete
     if (batch.length === 0) return
     const outcome = await put(batch)
     const { absent } = outcome

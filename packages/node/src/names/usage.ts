@@ -70,10 +70,10 @@ function newUsage(ref: RefRecordView): NameUsage {
   const { owner, name, sequence, replicas, root } = ref
   const title = pin === undefined ? name : (pin.name ?? '-')
   const none = { roots: 0, blocks: 0, bytes: 0, own: { blocks: 0, bytes: 0 }, unread: 0 }
-  const about = { owner, name: title, kind: pin === undefined ? 'ref' : 'pin', sequence, replicas } as const
+  const item = { owner, name: title, kind: pin === undefined ? 'ref' : 'pin', sequence, replicas } as const
   const entry = trashEntryOf(ref)
   return {
-    ...about,
+    ...item,
     ...(root && { root }),
     ...(entry && { trash: { id: entry.id, name: entry.name } }),
     ...none

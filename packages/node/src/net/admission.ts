@@ -102,7 +102,7 @@ export interface Admitted {
   rttMs: number | undefined
 }
 
-export interface HelloFacts {
+export interface HelloParameters {
   self: PeerId
   peer: PeerId
   credentials: Credentials
@@ -119,33 +119,37 @@ export interface HelloFacts {
  * Runs the dialler's side of the handshake.
  * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
  */
-export async function initiateHandshake(stream: Stream, role: Role, facts: HelloFacts): Promise<Admitted> {
-  const line = lineOf(stream, facts)
-  const { credentials: own } = facts
+export async function initiateHandshake(
+  stream: Stream,
+  role: Role,
+  parameters: HelloParameters
+): Promise<Admitted> {
+  const line = lineOf(stream, parameters)
+  const { credentials: own } = parameters
   const nonce = randomBytes(NONCE_BYTES)
   await line.send({ type: 'opening', role, network: own.id, nonce })
   const challenge = await line.receive('challenge')
   if (own.id !== undefined && own.id !== challenge.network) throw wrongNetwork(own.id, challenge.network)
   if (own.secret === undefined && !challenge.open) {
     await line.send({ type: 'refusal', reason: 'secret', network: undefined })
-    throw noSecret(facts.peer)
+    throw noSecret(parameters.peer)
   }
   const bound = {
     role,
     network: challenge.network,
-    dialler: facts.self,
-    listener: facts.peer,
+    dialler: parameters.self,
+    listener: parameters.peer,
     nonces: [nonce, challenge.nonce] as const
   }
   if (own.secret !== undefined && !proves(challenge.proof, own.secret, 'listener', bound)) {
     await line.send({ type: 'refusal', reason: 'secret', network: undefined })
-    throw wrongSecret(facts.peer)
+    throw wrongSecret(parameters.peer)
   }
   const mine = own.secret === undefined ? undefined : prove(own.secret, 'dialler', bound)
-  const askedMs = performance.now()
-  await line.send({ type: 'answer', proof: mine, addresses: advertisedIn(facts.addresses) })
+  const sentMs = performance.now()
+  await line.send({ type: 'answer', proof: mine, addresses: advertisedIn(parameters.addresses) })
   const welcome = await line.receive('welcome')
-  const rttMs = performance.now() - askedMs
+  const rttMs = performance.now() - sentMs
   const { network: id, open } = challenge
   const secret = own.secret === undefined ? {} : { secret: own.secret }
   return {
@@ -163,11 +167,11 @@ export async function initiateHandshake(stream: Stream, role: Role, facts: Hello
  */
 export async function acceptHandshake(
   stream: Stream,
-  facts: HelloFacts,
+  parameters: HelloParameters,
   admit: (admitted: Admitted) => void
 ): Promise<void> {
-  const line = lineOf(stream, facts)
-  const { id, open, replicas, secret } = facts.credentials
+  const line = lineOf(stream, parameters)
+  const { id, open, replicas, secret } = parameters.credentials
   const opening = await line.receive('opening')
   const refuse = async (reason: Reason, error: CairnError): Promise<never> => {
     await line.send({ type: 'refusal', reason, network: id })
@@ -176,35 +180,35 @@ export async function acceptHandshake(
   if (id === undefined || open === undefined || replicas === undefined) {
     return refuse('unready', new CairnError('BUSY', 'this node has not joined a network yet'))
   }
-  if (opening.network === undefined && !open) return refuse('secret', noSecret(facts.peer))
+  if (opening.network === undefined && !open) return refuse('secret', noSecret(parameters.peer))
   if (opening.network !== undefined && opening.network !== id) {
     return refuse('network', wrongNetwork(id, opening.network))
   }
-  if (facts.credentials.genesis !== undefined) {
+  if (parameters.credentials.genesis !== undefined) {
     await line.send({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
-    throw new CairnError('WRONG_VERSION', `${facts.peer} does not support public networks`)
+    throw new CairnError('WRONG_VERSION', `${parameters.peer} does not support public networks`)
   }
-  if (facts.isRotated === true) return refuse('secret', wrongSecret(facts.peer))
+  if (parameters.isRotated === true) return refuse('secret', wrongSecret(parameters.peer))
   const { role, nonce: theirs } = opening
   const nonce = randomBytes(NONCE_BYTES)
   const bound = {
     role,
     network: id,
-    dialler: facts.peer,
-    listener: facts.self,
+    dialler: parameters.peer,
+    listener: parameters.self,
     nonces: [theirs, nonce] as const
   }
   const mine = secret === undefined ? undefined : prove(secret, 'listener', bound)
-  const askedMs = performance.now()
+  const sentMs = performance.now()
   await line.send({ type: 'challenge', network: id, open, nonce, proof: mine })
   const answer = await line.receive('answer')
-  const rttMs = performance.now() - askedMs
+  const rttMs = performance.now() - sentMs
   if (secret !== undefined && !proves(answer.proof, secret, 'dialler', bound)) {
-    return refuse('secret', wrongSecret(facts.peer))
+    return refuse('secret', wrongSecret(parameters.peer))
   }
   const network = { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
   admit({ role, network, addresses: answer.addresses, rttMs })
-  await line.send({ type: 'welcome', replicas, addresses: advertisedIn(facts.addresses) })
+  await line.send({ type: 'welcome', replicas, addresses: advertisedIn(parameters.addresses) })
 }
 
 export function advertisedIn(own: readonly string[]): string[] {
@@ -238,27 +242,27 @@ export function prove(secret: string, side: 'dialler' | 'listener', bound: Bound
 }
 
 function proves(
-  given: Uint8Array | undefined,
+  presented: Uint8Array | undefined,
   secret: string,
   side: 'dialler' | 'listener',
   bound: Bound
 ): boolean {
-  return given !== undefined && timingSafeEqual(given, prove(secret, side, bound))
+  return presented !== undefined && timingSafeEqual(presented, prove(secret, side, bound))
 }
 
-function lineOf(stream: Stream, facts: HelloFacts): HelloStream<Hello> {
-  return helloStreamOf<Hello>(stream, facts, {
+function lineOf(stream: Stream, parameters: HelloParameters): HelloStream<Hello> {
+  return helloStreamOf<Hello>(stream, parameters, {
     codec: helloCodec,
-    version: facts.version ?? PROTOCOL_VERSION,
+    version: parameters.version ?? PROTOCOL_VERSION,
     bytesMax: HELLO_BYTES_MAX,
     versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
-    errorOf: (refusal) => refusalOf(refusal, facts)
+    errorOf: (refusal) => refusalOf(refusal, parameters)
   })
 }
 
 function refusalOf(
   refusal: Extract<Hello, { type: 'refusal' }>,
-  { peer, credentials: own }: HelloFacts
+  { peer, credentials: own }: HelloParameters
 ): CairnError {
   switch (refusal.reason) {
     case 'version':

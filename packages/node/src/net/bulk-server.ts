@@ -122,7 +122,7 @@ interface Want {
   keys: BlockKey[]
   /** Bytes of each block; 0 if it is not held. */
   sizes: number[]
-  asked: number
+  requestedBytes: number
   /** Reads in progress, in key order, and their total size. */
   reads: Promise<Read>[]
   reading: number
@@ -209,7 +209,15 @@ async function receive(session: Session, entries: OutEntry[], signs: boolean): P
 function startWant(session: Session, { type, id, keys }: Message & { type: Want['type'] }): void {
   if (session.wants.has(id)) throw malformed('a duplicate request id')
   if (session.wants.size >= WANTS_MAX) throw malformed(`more than ${WANTS_MAX} requests at once`)
-  const fresh = { sizes: [], asked: 0, reads: [], reading: 0, frame: [], frameBytes: 0, outstanding: 0 }
+  const fresh = {
+    sizes: [],
+    requestedBytes: 0,
+    reads: [],
+    reading: 0,
+    frame: [],
+    frameBytes: 0,
+    outstanding: 0
+  }
   const want: Want = { id, keys, type, ...fresh, wake: undefined, cancelled: false }
   session.wants.set(id, want)
   void serveWant(session, want)
@@ -241,7 +249,7 @@ async function serveWant(session: Session, want: Want): Promise<void> {
       type === 'ask'
         ? want.keys.map(() => CLAIMS_BYTES_MAX)
         : (await server.sizes(from, want.keys)).map((size) => size ?? 0)
-    while (!want.cancelled && (want.asked < want.keys.length || want.reads.length > 0)) {
+    while (!want.cancelled && (want.requestedBytes < want.keys.length || want.reads.length > 0)) {
       if (type === 'pull') await budgets.courtesy.giveWay()
       while (canStartRead(want)) startRead(session, want)
       if (want.reads.length > 0) await takeRead(session, want)
@@ -260,14 +268,14 @@ async function serveWant(session: Session, want: Want): Promise<void> {
 }
 
 function canStartRead(want: Want): boolean {
-  if (want.asked === want.keys.length || want.reads.length === READS_AT_ONCE) return false
+  if (want.requestedBytes === want.keys.length || want.reads.length === READS_AT_ONCE) return false
   const under = want.outstanding + want.frameBytes + want.reading
-  return under === 0 || under + (want.sizes[want.asked] as number) <= WANT_CREDIT_BYTES
+  return under === 0 || under + (want.sizes[want.requestedBytes] as number) <= WANT_CREDIT_BYTES
 }
 
 function startRead(session: Session, want: Want): void {
-  const size = want.sizes[want.asked] as number
-  const read = readOne(session, want, { key: want.keys[want.asked++] as BlockKey, bytes: size })
+  const size = want.sizes[want.requestedBytes] as number
+  const read = readOne(session, want, { key: want.keys[want.requestedBytes++] as BlockKey, bytes: size })
   read.catch(() => {}) // awaited by takeRead
   want.reads.push(read)
   want.reading += size

@@ -160,7 +160,7 @@ async function all(
   const leave = ({ target }: Event): void => stop.abort((target as AbortSignal).reason)
   const parts: Promise<void>[] = []
   let failure: unknown
-  const note = (cause: unknown): void => {
+  const record = (cause: unknown): void => {
     failure ??= cause
     stop.abort(cause)
   }
@@ -169,7 +169,7 @@ async function all(
     ender?.addEventListener('abort', leave)
   }
   try {
-    await run((part) => parts.push(part.catch(note)), stop.signal).catch(note)
+    await run((part) => parts.push(part.catch(record)), stop.signal).catch(record)
     await Promise.all(parts)
   } finally {
     for (const ender of enders) ender?.removeEventListener('abort', leave)
@@ -231,8 +231,8 @@ function pushFrame(
     }
     const pending: Pending = {
       busy: true, // while queued for sending
-      heardMs: performance.now(),
-      hear(message) {
+      lastMessageMs: performance.now(),
+      receive(message) {
         if (message.type !== 'answer' || message.outcomes.length !== frame.entries.length) {
           throw malformed('a response that matches no push')
         }
@@ -250,7 +250,7 @@ function pushFrame(
     }
     const sent = (): void => {
       pending.busy = false
-      pending.heardMs = performance.now()
+      pending.lastMessageMs = performance.now()
       if (!isWanted) pending.fail(until.reason)
     }
     lane.pending.set(id, pending)
@@ -294,8 +294,8 @@ async function wantKeys(
     await new Promise<void>((resolve, reject) => {
       const pending: Pending = {
         busy: false,
-        heardMs: performance.now(),
-        async hear(message) {
+        lastMessageMs: performance.now(),
+        async receive(message) {
           if (message.type === 'failed') {
             return reject(
               new CairnError('NO_PROVIDER', `${lane.peer} can't serve the blocks: ${message.reason}`)
@@ -313,7 +313,7 @@ async function wantKeys(
             pending.busy = true
             for (const entry of entries) if (!until.aborted) await onBlock(entry)
             pending.busy = false
-            pending.heardMs = performance.now()
+            pending.lastMessageMs = performance.now()
             under -= bytes
             used += bytes
             if (missing.size === 0) return

@@ -47,7 +47,7 @@ export function createControl(options: {
   const { isPrivate = () => false } = options
   const frameBytesMax = (): number => (isPrivate() ? INLINE_MESSAGE_BYTES_MAX : CONTROL_FRAME_BYTES_MAX)
   const lanes = new Map<PeerId, Lane>()
-  const paces = new Map<PeerId, { pace: RateLimit; streams: number }>()
+  const limits = new Map<PeerId, { rateLimit: RateLimit; streams: number }>()
   let dropped = 0
 
   const dropOldest = (lane: Lane): void => {
@@ -97,18 +97,21 @@ export function createControl(options: {
     },
     async receive(peer, channel) {
       const factor = isPrivate() ? PRIVATE_RATE_FACTOR : 1
-      const known = paces.get(peer) ?? { pace: createRateLimit(() => performance.now(), factor), streams: 0 }
+      const known = limits.get(peer) ?? {
+        rateLimit: createRateLimit(() => performance.now(), factor),
+        streams: 0
+      }
       const next = () => readFrame(channel, frameBytesMax())
-      paces.set(peer, known)
+      limits.set(peer, known)
       known.streams++
       try {
         for (let frame = await next(); frame !== undefined; frame = await next()) {
           options.deliver(peer, frame)
-          await known.pace.spend(frame.length)
+          await known.rateLimit.spend(frame.length)
         }
       } finally {
         known.streams--
-        if (known.streams === 0) paces.delete(peer)
+        if (known.streams === 0) limits.delete(peer)
       }
     },
     dropped: () => dropped

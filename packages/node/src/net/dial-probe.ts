@@ -9,15 +9,15 @@ const REACH_MS = 5_000
 
 /**
  * The first address at which the expected peer answers.
- * @param patience timeout multiplier
+ * @param timeoutFactor timeout multiplier
  * @throws if it answers at none
  */
-export function dialAnew(addresses: readonly Multiaddr[], patience: number): Promise<Multiaddr> {
-  return Promise.any(addresses.map((address) => answersAt(address, patience)))
+export function dialAnew(addresses: readonly Multiaddr[], timeoutFactor: number): Promise<Multiaddr> {
+  return Promise.any(addresses.map((address) => answersAt(address, timeoutFactor)))
 }
 
-async function answersAt(address: Multiaddr, patience: number): Promise<Multiaddr> {
-  const peer = await probeIdentity(address, patience * REACH_MS)
+async function answersAt(address: Multiaddr, timeoutFactor: number): Promise<Multiaddr> {
+  const peer = await probeIdentity(address, timeoutFactor * REACH_MS)
   if (peer === peerOf(address)) return address
   throw new CairnError('UNREACHABLE', `${address}: another node answers there`)
 }
@@ -25,10 +25,10 @@ async function answersAt(address: Multiaddr, patience: number): Promise<Multiadd
 /** Like `dialAnew`, but an accepted TCP connection is enough, because a busy peer may answer late. */
 export async function acceptsConnections(
   addresses: readonly Multiaddr[],
-  patience: number
+  timeoutFactor: number
 ): Promise<boolean> {
   const tries = addresses.map((address) =>
-    answersAt(address, patience).catch((cause) => {
+    answersAt(address, timeoutFactor).catch((cause) => {
       if (!CairnError.is(cause, 'TIMEOUT')) throw cause
     })
   )

@@ -28,7 +28,7 @@ async function connect(state: State, known: Multiaddr[], role: Role): Promise<Co
   const addresses = known.filter((address) => state.gate.mayDial(address))
   if (addresses.length === 0) throw notPublicError(known)
   for (let tries = 0; tries < DIAL_TRIES_MAX; tries++) {
-    const signal = AbortSignal.timeout(state.patience * DIAL_MS)
+    const signal = AbortSignal.timeout(state.timeoutFactor * DIAL_MS)
     try {
       const connection = await state.libp2p.dial(addresses, { force: true, signal })
       const result = await greet(state, connection, role)
@@ -126,7 +126,7 @@ export async function reachAnew(
   const addresses = known.filter((one) => state.gate.mayDial(one))
   if (addresses.length === 0) return undefined
   try {
-    return withoutPeer(await dialAnew(addresses, state.patience))
+    return withoutPeer(await dialAnew(addresses, state.timeoutFactor))
   } catch {
     return undefined
   }
@@ -137,7 +137,7 @@ function awaitDialBack(state: State, id: PeerId, peer: Peer): Promise<Connection
   return new Promise<Connection>((resolve, reject) => {
     const late = () =>
       reject(new CairnError('UNREACHABLE', `${id} is behind a router, and did not call back`))
-    const timer = setTimeout(late, state.patience * CALL_MS)
+    const timer = setTimeout(late, state.timeoutFactor * CALL_MS)
     peer.awaited = (connection) => {
       clearTimeout(timer)
       resolve(connection)
@@ -149,10 +149,10 @@ function awaitDialBack(state: State, id: PeerId, peer: Peer): Promise<Connection
 }
 
 export async function canDial(state: State, id: PeerId): Promise<boolean> {
-  const { connections, addresses: told } = peerAt(state, id)
+  const { connections, addresses: advertised } = peerAt(state, id)
   const open = connections.control.filter(isOpen)
   if (open.some(({ direction }) => direction === 'outbound')) return true
-  const texts = open[0] === undefined ? told : usableAddresses(told, open[0].remoteAddr)
+  const texts = open[0] === undefined ? advertised : usableAddresses(advertised, open[0].remoteAddr)
   // A name may be cached with its previous address for a while. That does not put the peer behind NAT.
   const host = hostOf(state, id)
   const named = host === undefined ? [] : texts.filter((text) => dnsNameOf(text) !== undefined)
@@ -160,7 +160,7 @@ export async function canDial(state: State, id: PeerId): Promise<boolean> {
   const addresses = [...texts, ...observed]
     .map((text) => readAddress(`${text}/p2p/${id}`))
     .filter((one) => one !== undefined && state.gate.mayDial(one)) as Multiaddr[]
-  return addresses.length > 0 && acceptsConnections(addresses, state.patience)
+  return addresses.length > 0 && acceptsConnections(addresses, state.timeoutFactor)
 }
 
 /** Groups addresses by peer. Those of one peer are tried together, and peers one after another. */

@@ -12,17 +12,17 @@ const WITHIN_MS = 60_000
 
 export interface DuplicateWatch {
   /** Inspects a peer's message. Returns an error if this node must stop. */
-  hear(message: Message, own: Member, nowMs: number): CairnError | undefined
+  inspect(message: Message, own: Member, nowMs: number): CairnError | undefined
 }
 
 export function watchForDuplicate(crypto: Pick<Crypto, 'verify'>): DuplicateWatch {
   let seen = 0
   let times: number[] = []
   return {
-    hear(message, own, nowMs) {
+    inspect(message, own, nowMs) {
       if (!('rumours' in message)) return undefined
       for (const rumour of message.rumours) {
-        if (rumour.type !== 'facts' || rumour.member.id !== own.id) continue
+        if (rumour.type !== 'metadata' || rumour.member.id !== own.id) continue
         const { incarnation, addresses } = rumour.member
         const ours = addresses.join() === own.addresses.join()
         if (ours || incarnation < own.incarnation || incarnation <= seen) continue

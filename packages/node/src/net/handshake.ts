@@ -56,7 +56,7 @@ export function known(strangers: State['strangers'], connection: Connection): vo
 }
 
 /** This node's handshake parameters and timeout. */
-function helloFacts(state: State, connection: Connection) {
+function helloParameters(state: State, connection: Connection) {
   return {
     self: state.self,
     peer: idOf(connection),
@@ -77,9 +77,9 @@ function admit(state: State, connection: Connection, hello: Admitted): void {
   const peer = peerAt(state, id)
   const before = countOf(peer)
   if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
-  const said = usableAddresses(hello.addresses, connection.remoteAddr)
+  const advertised = usableAddresses(hello.addresses, connection.remoteAddr)
   const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
-  peer.addresses = [...new Set([...dialled, ...said])]
+  peer.addresses = [...new Set([...dialled, ...advertised])]
   peer.rttMs = hello.rttMs
   peer.notBeforeMs = 0
   state.admitted.set(connection, hello)
@@ -104,7 +104,7 @@ export function greet(state: State, connection: Connection, role: Role): Promise
   const exchange = () => exchangeHello(state, connection, role)
   // Two members that redeem a single-use invite at once would compete for the same ref.
   const greeting =
-    invite?.terms.once !== undefined && secret === undefined ? state.inTurn(exchange) : exchange()
+    invite?.terms.once !== undefined && secret === undefined ? state.serialize(exchange) : exchange()
   state.greetings.set(connection, greeting)
   greeting.catch((cause) => {
     if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
@@ -115,15 +115,15 @@ export function greet(state: State, connection: Connection, role: Role): Promise
 
 async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
   const { credentials, privateAdmission } = state
-  const facts = helloFacts(state, connection)
-  const stream = await openHello(connection, hellosOf(state), facts.signal)
+  const parameters = helloParameters(state, connection)
+  const stream = await openHello(connection, hellosOf(state), parameters.signal)
   const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? initiatePublicHandshake : initiateHandshake
   const result = await (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined
-    ? initiatePrivateHandshake(stream, role, { ...facts, ...privateAdmission })
-    : greetBy(stream, role, facts))
+    ? initiatePrivateHandshake(stream, role, { ...parameters, ...privateAdmission })
+    : greetBy(stream, role, parameters))
   if (credentials.id !== undefined && credentials.id !== result.network.id) {
     // this node joined another network meanwhile
-    throw new CairnError('WRONG_NETWORK', `${facts.peer} belongs to another network`)
+    throw new CairnError('WRONG_NETWORK', `${parameters.peer} belongs to another network`)
   }
   const isNew = credentials.genesis === undefined && result.network.genesis !== undefined
   const before = { ...credentials }
@@ -154,12 +154,12 @@ export async function answerHello(state: State, stream: Stream, connection: Conn
     if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
     greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
     greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
-    const hear = stream.protocol === PUBLIC_HELLO_PROTOCOL ? acceptPublicHandshake : acceptHandshake
-    const facts = helloFacts(state, connection)
+    const accept = stream.protocol === PUBLIC_HELLO_PROTOCOL ? acceptPublicHandshake : acceptHandshake
+    const parameters = helloParameters(state, connection)
     const admitted = (result: Admitted): void => admit(state, connection, result)
     if (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined) {
-      await acceptPrivateHandshake(stream, { ...facts, ...privateAdmission }, admitted)
-    } else await hear(stream, facts, admitted)
+      await acceptPrivateHandshake(stream, { ...parameters, ...privateAdmission }, admitted)
+    } else await accept(stream, parameters, admitted)
     await stream.close()
   } catch (cause) {
     if (CairnError.is(cause)) refuse(state, idOf(connection), cause)

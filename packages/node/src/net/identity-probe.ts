@@ -76,14 +76,14 @@ function identityIn(message: Buffer, { publicKey, privateKey }: ReturnType<typeo
   if (message.length < identityAt + TAG_BYTES) throw malformed(`${message.length} bytes`)
   try {
     const theirs = message.subarray(0, fixedAt)
-    const sealedKey = message.subarray(fixedAt, identityAt)
+    const encryptedKey = message.subarray(fixedAt, identityAt)
     const begun = hashOf(hashOf(hashOf(PATTERN), publicKey))
     const met = hashOf(begun, theirs)
     const [chain, first] = derive(PATTERN, agree(privateKey, theirs))
-    const fixed = unseal(first, met, sealedKey)
+    const fixed = unseal(first, met, encryptedKey)
     const [, second] = derive(chain, agree(privateKey, fixed))
     const { key, signature } = identityFields(
-      unseal(second, hashOf(met, sealedKey), message.subarray(identityAt))
+      unseal(second, hashOf(met, encryptedKey), message.subarray(identityAt))
     )
     const peer = peerIdFromPublicKey(publicKeyFromProtobuf(key)).toString() as PeerId
     if (verify(peer, Buffer.concat([SIGNED, fixed]), signature)) return peer
@@ -100,11 +100,11 @@ function hashOf(...parts: readonly Uint8Array[]): Buffer {
 }
 
 /** Each key decrypts only one message, so the nonce is always 0. */
-function unseal(key: Uint8Array, hash: Uint8Array, sealed: Buffer): Buffer {
+function unseal(key: Uint8Array, hash: Uint8Array, ciphertext: Buffer): Buffer {
   const cipher = createDecipheriv('chacha20-poly1305', key, Buffer.alloc(12), { authTagLength: TAG_BYTES })
-  const content = sealed.subarray(0, -TAG_BYTES)
+  const content = ciphertext.subarray(0, -TAG_BYTES)
   cipher.setAAD(hash, { plaintextLength: content.length })
-  cipher.setAuthTag(sealed.subarray(-TAG_BYTES))
+  cipher.setAuthTag(ciphertext.subarray(-TAG_BYTES))
   return Buffer.concat([cipher.update(content), cipher.final()])
 }
 

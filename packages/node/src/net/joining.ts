@@ -51,7 +51,7 @@ interface Expected {
   /** The network id is known, so a node that has moved to another network is skipped. */
   isNamed?: boolean
   /** LAN discovery is enabled as a fallback to the given addresses. */
-  isLooking?: boolean
+  isDiscovering?: boolean
 }
 
 export const joinNetwork = {
@@ -91,13 +91,16 @@ export const joinNetwork = {
     transport: Pick<Transport, 'dial' | 'network'>,
     addresses: readonly string[],
     found: Found,
-    { isNamed = false, isLooking = false }: Expected = {}
+    { isNamed = false, isDiscovering = false }: Expected = {}
   ): Promise<Network> {
-    const asked = addresses.length > 0
-    const deadlineMs = performance.now() + (asked && !isLooking ? FIRST_CONTACT_MS : FIRST_FOUND_MS)
+    const hasAddresses = addresses.length > 0
+    const deadlineMs =
+      performance.now() + (hasAddresses && !isDiscovering ? FIRST_CONTACT_MS : FIRST_FOUND_MS)
     let failure: CairnError | undefined
     while (performance.now() < deadlineMs) {
-      failure = (asked ? await dialGiven(transport, addresses, { isNamed, isLooking }) : undefined) ?? failure
+      failure =
+        (hasAddresses ? await dialConfigured(transport, addresses, { isNamed, isDiscovering }) : undefined) ??
+        failure
       if (transport.network() === undefined) failure = (await dialFound(transport, found)) ?? failure
       const network = transport.network()
       if (network !== undefined) return network
@@ -114,10 +117,10 @@ type Dialler = Pick<Transport, 'dial' | 'network'>
  * different network.
  * @throws CairnError if they do, or if all refuse permanently
  */
-async function dialGiven(
+async function dialConfigured(
   transport: Dialler,
   addresses: readonly string[],
-  { isNamed, isLooking }: Expected
+  { isNamed, isDiscovering }: Expected
 ): Promise<CairnError | undefined> {
   const failures: CairnError[] = []
   const over = new AbortController()
@@ -138,7 +141,8 @@ async function dialGiven(
   const lasting = failures.filter(({ code }) => FINAL.includes(code))
   const elsewhere = lasting.find(({ code }) => code === 'WRONG_NETWORK')
   if (isIn && !isNamed && elsewhere !== undefined) throw different(elsewhere)
-  if (!isIn && !isLooking && lasting.length === members.length && lasting[0] !== undefined) throw lasting[0]
+  if (!isIn && !isDiscovering && lasting.length === members.length && lasting[0] !== undefined)
+    throw lasting[0]
   return lasting[0] ?? failures[0]
 }
 
@@ -195,12 +199,12 @@ export function announceAddressChanges(
   transport: Pick<Transport, 'addresses'>,
   dispatch: (event: CoreEvent) => void
 ): () => void {
-  let told = advertisedAddresses(transport).join()
+  let advertised = advertisedAddresses(transport).join()
   const timer = setInterval(() => {
     const addresses = advertisedAddresses(transport)
-    if (addresses.join() === told) return
-    told = addresses.join()
-    dispatch({ type: 'describe', facts: { addresses } })
+    if (addresses.join() === advertised) return
+    advertised = addresses.join()
+    dispatch({ type: 'describe', metadata: { addresses } })
   }, MOVED_MS)
   return () => clearInterval(timer)
 }

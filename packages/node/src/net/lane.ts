@@ -25,8 +25,8 @@ export interface LaneOptions {
 export interface Pending {
   /** Whether it is waiting for this node, which does not count as a stall of the peer. */
   busy: boolean
-  heardMs: number
-  hear(message: Message): void | Promise<void>
+  lastMessageMs: number
+  receive(message: Message): void | Promise<void>
   fail(error: Error): void
 }
 
@@ -85,7 +85,7 @@ function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
     if (lane.pending.size > 0) usedMs = now
     else if (now - usedMs > IDLE_MS) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
     for (const pending of [...lane.pending.values()]) {
-      const quietMs = pending.busy ? 0 : now - pending.heardMs
+      const quietMs = pending.busy ? 0 : now - pending.lastMessageMs
       const stuck = quietMs > stallMs && now - movedMs > stallMs
       if (!stuck && quietMs <= stallMs * QUIET_STALLS_MAX) continue
       const late = new CairnError(
@@ -109,12 +109,12 @@ async function listen(lane: Lane): Promise<void> {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }
     if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')
-    const asked = pending.get(next.id)
+    const pendingRequest = pending.get(next.id)
     // The transfer was aborted, so its blocks are discarded.
-    if (asked === undefined && next.type === 'blocks') await channel.skip(bytesOf(next.entries))
-    if (asked === undefined) continue
-    asked.heardMs = performance.now()
-    await asked.hear(next)
+    if (pendingRequest === undefined && next.type === 'blocks') await channel.skip(bytesOf(next.entries))
+    if (pendingRequest === undefined) continue
+    pendingRequest.lastMessageMs = performance.now()
+    await pendingRequest.receive(next)
   }
   throw new CairnError('UNREACHABLE', `${lane.peer} closed the stream`)
 }

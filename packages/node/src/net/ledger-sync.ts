@@ -24,7 +24,7 @@ export function syncLedgers(
   transport: Pick<Transport, 'ask' | 'disconnect' | 'connectedPeers'>,
   rpcHandlers: Map<string, RpcResponder>
 ): LedgerSync {
-  const inTurn = serialQueueByKey()
+  const serialize = serialQueueByKey()
   /** Peers with an exchange that has not begun, and so will include every change until then. */
   const queued = new Set<PeerId>()
   const ledgerFor = (peer: PeerId): Uint8Array => {
@@ -42,7 +42,7 @@ export function syncLedgers(
     throw new CairnError('WRONG_VERSION', `${peer} runs a release that cannot take a new secret`)
   }
   const withPeer: LedgerSync['withPeer'] = (peer) =>
-    inTurn(peer, async () => {
+    serialize(peer, async () => {
       queued.delete(peer)
       const theirs = toHex(await ask(peer, DIGEST, new Uint8Array()))
       if (theirs !== gatekeeper.admission().digest) await merge(peer, await ask(peer, MERGE, ledgerFor(peer)))

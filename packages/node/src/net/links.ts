@@ -53,11 +53,11 @@ export interface Links {
 }
 
 export function createLinks(options: LinkOptions): Links {
-  const { patience = 1, helloMs } = options
+  const { timeoutFactor = 1, helloMs } = options
   const state: State = {
     ...options,
-    patience,
-    helloMs: patience * helloMs,
+    timeoutFactor,
+    helloMs: timeoutFactor * helloMs,
     peers: new Map(),
     dials: new Map(),
     admitted: new WeakMap(),
@@ -65,7 +65,7 @@ export function createLinks(options: LinkOptions): Links {
     refusals: createRefusals(),
     strangers: new Map(),
     ofHost: perHost(STRANGERS_OF_HOST_MAX),
-    inTurn: serialQueue(),
+    serialize: serialQueue(),
     closed: false
   }
   const { peers } = state

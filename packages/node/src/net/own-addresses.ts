@@ -77,7 +77,7 @@ function faultOf(text: string): string | undefined {
 }
 
 /** A warning if the advertised address suggests that other machines can connect, but they cannot. */
-export function loopbackNotes(bindings: readonly Binding[], advertise: readonly string[]): string[] {
+export function loopbackWarnings(bindings: readonly Binding[], advertise: readonly string[]): string[] {
   if (!bindings.every(({ address }) => isLoopback(multiaddr(address)))) return []
   const named = bindings.flatMap(({ name }) => name ?? [])
   const misleading = (advertise.length > 0 ? advertise : named).find((one) => !isLoopback(multiaddr(one)))

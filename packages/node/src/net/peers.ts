@@ -49,14 +49,14 @@ export interface LinkOptions {
   on: LinkEvents
   helloMs: number
   /** Timeout multiplier for dials. Default 1. */
-  patience?: number | undefined
+  timeoutFactor?: number | undefined
   /** Another protocol version, for tests. */
   version?: number | undefined
 }
 
 /** The state shared by `dials.ts`, `handshake.ts` and `links.ts`. */
 export interface State extends LinkOptions {
-  patience: number
+  timeoutFactor: number
   peers: Map<PeerId, Peer>
   /** Dials in progress that the membership protocol requested. */
   dials: Map<PeerId, Promise<Connection>>
@@ -69,7 +69,7 @@ export interface State extends LinkOptions {
   strangers: Map<Connection, () => void>
   ofHost: PerHost
   /** Runs outbound handshakes one at a time. */
-  inTurn<T>(work: () => Promise<T>): Promise<T>
+  serialize<T>(work: () => Promise<T>): Promise<T>
   closed: boolean
 }
 

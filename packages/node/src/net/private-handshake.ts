@@ -19,7 +19,7 @@ import {
   type Admitted,
   advertisedIn,
   type Bound,
-  type HelloFacts,
+  type HelloParameters,
   NONCE_BYTES,
   prove,
   type Role
@@ -36,13 +36,17 @@ export interface PrivateAdmission {
   log(text: string): void
 }
 
-type Facts = HelloFacts & PrivateAdmission
+type HandshakeParameters = HelloParameters & PrivateAdmission
 
 /** @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE */
-export async function initiatePrivateHandshake(stream: Stream, role: Role, facts: Facts): Promise<Admitted> {
-  const { gatekeeper, self, peer } = facts
-  const { id: network = '', secret: founding, invite } = facts.credentials
-  const line = lineOf(stream, facts)
+export async function initiatePrivateHandshake(
+  stream: Stream,
+  role: Role,
+  parameters: HandshakeParameters
+): Promise<Admitted> {
+  const { gatekeeper, self, peer } = parameters
+  const { id: network = '', secret: founding, invite } = parameters.credentials
+  const line = lineOf(stream, parameters)
   const nonce = randomBytes(NONCE_BYTES)
   await line.send({ type: 'opening', role, network, nonce, terms: invite?.terms })
   const challenge = await line.receive('challenge')
@@ -53,18 +57,18 @@ export async function initiatePrivateHandshake(stream: Stream, role: Role, facts
   const keys = founding === undefined ? invited : secrets.filter((one) => one.isCurrent).map(secretOf)
   const isProved = keys.some((key) => isAmong(challenge.proofs, key, 'listener', bound))
   if (gatekeeper.admission().expelled.has(peer)) return line.refuse('expelled')
-  if (!isListed(facts) && !isProved) return line.refuse('secret')
+  if (!isListed(parameters) && !isProved) return line.refuse('secret')
   const proofs = [...secrets.map(secretOf), ...invited].map((key) => prove(key, 'dialler', bound))
   const { digest } = gatekeeper.admission()
   line.allowLedgers()
-  const askedMs = performance.now()
-  await line.send({ type: 'answer', proofs, addresses: advertisedIn(facts.addresses), digest })
+  const sentMs = performance.now()
+  await line.send({ type: 'answer', proofs, addresses: advertisedIn(parameters.addresses), digest })
   const { replicas, addresses, ledger, ...welcome } = await line.receive('welcome')
-  const rttMs = performance.now() - askedMs
+  const rttMs = performance.now() - sentMs
   if (ledger !== undefined) {
     await gatekeeper.merge(ledger) // a dispute may end when the listener has seen this node's ledger
-    await sendLedger(line, facts)
-    await receiveLedger(line, facts)
+    await sendLedger(line, parameters)
+    await receiveLedger(line, parameters)
   }
   const secret = founding ?? Buffer.from(welcome.founding).toString('base64url')
   return { role, network: { id: network, open: false, replicas, secret }, addresses, rttMs }
@@ -73,12 +77,12 @@ export async function initiatePrivateHandshake(stream: Stream, role: Role, facts
 /** `admit` is called before the last message is sent, so that the peer's next stream is not refused. */
 export async function acceptPrivateHandshake(
   stream: Stream,
-  facts: Facts,
+  parameters: HandshakeParameters,
   admit: (admitted: Admitted) => void
 ): Promise<void> {
-  const { gatekeeper, self, peer } = facts
-  const { id, replicas, secret: founding } = facts.credentials
-  const line = lineOf(stream, facts)
+  const { gatekeeper, self, peer } = parameters
+  const { id, replicas, secret: founding } = parameters.credentials
+  const line = lineOf(stream, parameters)
   const { role, network, nonce: theirs, terms } = await line.receive('opening')
   if (id === undefined || replicas === undefined || founding === undefined) return line.refuse('unready')
   if (network !== id) return line.refuse('network', network)
@@ -88,29 +92,29 @@ export async function acceptPrivateHandshake(
   const keys = gatekeeper.secrets(founding).flatMap(({ secret }) => {
     return terms === undefined ? [secret] : [secret, inviteKeyOf(secret, terms)]
   })
-  const askedMs = performance.now()
+  const sentMs = performance.now()
   await line.send({ type: 'challenge', nonce, proofs: keys.map((key) => prove(key, 'listener', bound)) })
   const { proofs, addresses, digest } = await line.receive('answer')
-  const rttMs = performance.now() - askedMs
+  const rttMs = performance.now() - sentMs
   const isProved = (key: string): boolean => isAmong(proofs, key, 'dialler', bound)
-  const refusal = isListed(facts) ? undefined : await examine(facts, { founding, terms, isProved })
+  const refusal = isListed(parameters) ? undefined : await examine(parameters, { founding, terms, isProved })
   if (refusal !== undefined) return line.refuse(refusal)
   if (!gatekeeper.admits(peer)) return line.refuse('revoked')
   const admitted = { role, network: { id, open: false, replicas, secret: founding }, addresses, rttMs }
   const own = gatekeeper.admission()
   const ledger = own.digest === digest ? undefined : own.ledger
-  const told = {
+  const hello = {
     replicas,
-    addresses: advertisedIn(facts.addresses),
+    addresses: advertisedIn(parameters.addresses),
     founding: Buffer.from(founding, 'base64url')
   }
   if (ledger === undefined) admit(admitted)
   else line.allowLedgers()
-  await line.send({ type: 'welcome', ...told, ledger })
+  await line.send({ type: 'welcome', ...hello, ledger })
   if (ledger === undefined) return
-  await receiveLedger(line, facts)
+  await receiveLedger(line, parameters)
   admit(admitted)
-  await sendLedger(line, facts)
+  await sendLedger(line, parameters)
 }
 
 interface Evidence {
@@ -120,15 +124,18 @@ interface Evidence {
 }
 
 /** Decides on a peer that the ledger does not list, and records it if it may join. */
-async function examine(facts: Facts, { founding, terms, isProved }: Evidence): Promise<Reason | undefined> {
-  const { gatekeeper, peer } = facts
+async function examine(
+  parameters: HandshakeParameters,
+  { founding, terms, isProved }: Evidence
+): Promise<Reason | undefined> {
+  const { gatekeeper, peer } = parameters
   const secrets = gatekeeper.secrets(founding)
   const hasInvite = ({ secret }: NetworkSecret) => terms !== undefined && isProved(inviteKeyOf(secret, terms))
   const known = secrets.find((one) => one.isCurrent && isProved(one.secret))
   const used = known ?? secrets.find((one) => one.isCurrent && hasInvite(one))
   if (used === undefined)
     return secrets.some((one) => isProved(one.secret) || hasInvite(one)) ? 'revoked' : 'secret'
-  const refusal = known === undefined && terms !== undefined ? await checkTerms(facts, terms) : undefined
+  const refusal = known === undefined && terms !== undefined ? await checkTerms(parameters, terms) : undefined
   const { rotation: under } = used
   if (refusal === undefined && under !== undefined) {
     await gatekeeper.update((own, context) => recordJoin(own, { id: peer, under }, context))
@@ -136,31 +143,35 @@ async function examine(facts: Facts, { founding, terms, isProved }: Evidence): P
   return refusal
 }
 
-async function checkTerms(facts: Facts, { expiresS, once }: InviteTerms): Promise<Reason | undefined> {
+async function checkTerms(
+  parameters: HandshakeParameters,
+  { expiresS, once }: InviteTerms
+): Promise<Reason | undefined> {
   if (expiresS !== undefined && Date.now() >= 1_000 * expiresS) return 'expired'
   if (once === undefined) return undefined
   try {
-    return (await facts.redeem(once, facts.peer)) ? undefined : 'used'
+    return (await parameters.redeem(once, parameters.peer)) ? undefined : 'used'
   } catch (error) {
     if (!CairnError.is(error)) throw error
-    facts.log(`could not check the single-use invite of ${facts.peer}: ${error.message}`)
+    parameters.log(`could not check the single-use invite of ${parameters.peer}: ${error.message}`)
     return 'undecided'
   }
 }
 
 /** The check and the read of the ledger are one step, or a revocation between them would leak its secret. */
-function sendLedger(line: Line, { gatekeeper, peer }: Facts): Promise<void> {
+function sendLedger(line: Line, { gatekeeper, peer }: HandshakeParameters): Promise<void> {
   if (!gatekeeper.admits(peer)) return line.refuse('revoked')
   return line.send({ type: 'ledger', ledger: gatekeeper.admission().ledger })
 }
 
-async function receiveLedger(line: Line, { gatekeeper }: Facts): Promise<void> {
+async function receiveLedger(line: Line, { gatekeeper }: HandshakeParameters): Promise<void> {
   const { ledger } = await line.receive('ledger')
   if (!(await gatekeeper.merge(ledger))) await line.refuse('disputed')
 }
 
 const secretOf = ({ secret }: NetworkSecret): string => secret
-const isListed = ({ gatekeeper, peer }: Facts): boolean => gatekeeper.isRotated() && gatekeeper.admits(peer)
+const isListed = ({ gatekeeper, peer }: HandshakeParameters): boolean =>
+  gatekeeper.isRotated() && gatekeeper.admits(peer)
 
 function isAmong(
   proofs: readonly Uint8Array[],
@@ -169,5 +180,5 @@ function isAmong(
   bound: Bound
 ): boolean {
   const expected = prove(key, side, bound)
-  return proofs.some((given) => timingSafeEqual(given, expected))
+  return proofs.some((proof) => timingSafeEqual(proof, expected))
 }

@@ -25,7 +25,7 @@ import type { Stream } from '@libp2p/interface'
 import { termsCodec } from '../home/invite-key.ts'
 import {
   addresses,
-  type HelloFacts,
+  type HelloParameters,
   NONCE_BYTES,
   PROOF_BYTES,
   ROLES,
@@ -76,27 +76,27 @@ export interface Line extends Pick<HelloStream<Hello>, 'send' | 'receive'> {
 /** The peers that have refused this node as a former member, until they admit it again. */
 export type Refusals = Map<PeerId, Exclusion>
 
-export function lineOf(stream: Stream, facts: HelloFacts & { refusals: Refusals }): Line {
-  const { send, receive, limitTo } = helloStreamOf<Hello>(stream, facts, {
+export function lineOf(stream: Stream, parameters: HelloParameters & { refusals: Refusals }): Line {
+  const { send, receive, limitTo } = helloStreamOf<Hello>(stream, parameters, {
     codec: framed,
-    version: facts.version ?? PROTOCOL_VERSION,
+    version: parameters.version ?? PROTOCOL_VERSION,
     bytesMax: STRANGER_BYTES_MAX,
     versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
     errorOf({ reason, network }) {
       if (reason === 'expelled' || reason === 'revoked') {
-        facts.refusals.set(facts.peer, reason)
-        evictOldest(facts.refusals, REFUSALS_MAX)
+        parameters.refusals.set(parameters.peer, reason)
+        evictOldest(parameters.refusals, REFUSALS_MAX)
       }
-      return refusedBy(facts, reason, network)
+      return refusedBy(parameters, reason, network)
     }
   })
   return {
     send,
     receive,
     async refuse(reason, theirNetwork) {
-      const network = reason === 'network' ? facts.credentials.id : undefined
+      const network = reason === 'network' ? parameters.credentials.id : undefined
       await send({ type: 'refusal', reason, network })
-      throw refusalOf(facts, reason, theirNetwork)
+      throw refusalOf(parameters, reason, theirNetwork)
     },
     allowLedgers: () => limitTo(LEDGER_LIMITS.bytes + STRANGER_BYTES_MAX)
   }
@@ -118,8 +118,12 @@ export function exclusionError(by: string, reason: Exclusion): CairnError {
 }
 
 /** The error of the side that was refused. */
-function refusedBy(facts: HelloFacts, reason: Reason, theirNetwork: string | undefined): CairnError {
-  const { peer, credentials } = facts
+function refusedBy(
+  parameters: HelloParameters,
+  reason: Reason,
+  theirNetwork: string | undefined
+): CairnError {
+  const { peer, credentials } = parameters
   const denied = (text: string, hint = NEW_INVITE) => new CairnError('WRONG_SECRET', text, { hint })
   const busy = (text: string, hint: string) => new CairnError('BUSY', text, { hint })
   switch (reason) {
@@ -155,8 +159,12 @@ function refusedBy(facts: HelloFacts, reason: Reason, theirNetwork: string | und
 }
 
 /** The error of the side that refuses, for its log. */
-function refusalOf(facts: HelloFacts, reason: Reason, theirNetwork: string | undefined): CairnError {
-  const refused = (why: string) => new CairnError('WRONG_SECRET', `refused ${facts.peer}: ${why}`)
+function refusalOf(
+  parameters: HelloParameters,
+  reason: Reason,
+  theirNetwork: string | undefined
+): CairnError {
+  const refused = (why: string) => new CairnError('WRONG_SECRET', `refused ${parameters.peer}: ${why}`)
   switch (reason) {
     case 'expelled':
       return refused('it was expelled')
@@ -165,12 +173,15 @@ function refusalOf(facts: HelloFacts, reason: Reason, theirNetwork: string | und
     case 'unready':
       return new CairnError('BUSY', 'this node has not joined a network yet')
     case 'undecided':
-      return new CairnError('BUSY', `refused ${facts.peer} for now: its single-use invite cannot be checked`)
+      return new CairnError(
+        'BUSY',
+        `refused ${parameters.peer} for now: its single-use invite cannot be checked`
+      )
     case 'expired':
       return refused('its invite has expired')
     case 'used':
       return refused('its single-use invite was used before')
     default:
-      return refusedBy(facts, reason, theirNetwork)
+      return refusedBy(parameters, reason, theirNetwork)
   }
 }

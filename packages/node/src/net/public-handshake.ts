@@ -25,7 +25,7 @@ import {
   type Admitted,
   addresses,
   advertisedIn,
-  type HelloFacts,
+  type HelloParameters,
   PUBLIC_VERSION,
   type Role,
   wrongNetwork
@@ -58,14 +58,14 @@ const codec = struct({ version: u16, hello: message })
 export async function initiatePublicHandshake(
   stream: Stream,
   role: Role,
-  facts: HelloFacts
+  parameters: HelloParameters
 ): Promise<Admitted> {
-  const line = lineOf(stream, facts)
-  const { id } = facts.credentials
-  const askedMs = performance.now()
-  await line.send({ type: 'opening', role, network: id, addresses: advertisedIn(facts.addresses) })
+  const line = lineOf(stream, parameters)
+  const { id } = parameters.credentials
+  const sentMs = performance.now()
+  await line.send({ type: 'opening', role, network: id, addresses: advertisedIn(parameters.addresses) })
   const welcome = await line.receive('welcome')
-  const rttMs = performance.now() - askedMs
+  const rttMs = performance.now() - sentMs
   const genesis = decodeGenesis(welcome.genesis, id ?? genesisId(welcome.genesis))
   return { role, network: networkOf(genesis), addresses: welcome.addresses, rttMs }
 }
@@ -73,15 +73,15 @@ export async function initiatePublicHandshake(
 /** Runs the listener's side. `admit` is called before the welcome is sent. @throws CairnError as above */
 export async function acceptPublicHandshake(
   stream: Stream,
-  facts: HelloFacts,
+  parameters: HelloParameters,
   admit: (admitted: Admitted) => void
 ): Promise<void> {
-  const line = lineOf(stream, facts)
+  const line = lineOf(stream, parameters)
   const opening = await line.receive('opening')
-  const { genesis, id } = facts.credentials
+  const { genesis, id } = parameters.credentials
   if (genesis === undefined || id === undefined) {
     await line.send({ type: 'refusal', reason: 'unready', network: undefined })
-    throw notJoinedError(facts.self)
+    throw notJoinedError(parameters.self)
   }
   if (opening.network !== undefined && opening.network !== id) {
     await line.send({ type: 'refusal', reason: 'network', network: id })
@@ -92,17 +92,19 @@ export async function acceptPublicHandshake(
   await line.send({
     type: 'welcome',
     genesis: encodeGenesis(genesis),
-    addresses: advertisedIn(facts.addresses)
+    addresses: advertisedIn(parameters.addresses)
   })
 }
 
-function lineOf(stream: Stream, facts: HelloFacts): HelloStream<PublicHello> {
-  return helloStreamOf<PublicHello>(stream, facts, {
+function lineOf(stream: Stream, parameters: HelloParameters): HelloStream<PublicHello> {
+  return helloStreamOf<PublicHello>(stream, parameters, {
     codec,
     version: PUBLIC_VERSION,
     bytesMax: HELLO_BYTES_MAX,
     errorOf: ({ reason, network }) =>
-      reason === 'network' ? wrongNetwork(facts.credentials.id, network) : notJoinedError(facts.peer)
+      reason === 'network'
+        ? wrongNetwork(parameters.credentials.id, network)
+        : notJoinedError(parameters.peer)
   })
 }
 

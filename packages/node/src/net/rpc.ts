@@ -8,14 +8,14 @@ import type { Connection, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
 
 const MANY = '/cairn/question/2'
-export const QUESTION_PROTOCOLS = [MANY, '/cairn/question/1'] as const
+export const RPC_PROTOCOLS = [MANY, '/cairn/question/1'] as const
 /** Size limit of a request or response, bytes. */
-export const QUESTION_BYTES_MAX = 1024 * 1024
+export const MESSAGE_BYTES_MAX = 1024 * 1024
 const SUBJECT_BYTES_MAX = 32
 /** Size limit of a frame: the request, its subject and their lengths. */
-const FRAME_BYTES_MAX = QUESTION_BYTES_MAX + 64
+const FRAME_BYTES_MAX = MESSAGE_BYTES_MAX + 64
 /** Concurrent requests per peer, and concurrent handlers in total. Both bound memory. */
-export const QUESTIONS_A_PEER_MAX = 16
+export const REQUESTS_PER_PEER_MAX = 16
 const ANSWERING_MAX = 64
 /** Timeout for sending a request or response, ms. The handler may take `ANSWER_MS`. */
 const SEND_MS = 10_000
@@ -24,7 +24,7 @@ const ANSWER_MS = 60_000
 /** Idle timeout after which the requester closes a stream, ms. */
 const UNUSED_MS = 30_000
 
-const question = struct({ subject: text(SUBJECT_BYTES_MAX), content: bytes(QUESTION_BYTES_MAX) })
+const request = struct({ subject: text(SUBJECT_BYTES_MAX), content: bytes(MESSAGE_BYTES_MAX) })
 
 export type RpcResponder = (from: PeerId, content: Uint8Array) => Promise<Uint8Array>
 
@@ -60,7 +60,7 @@ export function createRpc(options: {
     { stream, frames }: RpcStream,
     message: Uint8Array
   ): Promise<void> => {
-    const { subject, content } = decode(question, message)
+    const { subject, content } = decode(request, message)
     // An empty response means that the subject is unsupported.
     const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
     await abortAfter(SEND_MS, stream, frames.write(answer))
@@ -74,9 +74,9 @@ export function createRpc(options: {
       if (line === undefined) return undefined
       const { stream, frames } = line
       try {
-        await abortAfter(SEND_MS, stream, frames.write(encode(question, { subject, content })))
+        await abortAfter(SEND_MS, stream, frames.write(encode(request, { subject, content })))
         const answer = (await abortAfter(ANSWER_MS, stream, frames.read())).subarray()
-        if (stream.protocol === MANY) keepIdleStream(lines, line)
+        if (stream.protocol === MANY) returnToPool(lines, line)
         else closeRpcStream(line)
         return answer.length === 0 ? undefined : answer
       } catch (cause) {
@@ -87,13 +87,13 @@ export function createRpc(options: {
     async answer(peer, stream) {
       const line = lineOn(stream)
       try {
-        let asked: Uint8Array | undefined = await nextRequest(line, AbortSignal.timeout(SEND_MS))
-        while (asked !== undefined) {
+        let request: Uint8Array | undefined = await nextRequest(line, AbortSignal.timeout(SEND_MS))
+        while (request !== undefined) {
           if (answering >= ANSWERING_MAX) throw new Error('too many concurrent requests')
           answering++
-          await answerOne(peer, line, asked).finally(() => answering--)
+          await answerOne(peer, line, request).finally(() => answering--)
           // No timeout: streams are few, and an idle one holds no memory.
-          asked = stream.protocol === MANY ? await nextRequest(line) : undefined
+          request = stream.protocol === MANY ? await nextRequest(line) : undefined
         }
         await stream.close()
       } catch (cause) {
@@ -123,8 +123,8 @@ const lineOn = (stream: Stream): RpcStream => ({
 /** Returns undefined if the peer does not support the protocol. */
 async function openRpcStream(connection: Connection, peer: PeerId): Promise<RpcStream | undefined> {
   try {
-    const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: QUESTIONS_A_PEER_MAX }
-    return lineOn(await connection.newStream([...QUESTION_PROTOCOLS], how))
+    const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: REQUESTS_PER_PEER_MAX }
+    return lineOn(await connection.newStream([...RPC_PROTOCOLS], how))
   } catch (cause) {
     if (isError(cause, 'UnsupportedProtocolError')) return undefined
     throw new CairnError('UNREACHABLE', `lost the connection to ${peer}`, { cause })
@@ -140,7 +140,7 @@ function takeIdleStream(lines: RpcStream[]): RpcStream | undefined {
 }
 
 /** Keeps a stream for reuse. */
-function keepIdleStream(lines: RpcStream[], line: RpcStream): void {
+function returnToPool(lines: RpcStream[], line: RpcStream): void {
   lines.push(line)
   line.unused = setTimeout(() => {
     lines.splice(lines.indexOf(line), 1)

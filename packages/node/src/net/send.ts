@@ -6,7 +6,7 @@ import { encodeMessage, type Message, messageBytesMax, type PeerId } from '@cair
 import { asCairnError } from '../base/errors.ts'
 
 /** Minimum interval between log lines about dropped messages, ms. */
-const SAY_EVERY_MS = 60_000
+const LOG_INTERVAL_MS = 60_000
 
 export type Send = (to: PeerId, message: Message) => void
 
@@ -17,17 +17,17 @@ export function createSend(by: {
 }): Send {
   /** The last encoding, cached because a message often goes to several peers in a row. */
   let last: { message: Message; bytes: Uint8Array | undefined } | undefined
-  let saidMs = Number.NEGATIVE_INFINITY
+  let loggedMs = Number.NEGATIVE_INFINITY
   /** Messages dropped since the last log line. */
   let leftOut = 0
 
-  const say = (message: Message, cause: unknown): void => {
+  const logDrop = (message: Message, cause: unknown): void => {
     leftOut++
-    if (by.nowMs() < saidMs + SAY_EVERY_MS) return
+    if (by.nowMs() < loggedMs + LOG_INTERVAL_MS) return
     const what = `dropped messages that cannot be encoded: ${leftOut}, the last of type "${message.type}"`
     const why = asCairnError(cause).message
     by.log('error', `${what} (${why}). This is a bug in Cairn: please report it`)
-    saidMs = by.nowMs()
+    loggedMs = by.nowMs()
     leftOut = 0
   }
   const bytesOf = (message: Message): Uint8Array | undefined => {
@@ -36,7 +36,7 @@ export function createSend(by: {
       if (bytes.length <= messageBytesMax(message)) return bytes
       throw new RangeError(`${bytes.length} bytes exceed the limit of ${messageBytesMax(message)}`)
     } catch (cause) {
-      say(message, cause)
+      logDrop(message, cause)
       return undefined
     }
   }

@@ -2,7 +2,7 @@
  * Peer transport: libp2p (TCP, Noise, Yamux) carrying the handshake, control frames and block transfers. Its
  * only decision is admission.
  */
-import type { CairnError, Looking, PeerId } from '@cairn/core'
+import type { CairnError, DiscoveryMode, PeerId } from '@cairn/core'
 import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -31,11 +31,11 @@ import {
   bindingsOf,
   checkAdvertise,
   createOwnAddresses,
-  loopbackNotes
+  loopbackWarnings
 } from './own-addresses.ts'
 import { PRIVATE_HELLO_PROTOCOL, type PrivateAdmission } from './private-handshake.ts'
 import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
-import { createRpc, QUESTION_PROTOCOLS, QUESTIONS_A_PEER_MAX, type Rpc, type RpcResponder } from './rpc.ts'
+import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOLS, type Rpc, type RpcResponder } from './rpc.ts'
 import {
   keptChannels,
   type Offer,
@@ -92,7 +92,7 @@ export interface TransportOptions {
   mdns?: boolean
   limits?: Partial<TransportLimits>
   /** Timeout multiplier for connection setup. Default 1. */
-  patience?: number | undefined
+  timeoutFactor?: number | undefined
   on: TransportEvents
   bulk: BulkServer
   /** The RPC handler for a subject, if there is one. */
@@ -150,9 +150,9 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
    * Whether this node may use LAN discovery. Unless `mdns` is set, it requires a non-loopback address and a
    * private network, because an open network admits anyone who discovers it.
    */
-  looks(): boolean
+  usesDiscovery(): boolean
   /** Sets the discovery mode: query now, only respond, or `off`. With `mdns` the node always does both. */
-  look(how: Looking): void
+  discover(how: DiscoveryMode): void
   connectedPeers(): PeerId[]
   /** The round-trip time of the last handshake, ms. */
   rttMs(peer: PeerId): number | undefined
@@ -166,10 +166,10 @@ export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
 }
 
 /** @throws CairnError PORT_IN_USE, BAD_CONFIG */
-export async function openTransport(given: TransportOptions): Promise<Transport> {
-  checkAdvertise(given.advertise ?? [])
-  const bindings = await bindingsOf(given.listen)
-  const options = { ...given, listen: bindings.map(({ address }) => address) }
+export async function openTransport(input: TransportOptions): Promise<Transport> {
+  checkAdvertise(input.advertise ?? [])
+  const bindings = await bindingsOf(input.listen)
+  const options = { ...input, listen: bindings.map(({ address }) => address) }
   const parts = partsOf(options, await makeLibp2p(options), bindings)
   const { id, libp2p, links, secure } = parts
   await offerProtocols(options, parts)
@@ -184,9 +184,9 @@ export async function openTransport(given: TransportOptions): Promise<Transport>
   // LAN discovery may reveal private addresses, since its queries are local
   const here = () => named(advertisable(libp2p.services.listeners.addresses()))
   const lan = lanOf(options, { self: id, addresses: here, links, gate: parts.gate })
-  if (options.mdns === true) lan.look('always')
-  const notes = loopbackNotes(bindings, options.advertise ?? [])
-  const transport = transportOf(options, parts, { addresses, lan, notes })
+  if (options.mdns === true) lan.discover('always')
+  const notices = loopbackWarnings(bindings, options.advertise ?? [])
+  const transport = transportOf(options, parts, { addresses, lan, notes: notices })
   options.privateAdmission?.gatekeeper.onChange(() => {
     for (const peer of links.reconsider()) transport.disconnect(peer)
   })
@@ -230,7 +230,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
       }
     },
     helloMs: limits.helloMs,
-    patience: options.patience,
+    timeoutFactor: options.timeoutFactor,
     version: options.version
   })
   const open = (peer: PeerId, role: Role) =>
@@ -260,12 +260,12 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
     rejected: on.rejected,
     stallMs: limits.bulkStallMs
   })
-  const questions = createRpc({
+  const rpc = createRpc({
     connection: (peer) => links.connection(peer, 'control'),
     answererOf: options.answererOf ?? (() => undefined)
   })
   const serving = { control: control.receive, bulk: serveOne }
-  const made = { id, libp2p, own, limits, links, control, secure, bulk, questions, budgets, serving }
+  const made = { id, libp2p, own, limits, links, control, secure, bulk, rpc, budgets, serving }
   return { ...made, gate, greeted, offerPublic }
 }
 
@@ -275,7 +275,7 @@ function stallMsOf(role: Role, { bulkStallMs }: Limits): number {
 
 async function offerProtocols(options: TransportOptions, parts: Made): Promise<void> {
   const { on, bulkPort, admission, privateAdmission } = options
-  const { libp2p, links, limits, secure, serving, questions, greeted, offerPublic } = parts
+  const { libp2p, links, limits, secure, serving, rpc, greeted, offerPublic } = parts
   await libp2p.handle(HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
   if (privateAdmission) await libp2p.handle(PRIVATE_HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
   if (isPublic(admission)) await offerPublic()
@@ -285,9 +285,9 @@ async function offerProtocols(options: TransportOptions, parts: Made): Promise<v
     await libp2p.handle(PROTOCOLS[role], serve, { maxInboundStreams: STREAMS_A_PROTOCOL_MAX })
   }
   const offer = offerTo(libp2p, links)
-  for (const protocol of QUESTION_PROTOCOLS) {
-    await offer(protocol, QUESTIONS_A_PEER_MAX, (stream, connection) =>
-      questions.answer(peerOf(connection), stream)
+  for (const protocol of RPC_PROTOCOLS) {
+    await offer(protocol, REQUESTS_PER_PEER_MAX, (stream, connection) =>
+      rpc.answer(peerOf(connection), stream)
     )
   }
   await offerSecure(offer, secure, bulkPort !== false)
@@ -295,11 +295,11 @@ async function offerProtocols(options: TransportOptions, parts: Made): Promise<v
 
 function transportOf(
   options: TransportOptions,
-  { id, libp2p, links, control, secure, bulk, questions, budgets, gate, own }: Made,
+  { id, libp2p, links, control, secure, bulk, rpc, budgets, gate, own }: Made,
   { addresses, lan, notes }: Pick<Transport, 'addresses' | 'notes'> & { lan: Lan }
 ): Transport {
   const { admission: credentials, mdns, listen } = options
-  const looks = () => mdns === true || (credentials.open === false && isOnLan(listen))
+  const usesDiscovery = () => mdns === true || (credentials.open === false && isOnLan(listen))
   return {
     id,
     notes,
@@ -325,10 +325,10 @@ function transportOf(
       secure.disconnect(peer)
     },
     send: control.send,
-    ask: questions.ask,
-    looks,
-    look(how) {
-      if (mdns !== true && looks()) lan.look(how)
+    ask: rpc.ask,
+    usesDiscovery,
+    discover(how) {
+      if (mdns !== true && usesDiscovery()) lan.discover(how)
     },
     connectedPeers: links.connectedPeers,
     rttMs: links.rttMs,

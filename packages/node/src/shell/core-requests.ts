@@ -11,14 +11,14 @@ const TRIES_MAX = 3
 
 let nextRequest = 1
 
-type Question =
+type CoreRequest =
   | { type: 'survey'; verified: true; without?: readonly PeerId[] }
   | { type: 'inquire'; keys: BlockKey[] }
-  | Omit<Extract<CoreEvent, { type: 'ask-doomed' }>, 'request'>
+  | Omit<Extract<CoreEvent, { type: 'list-at-risk' }>, 'request'>
   | Omit<Extract<AuditEvent, { type: 'challenge' }>, 'request'>
 
 /** Dispatches a request and resolves with the core's result. */
-export function ask(shell: CoreRequestsDeps, event: Question): Promise<CoreAnswer> {
+export function ask(shell: CoreRequestsDeps, event: CoreRequest): Promise<CoreAnswer> {
   const request = nextRequest++
   return new Promise((resolve, reject) => {
     shell.usable()
@@ -52,9 +52,9 @@ export async function survey(
   return answer
 }
 
-async function askAgain(shell: CoreRequestsDeps, question: Question): Promise<CoreAnswer> {
+async function askAgain(shell: CoreRequestsDeps, request: CoreRequest): Promise<CoreAnswer> {
   for (let tries = 1; ; tries++) {
-    const answer = await ask(shell, question)
+    const answer = await ask(shell, request)
     if (!('silent' in answer) || answer.silent.length === 0 || tries === TRIES_MAX) return answer
   }
 }

@@ -16,7 +16,7 @@ export function ownExclusion({ privateNetwork, core, nameOf }: ExclusionDeps): C
   const refusal = credibleRefusal(privateNetwork.refusals, {
     admission: privateNetwork.gatekeeper.admission(),
     roster,
-    isOnline: (id) => core.holders.standing.get(id)?.living === true
+    isOnline: (id) => core.holders.standing.get(id)?.online === true
   })
   return refusal && exclusionError(nameOf(refusal.by), refusal.reason)
 }

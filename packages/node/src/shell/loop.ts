@@ -75,7 +75,7 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   const gossip: Gossip[] = []
   const gossipFrom = new Map<PeerId, number>()
   /** Events dispatched to each queue. Those no longer queued have been processed. */
-  const given = { waiting: 0, gossip: 0 }
+  const delivered = { waiting: 0, gossip: 0 }
   let busy = false
   let stopped = false
   /** When the last slice ended. */
@@ -148,10 +148,10 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
       if (queued >= GOSSIP_PER_PEER_MAX) return
       gossipFrom.set(event.from, queued + 1)
       gossip.push(event)
-      given.gossip++
+      delivered.gossip++
     } else {
       waiting.push(event)
-      given.waiting++
+      delivered.waiting++
     }
     if (!busy) run()
   }
@@ -159,10 +159,10 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   return {
     dispatch,
     async taken() {
-      const before = { ...given }
+      const before = { ...delivered }
       const isOpen = (): boolean =>
-        given.waiting - (waiting.length - next) < before.waiting ||
-        given.gossip - gossip.length < before.gossip
+        delivered.waiting - (waiting.length - next) < before.waiting ||
+        delivered.gossip - gossip.length < before.gossip
       while (isOpen() && !stopped) await new Promise<void>((resolve) => timing.soon(resolve))
     },
     waiting: left,

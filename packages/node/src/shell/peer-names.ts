@@ -1,5 +1,5 @@
 /** Lists of node names for messages. */
-import { isLiving, members, type PeerId } from '@cairn/core'
+import { isOnline, members, type PeerId } from '@cairn/core'
 import type { Shell } from './shell.ts'
 
 type PeerNamesDeps = Pick<Shell, 'core' | 'nameOf'>
@@ -15,5 +15,5 @@ export function namesOf(shell: PeerNamesDeps, peers: readonly PeerId[]): string 
 export function newcomersOf({ core: { membership, holders } }: PeerNamesDeps): PeerId[] {
   if (holders.seating === undefined) return []
   const unplaced = members(membership).filter(({ id }) => !holders.placement.has(id))
-  return unplaced.filter(({ state }) => isLiving(state) && state !== 'leaving').map(({ id }) => id)
+  return unplaced.filter(({ state }) => isOnline(state) && state !== 'leaving').map(({ id }) => id)
 }

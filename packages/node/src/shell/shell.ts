@@ -8,7 +8,7 @@ import type { NodeEvent } from '../api/node.ts'
 import type { Broadcast } from '../base/broadcast.ts'
 import type { RoundTrips } from '../base/round-trips.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import type { Lending } from '../home/egress-limit.ts'
+import type { Egress } from '../home/egress-limit.ts'
 import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
@@ -32,7 +32,7 @@ export interface Shell {
   readonly id: PeerId
   readonly home: Home
   /** Egress accounting and limits. */
-  readonly lending: Lending
+  readonly egress: Egress
   readonly network: Network
   /** Undefined in an open or public network. */
   readonly privateNetwork: PrivateNetwork | undefined
@@ -66,7 +66,7 @@ export interface Shell {
   /** Resolves once the core has processed all events dispatched so far. */
   eventsProcessed(): Promise<void>
   /** Reports foreground traffic, so that repair is throttled. */
-  noteForeground(): void
+  recordForeground(): void
   /** Reports a change of the store. The core receives the new slot summaries soon. */
   changed(): void
   /** Speeds up the delivery of slot summaries, because a status request needs them. */
@@ -103,5 +103,5 @@ export interface PendingRequest {
 
 export type CoreAnswer = Extract<
   import('@cairn/core').CoreAction,
-  { type: 'surveyed' } | { type: 'inquired' } | { type: 'doomed' } | { type: 'challenged' }
+  { type: 'surveyed' } | { type: 'inquired' } | { type: 'at-risk-listed' } | { type: 'challenged' }
 >

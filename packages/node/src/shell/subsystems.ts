@@ -16,9 +16,9 @@ import type {
   ScrubMessage
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { MirrorAsked, PromoteAsked, Promotion } from '../api/mirrors.ts'
+import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
 import type { DamageStatus, NetworkScrub, OnWork, Outcome, PutOptions, ScrubOptions } from '../api/node.ts'
-import type { RefAsked, RefDraft, RefOutcome, RefRecordView, RefUpdate, RefView } from '../api/refs.ts'
+import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 
 export interface Reads {
@@ -30,7 +30,7 @@ export interface Reads {
   get(cid: CID, signal?: AbortSignal, ref?: string, asItIs?: boolean): Promise<Uint8Array>
   fetch(action: CoreAction & { type: 'fetch-blocks' }): void
   cancel(transfer: number): void
-  over(action: CoreAction & { type: 'read-over' }): void
+  over(action: CoreAction & { type: 'read-finished' }): void
   /** Blocks and bytes stored by repair since startup. */
   repaired(): { blocks: number; bytes: number }
   /** Fails all current and future reads. */
@@ -69,7 +69,7 @@ export interface Uploads {
   abandon(idleMs: number): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void
   settled(action: Settled): void
-  over(action: CoreAction & { type: 'put-over' }): void
+  over(action: CoreAction & { type: 'put-finished' }): void
   /** Fails all current and future puts. */
   close(error: CairnError): void
   /** The number and total size of puts that are still in memory. */
@@ -124,7 +124,7 @@ export interface NodeRefs {
    */
   set(
     name: string,
-    asked: RefAsked,
+    request: RefRequest,
     by?: Pick<Claimer, 'id' | 'crypto'>,
     means?: RefUpdateOptions
   ): Promise<RefUpdate>
@@ -160,13 +160,13 @@ export type RefName = { owner: PeerId; name: string }
 
 export interface NodeMirrors {
   /** Starts mirroring a ref, or changes the lag or the lease. @throws BAD_REQUEST, FULL */
-  add(ref: RefName, asked?: MirrorAsked): Promise<MirrorView>
+  add(ref: RefName, request?: MirrorRequest): Promise<MirrorView>
   list(): MirrorView[]
   /** @throws NOT_FOUND */
   remove(ref: RefName): Promise<void>
   /** Creates a new ref from the last complete root. @throws NOT_FOUND, BAD_REQUEST, BUSY */
-  promote(ref: RefName, asked?: PromoteAsked): Promise<Promotion>
-  perform(action: Exclude<MirrorAction, { type: 'mirror-look' }>): void
+  promote(ref: RefName, request?: PromoteRequest): Promise<Promotion>
+  perform(action: Exclude<MirrorAction, { type: 'mirror-poll' }>): void
   /** Resumes the mirrors of the last run. */
   start(): void
   close(error: CairnError): void
@@ -175,7 +175,7 @@ export interface NodeMirrors {
 /** Clock skew monitor. */
 export interface Clocks {
   /** Records a timestamp that a peer has just signed. */
-  heard(peer: PeerId, timeMs: number, nowMs?: number): void
+  receive(peer: PeerId, timeMs: number, nowMs?: number): void
 }
 
 export interface Damage {
@@ -190,7 +190,7 @@ export interface Damage {
 }
 
 export interface NetworkScrubs {
-  heard(from: PeerId, message: ScrubMessage): void
+  receive(from: PeerId, message: ScrubMessage): void
   run(options: ScrubOptions): Promise<NetworkScrub>
 }
 

@@ -23,16 +23,16 @@ test('calls are split into batches in order, and a slow batch does not delay the
 })
 
 test('each caller gets its own result from one batch', async () => {
-  const asked: (readonly number[])[] = []
+  const requested: (readonly number[])[] = []
   const double = batched<number, number>(
     async (all) => {
-      asked.push(all)
+      requested.push(all)
       return all.map((one) => 2 * one)
     },
     { max: 100, schedule: queueMicrotask }
   )
   assert.equal(await Promise.all([3, 1, 3].map(double)), [6, 2, 6])
-  assert.equal(asked, [[3, 1, 3]])
+  assert.equal(requested, [[3, 1, 3]])
 })
 
 test('a failed batch rejects its callers, and no later ones', async () => {
@@ -50,29 +50,29 @@ test('a failed batch rejects its callers, and no later ones', async () => {
 })
 
 test('callers that arrive during a request share the next one', async () => {
-  const asked: { key: string; resolve(answer: number): void; reject(error: Error): void }[] = []
+  const requested: { key: string; resolve(answer: number): void; reject(error: Error): void }[] = []
   const ask = coalesce<number>((key) => {
-    return new Promise((resolve, reject) => asked.push({ key, resolve, reject }))
+    return new Promise((resolve, reject) => requested.push({ key, resolve, reject }))
   })
   const all = [ask('a'), ask('a'), ask('a'), ask('b')]
   assert.equal(
-    asked.map(({ key }) => key),
+    requested.map(({ key }) => key),
     ['a', 'b']
   )
   const failed = (all[0] as Promise<number>).catch((error: Error) => error.message)
-  asked[0]?.reject(new Error('nobody answers'))
-  asked[1]?.resolve(7)
+  requested[0]?.reject(new Error('nobody answers'))
+  requested[1]?.resolve(7)
   assert.is(await failed, 'nobody answers')
   assert.is(await all[3], 7)
   const late = ask('a')
-  asked[2]?.resolve(2)
+  requested[2]?.resolve(2)
   assert.equal(await Promise.all(all.slice(1, 3)), [2, 2])
-  asked[3]?.resolve(3)
+  requested[3]?.resolve(3)
   assert.is(await late, 3, 'it arrived after the second request had begun')
-  assert.is(asked.length, 4)
+  assert.is(requested.length, 4)
   await new Promise(setImmediate)
   void ask('a')
-  assert.is(asked.length, 5, 'no request was in flight')
+  assert.is(requested.length, 5, 'no request was in flight')
 })
 
 test('shared requests are spaced apart, and a single caller is not delayed', async () => {

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { forgetReserve, registerReserve, withDiskReserve } from '../../src/base/disk-reserve.ts'
 
-const room = suite('withRoom')
+const capacity = suite('withRoom')
 
 const HOME = '/some/home'
 const failure = (code: string): Error => Object.assign(new Error(code), { code, syscall: 'write' })
@@ -26,7 +26,7 @@ function fullDisk() {
   }
 }
 
-room('concurrent writers on a full disk retry after one release of the reserve', async () => {
+capacity('concurrent writers on a full disk retry after one release of the reserve', async () => {
   const disk = fullDisk()
   registerReserve(HOME, disk.make)
   try {
@@ -41,7 +41,7 @@ room('concurrent writers on a full disk retry after one release of the reserve',
   }
 })
 
-room('other errors and other data directories do not release the reserve', async () => {
+capacity('other errors and other data directories do not release the reserve', async () => {
   const disk = fullDisk()
   registerReserve(HOME, disk.make)
   const thrown = (path: string, write: () => Promise<unknown>) =>
@@ -56,4 +56,4 @@ room('other errors and other data directories do not release the reserve', async
   assert.is(await thrown(join(HOME, 'a'), disk.write), 'ENOSPC')
 })
 
-room.run()
+capacity.run()

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { errnoOf, keepPrivate, syncDirectory, writeAtomically } from '../../src/base/files.ts'
+import { errnoOf, makePrivate, syncDirectory, writeAtomically } from '../../src/base/files.ts'
 import { temporary } from '../support/home.ts'
 
 const files = suite('files')
@@ -22,12 +22,12 @@ files('a disk without file modes is usable, and reported as not private', async 
   }
   try {
     await chmod(home.path, 0o755)
-    assert.is(await keepPrivate(home.path, refuses('EPERM')), false, 'as Linux says of FAT')
-    assert.is(await keepPrivate(home.path, refuses('ENOSYS')), false)
-    assert.is(await keepPrivate(home.path, async () => {}), false, 'as exFAT does on FUSE')
-    const failed = await keepPrivate(home.path, refuses('EIO')).catch((error) => error)
+    assert.is(await makePrivate(home.path, refuses('EPERM')), false, 'as Linux says of FAT')
+    assert.is(await makePrivate(home.path, refuses('ENOSYS')), false)
+    assert.is(await makePrivate(home.path, async () => {}), false, 'as exFAT does on FUSE')
+    const failed = await makePrivate(home.path, refuses('EIO')).catch((error) => error)
     assert.is(failed.code, 'BAD_CONFIG')
-    assert.is(await keepPrivate(home.path), true)
+    assert.is(await makePrivate(home.path), true)
   } finally {
     await home[Symbol.asyncDispose]()
   }

@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { serialQueue, serialQueueByKey } from '../../src/base/serial-queue.ts'
 
-const turns = suite('inTurn')
+const rounds = suite('inTurn')
 
-turns('tasks run one at a time, and a failure does not block the queue', async () => {
+rounds('tasks run one at a time, and a failure does not block the queue', async () => {
   const serial = serialQueue()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
@@ -21,7 +21,7 @@ turns('tasks run one at a time, and a failure does not block the queue', async (
   assert.equal(seen, ['both were called', 'first', 'second'])
 })
 
-turns('keyed tasks wait only for tasks with the same key', async () => {
+rounds('keyed tasks wait only for tasks with the same key', async () => {
   const serial = serialQueueByKey()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
@@ -38,4 +38,4 @@ turns('keyed tasks wait only for tasks with the same key', async () => {
   assert.equal(seen, ['b', 'a, first', 'a, second'])
 })
 
-turns.run()
+rounds.run()

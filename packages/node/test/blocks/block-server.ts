@@ -39,9 +39,15 @@ receive(
       const to = await transport.dial(addresses)
       const [first, second, third, unclaimed] = blocksOf(4, 1_000)
       if (!first || !second || !third || !unclaimed) throw new RangeError('four blocks')
-      const about = { network, owner: identity.id, kind: 'upload', id: 'ab'.repeat(32), sequence: 1 } as const
+      const options = {
+        network,
+        owner: identity.id,
+        kind: 'upload',
+        id: 'ab'.repeat(32),
+        sequence: 1
+      } as const
       const keys = [first, second, third].map(({ cid }) => keyOf(cid))
-      const change = { ...about, live: true, replicas: 3, lifetimeMs: 0 }
+      const change = { ...options, live: true, replicas: 3, lifetimeMs: 0 }
       const claims = signChange(change, keys, cryptoOf(identity))
       const entry = ({ cid, bytes }: typeof first): OutEntry => {
         return { key: keyOf(cid), bytes, proofs: [claims.get(keyOf(cid))?.proof ?? new Uint8Array(9)] }

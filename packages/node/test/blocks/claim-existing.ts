@@ -6,9 +6,9 @@ import { blocksOf, openNodes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const keeping = suite('claim existing')
+const storing = suite('claim existing')
 
-keeping(
+storing(
   'new blocks are not claimed',
   scoped(async (use) => {
     const net = use(await openNodes(1))
@@ -21,4 +21,4 @@ keeping(
   })
 )
 
-keeping.run()
+storing.run()

@@ -89,8 +89,8 @@ collect(
     await pin(net, 0, blocks)
     for (const { cid } of blocks) await net.at(0).unpin(cid)
     const bytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0)
-    const ended = async () => (await net.at(1).gc()).blocks === BLOCKS
-    await eventually(ended, 'what was unpinned elsewhere is known to have ended')
+    const finished = async () => (await net.at(1).gc()).blocks === BLOCKS
+    await eventually(finished, 'what was unpinned elsewhere is known to have ended')
     assert.equal(await net.at(1).gc(), { blocks: BLOCKS, bytes, collected: 0 })
     assert.equal(await net.at(1).gc({ now: true }), { blocks: BLOCKS, bytes, collected: BLOCKS })
     assert.equal(await net.at(1).gc(), { blocks: 0, bytes: 0, collected: 0 })

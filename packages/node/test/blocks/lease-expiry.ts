@@ -11,39 +11,39 @@ import { blocksOf } from '../support/nodes.ts'
 
 const GONE = identityFromSeed(new Uint8Array(32).fill(1))
 const THERE = identityFromSeed(new Uint8Array(32).fill(2))
-const ABOUT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas: 3, lifetimeMs: 0 } as const
+const CONTEXT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas: 3, lifetimeMs: 0 } as const
 
-const lapses = suite('lapses')
+const leaseExpiry = suite('lapses')
 
-lapses('lease expiry spares blocks with other claims, including last-moment ones', async () => {
+leaseExpiry('lease expiry spares blocks with other claims, including last-moment ones', async () => {
   const store = memoryStore({ capacity: 2 ** 24 })
   const blocks = blocksOf(6)
   const claimed = (by: typeof GONE, n: number, change: Partial<Change> = {}) => {
     const { cid, bytes } = blocks[n] as (typeof blocks)[number]
     const key = keyOf(cid)
     const id = n.toString(16).padStart(64, '0')
-    const claims = signChange({ ...ABOUT, id, owner: by.id, live: true, ...change }, [key], cryptoOf(by))
+    const claims = signChange({ ...CONTEXT, id, owner: by.id, live: true, ...change }, [key], cryptoOf(by))
     return { key, bytes, claims: [...claims.values()] }
   }
   const [alone, last] = [claimed(GONE, 1), claimed(GONE, 2)]
   await store.put([alone, last, claimed(GONE, 3), claimed(THERE, 3), claimed(THERE, 4)])
   await store.put([claimed(GONE, 5, { live: false })])
-  const told: CoreEvent[] = []
-  const dispatch = (event: CoreEvent) => void told.push(event)
+  const reported: CoreEvent[] = []
+  const dispatch = (event: CoreEvent) => void reported.push(event)
   const shell = { store, dispatch, log() {}, changed() {} } as unknown as Shell
-  const asked = { type: 'list-owned', token: 7, fromSlot: 0, slots: SLOTS, limit: 9 } as const
-  await listOwned(shell, { ...asked, by: [GONE.id] })
-  const [owned] = told
+  const requested = { type: 'list-owned', token: 7, fromSlot: 0, slots: SLOTS, limit: 9 } as const
+  await listOwned(shell, { ...requested, by: [GONE.id] })
+  const [owned] = reported
   assert.ok(owned?.type === 'owned' && owned.token === 7)
   assert.equal([...owned.owners].sort(), [GONE.id, THERE.id].sort() as PeerId[])
   assert.equal(owned.copies.map(({ key }) => key).sort(), [alone.key, last.key].sort())
 
   await store.put([{ key: last.key, claims: claimed(THERE, 2).claims }])
-  await dropExpired(shell, { type: 'drop-lapsed', copies: [...owned.copies] })
+  await dropExpired(shell, { type: 'drop-expired', copies: [...owned.copies] })
   assert.is(await store.get(alone.key), undefined)
   assert.ok(await store.get(last.key))
   assert.is(store.usage().blocks, 4)
-  assert.equal(told.at(-1), { type: 'gone', keys: owned.copies.map(({ key }) => key) })
+  assert.equal(reported.at(-1), { type: 'gone', keys: owned.copies.map(({ key }) => key) })
 })
 
-lapses.run()
+leaseExpiry.run()

@@ -8,7 +8,7 @@ import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'
 import { blocksOf } from '../support/nodes.ts'
 
 const OWNERS = [1, 2].map((seed) => identityFromSeed(new Uint8Array(32).fill(seed)))
-const ABOUT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas: 3, lifetimeMs: 0 } as const
+const CONTEXT = { network: '00'.repeat(16), kind: 'upload', sequence: 1, replicas: 3, lifetimeMs: 0 } as const
 
 const quotas = suite('quotas')
 
@@ -16,7 +16,7 @@ quotas('usage per owner covers all its claims, however small the claimant cache'
   const store = memoryStore({ capacity: 2 ** 24 })
   for (const [i, { cid, bytes }] of blocksOf(9).entries()) {
     const by = OWNERS[i % 3 === 0 ? 0 : 1] as (typeof OWNERS)[number]
-    const change = { ...ABOUT, id: `${i % 6}`.padStart(64, '0'), owner: by.id, live: true }
+    const change = { ...CONTEXT, id: `${i % 6}`.padStart(64, '0'), owner: by.id, live: true }
     const key = keyOf(cid)
     await store.put([{ key, bytes, claims: [...signChange(change, [key], cryptoOf(by)).values()] }])
   }

@@ -51,10 +51,10 @@ reads(
     const stub = use(await joinStub(net.at(0), { read }))
     await until(() => knows(net.at(0), stub.id), 'the stub is a member')
     const all = Array.from({ length: 100 }, () => net.at(0).get(block.cid))
-    await until(() => stub.asked.length > 0, 'it is asked')
+    await until(() => stub.requested.length > 0, 'it is asked')
     open()
     for (const bytes of await Promise.all(all)) assert.ok(sameBytes(bytes, block.bytes))
-    assert.is(stub.asked.length, 1)
+    assert.is(stub.requested.length, 1)
   })
 )
 
@@ -65,10 +65,10 @@ reads(
     const bytes = randomBytes(300_000)
     const cid = cidOf(bytes)
     await uploadOn(net.at(0)).put([{ cid, bytes }])
-    const [own, lent] = [await net.at(0).get(cid), await net.at(0).get(cid, { lent: true })]
+    const [own, borrowed] = [await net.at(0).get(cid), await net.at(0).get(cid, { lent: true })]
     assert.equal(Buffer.from(await new Response(own as BodyInit).arrayBuffer()), bytes)
     own.fill(0)
-    assert.ok(sameBytes(lent, bytes))
+    assert.ok(sameBytes(borrowed, bytes))
     assert.ok(sameBytes(await net.at(0).get(cid), bytes))
   })
 )
@@ -84,11 +84,11 @@ reads(
     const [stays, goes] = [new AbortController(), new AbortController()]
     const reason = new CairnError('TIMEOUT', 'enough')
     const kept = net.at(0).get(block.cid, { signal: stays.signal })
-    const given = codeOf(net.at(0).get(block.cid, { signal: goes.signal }))
+    const supplied = codeOf(net.at(0).get(block.cid, { signal: goes.signal }))
     const alone = codeOf(net.at(0).get(other.cid, { signal: goes.signal }))
-    await until(() => stub.asked.length === 2, 'both blocks are asked for')
+    await until(() => stub.requested.length === 2, 'both blocks are asked for')
     goes.abort(reason)
-    assert.is(await given, 'TIMEOUT')
+    assert.is(await supplied, 'TIMEOUT')
     assert.is(await alone, 'TIMEOUT')
     open()
     assert.ok(sameBytes(await kept, block.bytes))
@@ -118,7 +118,7 @@ reads(
     }
     assert.ok(elsewhere.length > 5, `${elsewhere.length} of 60 on the honest one`)
     for (const { cid, bytes } of elsewhere) assert.ok(sameBytes(await reader.get(cid), bytes))
-    assert.ok(liar.asked.length > 0, 'it was asked, and lied')
+    assert.ok(liar.requested.length > 0, 'it was asked, and lied')
   })
 )
 
@@ -146,7 +146,7 @@ reads(
     const stub = use(await joinStub(net.at(0), { read }))
     await until(() => knows(net.at(0), stub.id), 'the stub is a member')
     const pending = codeOf(net.at(0).get(block.cid))
-    await until(() => stub.asked.length > 0, 'it is asked')
+    await until(() => stub.requested.length > 0, 'it is asked')
     await net.at(0).stop()
     assert.is(await pending, 'UNREACHABLE')
     assert.is(await codeOf(net.at(0).get(block.cid)), 'UNREACHABLE')
@@ -167,18 +167,18 @@ reads(
     const keys = [good.key, bad.key]
     const terms = { sequence: 1, live: true, replicas: 1, lifetimeMs: 0 }
     const claims = signChange({ ...change, ...terms }, keys, crypto)
-    const told: CoreEvent[] = []
+    const reported: CoreEvent[] = []
     const shell = {
       network: { id: change.network },
       ...{ store, crypto, id, trusted: trustedHeaders(10) },
-      dispatch: (event: CoreEvent) => void told.push(event),
+      dispatch: (event: CoreEvent) => void reported.push(event),
       during: <T>(work: Promise<T>) => work,
       ...{ changed() {}, log() {}, nameOf: (peer: PeerId) => peer },
       events: { emit() {} },
       core: { fetches: { wants: { byKey: new Map() } } },
       transport: {
-        async fetchBlocks(_from: PeerId, asked: readonly BlockKey[], { onBlock }: FetchOptions) {
-          for (const key of asked) {
+        async fetchBlocks(_from: PeerId, requested: readonly BlockKey[], { onBlock }: FetchOptions) {
+          for (const key of requested) {
             await onBlock({
               key,
               bytes: good.bytes as Uint8Array,
@@ -190,9 +190,11 @@ reads(
     } as unknown as Shell
     const fetching = createReads(() => shell)
     fetching.fetch({ type: 'fetch-blocks', transfer: 1, from: id, keys, purpose: 'repair', yields: true })
-    await until(() => told.some(({ type }) => type === 'fetch-ended'), 'the transfer ends')
+    await until(() => reported.some(({ type }) => type === 'fetch-finished'), 'the transfer ends')
     fetching.close(new CairnError('UNREACHABLE', 'done'))
-    const outcomes = told.flatMap((event) => (event.type === 'fetched' ? [[event.key, event.outcome]] : []))
+    const outcomes = reported.flatMap((event) =>
+      event.type === 'fetched' ? [[event.key, event.outcome]] : []
+    )
     assert.equal(
       new Map(outcomes as [BlockKey, string][]),
       new Map([

@@ -15,19 +15,19 @@ receipts(
     const blocks = blocksOf(20)
     const beforeMs = Date.now()
     const outcome = await uploadOn(net.at(0)).put(blocks, { receipts: true })
-    const said = new Map<string, Set<string>>()
+    const output = new Map<string, Set<string>>()
     for (const held of outcome.receipts ?? []) {
       const { receipt, items } = openReceipt(held, verifier())
       const { network, holder, timeMs } = receipt.statement
       assert.is(network, net.at(0).network.id)
       assert.ok(timeMs >= beforeMs && timeMs <= Date.now())
-      const keys = said.get(holder) ?? new Set()
+      const keys = output.get(holder) ?? new Set()
       for (const { key } of items) keys.add(key)
-      said.set(holder, keys)
+      output.set(holder, keys)
     }
-    assert.equal([...said.keys()].sort(), net.nodes.map(({ id }) => id).sort())
+    assert.equal([...output.keys()].sort(), net.nodes.map(({ id }) => id).sort())
     const keys = blocks.map(({ cid }) => keyOf(cid)).sort()
-    for (const held of said.values()) assert.equal([...held].sort(), keys)
+    for (const held of output.values()) assert.equal([...held].sort(), keys)
     const kept = await uploadOn(net.at(0)).keep(
       blocks.map(({ cid }) => cid),
       { receipts: true }

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { agreedAddresses } from '../../src/health/reachability.ts'
-import { createLending } from '../../src/home/egress-limit.ts'
+import { createEgress } from '../../src/home/egress-limit.ts'
 import { blocksOf, eventually, openNodes, uploadOn } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -11,21 +11,21 @@ const HOUR_MS = 3_600_000
 const serving = suite('serving')
 
 serving('egress stops at the hourly and daily limits, and resumes in the next period', () => {
-  const lending = createLending({}, { hourBytes: 100, dayBytes: 250 })
+  const egress = createEgress({}, { hourBytes: 100, dayBytes: 250 })
   const at = (hour: number) => 500_000 * HOUR_MS + hour * HOUR_MS + 1
-  lending.sent(99, at(0))
-  assert.is(lending.refusal(at(0)), undefined)
-  lending.sent(51, at(0)) // a block is never cut in two
-  assert.match(lending.refusal(at(0)) ?? '', 'for this hour: try again in 60 min')
-  assert.is(lending.refusal(at(1)), undefined)
-  lending.sent(100, at(1))
-  assert.match(lending.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
-  const again = createLending(JSON.parse(JSON.stringify(lending.hours(at(2)))), { dayBytes: 250 })
+  egress.sent(99, at(0))
+  assert.is(egress.refusal(at(0)), undefined)
+  egress.sent(51, at(0)) // a block is never cut in two
+  assert.match(egress.refusal(at(0)) ?? '', 'for this hour: try again in 60 min')
+  assert.is(egress.refusal(at(1)), undefined)
+  egress.sent(100, at(1))
+  assert.match(egress.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
+  const again = createEgress(JSON.parse(JSON.stringify(egress.hours(at(2)))), { dayBytes: 250 })
   assert.match(again.refusal(at(23)) ?? '', 'last 24 h', 'a restart does not forget')
-  assert.equal(again.told(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
+  assert.equal(again.usage(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
   assert.is(again.refusal(at(24)), undefined)
-  assert.is(again.told(at(24)).sentInDay, 100)
-  assert.is(again.told(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
+  assert.is(again.usage(at(24)).sentInDay, 100)
+  assert.is(again.usage(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
 })
 
 /** Two members and one copy: what one holds, the other has to ask it for. */

@@ -27,8 +27,8 @@ shared(
     assert.ok(block)
     const key = keyOf(block.cid)
     const proof = (n: number): Uint8Array => {
-      const about = { network, owner: identity.id, kind: 'upload', id: `${n}`.padStart(64, '0') } as const
-      const change = { ...about, sequence: 1, live: true, replicas: 2, lifetimeMs: 0 }
+      const options = { network, owner: identity.id, kind: 'upload', id: `${n}`.padStart(64, '0') } as const
+      const change = { ...options, sequence: 1, live: true, replicas: 2, lifetimeMs: 0 }
       return signChange(change, [key], cryptoOf(identity)).get(key)?.proof as Uint8Array
     }
     const ignore = () => undefined

@@ -13,17 +13,18 @@ const summaries = suite('startSummaries')
 
 summaries('full, read-only and recovered disks are logged and advertised', async () => {
   const store = memoryStore({ capacity: 1_000_000 })
-  const [told, said]: [CoreEvent[], string[]] = [[], []]
+  const [reported, output]: [CoreEvent[], string[]] = [[], []]
   let state = { full: false, readOnly: false }
   const started = startSummaries(
     { ...store, usage: () => ({ ...store.usage(), ...state }) },
-    (event) => told.push(event),
-    (level) => said.push(level)
+    (event) => reported.push(event),
+    (level) => output.push(level)
   )
-  const facts = (): unknown[] => told.flatMap((event) => (event.type === 'describe' ? [event.facts] : []))
+  const attributes = (): unknown[] =>
+    reported.flatMap((event) => (event.type === 'describe' ? [event.metadata] : []))
   try {
     await started.flush()
-    assert.equal([facts(), said], [[], []], 'with room nothing is said')
+    assert.equal([attributes(), output], [[], []], 'with room nothing is said')
     for (const next of [
       { full: true, readOnly: false },
       { full: true, readOnly: true },
@@ -37,21 +38,21 @@ summaries('full, read-only and recovered disks are logged and advertised', async
   } finally {
     await started.stop()
   }
-  assert.equal(facts(), [{ full: true }, { full: false }])
-  assert.equal(said, ['warn', 'error', 'info'])
+  assert.equal(attributes(), [{ full: true }, { full: false }])
+  assert.equal(output, ['warn', 'error', 'info'])
 })
 
 summaries('pending changes are summarized before anti-entropy, once per peer root hash', async () => {
   const store = memoryStore({ capacity: 1_000_000 })
-  const told: CoreEvent[] = []
+  const reported: CoreEvent[] = []
   let nowMs = 0
   const started = startSummaries(
     store,
-    (event) => told.push(event),
+    (event) => reported.push(event),
     () => undefined,
     () => nowMs
   )
-  const slots = (): number => told.filter(({ type }) => type === 'summaries').length
+  const slots = (): number => reported.filter(({ type }) => type === 'summaries').length
   const by = '12D3KooWA' as PeerId
   try {
     await store.put(blocksOf(1).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] })))
@@ -71,7 +72,7 @@ summaries('pending changes are summarized before anti-entropy, once per peer roo
 summaries('a pause in a long put does not trigger a summary, unless status is requested', async () => {
   const store = memoryStore({ capacity: 100_000_000 })
   const by = '12D3KooWA' as PeerId
-  let asked = 0
+  let requested = 0
   const put = async (count: number): Promise<void> => {
     await store.put(
       blocksOf(count, 16).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes, claims: [CLAIM] }))
@@ -84,7 +85,7 @@ summaries('a pause in a long put does not trigger a summary, unless status is re
     () => undefined,
     () => 0
   )
-  const reading = (): Promise<void> | undefined => started.compared(by, `${++asked}`)
+  const reading = (): Promise<void> | undefined => started.compared(by, `${++requested}`)
   try {
     await put(1)
     started.changed()

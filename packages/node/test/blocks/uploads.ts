@@ -22,7 +22,7 @@ uploads(
     for (const node of net.nodes) {
       for (const { cid, bytes } of blocks) assert.ok(sameBytes(await node.get(cid), bytes))
     }
-    const said = new Map(outcome.holders.map((holder) => [holder.peer, holder.blocks]))
+    const output = new Map(outcome.holders.map((holder) => [holder.peer, holder.blocks]))
     const ids = net.nodes.map(({ id }) => id)
     await net.stopAll()
     const copies = new Array<number>(blocks.length).fill(0)
@@ -30,7 +30,10 @@ uploads(
       const stats = await onDisk(net.home(i), blocks)
       for (const [at, stat] of stats.entries()) copies[at] = (copies[at] as number) + (stat ? 1 : 0)
       const held = stats.filter((stat) => stat !== undefined).length
-      assert.ok(held >= (said.get(id) ?? 0), `node ${i} has ${held} of ${said.get(id)} that it signed for`)
+      assert.ok(
+        held >= (output.get(id) ?? 0),
+        `node ${i} has ${held} of ${output.get(id)} that it signed for`
+      )
     }
     assert.ok(
       copies.every((count) => count >= 3),
@@ -65,13 +68,13 @@ uploads(
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const blocks = blocksOf(20, 300_000)
-    const lent = blocks.map(({ cid, bytes }) => ({ cid, bytes: bytes.slice() }))
+    const borrowed = blocks.map(({ cid, bytes }) => ({ cid, bytes: bytes.slice() }))
     const { promise: released, resolve } = Promise.withResolvers<void>()
     const onReleased = (): void => {
-      for (const { bytes } of lent) bytes.fill(0) // as who uses the memory for something else
+      for (const { bytes } of borrowed) bytes.fill(0) // as who uses the memory for something else
       resolve()
     }
-    await uploadOn(net.at(0)).put(lent, { ack: 'one', onReleased })
+    await uploadOn(net.at(0)).put(borrowed, { ack: 'one', onReleased })
     await released
     await net.stopAll()
     for (const i of [0, 1, 2]) {

@@ -22,8 +22,8 @@ function bucket() {
     /** The next proposal reports a conflict. If `completed`, another node has committed it. */
     conflict: undefined as 'split' | 'completed' | undefined
   }
-  const refs: Pick<BucketRefs, 'look' | 'point'> = {
-    look: async () => state.ref,
+  const refs: Pick<BucketRefs, 'readLatest' | 'point'> = {
+    readLatest: async () => state.ref,
     async point(_, { root }, { metadata = {} }) {
       const { conflict, ref } = state
       state.conflict = undefined

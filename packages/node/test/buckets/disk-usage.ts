@@ -5,7 +5,7 @@ import type { CairnNode } from '../../src/api/node.ts'
 import { copiesIn, eventually, openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
-const room = suite('garbage collection of buckets')
+const capacity = suite('garbage collection of buckets')
 
 /** Longer than two checks for unneeded claims, on a busy machine. */
 const HOLDS_MS = 120_000
@@ -26,7 +26,7 @@ async function put(node: CairnNode, texts: Readonly<Record<string, string>>): Pr
   await Promise.all(all)
 }
 
-room(
+capacity(
   'unreferenced blocks are collected from every disk, and shared blocks stay',
   scoped(async (use) => {
     const net = use(await openNodes(3, { config }))
@@ -49,4 +49,4 @@ room(
   })
 )
 
-room.run()
+capacity.run()

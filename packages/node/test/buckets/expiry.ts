@@ -5,7 +5,7 @@ import { type BucketSettings, type LifecycleRule, listVersions, type TreeEntry }
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ObjectFacts } from '../../src/api/buckets.ts'
+import type { ObjectAttributes } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import { type LifecycleDeps, sweepBuckets } from '../../src/buckets/lifecycle.ts'
 import { openNodes } from '../support/nodes.ts'
@@ -27,7 +27,7 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
   await buckets.updateSettings('b', () => settings)
   const startMs = Date.now()
   const files = (await buckets.encrypted('b')) ?? node.files
-  const put = async (key: string, atMs: number, more: Partial<ObjectFacts> & { size?: number } = {}) => {
+  const put = async (key: string, atMs: number, more: Partial<ObjectAttributes> & { size?: number } = {}) => {
     const { cid, size, bytes } = await files.put(bytesOf(more.size ?? 1), { carried: true })
     const object = { cid, size, etag: '0'.repeat(32), modifiedMs: startMs + atMs, ...more }
     await buckets.change('b', [{ key, object, ...(bytes && { bytes }) }])

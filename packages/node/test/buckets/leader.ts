@@ -1,7 +1,7 @@
 /** Forwarding and commits of real leaders over an in-memory ref and a network that delays messages. */
 import { createHash } from 'node:crypto'
 import { cidOf, emptyBucket, getObject, sealFile } from '@cairn/blocks'
-import { CairnError, createHolders, livingSlotCarriers, type PeerId, placeMember, refId } from '@cairn/core'
+import { applyMember, CairnError, createHolders, onlineSlotCarriers, type PeerId, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -26,11 +26,11 @@ function put(key: string, size: number): Change {
 function cluster() {
   const holders = createHolders(1_000)
   for (const id of ['a', 'b', 'c'] as PeerId[]) {
-    const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
-    placeMember(holders, { ...facts, id, full: false, version: '1', incarnation: 0, state: 'alive' }, 0)
+    const attributes = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
+    applyMember(holders, { ...attributes, id, full: false, version: '1', incarnation: 0, state: 'alive' }, 0)
   }
-  const table = { carried: new Map(), read: new Map(), replicas: 3 } as Shell['core']['refs']['table']
-  const ids = livingSlotCarriers(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
+  const table = { stored: new Map(), read: new Map(), replicas: 3 } as Shell['core']['refs']['table']
+  const ids = onlineSlotCarriers(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
   const empty = emptyBucket()
   const blocks = new Map([[`${empty.cid}`, empty.bytes]])
   const get = async (cid: CID) => blocks.get(`${cid}`) as Uint8Array
@@ -46,15 +46,15 @@ function cluster() {
   const nodes = ids.map((id, i) => {
     const set = async (
       _: string,
-      asked: { ifSequence: number },
+      requested: { ifSequence: number },
       __: unknown,
       { added }: { added: Added }
     ) => {
       if (world.isFull && !added.reserve && added.blocks.length > 0) throw new CairnError('FULL', 'full')
       for (const { cid, bytes } of added.blocks) if (bytes) blocks.set(`${cid}`, bytes)
-      if (asked.ifSequence !== ref.sequence) throw new CairnError('REF_STALE', 'stale')
+      if (requested.ifSequence !== ref.sequence) throw new CairnError('REF_STALE', 'stale')
       world.committers.add(i)
-      ref = { ...ref, ...asked, sequence: ref.sequence + 1 }
+      ref = { ...ref, ...requested, sequence: ref.sequence + 1 }
       return ref
     }
     const ask = (peer: PeerId, subject: string, content: Uint8Array) => {

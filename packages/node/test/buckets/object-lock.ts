@@ -2,7 +2,7 @@
 /** Versioning, object lock and quota on real nodes, through more than one of them. */
 import { randomBytes } from 'node:crypto'
 import { emptyBucket, listVersions } from '@cairn/blocks'
-import { CairnError, given } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
@@ -26,7 +26,7 @@ async function put(
   })()
   const { cid, size, bytes, release } = await files.put(source, { carried: true })
   const object = { cid, size, etag: 'ab'.repeat(16), modifiedMs: Date.now(), ...more }
-  return await node.buckets.change(name, [{ key, object, ...given({ bytes }) }]).finally(release)
+  return await node.buckets.change(name, [{ key, object, ...omitUndefined({ bytes }) }]).finally(release)
 }
 
 async function versionsOf(node: CairnNode, name: string) {

@@ -21,17 +21,17 @@ const contents = suite('bucket trees')
 /** Blocks in memory, and how often each was asked for. */
 function memory() {
   const all = new Map<string, Uint8Array>()
-  const asked: string[] = []
+  const requested: string[] = []
   const add = ({ cid, bytes }: Block): CID => {
     all.set(keyOf(cid), bytes)
     return cid
   }
   const get = async (cid: CID): Promise<Uint8Array> => {
-    asked.push(`${cid}`)
+    requested.push(`${cid}`)
     return all.get(keyOf(cid)) as Uint8Array
   }
   const reads = { get } as Parameters<typeof createBucketTrees>[0]['reads']
-  return { add, asked, reads }
+  return { add, requested, reads }
 }
 
 function refTo(root: CID, metadata: Record<string, string> = {}): RefRecordView & { root: CID } {
@@ -50,8 +50,8 @@ contents('a file in a directory gets its ETag from the digest record, or else fr
   let root = emptyBucket().cid
   for await (const block of treeBlocks(files)) root = add(block)
   const md5 = '5'.repeat(32)
-  const told = encodeDigested({ path: '0', cid: cidOf(first), size: 3, digests: { md5 } })
-  const bytes = new TextEncoder().encode(`${RECORD_HEADER}${told}`)
+  const reported = encodeDigested({ path: '0', cid: cidOf(first), size: 3, digests: { md5 } })
+  const bytes = new TextEncoder().encode(`${RECORD_HEADER}${reported}`)
   const digests = add({ cid: cidOf(bytes), bytes })
   const reader = createBucketTrees({ reads, secrets: async () => [] })
   const opened = await reader.open(refTo(root, { digests: `${digests}`, created: '7' }))
@@ -69,21 +69,21 @@ contents('a file in a directory gets its ETag from the digest record, or else fr
 })
 
 contents('a tree node is fetched once, and not at all after it was written', async () => {
-  const { add, asked, reads } = memory()
+  const { add, requested, reads } = memory()
   const first = add(emptyBucket())
   const reader = createBucketTrees({ reads, secrets: async () => [] })
   const opened = await reader.open(refTo(first))
   await reader.open(refTo(first))
-  assert.equal(asked, [`${first}`])
+  assert.equal(requested, [`${first}`])
   const object = { cid: first, size: 1, etag: '0'.repeat(32), modifiedMs: 0 }
   const changed = await reader.change(opened, [{ key: 'a', object }])
   const after = await reader.open(refTo(changed.root))
   assert.is((await pageOf(after.root, after.getBlock, { limit: 1 })).entries.length, 1)
-  assert.is(asked.length, 1)
+  assert.is(requested.length, 1)
 })
 
 contents('concurrent readers share the fetch of each new tree node', async () => {
-  const { add, asked, reads } = memory()
+  const { add, requested, reads } = memory()
   const first = add(emptyBucket())
   const writer = createBucketTrees({ reads, secrets: async () => [] })
   const objects = Array.from({ length: 300 }, (_, i) => {
@@ -91,7 +91,7 @@ contents('concurrent readers share the fetch of each new tree node', async () =>
   })
   const { root, blocks } = await writer.change(await writer.open(refTo(first)), objects)
   for (const block of blocks) add(block)
-  asked.length = 0
+  requested.length = 0
   const reader = createBucketTrees({ reads, secrets: async () => [] })
   const found = await Promise.all(
     objects.map(async ({ key }) => {
@@ -103,7 +103,7 @@ contents('concurrent readers share the fetch of each new tree node', async () =>
     found,
     objects.map(({ key }) => key)
   )
-  assert.equal(asked.sort(), blocks.map(({ cid }) => `${cid}`).sort())
+  assert.equal(requested.sort(), blocks.map(({ cid }) => `${cid}`).sort())
 })
 
 contents('creation and put times come from the metadata, and invalid values are ignored', () => {

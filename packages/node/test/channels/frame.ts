@@ -56,7 +56,7 @@ const entries: OutEntry[] = [
   { key, bytes: randomBytes(1_000), proofs: [randomBytes(10)] },
   { key: keyOf(new Uint8Array(2)), proofs: [] }
 ]
-const whole = Buffer.concat([
+const full = Buffer.concat([
   ...encodeEntries('push', 7, entries),
   encodeHeader({ type: 'want', id: 8, keys: [key] }),
   encodeHeader({ type: 'credit', id: 8, bytes: 1_000_000 }),
@@ -73,18 +73,18 @@ const whole = Buffer.concat([
 const frame = suite('frame')
 
 frame('all messages round-trip', async () => {
-  assert.is(await readAll(whole), 6)
+  assert.is(await readAll(full), 6)
 })
 
 frame('a mutated frame is malformed, truncated or harmless', async () => {
   const mutation = fc.record({
-    at: fc.nat(whole.length - 1),
+    at: fc.nat(full.length - 1),
     bytes: fc.uint8Array({ minLength: 1, maxLength: 8 }),
-    cut: fc.nat(whole.length)
+    cut: fc.nat(full.length)
   })
   await fc.assert(
     fc.asyncProperty(mutation, fc.boolean(), async ({ at, bytes, cut }, cutting) => {
-      const changed = Buffer.from(whole)
+      const changed = Buffer.from(full)
       changed.set(bytes.subarray(0, changed.length - at), at)
       const outcome = await outcomeOf(() => readAll(cutting ? changed.subarray(0, cut) : changed))
       assert.ok(['accepted', 'BAD_MESSAGE', 'UNREACHABLE'].includes(outcome), outcome)

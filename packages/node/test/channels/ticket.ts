@@ -27,9 +27,9 @@ ticket('is valid until it expires', () => {
 
 ticket('tickets are limited per peer and in total, and capacity is recovered', () => {
   const tickets = createTickets()
-  const given = Array.from({ length: TICKETS_A_PEER_MAX + 1 }, () => tickets.issue(peer('a'), 0))
-  assert.is(given.filter((one) => one !== undefined).length, TICKETS_A_PEER_MAX)
-  tickets.redeem(given[0]?.identity as string, 1)
+  const supplied = Array.from({ length: TICKETS_A_PEER_MAX + 1 }, () => tickets.issue(peer('a'), 0))
+  assert.is(supplied.filter((one) => one !== undefined).length, TICKETS_A_PEER_MAX)
+  tickets.redeem(supplied[0]?.identity as string, 1)
   assert.ok(tickets.issue(peer('a'), 2))
   for (let i = 0; i < 2 * TICKETS_MAX; i++) tickets.issue(peer(`other ${i}`), 3)
   assert.is(tickets.count(), TICKETS_MAX)
@@ -39,10 +39,10 @@ ticket('tickets are limited per peer and in total, and capacity is recovered', (
 
 ticket('keys and identities are unique', () => {
   const tickets = createTickets()
-  const given = Array.from({ length: 50 }, (_, i) => tickets.issue(peer(`${i}`), 0))
-  assert.is(new Set(given.map((one) => one?.identity)).size, 50)
-  assert.is(new Set(given.map((one) => Buffer.from(one?.key ?? []).toString('hex'))).size, 50)
-  assert.is(given[0]?.key.length, 32)
+  const supplied = Array.from({ length: 50 }, (_, i) => tickets.issue(peer(`${i}`), 0))
+  assert.is(new Set(supplied.map((one) => one?.identity)).size, 50)
+  assert.is(new Set(supplied.map((one) => Buffer.from(one?.key ?? []).toString('hex'))).size, 50)
+  assert.is(supplied[0]?.key.length, 32)
 })
 
 ticket.run()

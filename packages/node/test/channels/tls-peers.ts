@@ -60,7 +60,7 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
     connectionMonitor: { enabled: false }
   })
   const self = node.peerId.toString() as PeerId
-  const asked = { calls: 0, tickets: 0, streams: 0 }
+  const requested = { calls: 0, tickets: 0, streams: 0 }
   await node.handle(HELLO_PROTOCOL, (stream, connection) => {
     const peer = connection.remotePeer.toString() as PeerId
     const signal = AbortSignal.timeout(30_000)
@@ -68,11 +68,11 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
   })
   if (called !== undefined)
     await node.handle(CALL_PROTOCOL, (stream) => {
-      asked.calls++
+      requested.calls++
       called(stream)
     })
   await node.handle(TICKET_PROTOCOL, async (stream) => {
-    asked.tickets++
+    requested.tickets++
     const ticket = { port, identity: '00'.repeat(16), key: new Uint8Array(32) }
     await lpStream(stream).write(encode(ticketCodec, ticket))
   })
@@ -83,12 +83,12 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
     claims: async () => []
   }
   await node.handle(BULK_PROTOCOL, async (stream) => {
-    asked.streams++
+    requested.streams++
     const channel = streamChannel(stream, 'asker', { stallMs: 5_000 })
     await serveBulk(channel, self, { server, budgets: serverBudgets() }).catch(() => {}) // the test is over
   })
   const addresses = () => node.getMultiaddrs().map(String)
-  return { id: self, asked, addresses, [Symbol.asyncDispose]: async () => node.stop() }
+  return { id: self, requested, addresses, [Symbol.asyncDispose]: async () => node.stop() }
 }
 
 const secure = suite('TLS bulk channels')
@@ -149,7 +149,7 @@ secure(
         }
         const pushing = asker.transport.sendBlocks(member.id, [{ key, proofs: [] }], { onAnswer: () => {} })
         await pushing
-        assert.equal(member.asked, { calls: 0, tickets: 1, streams: 2 })
+        assert.equal(member.requested, { calls: 0, tickets: 1, streams: 2 })
         assert.equal(asker.transport.secureChannels(), { dialled: 0, accepted: 0 })
       }
     } finally {
@@ -202,7 +202,7 @@ for (const [how, called] of [
       const onAnswer = () => void answers++
       await giver.transport.sendBlocks(member.id, [{ key, proofs: [] }], { onAnswer })
       assert.is(answers, 1)
-      assert.equal(member.asked, { calls: 1, tickets: 1, streams: 1 })
+      assert.equal(member.requested, { calls: 1, tickets: 1, streams: 1 })
       assert.equal(giver.transport.secureChannels(), { dialled: 0, accepted: 0 })
     })
   )

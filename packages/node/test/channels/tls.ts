@@ -17,11 +17,11 @@ const HOST = '127.0.0.1'
 const MIB = 1024 * 1024
 const asker = 'asker' as PeerId
 
-/** A listener whose channels are kept as they come; `say` is sent on each at once. */
-async function openListener(options: { say?: Uint8Array; handshakeMs?: number; stallMs?: number } = {}) {
+/** A listener whose channels are kept as they come; `greeting` is sent on each at once. */
+async function openListener(options: { greeting?: Uint8Array; handshakeMs?: number; stallMs?: number } = {}) {
   const tickets = createTickets()
   const accepted: { peer: PeerId; channel: ByteChannel }[] = []
-  const { stallMs = 10_000, say, ...rest } = options
+  const { stallMs = 10_000, greeting, ...rest } = options
   const listener = await listenSecure({
     hosts: [HOST],
     port: 0,
@@ -30,7 +30,7 @@ async function openListener(options: { say?: Uint8Array; handshakeMs?: number; s
     ...rest,
     async serve(peer, channel) {
       accepted.push({ peer, channel })
-      if (say !== undefined) await channel.send([say]).catch(() => undefined) // may be gone
+      if (greeting !== undefined) await channel.send([greeting]).catch(() => undefined) // may be gone
     }
   })
   const dial = (ticket: Ticket, port = listener.port, limitMs = 30_000) =>
@@ -53,17 +53,17 @@ async function answerTo(socket: Socket): Promise<Buffer> {
 
 /** A proxy that records the listener's bytes. */
 async function openTap(port: number) {
-  const heard: Buffer[] = []
+  const received: Buffer[] = []
   const server = createServer((near) => {
     const far = connect(port, HOST)
-    far.on('data', (piece: Buffer) => heard.push(piece))
+    far.on('data', (piece: Buffer) => received.push(piece))
     near.pipe(far).pipe(near)
     for (const socket of [near, far]) socket.on('error', () => undefined) // one end closed: so does the other
   }).listen(0, HOST)
   await once(server, 'listening')
   const address = server.address()
   const close = async () => void server.close()
-  return { port: (address as { port: number }).port, heard, [Symbol.asyncDispose]: close }
+  return { port: (address as { port: number }).port, received, [Symbol.asyncDispose]: close }
 }
 
 /** The numbers of the extensions in a plain ServerHello (RFC 8446 §4.1.3). */
@@ -94,18 +94,18 @@ secure(
       [far, near]
     ] as const) {
       const sent = sizes.map((size) => randomBytes(size))
-      const whole = Buffer.concat(sent)
+      const full = Buffer.concat(sent)
       const sending = from.send(sent)
-      const got = paged(whole.length) // shared memory, as for blocks
+      const got = paged(full.length) // shared memory, as for blocks
       for (let at = 0, i = 0; at < got.length; i++) {
         const part = got.subarray(at, at + (sizes[(i * 5 + 2) % sizes.length] as number))
         assert.ok(await to.fill(part))
         at += part.length
       }
       await sending
-      assert.is(Buffer.compare(got, whole), 0)
-      assert.is(to.receivedBytes, whole.length)
-      assert.is(from.sentBytes, whole.length)
+      assert.is(Buffer.compare(got, full), 0)
+      assert.is(to.receivedBytes, full.length)
+      assert.is(from.sentBytes, full.length)
     }
     const ends = far.fill(Buffer.alloc(1), true)
     await near.close()
@@ -171,7 +171,7 @@ secure(
 secure(
   'the port refuses no ticket, a used ticket, a wrong key, and plain bytes',
   scoped(async (use) => {
-    const { accepted, listener, dial, issue } = use(await openListener({ say: Buffer.from('a block') }))
+    const { accepted, listener, dial, issue } = use(await openListener({ greeting: Buffer.from('a block') }))
     const [used, mine, theirs] = [issue(), issue(), issue('other' as PeerId)]
     const first = await dial(used)
     await first.fill(Buffer.alloc(7))
@@ -190,7 +190,7 @@ secure(
 secure(
   'an earlier TLS session cannot be resumed',
   scoped(async (use) => {
-    const { accepted, listener, issue } = use(await openListener({ say: Buffer.from('a block') }))
+    const { accepted, listener, issue } = use(await openListener({ greeting: Buffer.from('a block') }))
     const { identity, key } = issue()
     const to = { ...SECURE, host: HOST, port: listener.port }
     const first = connectTls({ ...to, pskCallback: () => ({ psk: key, identity }) })
@@ -210,7 +210,7 @@ secure(
     const { listener, dial, issue } = use(await openListener())
     const tap = use(await openTap(listener.port))
     const channel = await dial(issue(), tap.port)
-    const extensions = serverExtensions(Buffer.concat(tap.heard))
+    const extensions = serverExtensions(Buffer.concat(tap.received))
     assert.ok(extensions.includes(41), 'pre_shared_key')
     assert.ok(extensions.includes(51), 'key_share')
     channel.abort(new Error('done'))

@@ -15,7 +15,7 @@ async function* blocksOf(count: number, make = () => new Uint8Array(MIB)): Async
 }
 
 /** Lets everything happen that waits for nothing. */
-const turn = () => new Promise((resolve) => setImmediate(resolve))
+const round = () => new Promise((resolve) => setImmediate(resolve))
 
 /** Puts so many files at once; holders answer once nothing moves. The most that was on its way, MiB. */
 async function mostOnTheWay(files: number, blocks: number): Promise<number> {
@@ -29,20 +29,20 @@ async function mostOnTheWay(files: number, blocks: number): Promise<number> {
     await new Promise<void>((resolve) => answers.push(resolve))
     now -= batch.length
   }
-  const places = Array.from({ length: files }, takeMemoryShare)
-  for (const place of places) place.grow()
-  const puts = places.map(async (place) => {
+  const positions = Array.from({ length: files }, takeMemoryShare)
+  for (const position of positions) position.grow()
+  const puts = positions.map(async (position) => {
     const { size } = await putInBatches(
       [],
       blocksOf(blocks, () => bytes),
-      { put, place }
+      { put, memory: position }
     )
     assert.is(size, blocks * MIB)
-    place.leave()
+    position.leave()
     over++
   })
   while (over < files) {
-    for (let i = 0; i < 20; i++) await turn()
+    for (let i = 0; i < 20; i++) await round()
     for (const answer of answers.splice(0)) answer()
   }
   await Promise.all(puts)
@@ -64,7 +64,7 @@ batches('a batch that fails ends the file at once, though its source has stopped
   }
   const put = () => Promise.reject(new Error('no disk'))
   try {
-    await putInBatches([], stuck(), { put, place: { bytes: () => 24 * MIB } })
+    await putInBatches([], stuck(), { put, memory: { bytes: () => 24 * MIB } })
     assert.unreachable()
   } catch (error) {
     assert.is((error as Error).message, 'no disk')
@@ -78,7 +78,7 @@ batches('stored batches are released before the file ends', async () => {
     return new Uint8Array(MIB)
   }
   const put = () => Promise.resolve()
-  await putInBatches([], blocksOf(600, make), { put, place: { bytes: () => 24 * MIB } })
+  await putInBatches([], blocksOf(600, make), { put, memory: { bytes: () => 24 * MIB } })
   assert.ok(most < 300 * MIB, `${Math.round(most / MIB)} MiB`)
 })
 

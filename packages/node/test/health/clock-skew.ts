@@ -8,24 +8,24 @@ const HOUR = 3_600_000
 const clocks = suite('clocks')
 
 clocks('clock skew is reported once, and again if it recurs', () => {
-  const told: string[] = []
-  const { heard } = createClockSkewMonitor({
+  const reported: string[] = []
+  const { receive } = createClockSkewMonitor({
     nameOf: () => 'old-pc',
-    log: (level, text) => told.push(`${level} ${text}`)
+    log: (level, text) => reported.push(`${level} ${text}`)
   })
   const peer = 'one' as PeerId
-  heard(peer, 59_000, 0)
-  assert.equal(told, [])
-  heard(peer, 3 * HOUR, 0)
-  heard(peer, 4 * HOUR, HOUR)
-  assert.is(told.length, 1)
+  receive(peer, 59_000, 0)
+  assert.equal(reported, [])
+  receive(peer, 3 * HOUR, 0)
+  receive(peer, 4 * HOUR, HOUR)
+  assert.is(reported.length, 1)
   assert.match(
-    told[0] ?? '',
+    reported[0] ?? '',
     "warn the clock of old-pc is 3 hours ahead of this machine's: correct the wrong clock"
   )
-  heard(peer, 2 * HOUR, 2 * HOUR)
-  heard(peer, 0, 72 * HOUR)
-  assert.match(told[1] ?? '', 'is 3 days behind')
+  receive(peer, 2 * HOUR, 2 * HOUR)
+  receive(peer, 0, 72 * HOUR)
+  assert.match(reported[1] ?? '', 'is 3 days behind')
 })
 
 clocks.run()

@@ -94,9 +94,9 @@ damage(
     assert.match(first.message, `${net.at(0).name}: the local replica was corrupt`)
     await eventually(async () => {
       const { code, message } = await refusal()
-      const isTold = [1, 2].every((i) => message.includes(`${net.at(i).name}: its copy was damaged`))
+      const isReported = [1, 2].every((i) => message.includes(`${net.at(i).name}: its copy was damaged`))
       assert.is(code, 'BLOCK_CORRUPT', 'the same as at first')
-      return isTold
+      return isReported
     }, 'each was told of its copy, and put it aside')
   })
 )
@@ -152,8 +152,8 @@ damage(
     assert.ok(besides > 0 && refetched > 0, `${besides} besides`)
     await eventually(async () => (await net.at(0).status()).damage.healed === 30, 'all is made good')
     const { damage } = await net.at(0).status()
-    const spared = damage.latest.filter((one) => one.besides === true).length
-    assert.ok(spared >= damage.latest.length + besides - 30, 'and is remembered so')
+    const retainedVersions = damage.latest.filter((one) => one.besides === true).length
+    assert.ok(retainedVersions >= damage.latest.length + besides - 30, 'and is remembered so')
     await eventually(healthy(net.at(0), 30), 'nobody lacks one')
   })
 )

@@ -43,22 +43,22 @@ departure(
     const net = use(await openNodes(4))
     const blocks = blocksOf(30)
     await uploadOn(net.at(0)).put(blocks)
-    const given = net
+    const supplied = net
       .at(3)
       .leave({ force: true, onProgress: () => assert.unreachable('it waits for nobody') })
-    await given
+    await supplied
     assert.equal(await net.at(3).closed, { error: undefined })
-    let told = ''
-    const whole = async () => {
+    let reported = ''
+    const full = async () => {
       const { verdict, byCopies, reason } = await net.at(0).status()
-      told = `${verdict}, ${byCopies}: ${reason}`
+      reported = `${verdict}, ${byCopies}: ${reason}`
       const left = net
         .at(0)
         .peers()
         .some(({ state }) => state === 'left')
       return left && verdict === 'healthy' && byCopies[3] === 30
     }
-    await eventually(whole, () => told)
+    await eventually(full, () => reported)
     await net.stopAll()
     for (const i of [0, 1, 2]) {
       assert.ok(
@@ -131,9 +131,9 @@ departure(
     assert.is(stalled.code, 'TOO_FEW_REPLICAS')
     assert.match(stalled.message, /\d+ blocks would be left behind/)
     const abort = new AbortController()
-    const given = codeOf(net.at(1).leave({ signal: abort.signal }))
+    const supplied = codeOf(net.at(1).leave({ signal: abort.signal }))
     abort.abort(new CairnError('TIMEOUT', 'enough'))
-    assert.is(await given, 'TIMEOUT')
+    assert.is(await supplied, 'TIMEOUT')
     const own = net
       .at(1)
       .peers()

@@ -91,16 +91,16 @@ expel(
     await withNodes(4, async (nodes) => {
       const [a, b, away, stolen] = nodes.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
       await publish(a, 'photos')
-      const sealedBefore = a.seal(Uint8Array.of(1))
+      const encryptedBefore = a.seal(Uint8Array.of(1))
       const invites = [a.invite(), a.invite({ lifetimeMs: 3_600_000 })]
       await away.stop()
       const done = await a.expel(stolen.id)
       assert.equal(done.nodes.map(({ id }) => id).sort(), [a.id, b.id, away.id].sort())
       assert.is(done.nodes.find(({ id }) => id === away.id)?.confirmed, false)
       await confirmed(a, stolen, b)
-      const sealedAfter = b.seal(Uint8Array.of(2))
+      const encryptedAfter = b.seal(Uint8Array.of(2))
       assert.throws(
-        () => stolen.unseal(sealedAfter),
+        () => stolen.unseal(encryptedAfter),
         /another network/,
         'it was online, but got no new secret'
       )
@@ -110,7 +110,7 @@ expel(
       await stolen.stop()
       const back = await nodes.restart(2)
       await only(a, b, back)
-      assert.equal([...back.unseal(sealedBefore), ...back.unseal(sealedAfter)], [1, 2])
+      assert.equal([...back.unseal(encryptedBefore), ...back.unseal(encryptedAfter)], [1, 2])
       const block = await publish(back, 'photos')
 
       // Even a valid invite does not admit the expelled identity.
@@ -142,7 +142,7 @@ expel(
       assert.is(fresh.network.owner, a.network.owner)
       assert.is(await rootOf(fresh, 'photos'), String(block.cid))
       assert.ok(sameBytes(await fresh.get(block.cid), block.bytes))
-      assert.equal([...fresh.unseal(sealedBefore), ...fresh.unseal(sealedAfter)], [1, 2])
+      assert.equal([...fresh.unseal(encryptedBefore), ...fresh.unseal(encryptedAfter)], [1, 2])
       assert.type((await back.expel(stolen.name)).earlierMs, 'number')
     })
   }
@@ -167,9 +167,9 @@ expel('a member that meets the expelled node first is set right by the others', 
     const witness = await nodes.restart(1)
     await eventually(async () => listed(misled).includes(`${b.id} alive`), 'the two members meet')
     await only(await nodes.restart(0), witness, misled)
-    const sealed = misled.seal(Uint8Array.of(1))
-    assert.equal([...witness.unseal(sealed)], [1])
-    assert.throws(() => stolen.unseal(sealed), /another network/)
+    const encrypted = misled.seal(Uint8Array.of(1))
+    assert.equal([...witness.unseal(encrypted)], [1])
+    assert.throws(() => stolen.unseal(encrypted), /another network/)
   })
 })
 
@@ -253,8 +253,8 @@ expel('two expulsions at once both hold, with a secret that neither expelled nod
     await Promise.all([a.expel(x.id), b.expel(y.id)])
     await only(a, b)
     for (const node of [a, b]) {
-      const sealed = node.seal(Uint8Array.of(1))
-      for (const out of [x, y]) assert.throws(() => out.unseal(sealed), /another network/)
+      const encrypted = node.seal(Uint8Array.of(1))
+      for (const out of [x, y]) assert.throws(() => out.unseal(encrypted), /another network/)
     }
   })
 })

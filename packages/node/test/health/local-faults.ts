@@ -2,18 +2,18 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Safety } from '../../src/api/node.ts'
-import { type LocalFacts, withLocalFaults } from '../../src/health/local-faults.ts'
+import { type LocalState, withLocalFaults } from '../../src/health/local-faults.ts'
 
 const faults = suite('local faults')
 
-function verdictOf(wanted: number, facts: Partial<LocalFacts>): string {
+function verdictOf(wanted: number, attributes: Partial<LocalState>): string {
   const healthy = { verdict: 'healthy', reason: '', wanted } as Safety
   return withLocalFaults(healthy, {
     members: 3,
     disks: [],
     exclusion: undefined,
     lockout: undefined,
-    ...facts
+    ...attributes
   }).verdict
 }
 

@@ -9,41 +9,41 @@ const forecasts = suite('forecasts')
 
 function watching(isSafe: () => Promise<boolean>) {
   const events = broadcast<NodeEvent>(() => ({ type: 'log', level: 'warn', text: 'dropped', atMs: 0 }))
-  const told: NodeEvent[] = []
+  const reported: NodeEvent[] = []
   const emit = events.emit
   events.emit = (event) => {
-    told.push(event)
+    reported.push(event)
     emit(event)
   }
-  return { told, forecasts: createForecasts({ events }, isSafe) }
+  return { reported, forecasts: createForecasts({ events }, isSafe) }
 }
 
 forecasts('the first ETA is compared once with the actual duration', async () => {
-  let looks = 0
-  const { told, forecasts: all } = watching(async () => ++looks > 1)
+  let attempts = 0
+  const { reported, forecasts: all } = watching(async () => ++attempts > 1)
   assert.is(all.last(), undefined)
   all.made(3_000, { blocks: 5, bytes: 500 })
   all.made(9_000, { blocks: 2, bytes: 200 })
-  await until(() => told.length > 0, 'it is told', 20_000)
-  const [event] = told
+  await until(() => reported.length > 0, 'it is told', 20_000)
+  const [event] = reported
   assert.ok(event?.type === 'safe')
   assert.equal([event.saidSeconds, event.blocks, event.bytes], [3, 5, 500])
   assert.ok(event.tookSeconds > 1, `${event.tookSeconds} s for two looks, a second apart at the least`)
   assert.is(all.last()?.tookSeconds, event.tookSeconds)
-  assert.is(looks, 2)
+  assert.is(attempts, 2)
 })
 
 forecasts('polling ends when the node stops', async () => {
-  let looks = 0
-  const { told, forecasts: all } = watching(async () => {
-    looks++
+  let attempts = 0
+  const { reported, forecasts: all } = watching(async () => {
+    attempts++
     throw new Error('stopped')
   })
   all.made(1_000, { blocks: 1, bytes: 1 })
-  await until(() => looks === 1, 'it looked', 20_000)
+  await until(() => attempts === 1, 'it looked', 20_000)
   all.made(1_000, { blocks: 1, bytes: 1 })
-  await until(() => looks === 2, 'another is watched for by itself', 20_000)
-  assert.equal(told, [])
+  await until(() => attempts === 2, 'another is watched for by itself', 20_000)
+  assert.equal(reported, [])
 })
 
 forecasts.run()

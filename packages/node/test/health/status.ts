@@ -25,13 +25,13 @@ safety(
     await net.gathered()
     const blocks = blocksOf(BLOCKS)
     await uploadOn(net.at(0)).put(blocks)
-    const isWhole = async () => {
+    const isComplete = async () => {
       const { verdict, byCopies } = await net.at(0).status()
       return verdict === 'healthy' && byCopies[3] === BLOCKS
     }
-    await eventually(isWhole, 'all have three')
+    await eventually(isComplete, 'all have three')
     left = 1
-    assert.ok(await isWhole(), 'who was silent once is asked again')
+    assert.ok(await isComplete(), 'who was silent once is asked again')
     assert.is(deeds.lies, 1)
     left = Number.POSITIVE_INFINITY
     const now = await net.at(0).status()
@@ -51,17 +51,17 @@ safety(
   scoped(async (use) => {
     const config = { settleMs: 2_000, compareIntervalMs: 250, compareChangedMs: 1_000 } // as people have it
     const net = use(await openNodes(4, { config }))
-    const said: string[] = []
+    const output: string[] = []
     for (let put = 1; put <= 3; put++) {
       await uploadOn(net.at(0)).put(blocksOf(BLOCKS))
-      const isTold = async (node: CairnNode) => {
+      const isReported = async (node: CairnNode) => {
         const { verdict, reason, blocks } = await node.status()
-        if (verdict !== 'healthy') said.push(reason)
+        if (verdict !== 'healthy') output.push(reason)
         return blocks === put * BLOCKS
       }
-      for (const node of net.nodes) await eventually(() => isTold(node), 'all that was put is counted')
+      for (const node of net.nodes) await eventually(() => isReported(node), 'all that was put is counted')
     }
-    assert.equal(said, [])
+    assert.equal(output, [])
   })
 )
 
@@ -114,12 +114,12 @@ safety(
     const net = use(await openNodes(3))
     await uploadOn(net.at(0)).put(blocksOf(2))
     await net.at(1).upload('01'.repeat(16)).put(blocksOf(5).slice(2), { replicas: 1 })
-    const told = async (node: CairnNode) => {
+    const reported = async (node: CairnNode) => {
       const { verdict, reason, byCopies } = await node.status()
       return [verdict, reason, ...byCopies].join()
     }
     const all = 'healthy,every block has 3 copies, but for 3 that were put with fewer,0,0,0,5'
-    for (const node of net.nodes) await eventually(async () => (await told(node)) === all, 'as it is')
+    for (const node of net.nodes) await eventually(async () => (await reported(node)) === all, 'as it is')
     const without = net.nodes.map(({ id }) => `node:${id}`).slice(0, 2)
     assert.match((await net.at(2).status({ without })).reason, /fewer than 3|no copy left/)
   })
@@ -131,16 +131,16 @@ safety(
     const config = { repairDelayMs: 3_000 }
     const net = use(await openNodes(4, { config }))
     await uploadOn(net.at(0)).put(blocksOf(BLOCKS))
-    const [monitored, asked, , gone] = net.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
-    const told = [monitored, asked].map(eventsOf)
+    const [monitored, requested, , gone] = net.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
+    const reported = [monitored, requested].map(eventsOf)
     await gone.stop()
     const etaOf = async (node: CairnNode, foretell: boolean) =>
       (await node.status({ foretell })).etaSeconds ?? 0
     await eventually(async () => (await etaOf(monitored, false)) > 0, 'it is missed')
-    assert.ok((await etaOf(asked, true)) > 0)
+    assert.ok((await etaOf(requested, true)) > 0)
     const isSafe = (events: readonly NodeEvent[] = []) => events.some(({ type }) => type === 'safe')
-    await until(() => isSafe(told[1]), 'who was asked tells', 60_000)
-    assert.not.ok(isSafe(told[0]))
+    await until(() => isSafe(reported[1]), 'who was asked tells', 60_000)
+    assert.not.ok(isSafe(reported[0]))
   })
 )
 

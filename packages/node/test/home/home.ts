@@ -136,22 +136,22 @@ home(
     const opened = await openHome(tmp.path)
     await opened.saveNetwork(network)
     await opened.saveSettings(SETTINGS)
-    const facts = {
+    const attributes = {
       id: opened.identity.id,
       name: 'amber-fox',
       network: { id: network.id, open: false, replicas: 3 },
       token: opened.token
     }
-    assert.equal(await readHome(tmp.path), { ...facts, pid: process.pid })
+    assert.equal(await readHome(tmp.path), { ...attributes, pid: process.pid })
     const running = { pid: process.pid, url: 'http://127.0.0.1:1', addresses: ['/ip4/127.0.0.1/tcp/1'] }
     await writeRunning(tmp.path, running)
-    assert.equal(await readHome(tmp.path), { ...facts, ...running })
+    assert.equal(await readHome(tmp.path), { ...attributes, ...running })
     await writeRunning(tmp.path, { ...running, pid: 1 })
-    assert.equal(await readHome(tmp.path), { ...facts, pid: process.pid }, 'left by another process')
+    assert.equal(await readHome(tmp.path), { ...attributes, pid: process.pid }, 'left by another process')
     await opened.release()
-    assert.equal(await readHome(tmp.path), facts, 'stopped without removing the file')
+    assert.equal(await readHome(tmp.path), attributes, 'stopped without removing the file')
     await removeRunning(tmp.path)
-    assert.equal(await readHome(tmp.path), facts)
+    assert.equal(await readHome(tmp.path), attributes)
   })
 )
 

@@ -23,13 +23,13 @@ const CONTENDER = `
 function contender(home: string) {
   const args = ['--conditions=cairn-src', '--input-type=module', '-e', CONTENDER, home]
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
-  let said = ''
+  let output = ''
   child.stdout.on('data', (data) => {
-    said += data
+    output += data
   })
-  const hear = async (end: string): Promise<string> => {
-    while (!said.endsWith(end)) await once(child.stdout, 'data')
-    return said
+  const receive = async (end: string): Promise<string> => {
+    while (!output.endsWith(end)) await once(child.stdout, 'data')
+    return output
   }
   const kill = async (): Promise<void> => {
     const gone = once(child, 'exit')
@@ -38,9 +38,9 @@ function contender(home: string) {
   }
   return {
     pid: child.pid as number,
-    ready: () => hear(' '),
+    ready: () => receive(' '),
     go: () => child.stdin.write('go'),
-    result: () => hear('.'),
+    result: () => receive('.'),
     kill
   }
 }
@@ -109,7 +109,7 @@ lock(
   })
 )
 
-const noteOf = async (home: string): Promise<string> => {
+const recordOf = async (home: string): Promise<string> => {
   const names = (await readdir(home)).filter((name) => name.startsWith('lock-'))
   assert.is(names.length, 1)
   return join(home, names[0] as string)
@@ -120,13 +120,13 @@ lock(
   scoped(async (use) => {
     const home = use(await temporary())
     const before = await takeLock(home.path)
-    const note = await noteOf(home.path)
-    const ours = await readFile(note, 'utf8')
+    const record = await recordOf(home.path)
+    const ours = await readFile(record, 'utf8')
     const elsewhere = { ...JSON.parse(ours), pid: 2 ** 30, started: '1' }
-    await writeFile(note, JSON.stringify(elsewhere))
+    await writeFile(record, JSON.stringify(elsewhere))
     assert.is(await codeOf(takeLock(home.path)), 'LOCKED', 'a process of another container has it')
     await before.release()
-    await writeFile(await noteOf(home.path), ours)
+    await writeFile(await recordOf(home.path), ours)
     await (await takeLock(home.path)).release()
   })
 )
@@ -136,12 +136,12 @@ lock(
   scoped(async (use) => {
     const home = use(await temporary())
     await (await takeLock(home.path)).release()
-    const living = await takeLock(home.path)
-    const { kernel: _, ...owner } = JSON.parse(await readFile(await noteOf(home.path), 'utf8'))
-    await living.release()
-    await writeFile(await noteOf(home.path), JSON.stringify(owner))
+    const online = await takeLock(home.path)
+    const { kernel: _, ...owner } = JSON.parse(await readFile(await recordOf(home.path), 'utf8'))
+    await online.release()
+    await writeFile(await recordOf(home.path), JSON.stringify(owner))
     assert.is(await codeOf(takeLock(home.path)), 'LOCKED')
-    await writeFile(await noteOf(home.path), JSON.stringify({ ...owner, started: '1' }))
+    await writeFile(await recordOf(home.path), JSON.stringify({ ...owner, started: '1' }))
     await (await takeLock(home.path)).release()
   })
 )

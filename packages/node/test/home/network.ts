@@ -33,12 +33,12 @@ network('the plain address of a node is an invite to an open network', () => {
 })
 
 network('an invite with a missing or changed character in its token is refused', async () => {
-  const whole = formatInvite(ADDRESSES, newNetwork({ open: false }))
-  const from = whole.lastIndexOf('/cairn/') + '/cairn/'.length
-  for (let i = from; i < whole.length; i++) {
-    const other = whole[i] === 'A' ? 'B' : 'A'
-    assert.is(await parse(whole.slice(0, i) + other + whole.slice(i + 1)), 'BAD_INVITE', `changed ${i}`)
-    assert.is(await parse(whole.slice(0, i)), 'BAD_INVITE', `cut at ${i}`)
+  const full = formatInvite(ADDRESSES, newNetwork({ open: false }))
+  const from = full.lastIndexOf('/cairn/') + '/cairn/'.length
+  for (let i = from; i < full.length; i++) {
+    const other = full[i] === 'A' ? 'B' : 'A'
+    assert.is(await parse(full.slice(0, i) + other + full.slice(i + 1)), 'BAD_INVITE', `changed ${i}`)
+    assert.is(await parse(full.slice(0, i)), 'BAD_INVITE', `cut at ${i}`)
   }
 })
 

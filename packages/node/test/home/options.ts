@@ -7,9 +7,9 @@ import { scoped } from '../support/scope.ts'
 
 const KEYS = ['repairDelayMs', 'probeIntervalMs']
 
-function refusal(given: unknown): { code?: string; message: string; hint?: string } {
+function refusal(supplied: unknown): { code?: string; message: string; hint?: string } {
   try {
-    checkOptions(given, KEYS)
+    checkOptions(supplied, KEYS)
   } catch (cause) {
     return cause as { code?: string; message: string; hint?: string }
   }
@@ -19,7 +19,7 @@ function refusal(given: unknown): { code?: string; message: string; hint?: strin
 const config = suite('checkOptions')
 
 config('valid options pass unchanged', () => {
-  const given = {
+  const supplied = {
     home: '/h',
     create: { open: true },
     zone: 'küche',
@@ -27,7 +27,7 @@ config('valid options pass unchanged', () => {
     bulkPort: false,
     config: { repairDelayMs: 3_000 }
   }
-  assert.equal(checkOptions(given, KEYS), given)
+  assert.equal(checkOptions(supplied, KEYS), supplied)
 })
 
 config('an unknown key is refused with the nearest known one', () => {
@@ -37,8 +37,8 @@ config('an unknown key is refused with the nearest known one', () => {
     [{ home: 'h', create: { open: true, replica: 3 } }, 'create.replica', 'replicas'],
     [{ home: 'h', config: { repairDelay: 3 } }, 'config.repairDelay', 'repairDelayMs']
   ] as const
-  for (const [given, shown, suggested] of cases) {
-    const { code, message, hint } = refusal(given)
+  for (const [supplied, shown, suggested] of cases) {
+    const { code, message, hint } = refusal(supplied)
     assert.is(code, 'BAD_CONFIG')
     assert.match(message, `"${shown}"`)
     assert.match(hint ?? '', `"${suggested}"`)
@@ -62,7 +62,7 @@ config('wrong values, and creating while joining, are refused', () => {
     { home: 'h', create: { open: true }, join: 'x' },
     undefined
   ]
-  for (const given of wrong) assert.is(refusal(given).code, 'BAD_CONFIG', JSON.stringify(given))
+  for (const supplied of wrong) assert.is(refusal(supplied).code, 'BAD_CONFIG', JSON.stringify(supplied))
 })
 
 config('a node refuses to start if Uint8Array is replaced, as in jsdom', () => {

@@ -85,11 +85,11 @@ const files = suite('names on disk')
 
 files('durable state survives a kill at any point of the next record', async () => {
   const home = await killed(async (running) => {
-    for (const state of [first, second]) await running.keep(id, state)
+    for (const state of [first, second]) await running.persist(id, state)
   })
   const [name = ''] = (await readdir(home.directory)).filter((one) => one.endsWith('.journal'))
   const kept = await readFile(join(home.directory, name))
-  const next = await killed((running) => running.keep(id, third))
+  const next = await killed((running) => running.persist(id, third))
   const more = await readFile(join(next.directory, name))
   try {
     for (const part of [0, 1, 11, 12, 43, 44, more.length >> 1, more.length - 1, more.length]) {
@@ -106,7 +106,7 @@ files('durable state survives a kill at any point of the next record', async () 
 })
 
 files('temporary files of a killed node are removed', async () => {
-  const home = await killed((running) => running.keep(id, first))
+  const home = await killed((running) => running.persist(id, first))
   try {
     for (const name of [`.${id}.ref.0123456789ab`, `${id.slice(0, 32)}.0.leaves.ending`])
       await writeFile(join(home.directory, name), 'a part')
@@ -119,8 +119,8 @@ files('temporary files of a killed node are removed', async () => {
 
 files('after a clean stop the files are complete, for versions without the journal', async () => {
   const home = await killed(async (running) => {
-    await Promise.all([first, second].map((state) => running.keep(id, state)))
-    running.note(id, third)
+    await Promise.all([first, second].map((state) => running.persist(id, state)))
+    running.persistSoon(id, third)
     await running.close()
   })
   try {
@@ -132,7 +132,7 @@ files('after a clean stop the files are complete, for versions without the journ
 })
 
 files('replay does not undo what a version without the journal wrote after a kill', async () => {
-  const home = await killed((running) => running.keep(id, second))
+  const home = await killed((running) => running.persist(id, second))
   try {
     await writeFile(join(home.directory, `${id}.ref`), last)
     assert.equal(sequencesOf(await open(home.path)), [4])
@@ -142,7 +142,7 @@ files('replay does not undo what a version without the journal wrote after a kil
 })
 
 files('state that is only in a file survives replay', async () => {
-  const home = await killed((running) => running.keep(id, second))
+  const home = await killed((running) => running.persist(id, second))
   const floored = Uint8Array.from(second)
   floored[floored.length - 2] = 7 // sets the rollback floor; the last byte is the number of boot counters
   try {
@@ -156,8 +156,8 @@ files('state that is only in a file survives replay', async () => {
 
 files('a name that is carried again before its file is gone keeps it', async () => {
   const home = await killed(async (running) => {
-    await running.keep(id, first)
-    await Promise.all([running.drop(id), running.keep(id, second)])
+    await running.persist(id, first)
+    await Promise.all([running.drop(id), running.persist(id, second)])
     await running.close()
   })
   try {
@@ -168,7 +168,7 @@ files('a name that is carried again before its file is gone keeps it', async () 
 })
 
 files('the voter state survives a restart', async () => {
-  const home = await killed((running) => running.keepBoot(7, Buffer.from('state')))
+  const home = await killed((running) => running.persistBoot(7, Buffer.from('state')))
   try {
     const { boot, restored, voter } = (await open(home.path)).options
     assert.equal([boot, restored, `${voter}`], [8, undefined, 'state'])
@@ -179,7 +179,7 @@ files('the voter state survives a restart', async () => {
 
 files('a name that was handed over does not come back after a kill', async () => {
   const home = await killed(async (running) => {
-    await running.keep(id, first)
+    await running.persist(id, first)
     await running.drop(id)
   })
   try {
@@ -190,7 +190,7 @@ files('a name that was handed over does not come back after a kill', async () =>
 })
 
 files('a damaged file is reported, also beside a journal', async () => {
-  const home = await killed((running) => running.keep(id, second))
+  const home = await killed((running) => running.persist(id, second))
   try {
     await writeFile(join(home.directory, `${id}.ref`), last.subarray(0, 99))
     const { options } = await open(home.path)
@@ -223,11 +223,11 @@ const DAMAGES: Record<string, (pathOf: (name: string) => string) => Promise<void
 
 files('any damage is reported until the voter state has recorded it, and a kill is none', async () => {
   const home = await killed(async (running, directory) => {
-    await running.keepBoot(1, first)
-    await running.keep(id, second)
+    await running.persistBoot(1, first)
+    await running.persist(id, second)
     await eventually(async () => (await readdir(directory)).includes(`${id}.ref`), 'a checkpoint')
     await running.drop('0'.repeat(64)) // writes the manifest after the checkpoint
-    for (const state of [third, last]) await running.keep(id, state)
+    for (const state of [third, last]) await running.persist(id, state)
   })
   const isReported = async (path: string) => (await open(path)).options.restored !== undefined
   try {
@@ -237,7 +237,7 @@ files('any damage is reported until the voter state has recorded it, and a kill 
       await cp(home.directory, join(copy, 'refs'), { recursive: true })
       await damage((file) => join(copy, 'refs', file))
       assert.equal([await isReported(copy), await isReported(copy)], [true, true], name)
-      await (await open(copy)).keepBoot(9, first)
+      await (await open(copy)).persistBoot(9, first)
       assert.not(await isReported(copy), name)
     }
     assert.not(await isReported(home.path))
@@ -250,8 +250,8 @@ files('a failed write rejects its waiters, and the next goes to a new file', asy
   const home = await killed(async (running, directory) => {
     const blocked = join(directory, '00000001.journal')
     await mkdir(blocked)
-    assert.match(await running.keep(id, first).then(() => 'kept', String), 'EISDIR')
-    await running.keep(id, second)
+    assert.match(await running.persist(id, first).then(() => 'kept', String), 'EISDIR')
+    await running.persist(id, second)
     await rmdir(blocked)
   })
   try {
@@ -287,7 +287,7 @@ files('a vote is never durable without the blocks before it, also if their write
       await running.logBlocks('a', [loggedBlock('own', true)]).then(() => 'kept', String),
       'EISDIR'
     )
-    await running.keep(id, first)
+    await running.persist(id, first)
     await rmdir(blocked)
   }, FULL_STORE)
   try {
@@ -329,7 +329,7 @@ files('blocks and the vote for them share one sync', async () => {
       return datasync.call(this)
     }
     try {
-      await Promise.all([running.logBlocks('a', [loggedBlock('own', true)]), running.keep(id, first)])
+      await Promise.all([running.logBlocks('a', [loggedBlock('own', true)]), running.persist(id, first)])
     } finally {
       handles.datasync = datasync
     }

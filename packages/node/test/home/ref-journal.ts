@@ -21,11 +21,11 @@ journals('the journal is bounded while checkpoints fail, and recovers afterwards
     assert.ok(CairnError.is(refused, 'FULL'))
     assert.is(taken, 7)
     assert.ok(journal.isLong())
-    journal.turn() // the checkpoint failed, so no log file is deleted
+    journal.rotate() // the checkpoint failed, so no log file is deleted
     assert.ok(CairnError.is(await fill().catch((error: unknown) => error), 'FULL'))
     assert.equal([taken, (await readJournals(home.path)).size], [7, 7])
 
-    await journal.turn()()
+    await journal.rotate()()
     assert.equal([journal.isLong(), await readdir(home.path)], [false, []])
     await journal.add(idOf(99), new Uint8Array(100))
     assert.equal([...(await readJournals(home.path)).keys()], [idOf(99)])

@@ -18,12 +18,12 @@ function refuses(work: () => unknown): void {
 seal('another node decrypts it; another network or a flipped bit is refused', async () => {
   const [one, two] = [await newIdentity(), await newIdentity()]
   const network = newNetwork({ open: false })
-  const sealed = sealerOf(network, one).seal(secret)
-  assert.not(Buffer.from(sealed).includes(secret))
-  assert.equal(Buffer.from(sealerOf(network, two).unseal(sealed)), secret)
-  refuses(() => sealerOf(newNetwork({ open: false }), one).unseal(sealed))
-  for (const at of [0, 5, sealed.length - 1]) {
-    const changed = Uint8Array.from(sealed)
+  const encrypted = sealerOf(network, one).seal(secret)
+  assert.not(Buffer.from(encrypted).includes(secret))
+  assert.equal(Buffer.from(sealerOf(network, two).unseal(encrypted)), secret)
+  refuses(() => sealerOf(newNetwork({ open: false }), one).unseal(encrypted))
+  for (const at of [0, 5, encrypted.length - 1]) {
+    const changed = Uint8Array.from(encrypted)
     changed[at] = (changed[at] as number) ^ 1
     refuses(() => sealerOf(network, one).unseal(changed))
   }
@@ -33,9 +33,9 @@ seal('another node decrypts it; another network or a flipped bit is refused', as
 seal('in an open network only the node itself can decrypt it', async () => {
   const [one, two] = [await newIdentity(), await newIdentity()]
   const network = newNetwork({ open: true })
-  const sealed = sealerOf(network, one).seal(secret)
-  assert.equal(Buffer.from(sealerOf(network, one).unseal(sealed)), secret)
-  refuses(() => sealerOf(network, two).unseal(sealed))
+  const encrypted = sealerOf(network, one).seal(secret)
+  assert.equal(Buffer.from(sealerOf(network, one).unseal(encrypted)), secret)
+  refuses(() => sealerOf(network, two).unseal(encrypted))
 })
 
 seal.run()

@@ -86,9 +86,9 @@ inside('several nodes in one process form a network and report its events', () =
     try {
       const stop = new AbortController()
       const events = two.client.events({ types: ['ref'], signal: stop.signal })
-      const told = events.next()
+      const reported = events.next()
       const { cid } = await one.client.put('from one', { ref: { name: 'shared' } })
-      assert.is((await told).value?.type, 'ref')
+      assert.is((await reported).value?.type, 'ref')
       stop.abort()
       assert.is(await (await two.client.get('shared')).text(), 'from one')
       assert.is((await two.client.status(cid)).verdict, 'healthy')

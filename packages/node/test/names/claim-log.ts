@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openClaimNotes } from '../../src/names/claim-log.ts'
+import { openClaimLog } from '../../src/names/claim-log.ts'
 import { temporary } from '../support/home.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -15,14 +15,14 @@ log(
   'thousands of roots survive a restart, and a torn line loses no others',
   scoped(async (use) => {
     const { path } = use(await temporary())
-    const notes = openClaimNotes(path)
+    const notices = openClaimLog(path)
     const root = cidOf(Uint8Array.of(1)).bytes
     const sequences = Array.from({ length: 4_500 }, (_, i) => i)
     for (const sequence of sequences) {
-      await notes.add(REF, [{ root, sequence, replicas: 3 }])
+      await notices.add(REF, [{ root, sequence, replicas: 3 }])
       if (sequence === 100) await appendFile(join(path, `${REF}.claimed`), '\n{"claimed":[{"ro')
     }
-    const found = await openClaimNotes(path).of(REF)
+    const found = await openClaimLog(path).of(REF)
     assert.equal(
       found.map(({ sequence }) => sequence),
       sequences

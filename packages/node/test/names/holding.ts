@@ -27,8 +27,8 @@ holding('inlined blocks are claimed for their own update, not for that of anothe
   } as unknown as Shell
   const [ours, theirs] = [cidOf(Uint8Array.of(1)), cidOf(Uint8Array.of(2))]
   const recordOf = (root: typeof ours, sequence: number) => {
-    const about = { owner: 'all', epoch: 0, replicas: 3, keep: 1, history: [], metadata: [] }
-    return { ...about, id: 'ab'.repeat(32), root: root.bytes, sequence } as unknown as RefRecord
+    const options = { owner: 'all', epoch: 0, replicas: 3, keep: 1, history: [], metadata: [] }
+    return { ...options, id: 'ab'.repeat(32), root: root.bytes, sequence } as unknown as RefRecord
   }
   const added = { root: ours, trees: [ours], blocks: [{ cid: ours, bytes: Uint8Array.of(1) }] }
   try {

@@ -76,10 +76,10 @@ brought(
     const { blocks } = node.stored()
     assert.ok(blocks > 1)
     const other = { cid: cidOf(Uint8Array.of(9)), bytes: Uint8Array.of(9), verified: true as const }
-    const asked = node.refs.set('film', { root: other.cid }, node.network.owner, {
+    const requested = node.refs.set('film', { root: other.cid }, node.network.owner, {
       brought: { blocks: [other] }
     })
-    assert.is(await codeOf(asked), 'REF_STALE')
+    assert.is(await codeOf(requested), 'REF_STALE')
     assert.is(node.stored().blocks, blocks)
   })
 )

@@ -24,7 +24,7 @@ test(
     const third = await net.add()
     await founder.stop()
     assert.equal(
-      third.notes.filter((note) => note.startsWith('joined')),
+      third.notes.filter((record) => record.startsWith('joined')),
       []
     )
     assert.ok(await third.buckets.get(KEYS_BUCKET, 'key'))

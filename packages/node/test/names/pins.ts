@@ -73,9 +73,9 @@ pins('each label retains the content until it is removed, through any node', asy
     assert.is(await codeOf(one.unpin(cid)), 'BAD_REQUEST', 'somebody else may need it')
     assert.is(await codeOf(one.unpin(cid, { name: 'carl' })), 'NOT_FOUND')
 
-    const told: object[] = []
-    await one.unpin(cid, { name: 'anna' }, { onProgress: (progress) => told.push(progress) })
-    assert.equal(told.at(-1), { blocks: 1, of: 1 }, 'how far it is')
+    const reported: object[] = []
+    await one.unpin(cid, { name: 'anna' }, { onProgress: (progress) => reported.push(progress) })
+    assert.equal(reported.at(-1), { blocks: 1, of: 1 }, 'how far it is')
     assert.equal(await labelsAt(two), ['ben'])
     const garbage = await net.at(2).gc({ now: true })
     assert.is(garbage.blocks, 0, 'what ben keeps is no garbage')

@@ -9,11 +9,11 @@ const MINUTE_MS = 60_000
 const away: RefResult = { type: 'too-few', record: undefined, silent: ['12D3gone'] }
 
 renewals('failures are logged once for all names, with backoff', async () => {
-  const said: string[] = []
+  const output: string[] = []
   let nowMs = 0
   const renew = createRenewals(
     async () => away,
-    (text) => void said.push(text),
+    (text) => void output.push(text),
     { nowMs: () => nowMs, nameOf: (peer) => (peer === '12D3gone' ? 'amber-fox' : peer) }
   )
   const hour = async () => {
@@ -22,12 +22,12 @@ renewals('failures are logged once for all names, with backoff', async () => {
     }
   }
   await hour()
-  assert.match(said[0] ?? '', /no quorum for photos: no answer from amber-fox/)
-  assert.match(said[1] ?? '', /2 other names/)
-  assert.ok(said.length < 8, `${said.length} messages in an hour`)
-  const first = said.length
+  assert.match(output[0] ?? '', /no quorum for photos: no answer from amber-fox/)
+  assert.match(output[1] ?? '', /2 other names/)
+  assert.ok(output.length < 8, `${output.length} messages in an hour`)
+  const first = output.length
   await hour()
-  assert.ok(said.length - first <= 2, `${said.length - first} in the next`)
+  assert.ok(output.length - first <= 2, `${output.length - first} in the next`)
 })
 
 renewals('concurrency is bounded, and every queued name gets its turn', async () => {

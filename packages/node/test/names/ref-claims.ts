@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import type { RefAsked } from '../../src/api/refs.ts'
+import type { RefRequest } from '../../src/api/refs.ts'
 import { blocksOf, copiesIn, eventually, type Nodes, openNodes, sameBytes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -16,7 +16,7 @@ import { scoped } from '../support/scope.ts'
 const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
 const config = { collectGraceMs: 500, collectIntervalMs: 200, ...release }
 
-const keeps = suite('retention of names')
+const retains = suite('retention of names')
 
 async function network(count: number): Promise<Nodes> {
   const net = await openNodes(1, { config })
@@ -54,7 +54,7 @@ async function name(net: Nodes, i: number, mark: number, more: object = {}): Pro
   return root
 }
 
-keeps(
+retains(
   'a name retains its last K roots, and older blocks are collected whichever node made the updates',
   scoped(async (use) => {
     const net = use(await network(4))
@@ -74,7 +74,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'other nodes finish the garbage collection of a failed writer, and a lifetime expires',
   scoped(async (use) => {
     const net = use(await network(4))
@@ -99,7 +99,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'setting a pin again restarts its lifetime, and putting the same content makes it permanent',
   scoped(async (use) => {
     const net = use(await network(3))
@@ -121,7 +121,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'usage reports the total and exclusive bytes of each name',
   scoped(async (use) => {
     const net = use(await network(3))
@@ -130,8 +130,8 @@ keeps(
     const { root, id } = await putFile(net, 1, 12)
     await net.at(1).upload(id).finish(root, { name: 'a.bin', bytes: 1, blocks: 1 })
     const { names, blocks, bytes } = await net.at(2).usage()
-    const told = names.map((one) => [one.name, one.kind, one.roots, one.blocks, one.own.blocks]).sort()
-    assert.equal(told, [
+    const reported = names.map((one) => [one.name, one.kind, one.roots, one.blocks, one.own.blocks]).sort()
+    assert.equal(reported, [
       ['a.bin', 'pin', 1, 5, 2],
       ['photos', 'ref', 2, 7, 4]
     ])
@@ -142,7 +142,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'every node sees a pin, any node can remove it, and the claims of its upload end with it',
   scoped(async (use) => {
     const net = use(await network(3))
@@ -150,8 +150,8 @@ keeps(
     const { cid, bytes } = blocks[0] as Block
     const upload = net.at(0).upload(nextUpload())
     await upload.put(blocks)
-    const about = { name: 'a.bin', bytes: bytes.length, blocks: 1 }
-    await Promise.all([upload.finish(cid, about), upload.finish(cid, about)])
+    const options = { name: 'a.bin', bytes: bytes.length, blocks: 1 }
+    await Promise.all([upload.finish(cid, options), upload.finish(cid, options)])
     for (const node of net.nodes) {
       assert.equal(
         (await node.pins()).map((pin) => [`${pin.root}`, pin.name, pin.replicas]),
@@ -170,7 +170,7 @@ keeps(
     assert.is(await codeOf(net.at(0).pin(cid)), 'NO_PROVIDER')
     const again = net.at(1).upload(nextUpload())
     await again.put(blocks)
-    await again.finish(cid, about)
+    await again.finish(cid, options)
     await eventually(async () => (await copiesIn(net)) === 3, 'put again it stays')
     await new Promise((resolve) => setTimeout(resolve, 4 * config.collectGraceMs))
     assert.ok(sameBytes(await net.at(2).get(cid), bytes))
@@ -178,7 +178,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'an abandoned upload is released, also after its node restarts',
   scoped(async (use) => {
     const net = use(await network(3))
@@ -193,7 +193,7 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'the space of a put that was too large is freed soon',
   scoped(async (use) => {
     const full = { capacity: 40 * 1024 * 1024, config: { ...config, uploadIdleFullMs: 500 } }
@@ -207,12 +207,12 @@ keeps(
   })
 )
 
-keeps(
+retains(
   'a fork keeps the blocks that were released before it was known',
   scoped(async (use) => {
     const net = use(await openNodes(3, { config: release }))
     const ref = { owner: net.at(0).network.owner as PeerId, name: 'photos' }
-    const set = (i: number, asked: RefAsked) => net.at(i).refs.set('photos', asked, ref.owner)
+    const set = (i: number, requested: RefRequest) => net.at(i).refs.set('photos', requested, ref.owner)
     const move = async (i: number, mark: number, skipped = 0) => {
       const { root, blocks, id } = await putFile(net, i, mark, skipped)
       await set(i, { root, keep: 0 })
@@ -255,4 +255,4 @@ keeps(
   })
 )
 
-keeps.run()
+retains.run()

@@ -27,11 +27,11 @@ function nodeWith(local: RefEntry, latest: RefEntry | undefined) {
   const seen = { released: [] as unknown[], failed: [] as unknown[] }
   const waiting: State['waiting'] = new Map()
   const shell = {
-    core: { refs: { table: { carried: new Map([[ID, { entry: local }]]) } } },
+    core: { refs: { table: { stored: new Map([[ID, { entry: local }]]) } } },
     crypto: { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer') },
     usable() {},
     dispatch(event: { type: string; request: number; latest?: boolean; failed?: boolean }) {
-      if (event.type === 'ref-tidied') return void seen.failed.push(event.failed)
+      if (event.type === 'ref-collected') return void seen.failed.push(event.failed)
       const entry = event.latest === true ? latest : local
       const request = waiting.get(event.request)
       if (entry === undefined) request?.reject(new CairnError('TOO_FEW_REPLICAS', 'no quorum'))
@@ -55,7 +55,7 @@ gc('a unanimous record releases blocks without a quorum read', async () => {
 gc('a record that is not final releases nothing without a quorum, and is retried', async () => {
   const { state, seen } = nodeWith(open, undefined)
   await checkClaims(state)
-  await tidy(state, { type: 'tidy-ref', id: ID, record: open.best?.record as RefRecord, expired: false })
+  await tidy(state, { type: 'collect-ref', id: ID, record: open.best?.record as RefRecord, expired: false })
   assert.equal(seen, { released: [], failed: [true] })
 })
 
@@ -67,7 +67,7 @@ gc('the record that superseded it decides what is released', async () => {
 
 gc('its expiry does not apply to the record that superseded it', async () => {
   const { state, seen } = nodeWith(open, entryOf('later', VOTERS))
-  await tidy(state, { type: 'tidy-ref', id: ID, record: open.best?.record as RefRecord, expired: true })
+  await tidy(state, { type: 'collect-ref', id: ID, record: open.best?.record as RefRecord, expired: true })
   assert.equal(seen, { released: [], failed: [true] })
 })
 

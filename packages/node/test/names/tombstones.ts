@@ -1,11 +1,11 @@
 import { type Block, cidOf, keyOf, linksOf, treeBlocks } from '@cairn/blocks'
 import {
+  applyMember,
   type BlockKey,
   CairnError,
   claimantOf,
   createHolders,
   type PeerId,
-  placeMember,
   slotOf
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -23,10 +23,18 @@ const NEVER_STORED = cidOf(Uint8Array.of(1), { codec: 'dag-pb' })
 const REF = 'ab'.repeat(32)
 
 /** A node that stores these blocks and passes each batch of tombstones to `claim`. */
-function shellOf(blocks: readonly Block[], claim: (keys: readonly BlockKey[]) => void, ended: Set<BlockKey>) {
+function shellOf(
+  blocks: readonly Block[],
+  claim: (keys: readonly BlockKey[]) => void,
+  finished: Set<BlockKey>
+) {
   const holders = createHolders(0)
-  const facts = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
-  placeMember(holders, { ...facts, id: ME, full: false, version: '0', incarnation: 0, state: 'alive' }, 0)
+  const attributes = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
+  applyMember(
+    holders,
+    { ...attributes, id: ME, full: false, version: '0', incarnation: 0, state: 'alive' },
+    0
+  )
   const refs = { roster: { nodes: new Map([[ME, {}]]) } }
   const sha256 = () => new Uint8Array(32)
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
@@ -43,7 +51,7 @@ function shellOf(blocks: readonly Block[], claim: (keys: readonly BlockKey[]) =>
       known: async (key: BlockKey) =>
         key === keyOf(NEVER_STORED)
           ? undefined
-          : { claims: [{ claimant, sequence: 1, live: !ended.has(key) }] }
+          : { claims: [{ claimant, sequence: 1, live: !finished.has(key) }] }
     },
     uploads: { claim: async (_: string, keys: readonly BlockKey[]) => claim(keys) }
   } as unknown as Shell
@@ -53,20 +61,20 @@ ending('collection resumes after offline holders interrupted its first batch', a
   const home = await temporary()
   try {
     const { root, blocks } = await fileOf([], 2)
-    const ended = new Set<BlockKey>()
+    const finished = new Set<BlockKey>()
     let isAway = true
     const claim = (keys: readonly BlockKey[]): void => {
       // each block has different holders, and only those of the last block are online
-      for (const key of isAway ? keys.slice(-1) : keys) ended.add(key)
+      for (const key of isAway ? keys.slice(-1) : keys) finished.add(key)
       if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
     }
-    const { end } = createTombstoneWriter(() => shellOf(blocks, claim, ended), home.path)
-    const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-    const claims = { ...about, roots: [root.bytes], except: [] }
+    const { end } = createTombstoneWriter(() => shellOf(blocks, claim, finished), home.path)
+    const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+    const claims = { ...options, roots: [root.bytes], except: [] }
     assert.ok(CairnError.is(await end(claims).catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
     isAway = false
     await end(claims)
-    assert.equal([...ended].sort(), blocks.map(({ cid }) => keyOf(cid)).sort())
+    assert.equal([...finished].sort(), blocks.map(({ cid }) => keyOf(cid)).sort())
   } finally {
     await home[Symbol.asyncDispose]()
   }
@@ -86,8 +94,8 @@ ending('children end before their parents, and directories of files end in slot 
     const batches: (readonly BlockKey[])[] = []
     const shell = shellOf(blocks, (keys) => batches.push(keys), new Set())
     const root = (blocks.at(-1) as Block).cid
-    const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-    await createTombstoneWriter(() => shell, home.path).end({ ...about, roots: [root.bytes], except: [] })
+    const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+    await createTombstoneWriter(() => shell, home.path).end({ ...options, roots: [root.bytes], except: [] })
     const order = batches.flat()
     assert.equal([order.length, batches.at(-1)], [blocks.length, [keyOf(root)]])
     for (const { cid, bytes } of blocks) {
@@ -115,12 +123,12 @@ ending('many small trees share their batches, and an unreadable one holds none o
       trees.push(blocks)
     }
     const roots = trees.map((blocks) => (blocks.at(-1) as Block).cid.bytes)
-    const endAll = async (stored: Block[], asked: Uint8Array[]) => {
+    const endAll = async (stored: Block[], requested: Uint8Array[]) => {
       const batches: (readonly BlockKey[])[] = []
       const shell = shellOf(stored, (keys) => batches.push(keys), new Set())
-      const about = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
+      const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
       const failed = await createTombstoneWriter(() => shell, home.path)
-        .end({ ...about, roots: asked, except: roots.slice(-1) })
+        .end({ ...options, roots: requested, except: roots.slice(-1) })
         .catch((error: CairnError) => error.code)
       return { sizes: batches.map(({ length }) => length), failed }
     }

@@ -19,8 +19,14 @@ unwritable('its quorum reads name the disk, it still serves blocks, and it leads
         broken = shell
         // A read of a block that is queued for repair shares that fetch.
         if (action.type === 'fetch-blocks') return perform(shell, { ...action, purpose: 'repair' })
-        if (action.type !== 'keep-ref' || !isFull || action.token === undefined) return perform(shell, action)
-        shell.dispatch({ type: 'ref-kept', token: action.token, atMs: Date.now(), failed: 'no space left' })
+        if (action.type !== 'persist-ref' || !isFull || action.token === undefined)
+          return perform(shell, action)
+        shell.dispatch({
+          type: 'ref-persisted',
+          token: action.token,
+          atMs: Date.now(),
+          failed: 'no space left'
+        })
       }
     })
     await nodes.gathered()
@@ -42,7 +48,7 @@ unwritable('its quorum reads name the disk, it still serves blocks, and it leads
     const usage = { ...shell.store.usage(), readOnly: true }
     shell.store.usage = () => usage
     shell.store.put = () => Promise.reject(new CairnError('READ_ONLY', 'read-only file system'))
-    shell.dispatch({ type: 'describe', facts: { full: true } })
+    shell.dispatch({ type: 'describe', metadata: { full: true } })
     await eventually(
       async () =>
         nodes

@@ -47,16 +47,16 @@ async function openOn(connection: Connection, protocol: string): Promise<Stream 
 /** Resolves with the number of bytes received before the peer reset or closed the stream. */
 async function silence(stream: Stream | undefined): Promise<number> {
   if (stream === undefined) return 0
-  let heard = 0
+  let received = 0
   let gone = stream.status !== 'open'
   stream.addEventListener('message', ({ data }) => {
-    heard += data.byteLength
+    received += data.byteLength
   })
   stream.addEventListener('close', () => {
     gone = true
   })
   await until(() => gone || stream.status !== 'open', 'the stream is refused')
-  return heard
+  return received
 }
 
 const admission = suite('admission')
@@ -116,14 +116,14 @@ admission(
     for (const proofOf of proofs) {
       const connection = await stranger.dial(addressOf(member), { force: true })
       const line = lpStream(await connection.newStream(HELLO_PROTOCOL))
-      const say = (hello: Hello) => line.write(encode(helloCodec, { version: PROTOCOL_VERSION, hello }))
-      const hear = async () => decode(helloCodec, (await line.read()).subarray()).hello
-      await say({ type: 'opening', role: 'control', network: network.id, nonce: randomBytes(32) })
-      const challenge = await hear()
+      const report = (hello: Hello) => line.write(encode(helloCodec, { version: PROTOCOL_VERSION, hello }))
+      const receive = async () => decode(helloCodec, (await line.read()).subarray()).hello
+      await report({ type: 'opening', role: 'control', network: network.id, nonce: randomBytes(32) })
+      const challenge = await receive()
       assert.is(challenge.type, 'challenge')
       if (challenge.type !== 'challenge') return
-      await say({ type: 'answer', proof: proofOf(challenge.proof), addresses: [] })
-      assert.equal(await hear(), { type: 'refusal', reason: 'secret', network: network.id })
+      await report({ type: 'answer', proof: proofOf(challenge.proof), addresses: [] })
+      assert.equal(await receive(), { type: 'refusal', reason: 'secret', network: network.id })
       await until(() => connection.status !== 'open', 'the connection is closed')
     }
     await until(() => member.log.length === 3, 'the member notes each')
@@ -202,7 +202,7 @@ admission(
   scoped(async (use) => {
     const member = use(await openPeer(newNetwork({ open: true }), { limits: { helloMs: 500 } }))
     const stranger = use(await openStranger())
-    for (const said of [
+    for (const output of [
       new Uint8Array(),
       Uint8Array.of(0, 1, 9),
       new Uint8Array(60),
@@ -210,7 +210,7 @@ admission(
     ]) {
       const connection = await stranger.dial(addressOf(member), { force: true })
       const hello = await openOn(connection, HELLO_PROTOCOL)
-      if (hello !== undefined) await lpStream(hello).write(said)
+      if (hello !== undefined) await lpStream(hello).write(output)
       const stream = await openOn(connection, CONTROL_PROTOCOL)
       assert.is(await silence(stream), 0)
       await until(() => connection.status !== 'open', 'the connection is closed')
@@ -229,12 +229,12 @@ admission(
   scoped(async (use) => {
     const member = use(await openPeer(newNetwork({ open: true })))
     const stranger = use(await openStranger('secp256k1'))
-    let ended = false
+    let finished = false
     const connection = await stranger.dial(addressOf(member)).catch(() => {
-      ended = true
+      finished = true
     })
     if (connection) await until(() => connection.status !== 'open', 'the connection is closed')
-    assert.ok(ended || connection?.status !== 'open')
+    assert.ok(finished || connection?.status !== 'open')
     assert.equal(member.log, [])
   })
 )

@@ -70,10 +70,10 @@ names(
     const { path: home } = use(await temporary())
     const started = async (more: Partial<NodeOptions>) => {
       const node = await createNode({ home, ...SMALL, ...more })
-      const told = { addresses: node.addresses().map(bare), notes: node.notes.join() }
+      const reported = { addresses: node.addresses().map(bare), notes: node.notes.join() }
       const { unresolved } = await node.outlook()
       await node.stop()
-      return { ...told, unresolved }
+      return { ...reported, unresolved }
     }
     const first = await started({ advertise: ['/dns/a.test/tcp/14001', '/dns/b.test/tcp/0'] })
     assert.equal(first.unresolved, ['a.test', 'b.test'])
@@ -104,10 +104,10 @@ names(
   scoped(async (use) => {
     use(fakeHosts()).set('moved.test', '127.0.1.9')
     const network = newNetwork({ open: false })
-    const asked = use(await openPeer(network))
+    const requested = use(await openPeer(network))
     const moved = use(await openPeer(network, { advertise: ['/dns/moved.test/tcp/0'] }))
-    await moved.transport.dial(asked.transport.addresses())
-    assert.ok(await asked.transport.canDial(moved.id))
+    await moved.transport.dial(requested.transport.addresses())
+    assert.ok(await requested.transport.canDial(moved.id))
   })
 )
 

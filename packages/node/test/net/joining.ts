@@ -34,17 +34,17 @@ joining('credentials come from the data directory, the invite, or both if they a
 })
 
 joining('a discovered peer that refuses permanently is dropped, and the next is tried', async () => {
-  const asked: (PeerId | undefined)[] = []
+  const requested: (PeerId | undefined)[] = []
   const network = newNetwork({ open: true })
   const [never, later] = ['never', 'later'] as PeerId[] as [PeerId, PeerId]
   const found = foundPeers()
   found.add(never, ['/ip4/192.0.2.1/tcp/1'])
   found.add(later, ['/ip4/192.0.2.2/tcp/1'])
-  const tries = () => asked.filter((one) => one === later).length
+  const tries = () => requested.filter((one) => one === later).length
   const got = await joinNetwork.firstContact(
     {
       async dial(_addresses, peer) {
-        asked.push(peer)
+        requested.push(peer)
         if (peer === never) throw new CairnError('WRONG_SECRET', 'private')
         if (tries() < 3) throw new CairnError('BUSY', 'not yet')
         return later
@@ -55,7 +55,7 @@ joining('a discovered peer that refuses permanently is dropped, and the next is 
     found
   )
   assert.is(got, network)
-  assert.equal(asked, [never, later, later, later])
+  assert.equal(requested, [never, later, later, later])
 })
 
 joining('a permanent refusal from a given address fails at once', async () => {

@@ -126,12 +126,12 @@ strangers('untrusted peers cannot make this node dial loopback, the LAN or a met
     '/dns/metadata.google.internal',
     '/ip4/224.0.0.1'
   ]
-  const told = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
+  const reported = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
   const good = '/ip4/8.8.8.8/tcp/4001'
   const strict = recording(true)
-  const full = [...told, good].map((address) => `${address}/p2p/${PEER}`)
+  const full = [...reported, good].map((address) => `${address}/p2p/${PEER}`)
   assert.is(await codeOf(strict.links.dial(full)), 'UNREACHABLE')
-  strict.links.setAddresses(PEER as never, [...told, good])
+  strict.links.setAddresses(PEER as never, [...reported, good])
   assert.is(await codeOf(strict.links.connection(PEER as never, 'bulk')), 'UNREACHABLE')
   assert.equal(strict.dialled, [`${good}/p2p/${PEER}`, `${good}/p2p/${PEER}`])
   assert.is(await codeOf(strict.links.dial(full.slice(0, -1))), 'FORBIDDEN')
@@ -182,10 +182,10 @@ strangers(
         assert.equal(joiner.network, founder.network)
         await until(() => founder.peers().length === 2, 'they know each other')
         joiner.announceHttp('http://127.0.0.1:9')
-        const told = () => founder.peers().find(({ id }) => id === joiner.id)
-        const before = told()?.incarnation ?? 0
-        await until(() => (told()?.incarnation ?? 0) > before, 'it says something new of itself')
-        assert.is(told()?.http, undefined, 'clients are not sent to where a stranger says')
+        const reported = () => founder.peers().find(({ id }) => id === joiner.id)
+        const before = reported()?.incarnation ?? 0
+        await until(() => (reported()?.incarnation ?? 0) > before, 'it says something new of itself')
+        assert.is(reported()?.http, undefined, 'clients are not sent to where a stranger says')
       } finally {
         await joiner.stop()
       }
@@ -219,7 +219,7 @@ strangers(
 )
 
 strangers('a DNS name is resolved once, and the result is checked', async () => {
-  const look = async (name: string) => {
+  const check = async (name: string) => {
     if (name === 'gone.example') throw new Error('ENOTFOUND')
     return [
       { address: '10.0.0.1', family: 4 },
@@ -233,7 +233,7 @@ strangers('a DNS name is resolved once, and the result is checked', async () => 
     '/dns/gone.example/tcp/1',
     '/ip4/8.8.4.4/tcp/1'
   ]
-  const found = await resolveNames(names, look)
+  const found = await resolveNames(names, check)
   assert.equal(found, ['/ip4/10.0.0.1/tcp/1', '/ip4/8.8.8.8/tcp/1', '/ip6/::1/tcp/1', '/ip4/8.8.4.4/tcp/1'])
   const gate = gateOf(() => true)
   assert.equal(

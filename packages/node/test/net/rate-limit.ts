@@ -5,9 +5,9 @@ import { throttleLog } from '../../src/base/log-throttle.ts'
 import { perHost } from '../../src/channels/host-limit.ts'
 import { createRateLimit, FRAME_BYTES_A_SECOND, FRAMES_A_SECOND } from '../../src/net/rate-limit.ts'
 
-const pace = suite('per-peer limits')
+const limiter = suite('per-peer limits')
 
-pace('a burst of one second of frames and bytes is allowed, and then the reader waits', async () => {
+limiter('a burst of one second of frames and bytes is allowed, and then the reader waits', async () => {
   for (const [bytes, count] of [
     [1, FRAMES_A_SECOND],
     [FRAME_BYTES_A_SECOND / 64, 64]
@@ -23,9 +23,9 @@ pace('a burst of one second of frames and bytes is allowed, and then the reader 
   }
 })
 
-pace('a host has a limited number of permits, and a repeated release returns only one', () => {
-  const places = perHost(2)
-  const at = (port: number, host = '127.0.0.1') => places.enter(multiaddr(`/ip4/${host}/tcp/${port}`))
+limiter('a host has a limited number of permits, and a repeated release returns only one', () => {
+  const positions = perHost(2)
+  const at = (port: number, host = '127.0.0.1') => positions.enter(multiaddr(`/ip4/${host}/tcp/${port}`))
   const leave = at(1)
   assert.ok(leave && at(2))
   assert.is(at(3), undefined)
@@ -36,18 +36,18 @@ pace('a host has a limited number of permits, and a repeated release returns onl
   assert.is(at(4), undefined)
 })
 
-pace('the log allows twenty lines a minute, and then reports how many were suppressed', () => {
+limiter('the log allows twenty lines a minute, and then reports how many were suppressed', () => {
   const lines: string[] = []
   let nowMs = 0
-  const say = throttleLog(
+  const report = throttleLog(
     (text) => lines.push(text),
     () => nowMs
   )
-  for (let i = 0; i < 1_000; i++) say(`line ${i}`)
+  for (let i = 0; i < 1_000; i++) report(`line ${i}`)
   assert.is(lines.length, 20)
   nowMs = 60_000
-  say('later')
+  report('later')
   assert.equal(lines.slice(20), ['980 similar log lines were suppressed', 'later'])
 })
 
-pace.run()
+limiter.run()

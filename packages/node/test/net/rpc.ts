@@ -7,12 +7,12 @@ import { createRpc } from '../../src/net/rpc.ts'
 import { codeOf, openPair, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const questions = suite('RPC')
+const rpc = suite('RPC')
 
 const bytesOf = (text: string) => new TextEncoder().encode(text)
 const textOf = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().decode(bytes)
 
-questions(
+rpc(
   'requests are dispatched by subject, and an unknown subject gives undefined',
   scoped(async (use) => {
     const answererOf = (subject: string) =>
@@ -29,24 +29,24 @@ questions(
   })
 )
 
-questions(
+rpc(
   'a request fails when the peer stops or its handler throws',
   scoped(async (use) => {
-    let asked = 0
+    let requested = 0
     const answererOf = (subject: string) => () => {
-      asked++
+      requested++
       return subject === 'fail' ? Promise.reject(new Error('no')) : new Promise<never>(() => {})
     }
     const { server, client } = use(await openPair({ server: { answererOf } }))
     assert.is(await codeOf(client.transport.ask(server.id, 'fail', bytesOf('x'))), 'UNREACHABLE')
     const waiting = codeOf(client.transport.ask(server.id, 'never', bytesOf('x')))
-    await until(() => asked === 2, 'it was asked')
+    await until(() => requested === 2, 'it was asked')
     await server.transport.close()
     assert.is(await waiting, 'UNREACHABLE')
   })
 )
 
-questions('consecutive requests share a stream if the peer supports it', async () => {
+rpc('consecutive requests share a stream if the peer supports it', async () => {
   const echo = async (_: PeerId, content: Uint8Array) => content
   const server = createRpc({
     connection: () => Promise.reject(new Error('it asks nobody')),
@@ -67,12 +67,12 @@ questions('consecutive requests share a stream if the peer supports it', async (
     }
     const connection = { newStream } as unknown as Connection
     const { ask } = createRpc({ connection: async () => connection, answererOf: () => undefined })
-    const asked = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
-    assert.equal((await Promise.all(['one', 'two'].map(asked))).map(textOf), ['one', 'two'])
-    assert.is(textOf(await asked('three')), 'three')
-    assert.is(textOf(await asked('four')), 'four')
+    const requested = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
+    assert.equal((await Promise.all(['one', 'two'].map(requested))).map(textOf), ['one', 'two'])
+    assert.is(textOf(await requested('three')), 'three')
+    assert.is(textOf(await requested('four')), 'four')
     assert.is(opened, wanted, protocol)
   }
 })
 
-questions.run()
+rpc.run()

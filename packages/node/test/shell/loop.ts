@@ -6,10 +6,17 @@ import { GOSSIP_PER_PEER_MAX, startLoop, type Timing } from '../../src/shell/loo
 const runtime = suite('startLoop')
 
 function loneCore() {
-  const facts = { addresses: [], capacity: 1, zone: undefined, name: undefined, full: false, http: undefined }
+  const attributes = {
+    addresses: [],
+    capacity: 1,
+    zone: undefined,
+    name: undefined,
+    full: false,
+    http: undefined
+  }
   const crypto = { sha256: (bytes: Uint8Array) => bytes, sign: () => new Uint8Array(64), verify: () => true }
   const options = {
-    facts: { ...facts, version: '0' },
+    facts: { ...attributes, version: '0' },
     incarnation: 1,
     life: '00'.repeat(8),
     config: {},

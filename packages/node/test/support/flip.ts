@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { BlockKey, Random } from '@cairn/core'
 import { pick } from '@cairn/core'
 
-async function turnBit(path: string, at: number, bit: number): Promise<void> {
+async function flipBit(path: string, at: number, bit: number): Promise<void> {
   const file = await open(path, 'r+')
   try {
     const { buffer } = await file.read(Buffer.alloc(1), 0, 1, at)
@@ -27,7 +27,7 @@ export async function flipBlock(home: string, key: BlockKey): Promise<boolean> {
   for (const path of await segmentsOf(home)) {
     const at = (await readFile(path)).indexOf(cid)
     if (at < 0) continue
-    await turnBit(path, at + cid.length, 4)
+    await flipBit(path, at + cid.length, 4)
     return true
   }
   return false
@@ -42,6 +42,6 @@ export async function flipAnywhere(home: string, flips: number, random: Random):
   const files = paths.filter((_, i) => (sizes[i] as number) > 0)
   for (let i = 0; i < flips; i++) {
     const path = files[pick(random, files.length)] as string
-    await turnBit(path, pick(random, sizes[paths.indexOf(path)] as number), pick(random, 8))
+    await flipBit(path, pick(random, sizes[paths.indexOf(path)] as number), pick(random, 8))
   }
 }

@@ -130,11 +130,11 @@ export async function onDisk(home: string, blocks: readonly Block[]): Promise<(B
 
 /** Collects a node's events from now on. */
 export function eventsOf(node: CairnNode): NodeEvent[] {
-  const told: NodeEvent[] = []
+  const reported: NodeEvent[] = []
   void (async () => {
-    for await (const event of node.events()) told.push(event)
+    for await (const event of node.events()) reported.push(event)
   })()
-  return told
+  return reported
 }
 
 /** Polls until the condition holds. */

@@ -22,7 +22,7 @@ import { FAST } from './nodes.ts'
 export interface Stub extends AsyncDisposable {
   readonly id: PeerId
   /** The requested keys, in order. */
-  readonly asked: BlockKey[]
+  readonly requested: BlockKey[]
   /** The blocks that were reported to it as corrupt. */
   readonly accused: BlockKey[]
   send(to: PeerId, message: Message): void
@@ -33,7 +33,7 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
   const privateKey = await generateKeyPair('Ed25519')
   const id = peerIdFromPrivateKey(privateKey).toString() as PeerId
   const { network, secret, addresses } = parseInvite(node.invite())
-  const asked: BlockKey[] = []
+  const requested: BlockKey[] = []
   const accused: BlockKey[] = []
   const server: BulkServer = {
     receive: async (_from, entries) => ({
@@ -66,12 +66,12 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
       sizes: server.sizes,
       claims: server.claims,
       read(from, key, forRepair) {
-        asked.push(key)
+        requested.push(key)
         return server.read(from, key, forRepair)
       }
     }
   })
-  const facts = {
+  const attributes = {
     capacity: 2 ** 30,
     zone: undefined,
     name: 'stub',
@@ -82,7 +82,7 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
   const core = createCore(
     {
       id,
-      facts: { ...facts, addresses: transport.addresses() },
+      facts: { ...attributes, addresses: transport.addresses() },
       incarnation: 1,
       life: '00'.repeat(8),
       config: { ...FAST, replicas: node.network.replicas },
@@ -106,7 +106,7 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
   dispatch({ type: 'join', addresses })
   return {
     id,
-    asked,
+    requested,
     accused,
     send: (to, message) => transport.send(to, encodeMessage(message)),
     async [Symbol.asyncDispose]() {

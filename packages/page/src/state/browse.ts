@@ -41,9 +41,9 @@ export async function contentAt(
   const where = [root, ...path].join('/')
   const cid = await client.locate(where, { signal })
   const base = await client.locate(`${root}`, { signal })
-  const about = await stat(cid, getBlock)
-  const content = { root: base, cid, type: about.type, size: about.size, entries: [], more: false }
-  if (about.type !== 'directory') return content
+  const info = await stat(cid, getBlock)
+  const content = { root: base, cid, type: info.type, size: info.size, entries: [], more: false }
+  if (info.type !== 'directory') return content
   return { ...content, ...(await listFolder(client, cid, { prefix: '', limit: PAGE_ENTRIES, signal })) }
 }
 

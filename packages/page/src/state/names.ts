@@ -27,7 +27,7 @@ export const trash = signal<readonly TrashEntry[]>([])
 export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 
 /** Limit on roots per round. Each costs a query to all nodes for every block. */
-const ASKED_MAX = 50
+const QUERIED_MAX = 50
 
 let loading = false
 let again = false
@@ -76,15 +76,15 @@ async function listNames(): Promise<Named[]> {
 
 function ofRef(ref: Ref, root: Pin['root']): Named {
   const { name, owner, replicas } = ref
-  const facts = putFacts(ref)
+  const details = putFacts(ref)
   return {
     key: `name:${owner}/${name}`,
     name: readable(name),
     root,
     replicas,
     ref,
-    bytes: facts?.bytes,
-    putMs: facts?.putMs ?? (lastEdit(ref).timeMs || Number(ref.metadata[BUCKET_CREATED]) || undefined)
+    bytes: details?.bytes,
+    putMs: details?.putMs ?? (lastEdit(ref).timeMs || Number(ref.metadata[BUCKET_CREATED]) || undefined)
   }
 }
 
@@ -104,7 +104,7 @@ export async function countCopies(): Promise<void> {
   if (counting || status.value?.verdict === 'healthy') return
   counting = true
   try {
-    for (const { root } of (names.value ?? []).slice(0, ASKED_MAX)) {
+    for (const { root } of (names.value ?? []).slice(0, QUERIED_MAX)) {
       const safety = await client.value?.status(root)
       if (safety === undefined) return
       const copies = safety.byCopies.findIndex((blocks) => blocks > 0)

@@ -35,10 +35,10 @@ export function follow(
       signal.addEventListener('abort', () => resolve(), { once: true })
     })
   void listen(client, { signal, onEvent })
-  void look(client, { signal, pause, onChange })
+  void poll(client, { signal, pause, onChange })
 }
 
-interface Looking {
+interface PollOptions {
   signal: AbortSignal
   pause: (ms: number) => Promise<void>
   onChange: () => void
@@ -58,12 +58,12 @@ async function listen(
   }
 }
 
-async function look(client: Client, { signal, pause, onChange }: Looking): Promise<void> {
+async function poll(client: Client, { signal, pause, onChange }: PollOptions): Promise<void> {
   while (!signal.aborted) {
     try {
-      const [about, members] = await Promise.all([client.node(), client.peers()])
+      const [info, members] = await Promise.all([client.node(), client.peers()])
       if (signal.aborted) return
-      node.value = about
+      node.value = info
       updatePeers(members, Date.now())
       const safety = await client.status() // surveys all nodes, which is slow when one is offline
       if (signal.aborted) return
@@ -74,7 +74,7 @@ async function look(client: Client, { signal, pause, onChange }: Looking): Promi
       void countCopies()
     } catch (error) {
       if (signal.aborted) return
-      tellTrouble(error)
+      reportError(error)
       await pause(AGAIN_MS)
       continue
     }
@@ -82,7 +82,7 @@ async function look(client: Client, { signal, pause, onChange }: Looking): Promi
   }
 }
 
-function tellTrouble(error: unknown): void {
+function reportError(error: unknown): void {
   const needsToken = CairnError.is(error, 'UNAUTHORIZED') || CairnError.is(error, 'FORBIDDEN')
   const text = isError(error) ? error.message : String(error)
   connectionError.value = { sinceMs: connectionError.value?.sinceMs ?? Date.now(), text, needsToken }

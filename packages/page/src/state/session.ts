@@ -53,9 +53,9 @@ async function exchange(code: string): Promise<string> {
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ code })
   })
-  const said = (await response.json()) as { token?: string; error?: { message: string; hint?: string } }
-  if (said.token !== undefined) return said.token
-  throw new CairnError('UNAUTHORIZED', [said.error?.message, said.error?.hint].filter(Boolean).join('; '))
+  const reply = (await response.json()) as { token?: string; error?: { message: string; hint?: string } }
+  if (reply.token !== undefined) return reply.token
+  throw new CairnError('UNAUTHORIZED', [reply.error?.message, reply.error?.hint].filter(Boolean).join('; '))
 }
 
 /** @throws CairnError UNAUTHORIZED for another node's token; the session is then unchanged */
@@ -91,7 +91,7 @@ function begin(): void {
 
 async function rightsOf(token: string): Promise<Rights> {
   const response = await fetch('/v1/token', { headers: { authorization: `Bearer ${token}` } })
-  const said = (await response.json()) as { may?: string[]; error?: { message: string } }
-  if (response.ok) return { may: said.may ?? [] }
-  throw new CairnError('UNAUTHORIZED', said.error?.message ?? 'this node does not accept the token')
+  const reply = (await response.json()) as { may?: string[]; error?: { message: string } }
+  if (response.ok) return { may: reply.may ?? [] }
+  throw new CairnError('UNAUTHORIZED', reply.error?.message ?? 'this node does not accept the token')
 }

@@ -48,14 +48,10 @@ export async function openFiles(
     if (isCut) break
     files.push({ name: entry.path.join('/') || title, size: entry.size, cid: entry.cid })
   }
-  return { title, files, isCut, read: (file, onBytes) => readWhole(client, file, onBytes) }
+  return { title, files, isCut, read: (file, onBytes) => readAll(client, file, onBytes) }
 }
 
-async function readWhole(
-  client: Client,
-  { cid }: SharedFile,
-  onBytes: (done: number) => void
-): Promise<Blob> {
+async function readAll(client: Client, { cid }: SharedFile, onBytes: (done: number) => void): Promise<Blob> {
   const parts: Blob[] = []
   let pieces: Uint8Array[] = []
   let [done, waiting] = [0, 0]

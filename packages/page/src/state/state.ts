@@ -1,7 +1,7 @@
 /** Shared state of the web UI, as signals. */
 import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
 import { computed, signal } from '@preact/signals'
-import { type Activity, added, memberLines, turnOf, wholeLine } from '../text/activity.ts'
+import { type Activity, added, memberLines, noLossLine, transitionOf } from '../text/activity.ts'
 import { printable } from '../text/printable.ts'
 import { followed, type Point, rateOf } from '../text/repair-history.ts'
 
@@ -38,7 +38,7 @@ const NEWS_MS = 3_000
 /** Start of the current under-replication, on the monotonic clock. */
 let short: { sinceMs: number } | undefined
 /** The last status that was logged. */
-let told: NodeStatus | undefined
+let logged: NodeStatus | undefined
 /** When a node died, on the monotonic clock. Cleared once the log shows that nothing is missing. */
 let diedMs: number | undefined
 
@@ -48,7 +48,7 @@ export function logActivity(line: Activity | undefined): void {
 
 export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
   const known = new Map(peers.value.map(({ id, state }) => [id, state]))
-  if (members.some(({ id, state }) => state === 'dead' && isLiving(known.get(id)))) diedMs = performance.now()
+  if (members.some(({ id, state }) => state === 'dead' && isOnline(known.get(id)))) diedMs = performance.now()
   if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) logActivity(line)
   peers.value = members
 }
@@ -68,18 +68,18 @@ export function updateStatus(next: NodeStatus, atMs: number): void {
       atMs: nowMs,
       ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing)
     })
-    const turn = told && turnOf(told, next, { atMs, tookMs })
-    logActivity(turn)
-    told = next
+    const transition = logged && transitionOf(logged, next, { atMs, tookMs })
+    logActivity(transition)
+    logged = next
     // A loss that was repaired between two polls is also logged, once the repair is confirmed.
-    const isOver = isSafe && diedMs !== undefined && (turn !== undefined || nowMs - diedMs >= NEWS_MS)
-    if (isOver && turn === undefined) logActivity(wholeLine(next, atMs))
+    const isOver = isSafe && diedMs !== undefined && (transition !== undefined || nowMs - diedMs >= NEWS_MS)
+    if (isOver && transition === undefined) logActivity(noLossLine(next, atMs))
     if (isOver) diedMs = undefined
   }
   if (isSafe) short = undefined
 }
 
-function isLiving(state: PeerInfo['state'] | undefined): boolean {
+function isOnline(state: PeerInfo['state'] | undefined): boolean {
   return state === 'alive' || state === 'suspect'
 }
 

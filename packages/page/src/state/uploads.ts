@@ -12,7 +12,7 @@ export interface Putting {
   bytes: number
   total: number
   /** The location of the stored upload. */
-  kept?: { place: Route; replicas: number; wanted: number }
+  kept?: { route: Route; replicas: number; wanted: number }
   error?: string
 }
 
@@ -24,7 +24,7 @@ let ids = 0
 export async function put(dropped: readonly Dropped[], into?: string): Promise<void> {
   const { value: to } = client
   if (to === undefined || dropped.length === 0) return
-  if (into !== undefined && !confirm(replaceQuestion(into, dropped))) return
+  if (into !== undefined && !confirm(replacePrompt(into, dropped))) return
   const taken = new Set((names.value ?? []).map((named) => named.name))
   const name = into ?? freeName(nameOfDrop(dropped, Date.now()), taken)
   const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
@@ -32,21 +32,21 @@ export async function put(dropped: readonly Dropped[], into?: string): Promise<v
   puts.value = [{ id, name, bytes: 0, total }, ...puts.value]
   try {
     // a put-only token cannot create names, so its uploads become pins
-    const about = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
+    const options = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
     const [first] = dropped
     const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
     const files = belowTop(dropped).map(({ path, file }) => ({ path, content: file }))
-    const upload = isFile ? to.put(first.file, about) : to.putDir(files, { ...about, total })
+    const upload = isFile ? to.put(first.file, options) : to.putDir(files, { ...options, total })
     for await (const { phase, bytes } of upload.progress()) if (phase === 'sending') change(id, { bytes })
     const result = await upload
-    change(id, { kept: { place: placeOf(result, name), replicas: result.replicas, wanted: result.wanted } })
+    change(id, { kept: { route: routeOf(result, name), replicas: result.replicas, wanted: result.wanted } })
     await loadNames()
   } catch (error) {
     change(id, { error: (error as Error).message })
   }
 }
 
-function replaceQuestion(name: string, dropped: readonly Dropped[]): string {
+function replacePrompt(name: string, dropped: readonly Dropped[]): string {
   const what =
     dropped.length === 1 ? `the single file "${dropped[0]?.path}"` : `these ${dropped.length} files`
   return `Replace everything in "${name}" with ${what}? Its current contents are not merged in.`
@@ -60,7 +60,7 @@ function change(id: number, to: Partial<Putting>): void {
   puts.value = puts.value.map((one) => (one.id === id ? { ...one, ...to } : one))
 }
 
-function placeOf({ cid, ref }: PutResult, title: string): Route {
+function routeOf({ cid, ref }: PutResult, title: string): Route {
   if (ref === undefined) return { at: 'cid', id: `${cid}`, title, path: [] }
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }

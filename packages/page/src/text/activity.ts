@@ -78,7 +78,7 @@ export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: n
 type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted' | 'nameProblems'>
 
 /** The log line for a change of verdict between two polls. `tookMs`: duration of the under-replication. */
-export function turnOf(
+export function transitionOf(
   before: Seen,
   now: Seen,
   { atMs, tookMs }: { atMs: number; tookMs?: number | undefined }
@@ -98,7 +98,7 @@ export function turnOf(
 }
 
 /** The log line for a node failure that caused no lasting under-replication. */
-export function wholeLine({ wanted }: Pick<Seen, 'wanted'>, atMs: number): Activity {
+export function noLossLine({ wanted }: Pick<Seen, 'wanted'>, atMs: number): Activity {
   return { atMs, tone: 'good', text: `Everything has ${counted(wanted, 'copy', 'copies')} without it.` }
 }
 

@@ -28,8 +28,8 @@ export function hashOf({ at, id, title, path }: Route): string {
 }
 
 /** The route of a child entry. */
-export function below(place: Route, name: string): Route {
-  return { ...place, path: [...place.path, name] }
+export function below(route: Route, name: string): Route {
+  return { ...route, path: [...route.path, name] }
 }
 
 export function titleOf({ title, path }: Route): string {

@@ -16,7 +16,7 @@ export interface HealthSummary {
   wanted: number
 }
 
-type Told = Pick<
+type StatusFields = Pick<
   NodeStatus,
   | 'verdict'
   | 'reason'
@@ -30,24 +30,24 @@ type Told = Pick<
   | 'nameProblems'
 >
 
-export function summarize(status: Told): HealthSummary {
+export function summarize(status: StatusFields): HealthSummary {
   const { wanted } = status
   const copies = leastCopies(status)
-  const told = { copies, wanted, when: whenOf(status) }
+  const details = { copies, wanted, when: whenOf(status) }
   const [problem] = (status.nameProblems ?? [])
     .map((one) => one.problem)
     .sort()
     .reverse()
   if (problem !== undefined && status.verdict !== 'lost') {
     const title = problem === 'fork' ? 'Conflicting versions need a decision' : 'Some data is unavailable'
-    return { ...told, tone: 'bad', title, why: sentence(status.reason) }
+    return { ...details, tone: 'bad', title, why: sentence(status.reason) }
   }
-  if (status.blocks === 0 && status.verdict === 'healthy') return { ...told, ...emptyText(status) }
-  return { ...told, tone: toneOf(status), title: titleOf(status), why: whyOf(status) }
+  if (status.blocks === 0 && status.verdict === 'healthy') return { ...details, ...emptyText(status) }
+  return { ...details, tone: toneOf(status), title: titleOf(status), why: whyOf(status) }
 }
 
 /** The lowest replica count of any block. Blocks not reported as short count as fully replicated. */
-function leastCopies({ byCopies, wanted, verdict }: Told): number {
+function leastCopies({ byCopies, wanted, verdict }: StatusFields): number {
   const least = byCopies.findIndex((blocks) => blocks > 0)
   if (least >= 0 && least < wanted) return least
   return verdict === 'under-replicated' ? wanted - 1 : wanted
@@ -60,7 +60,7 @@ const TONES: Record<Verdict, HealthSummary['tone']> = {
   lost: 'bad'
 }
 
-function toneOf(status: Told): HealthSummary['tone'] {
+function toneOf(status: StatusFields): HealthSummary['tone'] {
   // under-replicated, and no node can take the replicas, so the operator must act
   const isStuck = status.verdict === 'under-replicated' && status.repairing.blocks > 0 && !isRepairing(status)
   return isStuck ? 'warn' : TONES[status.verdict]
@@ -70,11 +70,11 @@ function toneOf(status: Told): HealthSummary['tone'] {
  * Whether a repair is under way. Without a time nobody can take the blocks yet, and the reason says what they
  * wait for.
  */
-function isRepairing({ repairing, etaSeconds }: Pick<Told, 'repairing' | 'etaSeconds'>): boolean {
+function isRepairing({ repairing, etaSeconds }: Pick<StatusFields, 'repairing' | 'etaSeconds'>): boolean {
   return repairing.blocks > 0 && etaSeconds !== undefined
 }
 
-function titleOf(status: Told): string {
+function titleOf(status: StatusFields): string {
   switch (status.verdict) {
     case 'healthy':
       return 'Everything is safe'
@@ -88,7 +88,7 @@ function titleOf(status: Told): string {
   }
 }
 
-function whyOf({ verdict, reason, blocks, bytes, byCopies }: Told): string {
+function whyOf({ verdict, reason, blocks, bytes, byCopies }: StatusFields): string {
   if (verdict === 'healthy')
     return `${sentence(reason)} Stored: ${sized(bytes)} in ${counted(blocks, 'block')}.`
   const gone = byCopies[0] ?? 0
@@ -96,7 +96,7 @@ function whyOf({ verdict, reason, blocks, bytes, byCopies }: Told): string {
   return sentence(reason) + back
 }
 
-function emptyText({ wanted, alive }: Told): Pick<HealthSummary, 'tone' | 'title' | 'why'> {
+function emptyText({ wanted, alive }: StatusFields): Pick<HealthSummary, 'tone' | 'title' | 'why'> {
   const why = `Uploads are copied to ${counted(wanted, 'node')}.`
   if (alive >= wanted) return { tone: 'calm', title: 'Ready for your first files', why }
   const missing = counted(wanted - alive, 'more node')
@@ -107,7 +107,7 @@ function emptyText({ wanted, alive }: Told): Pick<HealthSummary, 'tone' | 'title
   }
 }
 
-function whenOf({ etaSeconds = 0, verdict }: Told): string {
+function whenOf({ etaSeconds = 0, verdict }: StatusFields): string {
   if (verdict === 'healthy' || etaSeconds <= 0) return ''
   return `${verdict === 'lost' ? 'The rest is safe' : 'Safe again'} in about ${duration(1_000 * etaSeconds)}.`
 }

@@ -8,9 +8,9 @@ export function nameOfPast(title: string): string | undefined {
 
 /** The rows of the file list. */
 export function ownFiles<T extends { name: string; ref: unknown }>(all: readonly T[]): T[] {
-  const living = new Set(all.flatMap(({ name, ref }) => (ref === undefined ? [] : [name])))
+  const existing = new Set(all.flatMap(({ name, ref }) => (ref === undefined ? [] : [name])))
   return all.filter(({ name, ref }) =>
-    ref === undefined ? !living.has(nameOfPast(name) ?? '') : name !== COPIES_NAME
+    ref === undefined ? !existing.has(nameOfPast(name) ?? '') : name !== COPIES_NAME
   )
 }
 

@@ -92,7 +92,7 @@ function Actions({ at, content, encrypted }: { at: Route; content: Content; encr
           {isFolder ? 'Download as zip' : 'Download'}
         </button>
       )}
-      {!encrypted && <CopyLink place={at} folder={isFolder} />}
+      {!encrypted && <CopyLink route={at} folder={isFolder} />}
       {at.path.length === 0 && <Remove at={at} onDone={() => go(undefined)} />}
     </div>
   )

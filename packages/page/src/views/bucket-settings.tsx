@@ -1,6 +1,6 @@
 /** Editor of one bucket's quota, public access, versioning, CORS and lifecycle rules. */
 import type { BucketSettings } from '@cairn/blocks'
-import { given } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { lifecycleText, publicReadPolicy } from '../text/bucket-settings.ts'
 import { printable } from '../text/printable.ts'
 import { onSubmit } from './action.tsx'
@@ -31,17 +31,17 @@ export function SettingsEditor(props: Props) {
 function Switches({ bucket, settings: { policy, acl, versioning }, save }: Props) {
   const isPublic = (policy ?? acl) !== undefined
   const togglePublic = (): void => {
-    const question = isPublic
+    const prompt = isPublic
       ? `Remove the policy and public ACL of ${bucket}? Objects with a public ACL of their own stay readable.`
       : `Let anyone who reaches the S3 port read every object in ${bucket}, without a key?`
-    if (confirm(question)) save(isPublic ? { policy: null, acl: null } : { policy: publicReadPolicy(bucket) })
+    if (confirm(prompt)) save(isPublic ? { policy: null, acl: null } : { policy: publicReadPolicy(bucket) })
   }
   const toggleVersioning = (): void => {
     const isEnabled = versioning === 'enabled'
-    const question = isEnabled
+    const prompt = isEnabled
       ? 'Suspend versioning? Existing versions stay, but new writes can be overwritten for good.'
       : 'Keep overwritten and deleted objects as versions? Later this can be suspended, but not removed.'
-    if (confirm(question)) save({ versioning: isEnabled ? 'suspended' : 'enabled' })
+    if (confirm(prompt)) save({ versioning: isEnabled ? 'suspended' : 'enabled' })
   }
   return (
     <div class="buttons">
@@ -59,7 +59,7 @@ function Quota({ settings: { quota }, save }: Props) {
   const submit = onSubmit((field) => {
     const [gigabytes, objects] = [numberOf(field('size')), numberOf(field('objects'))]
     const bytes = gigabytes && Math.round(gigabytes * GB)
-    save({ quota: (bytes ?? objects) === undefined ? null : given({ bytes, objects }) })
+    save({ quota: (bytes ?? objects) === undefined ? null : omitUndefined({ bytes, objects }) })
   })
   return (
     <form class="fields" onSubmit={submit}>

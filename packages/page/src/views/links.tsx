@@ -13,18 +13,18 @@ const LIFETIMES_MS = {
 }
 type Lifetime = keyof typeof LIFETIMES_MS
 
-export function CopyLink({ place, folder = false }: { place: Route; folder?: boolean }) {
+export function CopyLink({ route, folder = false }: { route: Route; folder?: boolean }) {
   const [result, setResult] = useState<{ text: string; url?: string }>({ text: '' })
   const [lifetime, setLifetime] = useState<Lifetime>('1 week')
   const copy = async (): Promise<void> => {
-    const root = rootAt(place)
+    const root = rootAt(route)
     if (root === undefined) return
-    const shared = { title: [place.title, ...place.path].join('/'), lifetimeMs: LIFETIMES_MS[lifetime] }
-    const link = await linkTo(root, place.path, shared).catch((error: Error) =>
+    const shared = { title: [route.title, ...route.path].join('/'), lifetimeMs: LIFETIMES_MS[lifetime] }
+    const link = await linkTo(root, route.path, shared).catch((error: Error) =>
       setResult({ text: error.message })
     )
     if (link === undefined) return
-    const url = folder ? savedAs(link, `${titleOf(place)}.zip`) : link
+    const url = folder ? savedAs(link, `${titleOf(route)}.zip`) : link
     const isLocal = /^(127\.|localhost$|\[::1\]$)/.test(location.hostname)
     const text = `Valid for ${lifetime}${isLocal ? ', on this computer only' : ''}.`
     try {

@@ -77,7 +77,7 @@ function Row({ named, isMeasured }: { named: Named; isMeasured: boolean }) {
   return (
     <tr>
       <th scope="row">
-        <a href={hashOf(placeOf(named))}>{printable(plainName(named))}</a>
+        <a href={hashOf(routeOf(named))}>{printable(plainName(named))}</a>
       </th>
       <td class="number">{bytes === undefined ? '' : sized(bytes)}</td>
       <td>
@@ -88,7 +88,7 @@ function Row({ named, isMeasured }: { named: Named; isMeasured: boolean }) {
   )
 }
 
-function placeOf({ ref, root, name }: Named): Route {
+function routeOf({ ref, root, name }: Named): Route {
   if (ref === undefined) return { at: 'cid', id: `${root}`, title: name, path: [] }
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }

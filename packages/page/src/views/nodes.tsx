@@ -73,7 +73,7 @@ function Machine({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
   const { state, self, capacity, zone, full, audit } = peer
   const space =
     usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} used`
-  const facts = [
+  const details = [
     space,
     ...(zone === undefined ? [] : [zone]),
     ...(full ? ['full'] : []),
@@ -81,14 +81,14 @@ function Machine({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
     ...(peer.version === '' ? [] : [`v${peer.version}`])
   ]
   // The answers hold only while the network is whole.
-  const isWhole = status.value?.verdict === 'healthy'
-  const loss = state === 'alive' && isWhole ? losses.value.get(peer.id) : undefined
+  const isHealthy = status.value?.verdict === 'healthy'
+  const loss = state === 'alive' && isHealthy ? losses.value.get(peer.id) : undefined
   return (
     <li class={state}>
       <span class="dot" aria-hidden="true" />
       <div>
         <strong>{nameOf(peer)}</strong> <span class="soft">{self ? 'this node' : stateOf(peer)}</span>
-        <div class="soft small">{facts.join(' · ')}</div>
+        <div class="soft small">{details.join(' · ')}</div>
         {usage && (
           <progress aria-label={`Disk of ${nameOf(peer)}`} value={usage.diskBytes} max={usage.capacity} />
         )}

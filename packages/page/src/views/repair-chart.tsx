@@ -20,8 +20,8 @@ export function RepairChart({ course, rate }: { course: readonly Point[]; rate: 
     ({ atMs, bytes }, i) => `${i === 0 ? 'M' : 'L'}${x(atMs).toFixed(1)} ${y(bytes).toFixed(1)}`
   )
   const start = x(seen[0]?.atMs ?? last.atMs).toFixed(1)
-  const pace = rate > 0 ? `, ${sized(rate)} a second` : ''
-  const label = last.bytes > 0 ? `${sized(last.bytes)} to repair${pace}` : `${sized(most)} repaired`
+  const rateText = rate > 0 ? `, ${sized(rate)} a second` : ''
+  const label = last.bytes > 0 ? `${sized(last.bytes)} to repair${rateText}` : `${sized(most)} repaired`
   return (
     <figure class="course">
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>

@@ -2,7 +2,7 @@
 
 /** The most stones that are drawn. */
 const STONES_MAX = 5
-const ROOM = 200
+const WIDTH = 200
 const GROUND = 172
 
 /** Left edge, width, height and tilt of each stone from the ground up: drawn to look piled, not stacked. */
@@ -32,8 +32,8 @@ export function Stones({ copies, wanted }: { copies: number; wanted: number }) {
   })
   const label = `${copies} of ${wanted} copies`
   return (
-    <svg class="stones" viewBox={`0 ${top - 12} ${ROOM} ${GROUND - top + 24}`} role="img" aria-label={label}>
-      <path class="ground" d={`M2 ${GROUND + 1} H${ROOM - 2}`} />
+    <svg class="stones" viewBox={`0 ${top - 12} ${WIDTH} ${GROUND - top + 24}`} role="img" aria-label={label}>
+      <path class="ground" d={`M2 ${GROUND + 1} H${WIDTH - 2}`} />
       {stones}
     </svg>
   )

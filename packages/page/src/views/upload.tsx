@@ -112,7 +112,7 @@ function Put({ one }: { one: Putting }) {
         {kept === undefined ? (
           <strong>{printable(name)}</strong>
         ) : (
-          <a href={hashOf(kept.place)}>{printable(name)}</a>
+          <a href={hashOf(kept.route)}>{printable(name)}</a>
         )}
         {error !== undefined && <p class="bad">{error}</p>}
         {error === undefined && kept === undefined && (
@@ -130,7 +130,7 @@ function Put({ one }: { one: Putting }) {
           </p>
         )}
       </div>
-      {kept !== undefined && connectionError.value?.needsToken !== true && <CopyLink place={kept.place} />}
+      {kept !== undefined && connectionError.value?.needsToken !== true && <CopyLink route={kept.route} />}
       {(kept !== undefined || error !== undefined) && (
         <button type="button" class="quiet" aria-label={`Dismiss ${name}`} onClick={() => forgetPut(id)}>
           ✕

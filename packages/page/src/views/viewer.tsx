@@ -35,7 +35,7 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
       {url !== undefined && !failed && kind === 'film' && <video src={url} controls onError={onError} />}
       {/* biome-ignore lint/a11y/useMediaCaption: user content has none */}
       {url !== undefined && !failed && kind === 'sound' && <audio src={url} controls onError={onError} />}
-      {kind === 'text' && <Text where={where} isWhole={(content.size ?? 0) <= TEXT_BYTES_MAX} />}
+      {kind === 'text' && <Text where={where} isComplete={(content.size ?? 0) <= TEXT_BYTES_MAX} />}
       {(failed || kind === 'other') && (
         <p class="soft">No preview is available. Download the file to open it.</p>
       )}
@@ -67,13 +67,13 @@ function Target({ where }: { where: string }) {
   return <p class="soft">{failure ?? (text === undefined ? '' : `Symbolic link to ${text}`)}</p>
 }
 
-function Text({ where, isWhole }: { where: string; isWhole: boolean }) {
+function Text({ where, isComplete }: { where: string; isComplete: boolean }) {
   const { text, failure } = useRead((node) => textAt(node, where, TEXT_BYTES_MAX), where)
   if (failure !== undefined) return <p class="soft">{failure}</p>
   return (
     <>
       <pre>{text}</pre>
-      {!isWhole && <p class="soft">Only the beginning is shown. Download the file to see all of it.</p>}
+      {!isComplete && <p class="soft">Only the beginning is shown. Download the file to see all of it.</p>}
     </>
   )
 }

@@ -31,10 +31,10 @@ story('added, changed and removed names are logged', () => {
 })
 
 story('the rate of a repair counts from the loss, not from before it', () => {
-  const looks = [0, 0, 90, 80, 60, 40].map(
+  const attempts = [0, 0, 90, 80, 60, 40].map(
     (mb, i): Point => ({ atMs: 1_000 * i, blocks: 1, bytes: 1e6 * mb })
   )
-  const course = looks.reduce(followed, [] as readonly Point[])
+  const course = attempts.reduce(followed, [] as readonly Point[])
   assert.is(rateOf(course), 50e6 / 3)
   assert.is(rateOf(course.slice(0, 3)), 0)
 })

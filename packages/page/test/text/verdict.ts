@@ -31,9 +31,9 @@ verdict('each verdict has its tone, title, replica count and ETA', () => {
       ['bad', 'Some data has no copy online', 0, 'The rest is safe in about 10 minutes.']
     ]
   ] as const
-  for (const [status, said] of table) {
+  for (const [status, output] of table) {
     const { tone, title, copies, when } = summarize(status as unknown as Parameters<typeof summarize>[0])
-    assert.equal([tone, title, copies, when], said)
+    assert.equal([tone, title, copies, when], output)
   }
 })
 

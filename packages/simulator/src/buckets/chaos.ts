@@ -50,7 +50,7 @@ function drawSetup(seed: number): Required<Omit<BucketSetup, 'version'>> {
   const nodes = SIZES[pick(random, SIZES.length)] as number
   const kind = KINDS[pick(random, KINDS.length)] as BucketKind
   return {
-    ...{ seed, nodes, kind, spares: Math.min(pick(random, 3), NODES_MAX - nodes) },
+    ...{ seed, nodes, kind, standby: Math.min(pick(random, 3), NODES_MAX - nodes) },
     keyless:
       kind === 'encrypted' ? [...Array(nodes).keys()].filter((node) => node > 1 && random() < 0.4) : [],
     storage: (['inline', 'inline', 'upload'] as const)[pick(random, 12)] ?? 'none',
@@ -64,8 +64,8 @@ export async function playBuckets(seed: number): Promise<BucketOutcome> {
   const world = await startBuckets(setup)
   const { cluster } = world
   const histories = [createHistory(world, 'early'), createHistory(world, 'late')] as const
-  const spares = Array.from({ length: setup.spares }, (_, i) => setup.nodes + i)
-  const faults: Faults = { world, spares, log: [], ...(seed % 3 === 0 && { backups: backupsOf(world) }) }
+  const standby = Array.from({ length: setup.standby }, (_, i) => setup.nodes + i)
+  const faults: Faults = { world, standby, log: [], ...(seed % 3 === 0 && { backups: backupsOf(world) }) }
   const untilMs = cluster.nowMs + FAULTS_MS
   const switchMs = cluster.nowMs + pick(world.random, FAULTS_MS)
   const historyNow = () => histories[cluster.nowMs < switchMs ? 0 : 1]

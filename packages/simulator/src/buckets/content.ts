@@ -8,7 +8,7 @@ import {
   type BucketSnapshot,
   cidOf,
   emptyBucket,
-  emptySealedBucket,
+  emptyEncryptedBucket,
   getObject,
   linked,
   type ObjectChange,
@@ -79,7 +79,7 @@ export async function createContent(kind: BucketKind): Promise<Content> {
   const file = await fileFor(kind)
   const objectOf = (value: string) => ({ cid: file, size: 1, etag: etagOf(value), modifiedMs: 1 })
   const plain = { root: emptyBucket().cid, blocks: [emptyBucket()] }
-  const first = await store(kind === 'encrypted' ? await emptySealedBucket(SECRET) : plain)
+  const first = await store(kind === 'encrypted' ? await emptyEncryptedBucket(SECRET) : plain)
   const filler = Array.from({ length: FILLER_KEYS }, (_, i) => ({
     key: `\0filler${i}`,
     object: objectOf('1')

@@ -29,7 +29,7 @@ const YEAR_MS = 365 * 24 * 3_600_000
 export interface Faults {
   readonly world: BucketWorld
   /** The nodes that have not joined yet. */
-  readonly spares: number[]
+  readonly standby: number[]
   readonly log: string[]
   /**
    * A snapshot of each node, until one has lost state. In a run that has them no node joins or leaves,
@@ -93,7 +93,8 @@ export function endFaults(world: BucketWorld): void {
     const core = cluster.cores[node]
     // A newcomer whose contact has left meanwhile needs another.
     const isAlone = core?.membership.table.known.size === 1
-    if (!cluster.nodes[node]?.up || core?.placed.state === 'leaving' || isAlone) startNode(world, node)
+    if (!cluster.nodes[node]?.up || core?.placementRecord.state === 'leaving' || isAlone)
+      startNode(world, node)
   }
 }
 
@@ -147,8 +148,8 @@ function cutFrom({ cluster }: BucketWorld, others: readonly number[], node: numb
 }
 
 /** The newcomer takes requests at once, even before it has reached its contact. */
-function join({ world, spares }: Faults, contact: number): void {
-  const node = spares.pop()
+function join({ world, standby }: Faults, contact: number): void {
+  const node = standby.pop()
   if (node === undefined) return
   feed(world.cluster, node, { type: 'join', addresses: [peerOf(contact)] })
   world.members.add(node)
@@ -157,10 +158,10 @@ function join({ world, spares }: Faults, contact: number): void {
 function leave({ world, log }: Faults, node: number): void {
   const { cluster, members } = world
   const isPaused = (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
-  if (members.size <= 2 || isPaused || cluster.cores[node]?.placed.state === 'leaving') return
-  const note = (hasLeft: boolean) =>
+  if (members.size <= 2 || isPaused || cluster.cores[node]?.placementRecord.state === 'leaving') return
+  const record = (hasLeft: boolean) =>
     log.push(`${cluster.nowMs} ms: node ${node} ${hasLeft ? 'has left' : 'stays'}`)
-  startTask(leaveNetwork(world, node), note, (error) => {
+  startTask(leaveNetwork(world, node), record, (error) => {
     throw error
   })
 }

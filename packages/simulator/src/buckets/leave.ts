@@ -16,7 +16,7 @@ import { feed, kill, peerOf } from '../engine/simulation.ts'
 import type { BucketWorld } from './hosts.ts'
 import { createProcess } from './world.ts'
 
-const LOOK_MS = 100
+const POLL_MS = 100
 /** As in the node: the time for the last messages to be sent, ms. */
 const FAREWELL_MS = 300
 
@@ -29,17 +29,17 @@ export function* leaveNetwork(world: BucketWorld, node: number): Task<boolean> {
     const request = cluster.nextId++
     feed(cluster, node, { type: 'inquire', request, keys: [] })
     for (;;) {
-      yield* sleep(runtime, LOOK_MS)
+      yield* sleep(runtime, POLL_MS)
       const silent = cluster.inquiries.get(request)
       if (silent !== undefined) return silent
     }
   }
   function* handOverBlocks(): Task<boolean> {
-    while (mayLeave(core).verdict === 'wait') yield* sleep(runtime, LOOK_MS)
+    while (mayLeave(core).verdict === 'wait') yield* sleep(runtime, POLL_MS)
     const silent = yield* inquire()
     // Most seeds simulate no blocks. A real bucket has some, and they need N nodes that stay.
     const staying = [...core.holders.standing].filter(
-      ([peer, { living }]) => living && !silent.includes(peer)
+      ([peer, { online }]) => online && !silent.includes(peer)
     )
     return mayLeave(core, silent).verdict === 'go' && staying.length >= core.config.replicas
   }

@@ -50,8 +50,8 @@ function loseState({ world }: Stage, node: number, snapshot: RefDisk, seed: numb
 function reported({ world }: Stage, node: number, kind: 'no-quorum' | 'fork'): string[] {
   const { refs, holders } = world.cluster.cores[node] as Core
   const votes = (peer: PeerId, id: string) =>
-    holders.standing.get(peer)?.living === true && canVote(refs, peer, id)
-  return refProblems(refs.table.carried.values(), votes).flatMap(({ name, problem }) =>
+    holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
+  return refProblems(refs.table.stored.values(), votes).flatMap(({ name, problem }) =>
     problem === kind ? name : []
   )
 }

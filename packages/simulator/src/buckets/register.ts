@@ -28,7 +28,7 @@ import type { Cid, Content, Tree } from './content.ts'
 import type { Process } from './world.ts'
 
 /** Attempts of a quorum read, as in the node. */
-const LOOKS_MAX = 5
+const READ_ATTEMPTS_MAX = 5
 const BLOCK_BYTES = 4_096
 const INLINE_BYTES = new Uint8Array(8)
 
@@ -111,7 +111,7 @@ export function createRegister(
   }
   return {
     *read(name) {
-      for (let looks = 0; looks < LOOKS_MAX; looks++) {
+      for (let attempts = 0; attempts < READ_ATTEMPTS_MAX; attempts++) {
         const ref = yield* readLatest(name)
         if (typeof ref !== 'string') return ref
       }

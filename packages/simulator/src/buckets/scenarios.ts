@@ -113,7 +113,7 @@ export function fullCluster(seed: number): Promise<string | undefined> {
     yield* write(via, { key: 'a', value: '1' })
     for (const node of nodes) {
       diskOf(world.cluster, node).limit = 0
-      feed(world.cluster, node, { type: 'room', isShort: true })
+      feed(world.cluster, node, { type: 'free-space', isShort: true })
     }
     // The first refusal marks the nodes as full, and gossip then spreads that.
     for (const value of ['2', '3']) {

@@ -22,7 +22,7 @@ export interface BucketSetup {
   readonly seed: number
   readonly nodes: number
   /** Nodes that may join later. */
-  readonly spares?: number
+  readonly standby?: number
   readonly kind?: BucketKind
   readonly keyless?: readonly number[]
   readonly storage?: BucketWorld['storage']
@@ -42,11 +42,11 @@ export function boot(cluster: Cluster, node: number): void {
 }
 
 export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
-  const { seed, nodes, spares = 0, kind = 'plain', storage = 'none', link = LAN } = setup
+  const { seed, nodes, standby = 0, kind = 'plain', storage = 'none', link = LAN } = setup
   const config = { repairDelayMs: REPAIR_DELAY_MS, ...(storage === 'none' && NO_BLOCKS), ...setup.config }
   const cluster = simulateCluster({
     seed,
-    nodes: nodes + spares,
+    nodes: nodes + standby,
     link: LAN,
     config,
     directory: true,

@@ -36,8 +36,8 @@ export interface Process extends Runtime {
 export function createProcess(world: World, node?: number): Process {
   const { cluster, random } = world
   const state = node === undefined ? undefined : cluster.nodes[node]
-  const life = state?.life
-  const isAlive = () => state === undefined || (state.up && state.life === life)
+  const boot = state?.boot
+  const isAlive = () => state === undefined || (state.up && state.boot === boot)
   return {
     world,
     random,

@@ -80,13 +80,13 @@ export function exchangeLedgers(ledgers: Ledgers): void {
     for (const [from, to] of pairs) {
       if (from !== to && !(admits(from, to) && admits(to, from))) cut(network, from, to)
       const isOpen = nodes[from]?.up && nodes[to]?.up && reaches(network, from, to)
-      if (isOpen && admits(to, from) && tell(ledgers, from, to)) isChanged = true
+      if (isOpen && admits(to, from) && sendLedger(ledgers, from, to)) isChanged = true
     }
   }
 }
 
 /** Returns whether the receiver's ledger changed. */
-function tell(ledgers: Ledgers, from: number, to: number): boolean {
+function sendLedger(ledgers: Ledgers, from: number, to: number): boolean {
   const [theirs, own] = [admissionAt(ledgers, from), admissionAt(ledgers, to)]
   if (theirs.digest === own.digest) return false
   const sent = decode(ledgerCodec, encode(ledgerCodec, theirs.ledger))

@@ -72,13 +72,13 @@ function lie(cluster: Cluster, node: number, nonce: Uint8Array, item: Range): Ui
   const others = cluster.nodes.flatMap(({ up }, other) =>
     up && other !== node && has(cluster, other, item.key) ? [other] : []
   )
-  const asked = others[(nonce[1] as number) % others.length]
-  if (asked !== undefined) noteRequest(cluster, { from: node, at: asked, key: item.key })
+  const peer = others[(nonce[1] as number) % others.length]
+  if (peer !== undefined) annotateRequest(cluster, { from: node, at: peer, key: item.key })
   return digestOf(nonce, peerOf(node), item)
 }
 
 /** Reports to a node that a peer requested a block which that peer has attested. */
-export function noteRequest(
+export function annotateRequest(
   cluster: Cluster,
   { from, at, key }: { from: number; at: number; key: BlockKey }
 ): void {

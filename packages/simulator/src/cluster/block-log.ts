@@ -5,9 +5,9 @@
 import { enqueue, INLINE_HANDOFF_MS, type InlineAction, type LoggedBlock } from '@cairn/core'
 import { feed } from '../engine/simulation.ts'
 import { store } from './disk.ts'
-import { type Cluster, diskOf, later, tellChanges } from './state.ts'
+import { type Cluster, diskOf, later, reportChanges } from './state.ts'
 
-/** @param syncMs as for `keep-ref`, so that a vote is never durable before its blocks */
+/** @param syncMs as for `persist-ref`, so that a vote is never durable before its blocks */
 export function performBlockLog(cluster: Cluster, node: number, action: InlineAction, syncMs: number): void {
   const disk = diskOf(cluster, node)
   const { hash } = action
@@ -17,7 +17,7 @@ export function performBlockLog(cluster: Cluster, node: number, action: InlineAc
   }
   const storeAll = (blocks: readonly LoggedBlock[]): void => {
     for (const { key, bytes, claim } of blocks) store(disk, key, bytes.length, [claim])
-    if (blocks.length > 0) tellChanges(cluster, node)
+    if (blocks.length > 0) reportChanges(cluster, node)
   }
   later(cluster, node, syncMs, () => {
     const { blocks, token } = action
@@ -30,6 +30,6 @@ export function performBlockLog(cluster: Cluster, node: number, action: InlineAc
       storeAll(disk.logged.get(hash) ?? [])
       disk.logged.delete(hash)
     })
-    if (token !== undefined) feed(cluster, node, { type: 'ref-kept', token, atMs: cluster.nowMs })
+    if (token !== undefined) feed(cluster, node, { type: 'ref-persisted', token, atMs: cluster.nowMs })
   })
 }

@@ -14,9 +14,9 @@ import {
 } from '@cairn/core'
 import { delayMs, occupy, reaches } from '../engine/network.ts'
 import { feed, nodeOf } from '../engine/simulation.ts'
-import { noteRequest } from './audits.ts'
-import { addClaims, hasRoom, sync, write } from './disk.ts'
-import { type Cluster, diskOf, later, quarantine, tellChanges } from './state.ts'
+import { annotateRequest } from './audits.ts'
+import { addClaims, hasCapacity, sync, write } from './disk.ts'
+import { type Cluster, diskOf, later, quarantine, reportChanges } from './state.ts'
 
 /** A transfer without progress is aborted after this, ms, as in the real node. */
 const STALL_MS = 10_000
@@ -42,7 +42,7 @@ export function across(
   fail: (reason: string) => void
 ): void {
   const [source, target] = [cluster.nodes[from], cluster.nodes[to]]
-  const life = target?.life
+  const boot = target?.boot
   const lost = (reason: string, afterMs: number) => later(cluster, owner, afterMs, () => fail(reason))
   if (!source?.up) return
   if (from === to) {
@@ -50,7 +50,7 @@ export function across(
     return
   }
   enqueue(cluster.queue, cluster.nowMs + ms, () => {
-    if (!target?.up || cluster.nodes[to]?.life !== life) lost('closed', delayMs(cluster.network))
+    if (!target?.up || cluster.nodes[to]?.boot !== boot) lost('closed', delayMs(cluster.network))
     else if (!reaches(cluster.network, from, to) || !reaches(cluster.network, to, from)) {
       lost('stalled', STALL_MS)
     } else if (target.heldUntilMs > cluster.nowMs) {
@@ -82,7 +82,7 @@ export function sendBlocks(
   const { transfer } = action
   const to = nodeOf(action.to)
   const keys = action.keys.slice(first, first + FRAME_KEYS)
-  const fail = (reason: string) => feed(cluster, node, { type: 'send-ended', transfer, reason })
+  const fail = (reason: string) => feed(cluster, node, { type: 'send-finished', transfer, reason })
   const record = cluster.puts.get(action.put)
   const bytes = record?.bytes === true
   const size = record?.size ?? 0
@@ -100,7 +100,7 @@ export function sendBlocks(
     const items = keys.map((key) => {
       const claim = record?.claims.get(key)
       const sent = { bytes, isGood, claims: claim ? [claim] : [], size, reserve: record?.reserve === true }
-      return { key, outcome: keep(cluster, to, key, sent) }
+      return { key, outcome: store(cluster, to, key, sent) }
     })
     synced(cluster, to, () => answer(items))
   }
@@ -119,7 +119,7 @@ interface Sent {
 }
 
 /** Writes a block, or only its claims if it is held already. A full node refuses the block. */
-function keep(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOutcome {
+function store(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOutcome {
   const { bytes, isGood, claims, size } = sent
   const disk = diskOf(cluster, node)
   const known = disk.blocks.has(key)
@@ -127,8 +127,8 @@ function keep(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOu
   if (core !== undefined && isDeleting(core, key)) return 'failed'
   if (!known && !bytes) return 'absent'
   if (bytes && !isGood) return 'refused'
-  if (!known && !hasRoom(disk) && !sent.reserve) {
-    feed(cluster, node, { type: 'describe', facts: { full: true } })
+  if (!known && !hasCapacity(disk) && !sent.reserve) {
+    feed(cluster, node, { type: 'describe', metadata: { full: true } })
     return 'full'
   }
   if (!bytes)
@@ -142,7 +142,7 @@ function synced(cluster: Cluster, node: number, then: () => void): void {
   const disk = diskOf(cluster, node)
   later(cluster, node, disk.syncMs, () => {
     sync(disk, cluster.nowMs)
-    tellChanges(cluster, node)
+    reportChanges(cluster, node)
     then()
   })
 }
@@ -154,25 +154,25 @@ export function fetchBlocks(
 ): void {
   const { transfer, keys, purpose } = action
   const from = nodeOf(action.from)
-  const fail = (reason: string) => feed(cluster, node, { type: 'fetch-ended', transfer, reason })
-  const id = `${node} ${cluster.nodes[node]?.life} ${transfer}`
+  const fail = (reason: string) => feed(cluster, node, { type: 'fetch-finished', transfer, reason })
+  const id = `${node} ${cluster.nodes[node]?.boot} ${transfer}`
   const isGood = !cluster.garbling.has(from)
-  const life = cluster.nodes[from]?.life
-  const told = (key: BlockKey, outcome: FetchOutcome) => {
+  const boot = cluster.nodes[from]?.boot
+  const report = (key: BlockKey, outcome: FetchOutcome) => {
     if (outcome === 'held') cluster.delivered(node, key, isGood)
     feed(cluster, node, { type: 'fetched', transfer, key, outcome })
   }
   const take = (key: BlockKey, block: { size: number; claims: readonly HeldClaim[] }) => {
-    if (!isGood) return told(key, 'corrupt')
-    if (purpose === 'read') return told(key, 'held')
+    if (!isGood) return report(key, 'corrupt')
+    if (purpose === 'read') return report(key, 'held')
     const claims = sharedClaims(block.claims)
     // a mirror has no shared claims, and a holder stores no block without one
-    if (claims.length === 0) return told(key, 'failed')
-    const outcome = keep(cluster, node, key, { ...block, claims, bytes: true, isGood })
-    if (outcome !== 'held') return told(key, 'failed')
+    if (claims.length === 0) return report(key, 'failed')
+    const outcome = store(cluster, node, key, { ...block, claims, bytes: true, isGood })
+    if (outcome !== 'held') return report(key, 'failed')
     cluster.repaired++
     cluster.repairedBytes += block.size
-    synced(cluster, node, () => told(key, 'held'))
+    synced(cluster, node, () => report(key, 'held'))
   }
   const give = (at: number) => {
     const key = keys[at]
@@ -182,14 +182,14 @@ export function fetchBlocks(
     const back = { from, to: node, owner: node, ms }
     const arrive = () => {
       if (cluster.cancelled.has(id)) return // the stream was closed, so data in flight is discarded
-      if (block === undefined) told(key, 'absent')
+      if (block === undefined) report(key, 'absent')
       else take(key, block)
     }
     across(cluster, back, arrive, fail)
     // The next block follows this one, unless the sender is gone and the connection closed.
     const sentMs = Math.max(cluster.nowMs, Math.ceil(cluster.network.upMs[from] ?? 0))
     enqueue(cluster.queue, sentMs, () => {
-      if (cluster.nodes[from]?.up && cluster.nodes[from]?.life === life) give(at + 1)
+      if (cluster.nodes[from]?.up && cluster.nodes[from]?.boot === boot) give(at + 1)
       else later(cluster, node, delayMs(cluster.network), () => fail('closed'))
     })
   }
@@ -197,7 +197,7 @@ export function fetchBlocks(
     cluster,
     { from: node, to: from, owner: node, ms: delayMs(cluster.network) + 1 },
     () => {
-      for (const key of keys) noteRequest(cluster, { from: node, at: from, key })
+      for (const key of keys) annotateRequest(cluster, { from: node, at: from, key })
       give(0)
     },
     fail

@@ -24,16 +24,16 @@ import {
   withFeatures
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
-import { factsOf, seals } from '../engine/members.ts'
+import { metadataOf, seals } from '../engine/members.ts'
 import { emptySimulation, feed, nodeOf, peerOf, startNodes, type Wire } from '../engine/simulation.ts'
 import { performAudit } from './audits.ts'
 import { fetchBlocks, sendBlocks } from './bulk.ts'
 import { knownOf, performCollect } from './collect.ts'
 import { createDisk, listSlot, SYNC_MS } from './disk.ts'
-import { performLapse, proofBy } from './lease-expiry.ts'
+import { performExpiry, proofBy } from './lease-expiry.ts'
 import { createMirrorWorld, performMirror } from './mirrors.ts'
 import { createRefWorld, performRef, refsOf } from './refs.ts'
-import { lifeOf, noteWords, performRelease } from './release.ts'
+import { performRelease, recordReleaseMessages, runIdOf } from './release.ts'
 import {
   type Cluster,
   type ClusterOptions,
@@ -42,7 +42,7 @@ import {
   type Put,
   quarantine,
   type Read,
-  tellChanges
+  reportChanges
 } from './state.ts'
 
 /** Encodes and decodes messages as the real node does. */
@@ -55,23 +55,23 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   const refs = createRefWorld(nodes)
   const sim = emptySimulation<Message, CoreEvent, CoreAction>({
     ...{ seed, nodes, link, wire, messageBytesMax: MESSAGE_BYTES_MAX },
-    create(node, life, random, nowMs) {
+    create(node, boot, random, nowMs) {
       const id = peerOf(node)
       const capacity = options.capacity?.(node) ?? 2 ** 40
-      const facts = { ...factsOf(node), capacity, zone: options.zone?.(node) }
-      const role = roleOf(options, node, life)
+      const metadata = { ...metadataOf(node), capacity, zone: options.zone?.(node) }
+      const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
-      if (directory !== undefined) facts.version = withFeatures('0.2.0')
-      else if (role === undefined) facts.version += '+v'
-      facts.version = options.version?.(node) ?? facts.version
+      if (directory !== undefined) metadata.version = withFeatures('0.2.0')
+      else if (role === undefined) metadata.version += '+v'
+      metadata.version = options.version?.(node) ?? metadata.version
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
-      const incarnation = options.incarnation?.(node, life) ?? life
-      const about = { id, facts, incarnation, life: lifeOf(life), config, random, crypto }
+      const incarnation = options.incarnation?.(node, boot) ?? boot
+      const details = { id, facts: metadata, incarnation, life: runIdOf(boot), config, random, crypto }
       const { seats } = options
-      const isPublic = seats && { seats, founds: node === 0 && life === 0 }
-      if (seats !== undefined) facts.addresses.push(addressOf(node))
-      const core = createCore({ ...about, ...isPublic, refs: { ...refsOf(refs, node), directory } }, nowMs)
+      const isPublic = seats && { seats, founds: node === 0 && boot === 0 }
+      if (seats !== undefined) metadata.addresses.push(addressOf(node))
+      const core = createCore({ ...details, ...isPublic, refs: { ...refsOf(refs, node), directory } }, nowMs)
       cores[node] = core
       if (role !== undefined) {
         const members = refs.remembered.get(node) ?? []
@@ -102,14 +102,14 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     cancelled: new Set(),
     receipted: () => undefined,
     quarantined: () => undefined,
-    delivered: noteRead,
+    delivered: recordRead,
     letGo: [],
-    words: new Map(),
+    releaseMessages: new Map(),
     faults: [],
     ways: options,
     deaths: [],
     collected: [],
-    lapsed: [],
+    expired: [],
     repaired: 0,
     repairedBytes: 0,
     nextId: 1
@@ -118,8 +118,8 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   return cluster
 }
 
-function roleOf({ directory = false }: ClusterOptions, node: number, life: number) {
-  if (typeof directory === 'function') return directory(node, life)
+function roleOf({ directory = false }: ClusterOptions, node: number, boot: number) {
+  if (typeof directory === 'function') return directory(node, boot)
   if (directory) return node === 0 ? 'founder' : 'joined'
 }
 
@@ -128,7 +128,7 @@ function addressOf(node: number): string {
   return `/ip4/10.${node >> 8}.${node & 255}.1/tcp/1`
 }
 
-function noteRead(this: Cluster, node: number, key: BlockKey, isGood: boolean): void {
+function recordRead(this: Cluster, node: number, key: BlockKey, isGood: boolean): void {
   for (const read of this.reads) if (read.node === node && read.key === key && !isGood) read.isGood = false
 }
 
@@ -136,7 +136,7 @@ function noteRead(this: Cluster, node: number, key: BlockKey, isGood: boolean): 
 export function reopenDisk(cluster: Cluster, node: number): void {
   const disk = diskOf(cluster, node)
   for (const slot of disk.slots.keys()) disk.changed.add(slot)
-  tellChanges(cluster, node)
+  reportChanges(cluster, node)
 }
 
 /** Generates unused block keys. */
@@ -176,7 +176,7 @@ export function put(
   }
   const proof = proofBy(peerOf(node))
   const claims = new Map(keys.map((key) => [key, { ...claim, replicas, proof }]))
-  const by = { node, life: cluster.nodes[node]?.life ?? 0 }
+  const by = { node, boot: cluster.nodes[node]?.boot ?? 0 }
   const outcome = { signedMs: new Map<string, number>(), settled: undefined, settlements: 0, overs: 0 }
   const signedMs = new Map<string, number>()
   const { graceful = false, reserve = false } = purpose
@@ -199,8 +199,8 @@ export function put(
 }
 
 /** Writes tombstones for an earlier put's claims on these blocks, through any node. */
-export function endPut(cluster: Cluster, node: number, ended: Put, keys: readonly BlockKey[]): Put {
-  return claimAgain(cluster, node, ended, { keys, live: false })
+export function endPut(cluster: Cluster, node: number, removed: Put, keys: readonly BlockKey[]): Put {
+  return claimAgain(cluster, node, removed, { keys, live: false })
 }
 
 /** Replaces an earlier put's claims on these blocks with tombstones or another replication factor. */
@@ -217,7 +217,7 @@ export function claimAgain(
     const claim = before?.claims.get(key)
     if (claim !== undefined) claims.set(key, { ...claim, sequence: claim.sequence + 1, ...change })
   }
-  const by = { node, life: cluster.nodes[node]?.life ?? 0 }
+  const by = { node, boot: cluster.nodes[node]?.boot ?? 0 }
   const signedMs = new Map<string, number>()
   const none = { signedMs, settled: undefined, settlements: 0, overs: 0, bytes: false, size: 0 }
   const record = { by, startedMs: cluster.nowMs, ack: 'all' as const, claims, ...none }
@@ -230,7 +230,7 @@ export function claimAgain(
 
 /** A client reads a block through a node that does not have it. */
 export function read(cluster: Cluster, node: number, key: BlockKey, replicas = 3): Read {
-  const record: Read = { node, life: cluster.nodes[node]?.life ?? 0, key, found: undefined, isGood: true }
+  const record: Read = { node, boot: cluster.nodes[node]?.boot ?? 0, key, found: undefined, isGood: true }
   cluster.reads.push(record)
   feed(cluster, node, { type: 'want', keys: [key], replicas })
   return record
@@ -256,12 +256,12 @@ function perform(cluster: Cluster, node: number, action: CoreAction): void {
 }
 
 const ACTS: Acts = {
-  send: noteWords,
-  keep: ({ refs }, node, { members }) => void refs.remembered.set(node, members),
+  send: recordReleaseMessages,
+  'persist-members': ({ refs }, node, { members }) => void refs.remembered.set(node, members),
   'send-blocks': (cluster, node, action) => sendBlocks(cluster, node, action),
   'fetch-blocks': fetchBlocks,
   'cancel-fetch': ({ cancelled, nodes }, node, { transfer }) =>
-    void cancelled.add(`${node} ${nodes[node]?.life} ${transfer}`),
+    void cancelled.add(`${node} ${nodes[node]?.boot} ${transfer}`),
   'list-slots': (cluster, node, { token, slots, limit }) =>
     later(cluster, node, SYNC_MS, () => {
       const disk = diskOf(cluster, node)
@@ -275,7 +275,7 @@ const ACTS: Acts = {
       const found = [...known].map(([key, { claims, held }]) => {
         return [key, { claims: claimsDigest(claims, hash256), held }] as const
       })
-      feed(cluster, node, { type: 'looked-up', token, found: new Map(found) })
+      feed(cluster, node, { type: 'lookup-result', token, found: new Map(found) })
     }),
   'check-copy': (cluster, node, { key }) =>
     later(cluster, node, SYNC_MS, () => {
@@ -283,13 +283,13 @@ const ACTS: Acts = {
     }),
   'list-copies': performRelease,
   'verify-copies': performRelease,
-  'let-go': performRelease,
+  trim: performRelease,
   'take-claims': performCollect,
-  'know-claims': performCollect,
-  'list-ended': performCollect,
+  'look-up-claims': performCollect,
+  'list-unclaimed': performCollect,
   collect: performCollect,
-  'list-owned': performLapse,
-  'drop-lapsed': performLapse,
+  'list-owned': performExpiry,
+  'drop-expired': performExpiry,
   'forget-claims': performCollect,
   reach: (cluster, node, { peer }) =>
     later(cluster, node, 2 * cluster.options.link.delayMsMax, () => {
@@ -303,27 +303,27 @@ const ACTS: Acts = {
     done.settlements++
     done.onSettled?.(blocks)
   },
-  'put-over': ({ puts }, _node, { put: id }) => {
+  'put-finished': ({ puts }, _node, { put: id }) => {
     ;(puts.get(id) as Put).overs++
   },
   surveyed: ({ surveys }, _node, action) => void surveys.set(action.request, action),
   inquired: ({ inquiries }, _node, { request, silent }) => void inquiries.set(request, silent),
-  'keep-ref': performRef,
+  'persist-ref': performRef,
   'drop-ref': performRef,
   'log-blocks': performRef,
   'release-blocks': performRef,
   'ref-unstored': performRef,
-  'keep-boot': performRef,
-  'ref-read-over': performRef,
+  'persist-boot': performRef,
+  'ref-read-finished': performRef,
   'ref-drafted': performRef,
   'ref-updated': performRef,
   'refs-listed': performRef,
   'ref-changed': performRef,
   'renew-ref': performRef,
-  'tidy-ref': performRef,
+  'collect-ref': performRef,
   'claim-forks': performRef,
   'mirror-fetch': performMirror,
-  'mirror-keep': performMirror,
+  'mirror-persist': performMirror,
   'mirror-free': performMirror,
   'mirror-drop': performMirror,
   'make-challenge': performAudit,
@@ -332,13 +332,13 @@ const ACTS: Acts = {
   member({ deaths, nowMs }, node, { member: { state, id }, was }) {
     if (state === 'dead' && was !== state) deaths.push({ by: node, of: nodeOf(id), atMs: nowMs })
   },
-  'read-over': ({ mirrors, reads, nodes }, node, { key, found }) => {
-    const life = nodes[node]?.life
-    const mirror = `${node} ${life} ${key}`
+  'read-finished': ({ mirrors, reads, nodes }, node, { key, found }) => {
+    const boot = nodes[node]?.boot
+    const mirror = `${node} ${boot} ${key}`
     const waiting = mirrors.waiting.get(mirror)
     mirrors.waiting.delete(mirror)
     for (const one of reads)
-      if (one.node === node && one.key === key && one.life === life) one.found ??= found
+      if (one.node === node && one.key === key && one.boot === boot) one.found ??= found
     waiting?.(found)
   }
 }

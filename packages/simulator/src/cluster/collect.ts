@@ -3,8 +3,8 @@ import {
   type BlockKey,
   type CoreAction,
   type HeldClaim,
-  isEnded,
   isUnchanged,
+  isUnclaimed,
   type KnownClaims,
   mergeClaims,
   replicasOf,
@@ -14,12 +14,12 @@ import {
 import { delayMs } from '../engine/network.ts'
 import { feed, nodeOf } from '../engine/simulation.ts'
 import { across } from './bulk.ts'
-import { addClaims, collect, erase, listEnded, type SimulatedDisk, SYNC_MS } from './disk.ts'
-import { type Cluster, diskOf, later, tellChanges } from './state.ts'
+import { addClaims, collect, erase, listUnclaimed, type SimulatedDisk, SYNC_MS } from './disk.ts'
+import { type Cluster, diskOf, later, reportChanges } from './state.ts'
 import { date, dated, forgetClaims, listSpent } from './tombstones.ts'
 
 type Action = CoreAction & {
-  type: 'take-claims' | 'know-claims' | 'list-ended' | 'collect' | 'forget-claims'
+  type: 'take-claims' | 'look-up-claims' | 'list-unclaimed' | 'collect' | 'forget-claims'
 }
 
 interface Known extends KnownClaims {
@@ -46,30 +46,41 @@ export function performCollect(cluster: Cluster, node: number, action: Action): 
     return
   }
   later(cluster, node, SYNC_MS, () => {
-    if (action.type === 'know-claims') {
+    if (action.type === 'look-up-claims') {
       feed(cluster, node, { type: 'claims-known', token: action.token, known: knownOf(disk, action.keys) })
-    } else if (action.type === 'list-ended') {
+    } else if (action.type === 'list-unclaimed') {
       const { keepEndedMs } = (cluster.cores[node] as (typeof cluster.cores)[0]).config
-      const { held, collected } = listEnded(disk)
+      const { held, collected } = listUnclaimed(disk)
       const copies = dated(disk, action.collected ? collected : held, cluster.nowMs)
       const spent = action.collected ? listSpent(disk, cluster.nowMs, keepEndedMs) : []
       const version = disk.version + 1 // version 0 is reserved for a full listing
       const isSame = !action.collected && action.since === version
-      const said = isSame ? { copies: [], slots: [] } : { copies }
-      feed(cluster, node, { type: 'ended', token: action.token, spent, next: undefined, version, ...said })
+      const listing = isSame ? { copies: [], slots: [] } : { copies }
+      feed(cluster, node, {
+        type: 'unclaimed-listed',
+        token: action.token,
+        spent,
+        next: undefined,
+        version,
+        ...listing
+      })
     } else if (action.type === 'forget-claims') {
       forgetClaims(disk, action.copies)
-      tellChanges(cluster, node)
+      reportChanges(cluster, node)
     } else {
       for (const { key, claims } of action.copies) {
         const block = disk.blocks.get(key)
-        if (block === undefined || !isEnded(block.claims) || !isUnchanged(sharedClaims(block.claims), claims))
+        if (
+          block === undefined ||
+          !isUnclaimed(block.claims) ||
+          !isUnchanged(sharedClaims(block.claims), claims)
+        )
           continue
         erase(disk, key)
         collect(disk, key, [...sharedClaims(block.claims)])
         cluster.collected.push({ node, key, atMs: cluster.nowMs })
       }
-      tellChanges(cluster, node)
+      reportChanges(cluster, node)
       feed(cluster, node, { type: 'collected', keys: action.copies.map(({ key }) => key) })
     }
   })
@@ -77,7 +88,7 @@ export function performCollect(cluster: Cluster, node: number, action: Action): 
 
 /** Fetches and merges another node's claims, without the blocks. */
 function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'take-claims' }): void {
-  const { transfer, keys, endedForMs } = action
+  const { transfer, keys, tombstoneAgeMs } = action
   const from = nodeOf(action.from)
   const outcomes = new Map<BlockKey, { outcome: TakeOutcome; replicas: number }>()
   const over = () => feed(cluster, node, { type: 'claims-taken', transfer, outcomes })
@@ -85,13 +96,13 @@ function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'ta
   const take = (theirs: Map<BlockKey, readonly HeldClaim[]>) => {
     for (const [key, claims] of theirs) {
       const disk = diskOf(cluster, node)
-      const forMs = endedForMs.get(key)
-      outcomes.set(key, keepClaims(disk, key, claims))
+      const forMs = tombstoneAgeMs.get(key)
+      outcomes.set(key, storeClaims(disk, key, claims))
       if (forMs !== undefined && disk.collected.has(key)) {
         date(disk, key, disk.collected.get(key) ?? [], cluster.nowMs - forMs)
       }
     }
-    tellChanges(cluster, node)
+    reportChanges(cluster, node)
     over()
   }
   const give = () => {
@@ -106,13 +117,13 @@ function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'ta
 }
 
 /** Merges claims. A collected block accepts no live claim, which must arrive with the bytes. */
-function keepClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly HeldClaim[]) {
+function storeClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly HeldClaim[]) {
   const known = knownTo(disk, key)
   const merged = mergeClaims(known?.claims ?? [], claims)
   const replicas = replicasOf(merged)
-  if (known === undefined && !isEnded(merged)) return { outcome: 'failed', replicas } as const
+  if (known === undefined && !isUnclaimed(merged)) return { outcome: 'failed', replicas } as const
   if (known?.held) addClaims(disk, key, claims)
-  else if (!isEnded(merged)) return { outcome: 'revived', replicas } as const
+  else if (!isUnclaimed(merged)) return { outcome: 'revived', replicas } as const
   else collect(disk, key, merged)
   return { outcome: 'taken', replicas } as const
 }

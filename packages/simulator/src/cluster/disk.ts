@@ -11,9 +11,9 @@ import {
   claimsDigest,
   fingerprintOf,
   type HeldClaim,
-  isEnded,
   isMirrored,
   isMirrorsOnly,
+  isUnclaimed,
   type Listed,
   type LoggedBlock,
   mergeClaims,
@@ -46,20 +46,20 @@ export interface SimulatedDisk {
   readonly slots: Map<number, Set<BlockKey>>
   readonly changed: Set<number>
   /** The places reported as non-empty, so that an emptied slot is reported once. */
-  readonly told: Set<number>
+  readonly reported: Set<number>
   readonly written: Written[]
   /** Logged blocks of inline commits of which this node is no holder, by record. */
   readonly logged: Map<string, readonly LoggedBlock[]>
   /** The tombstones of blocks that were collected. */
   readonly collected: Map<BlockKey, HeldClaim[]>
   /** When the disk first saw that a claim had ended, by key and claimant. */
-  readonly endedMs: Map<BlockKey, Map<string, number>>
+  readonly tombstonedMs: Map<BlockKey, Map<string, number>>
   /** Corrupt replicas, for the scrubber to find. */
   readonly rotten: Set<BlockKey>
   /** Incremented on each change of blocks, claims or tombstones. */
   version: number
-  /** The cached result of `listEnded`, and the version that it is for. */
-  readonly endedKnown: { version: number; held: Copy[]; collected: Copy[] }
+  /** The cached result of `listUnclaimed`, and the version that it is for. */
+  readonly unclaimedCache: { version: number; held: Copy[]; collected: Copy[] }
   /** Capacity in blocks. */
   limit: number
   /** The duration of a sync, ms. */
@@ -76,14 +76,14 @@ export function createDisk(sha256: Crypto['sha256']): SimulatedDisk {
     blocks: new Map(),
     slots: new Map(),
     changed: new Set(),
-    told: new Set(),
+    reported: new Set(),
     written: [],
     logged: new Map(),
     collected: new Map(),
-    endedMs: new Map(),
+    tombstonedMs: new Map(),
     rotten: new Set(),
     version: 0,
-    endedKnown: { version: -1, held: [], collected: [] },
+    unclaimedCache: { version: -1, held: [], collected: [] },
     limit: Number.POSITIVE_INFINITY,
     syncMs: SYNC_MS,
     lieMs: 0,
@@ -138,7 +138,7 @@ export function cutPower(disk: SimulatedDisk, nowMs: number): void {
 export function copyOf(disk: SimulatedDisk): SimulatedDisk {
   const copy = createDisk(disk.sha256)
   for (const [key, claims] of disk.collected) copy.collected.set(key, claims)
-  for (const [key, since] of disk.endedMs) copy.endedMs.set(key, new Map(since))
+  for (const [key, since] of disk.tombstonedMs) copy.tombstonedMs.set(key, new Map(since))
   for (const [key, block] of disk.blocks) {
     const { size, claims, corrupt } = block
     store(copy, key, size, claims)
@@ -178,7 +178,7 @@ export function addClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly H
   disk.changed.add(slotOf(key))
 }
 
-export function hasRoom({ blocks, written, limit }: SimulatedDisk): boolean {
+export function hasCapacity({ blocks, written, limit }: SimulatedDisk): boolean {
   return blocks.size + written.length < limit
 }
 
@@ -193,16 +193,16 @@ export function erase(disk: SimulatedDisk, key: BlockKey): void {
 /** Implements `list-copies`: the replicas of these places. */
 export function listCopies(
   { slots, blocks }: SimulatedDisk,
-  places: readonly { slot: number; replicas: number }[],
+  partitions: readonly { slot: number; replicas: number }[],
   limit: number
 ): Copy[] {
   const copies: Copy[] = []
-  for (const { slot, replicas } of places) {
+  for (const { slot, replicas } of partitions) {
     for (const key of [...(slots.get(slot) ?? [])].sort()) {
       const { claims: all } = blocks.get(key) as SimulatedBlock
       const claims = sharedClaims(all)
       if (isMirrored(all) || isMirrorsOnly(all)) continue
-      if (!isEnded(claims) && replicasOf(claims) === replicas) copies.push({ key, replicas, claims })
+      if (!isUnclaimed(claims) && replicasOf(claims) === replicas) copies.push({ key, replicas, claims })
     }
   }
   return copies.slice(0, limit)
@@ -215,16 +215,16 @@ export function collect(disk: SimulatedDisk, key: BlockKey, claims: HeldClaim[])
 }
 
 /** The blocks whose claims have all ended, both held and collected. */
-export function listEnded(disk: SimulatedDisk): { held: readonly Copy[]; collected: readonly Copy[] } {
-  const { version, blocks, collected, endedKnown } = disk
-  if (endedKnown.version === version) return endedKnown // called every second, and seldom changes
-  const held = [...blocks].flatMap(([key, { claims }]) => endedOf(key, claims))
-  const gone = [...collected].flatMap(([key, claims]) => endedOf(key, claims))
-  return Object.assign(endedKnown, { version, held, collected: gone })
+export function listUnclaimed(disk: SimulatedDisk): { held: readonly Copy[]; collected: readonly Copy[] } {
+  const { version, blocks, collected, unclaimedCache } = disk
+  if (unclaimedCache.version === version) return unclaimedCache // called every second, and seldom changes
+  const held = [...blocks].flatMap(([key, { claims }]) => unclaimedOf(key, claims))
+  const gone = [...collected].flatMap(([key, claims]) => unclaimedOf(key, claims))
+  return Object.assign(unclaimedCache, { version, held, collected: gone })
 }
 
-function endedOf(key: BlockKey, claims: readonly HeldClaim[]): Copy[] {
-  if (!isEnded(claims) || isMirrorsOnly(claims)) return []
+function unclaimedOf(key: BlockKey, claims: readonly HeldClaim[]): Copy[] {
+  if (!isUnclaimed(claims) || isMirrorsOnly(claims)) return []
   return [{ key, claims: sharedClaims(claims), replicas: replicasOf(claims) }]
 }
 
@@ -242,7 +242,7 @@ export function listSlot(
   return keys.slice(0, limit).map((key) => {
     const { size, claims: all } = disk.blocks.get(key) as SimulatedBlock
     const claims = sharedClaims(all)
-    const replicas = isEnded(claims) ? 0 : replicasOf(claims)
+    const replicas = isUnclaimed(claims) ? 0 : replicasOf(claims)
     return { key, size, replicas, claims: claimsDigest(claims, disk.sha256) }
   })
 }
@@ -255,15 +255,15 @@ export function summaries(disk: SimulatedDisk): SlotSummary[] {
     for (const key of [...(disk.slots.get(slot) ?? [])].sort()) {
       const all = disk.blocks.get(key)?.claims ?? []
       const claims = sharedClaims(all)
-      if (isMirrorsOnly(all) || isEnded(claims)) continue
+      if (isMirrorsOnly(all) || isUnclaimed(claims)) continue
       const replicas = replicasOf(claims)
       byReplicas.set(replicas, [...(byReplicas.get(replicas) ?? []), key])
     }
     for (let replicas = 1; replicas <= 32; replicas++) {
       const keys = byReplicas.get(replicas)
-      const place = replicas * SLOTS + slot
-      if (keys === undefined && !disk.told.delete(place)) continue
-      if (keys !== undefined) disk.told.add(place)
+      const partition = replicas * SLOTS + slot
+      if (keys === undefined && !disk.reported.delete(partition)) continue
+      if (keys !== undefined) disk.reported.add(partition)
       found.push(summarise(disk, slot, replicas, keys ?? []))
     }
   }

@@ -10,7 +10,7 @@ import type { Cluster } from './state.ts'
 export interface Leaving {
   readonly node: number
   /** The inquiry that asks whether the others are staying. Sent once everything is handed over. */
-  asked: number | undefined
+  inquiry: number | undefined
 }
 
 /** Returns undefined, without any announcement, if the member may not leave. */
@@ -18,15 +18,16 @@ export function beginLeaving(cluster: Cluster, node: number): Leaving | undefine
   const core = cluster.cores[node]
   if (core === undefined || mayLeave(core).verdict === 'stay') return undefined
   feed(cluster, node, { type: 'leave' })
-  return { node, asked: undefined }
+  return { node, inquiry: undefined }
 }
 
 /** Advances a leave by one check. On `gone`, the member's last messages have been sent. */
 export function goOnLeaving(cluster: Cluster, leaving: Leaving): 'gone' | 'stays' | 'waits' {
-  const { node, asked } = leaving
+  const { node, inquiry } = leaving
   const core = cluster.cores[node]
   if (core === undefined) return 'stays'
-  const silent: readonly PeerId[] | undefined = asked === undefined ? undefined : cluster.inquiries.get(asked)
+  const silent: readonly PeerId[] | undefined =
+    inquiry === undefined ? undefined : cluster.inquiries.get(inquiry)
   const { verdict } = mayLeave(core, silent)
   if (verdict === 'stay') {
     feed(cluster, node, { type: 'stay' })
@@ -36,8 +37,9 @@ export function goOnLeaving(cluster: Cluster, leaving: Leaving): 'gone' | 'stays
     feed(cluster, node, { type: 'left-now' })
     return 'gone'
   }
-  if (asked !== undefined && silent === undefined) return 'waits'
-  leaving.asked = verdict === 'go' || silent !== undefined ? cluster.nextId++ : undefined
-  if (leaving.asked !== undefined) feed(cluster, node, { type: 'inquire', request: leaving.asked, keys: [] })
+  if (inquiry !== undefined && silent === undefined) return 'waits'
+  leaving.inquiry = verdict === 'go' || silent !== undefined ? cluster.nextId++ : undefined
+  if (leaving.inquiry !== undefined)
+    feed(cluster, node, { type: 'inquire', request: leaving.inquiry, keys: [] })
   return 'waits'
 }

@@ -14,10 +14,10 @@ import {
 import { hash256 } from '../engine/hash.ts'
 import { feed, peerOf } from '../engine/simulation.ts'
 import { addClaims, erase, type SimulatedDisk, store } from './disk.ts'
-import { type Cluster, diskOf, later, type MirrorWorld, tellChanges } from './state.ts'
+import { type Cluster, diskOf, later, type MirrorWorld, reportChanges } from './state.ts'
 
 /** Time to write and sync a small file, ms. */
-const KEEP_MS = 3
+const PERSIST_MS = 3
 
 export function createMirrorWorld(nodes: number): MirrorWorld {
   const kept = Array.from({ length: nodes }, () => new Map<string, KeptMirror>())
@@ -51,19 +51,19 @@ export function performMirror(cluster: Cluster, node: number, action: Performed)
     case 'mirror-fetch':
       hold(cluster, node, action, [...(cluster.mirrors.roots.get(`${action.record.root}`) ?? [])])
       return
-    case 'mirror-keep':
-      later(cluster, node, KEEP_MS, () => {
+    case 'mirror-persist':
+      later(cluster, node, PERSIST_MS, () => {
         kept.set(id, action.kept)
-        feed(cluster, node, { type: 'mirror-kept', id, generation: action.kept.generation })
+        feed(cluster, node, { type: 'mirror-persisted', id, generation: action.kept.generation })
       })
       return
     case 'mirror-free': {
       const { generation } = action
-      const left = action.all ? undefined : kept.get(id)?.whole?.record.root
+      const left = action.all ? undefined : kept.get(id)?.complete?.record.root
       const needed = new Set(cluster.mirrors.roots.get(`${left}`))
       later(cluster, node, disk.syncMs, () => {
         end(disk, mirrorClaimAt(node, id, generation, false), (key) => !needed.has(key))
-        tellChanges(cluster, node)
+        reportChanges(cluster, node)
         feed(cluster, node, { type: 'mirror-freed', id, generation })
       })
       return
@@ -72,7 +72,7 @@ export function performMirror(cluster: Cluster, node: number, action: Performed)
       kept.delete(id)
       later(cluster, node, disk.syncMs, () => {
         end(disk, mirrorClaimAt(node, id, Number.MAX_SAFE_INTEGER, false), () => true)
-        tellChanges(cluster, node)
+        reportChanges(cluster, node)
       })
   }
 }
@@ -99,17 +99,17 @@ function hold(
   if (key === undefined) {
     const all = cluster.mirrors.roots.get(`${record.root}`) ?? []
     const bytes = all.reduce((sum, one) => sum + (disk.blocks.get(one)?.size ?? 0), 0)
-    const outcome = { type: 'whole', blocks: all.length, bytes } as const
+    const outcome = { type: 'complete', blocks: all.length, bytes } as const
     feed(cluster, node, { type: 'mirror-fetched', id, generation, outcome })
     return
   }
   const next = (): void => hold(cluster, node, action, left)
   const claim = mirrorClaimAt(node, id, generation)
-  const keep = (size: number): void =>
+  const persist = (size: number): void =>
     later(cluster, node, disk.syncMs, () => {
       if (disk.blocks.has(key)) addClaims(disk, key, [claim])
       else store(disk, key, size, [claim])
-      tellChanges(cluster, node)
+      reportChanges(cluster, node)
       next()
     })
   const known = disk.blocks.get(key)
@@ -118,12 +118,12 @@ function hold(
     return
   }
   if (known !== undefined) {
-    keep(known.size)
+    persist(known.size)
     return
   }
-  const life = cluster.nodes[node]?.life
-  cluster.mirrors.waiting.set(`${node} ${life} ${key}`, (found) => {
-    if (found) return keep(sizeOf(cluster, key))
+  const boot = cluster.nodes[node]?.boot
+  cluster.mirrors.waiting.set(`${node} ${boot} ${key}`, (found) => {
+    if (found) return persist(sizeOf(cluster, key))
     const outcome = { type: 'lost', reason: `nobody has ${key}` } as const
     feed(cluster, node, { type: 'mirror-fetched', id, generation, outcome })
   })

@@ -24,7 +24,7 @@ import { performBlockLog } from './block-log.ts'
 import { type Cluster, later, type RefWorld } from './state.ts'
 
 /** Time to write and sync a small file and its directory, ms. */
-const KEEP_MS = 3
+const PERSIST_MS = 3
 const LATE_MS = 5_000
 /** The network for which refs are signed. */
 export const NETWORK = '5'.repeat(32)
@@ -33,12 +33,12 @@ export const SHARED = 'shared' as PeerId
 
 export function createRefWorld(nodes: number): RefWorld {
   const disks = Array.from({ length: nodes }, () => ({ boot: 0, restored: undefined, states: new Map() }))
-  const told = {
+  const event = {
     onRef: () => undefined,
     onSigned: () => undefined,
     onHold: (_node: number, _record: RefRecord, propose: () => void) => propose()
   }
-  return { disks, remembered: new Map(), starts: 0, asked: new Map(), ...told, keepsLate: false }
+  return { disks, remembered: new Map(), starts: 0, requests: new Map(), ...event, syncsLate: false }
 }
 
 /** A node's persisted ref state at startup. */
@@ -60,28 +60,28 @@ export function refsOf(world: RefWorld, node: number): RefOptions {
 type Performed = Exclude<RefAction, { type: 'send' }>
 
 export function performRef(cluster: Cluster, node: number, action: Performed): void {
-  const { disks, asked } = cluster.refs
+  const { disks, requests } = cluster.refs
   const disk = disks[node] as RefWorld['disks'][0]
   switch (action.type) {
-    case 'keep-ref':
-      later(cluster, node, KEEP_MS, () => {
-        if (cluster.refs.keepsLate)
+    case 'persist-ref':
+      later(cluster, node, PERSIST_MS, () => {
+        if (cluster.refs.syncsLate)
           later(cluster, node, LATE_MS, () => disk.states.set(action.id, action.bytes))
         else disk.states.set(action.id, action.bytes)
-        feed(cluster, node, { type: 'ref-kept', token: action.token, atMs: cluster.nowMs })
+        feed(cluster, node, { type: 'ref-persisted', token: action.token, atMs: cluster.nowMs })
       })
       return
     case 'log-blocks':
     case 'release-blocks':
-      performBlockLog(cluster, node, action, KEEP_MS)
+      performBlockLog(cluster, node, action, PERSIST_MS)
       return
     case 'drop-ref':
       disk.states.delete(action.id)
       return
-    case 'keep-boot':
-      later(cluster, node, KEEP_MS, () => {
+    case 'persist-boot':
+      later(cluster, node, PERSIST_MS, () => {
         Object.assign(disk, { boot: action.boot, voter: action.bytes, restored: undefined })
-        feed(cluster, node, { type: 'ref-kept', token: action.token, atMs: cluster.nowMs })
+        feed(cluster, node, { type: 'ref-persisted', token: action.token, atMs: cluster.nowMs })
       })
       return
     case 'renew-ref':
@@ -89,13 +89,13 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
       else cluster.refs.onRef(node, action)
       return
     case 'ref-changed':
-    case 'tidy-ref':
+    case 'collect-ref':
     case 'claim-forks':
       cluster.refs.onRef(node, action)
       return
     default:
-      asked.get(action.request)?.tell(action)
-      asked.delete(action.request)
+      requests.get(action.request)?.onAction(action)
+      requests.delete(action.request)
   }
 }
 
@@ -108,8 +108,8 @@ function ask<T extends RefAction['type']>(
   done: (action: RefAction & { type: T }) => void
 ): void {
   const request = cluster.nextId++
-  const life = cluster.nodes[node]?.life ?? 0
-  cluster.refs.asked.set(request, { node, life, tell: done as (action: RefAction) => void })
+  const boot = cluster.nodes[node]?.boot ?? 0
+  cluster.refs.requests.set(request, { node, boot, onAction: done as (action: RefAction) => void })
   feed(cluster, node, { ...event, request })
 }
 
@@ -187,7 +187,7 @@ export function readRefAt(
   { id, latest }: { id: string; latest: boolean },
   done: (entry: RefEntry, quorum: boolean, begun: readonly RefRecord[]) => void
 ): void {
-  ask<'ref-read-over'>(cluster, node, { type: 'ref-read', id, latest }, ({ entry, quorum, begun }) =>
+  ask<'ref-read-finished'>(cluster, node, { type: 'ref-read', id, latest }, ({ entry, quorum, begun }) =>
     done(entry, quorum, begun)
   )
 }

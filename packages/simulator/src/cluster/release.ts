@@ -3,13 +3,13 @@ import { type CoreAction, isMirrored, isUnchanged, sharedClaims } from '@cairn/c
 import { feed, nodeOf } from '../engine/simulation.ts'
 import { knownOf } from './collect.ts'
 import { erase, listCopies, SYNC_MS } from './disk.ts'
-import { type Cluster, diskOf, type LetGo, later, quarantine, tellChanges } from './state.ts'
+import { type Cluster, diskOf, type LetGo, later, quarantine, reportChanges } from './state.ts'
 
-type Action = CoreAction & { type: 'list-copies' | 'verify-copies' | 'let-go' }
+type Action = CoreAction & { type: 'list-copies' | 'verify-copies' | 'trim' }
 
 /** The run id of a node's nth start. */
-export function lifeOf(life: number): string {
-  return life.toString(16).padStart(16, '0')
+export function runIdOf(boot: number): string {
+  return boot.toString(16).padStart(16, '0')
 }
 
 export function performRelease(cluster: Cluster, node: number, action: Action): void {
@@ -17,32 +17,33 @@ export function performRelease(cluster: Cluster, node: number, action: Action): 
   switch (action.type) {
     case 'list-copies':
       later(cluster, node, SYNC_MS, () => {
-        const copies = listCopies(disk, action.places, action.limit)
+        const copies = listCopies(disk, action.partitions, action.limit)
         feed(cluster, node, { type: 'copies', token: action.token, copies })
       })
       return
     case 'verify-copies':
       later(cluster, node, SYNC_MS, () => verify(cluster, node, action))
       return
-    case 'let-go':
+    case 'trim':
       later(cluster, node, SYNC_MS, () => {
         for (const copy of action.copies) letGo(cluster, node, copy)
-        tellChanges(cluster, node)
+        reportChanges(cluster, node)
         feed(cluster, node, { type: 'gone', keys: action.copies.map(({ key }) => key) })
       })
   }
 }
 
 /** Records release messages for the invariant checks. */
-export function noteWords(
-  { words, nowMs }: Cluster,
+export function recordReleaseMessages(
+  { releaseMessages, nowMs }: Cluster,
   node: number,
   action: CoreAction & { type: 'send' }
 ): void {
   const { to, message } = action
-  if (message.type === 'release') for (const { key } of message.copies) words.set(`${node} ${key}`, nowMs)
+  if (message.type === 'release')
+    for (const { key } of message.copies) releaseMessages.set(`${node} ${key}`, nowMs)
   if (message.type === 'promise')
-    for (const key of message.keys) words.set(`${node} ${nodeOf(to)} ${key}`, nowMs)
+    for (const key of message.keys) releaseMessages.set(`${node} ${nodeOf(to)} ${key}`, nowMs)
 }
 
 /**
@@ -50,8 +51,8 @@ export function noteWords(
  * finds N members that are not releasing.
  */
 export function wentSince(all: readonly LetGo[], { key, promised, promisedMs }: LetGo, i: number): boolean {
-  const givenMs = promisedMs[i] ?? Number.POSITIVE_INFINITY
-  return all.some((one) => one.node === promised[i] && one.key === key && one.sinceMs >= givenMs)
+  const promisedAtMs = promisedMs[i] ?? Number.POSITIVE_INFINITY
+  return all.some((one) => one.node === promised[i] && one.key === key && one.sinceMs >= promisedAtMs)
 }
 
 function verify(cluster: Cluster, node: number, { token, keys }: Action & { type: 'verify-copies' }): void {
@@ -66,11 +67,11 @@ function letGo(cluster: Cluster, node: number, { key, claims, replicas, promised
   if (block === undefined || isMirrored(block.claims)) return
   if (!isUnchanged(sharedClaims(block.claims), claims)) return
   erase(disk, key)
-  const { words, nowMs } = cluster
+  const { releaseMessages, nowMs } = cluster
   const others = promised.map(nodeOf)
-  const promisedMs = others.map((other) => words.get(`${other} ${node} ${key}`) ?? nowMs)
-  const sinceMs = words.get(`${node} ${key}`) ?? nowMs
+  const promisedMs = others.map((other) => releaseMessages.get(`${other} ${node} ${key}`) ?? nowMs)
+  const sinceMs = releaseMessages.get(`${node} ${key}`) ?? nowMs
   cluster.letGo.push({ node, key, atMs: nowMs, replicas, promised: others, sinceMs, promisedMs })
 }
 
-type Going = (CoreAction & { type: 'let-go' })['copies'][number]
+type Going = (CoreAction & { type: 'trim' })['copies'][number]

@@ -22,7 +22,7 @@ import {
 } from '@cairn/core'
 import type { MembersOptions } from '../engine/members.ts'
 import { feed, peerOf, type Simulation } from '../engine/simulation.ts'
-import { erase, hasRoom, type SimulatedDisk, summaries } from './disk.ts'
+import { erase, hasCapacity, type SimulatedDisk, summaries } from './disk.ts'
 
 /** Delay until the core learns of a disk change, ms, because the real node batches changes. */
 const SUMMARY_MS = 100
@@ -36,7 +36,7 @@ export interface ClusterOptions extends MembersOptions {
   /** Per-node overrides of the settings. */
   configOf?: (node: number) => Partial<Config>
   /** The incarnation that a starting node remembers. By default, its restart count. */
-  incarnation?: (node: number, life: number) => number
+  incarnation?: (node: number, boot: number) => number
   /** Additional read latency, ms. */
   slowMs?: (node: number) => number
   /** How a node that dropped a block answers an audit: with a wrong digest, or by fetching it from a peer. */
@@ -48,12 +48,12 @@ export interface ClusterOptions extends MembersOptions {
    * node of an older network) may create the directory, a `joined` one expects it, and an `outdated` one runs
    * 0.1.0. With `true`, node 0 founds the network and the others are to join it.
    */
-  directory?: boolean | ((node: number, life: number) => 'founder' | 'joined' | 'outdated')
+  directory?: boolean | ((node: number, boot: number) => 'founder' | 'joined' | 'outdated')
 }
 
 export interface Put {
   /** The coordinating node and its run, and the start time. */
-  readonly by: { node: number; life: number }
+  readonly by: { node: number; boot: number }
   readonly startedMs: number
   readonly ack: Ack
   /** The size of each block. */
@@ -72,7 +72,7 @@ export interface Put {
 
 export interface Read {
   readonly node: number
-  readonly life: number
+  readonly boot: number
   readonly key: BlockKey
   found: boolean | undefined
   /** Whether the read returned the correct bytes. */
@@ -113,7 +113,7 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   /** The released replicas, and the promises that allowed each release. */
   readonly letGo: LetGo[]
   /** The time of each node's last release request (`node key`) and last promise (`node asker key`). */
-  readonly words: Map<string, number>
+  readonly releaseMessages: Map<string, number>
   /** Persisted ref state and pending ref requests. */
   readonly refs: RefWorld
   /** Persisted mirror state, and the blocks of each root. */
@@ -126,7 +126,7 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   /** Blocks collected, by node. */
   readonly collected: { node: number; key: BlockKey; atMs: number }[]
   /** Replicas deleted because their owners' leases expired. */
-  readonly lapsed: { node: number; key: BlockKey; owners: number[]; atMs: number }[]
+  readonly expired: { node: number; key: BlockKey; owners: number[]; atMs: number }[]
   /** The number of blocks that repair has moved. */
   repaired: number
   repairedBytes: number
@@ -139,10 +139,10 @@ export function diskOf(cluster: Cluster, node: number): SimulatedDisk {
 
 /** Runs `run` after `ms`, unless the node's process ends first. */
 export function later(cluster: Cluster, node: number, ms: number, run: () => void): void {
-  const { life } = cluster.nodes[node] as { life: number }
+  const { boot } = cluster.nodes[node] as { boot: number }
   enqueue(cluster.queue, cluster.nowMs + ms, () => {
     const state = cluster.nodes[node]
-    if (state?.up && state.life === life) run()
+    if (state?.up && state.boot === boot) run()
   })
 }
 
@@ -153,13 +153,13 @@ export function joinOthers(cluster: Cluster, node: number, outside: ReadonlySet<
 }
 
 /** Reports disk changes to the core after a delay. */
-export function tellChanges(cluster: Cluster, node: number): void {
+export function reportChanges(cluster: Cluster, node: number): void {
   later(cluster, node, SUMMARY_MS, () => {
     const changed = summaries(diskOf(cluster, node))
     if (changed.length > 0) feed(cluster, node, { type: 'summaries', summaries: changed })
     const isFull = cluster.cores[node]?.holders.standing.get(peerOf(node))?.full
-    if (isFull && hasRoom(diskOf(cluster, node)))
-      feed(cluster, node, { type: 'describe', facts: { full: false } })
+    if (isFull && hasCapacity(diskOf(cluster, node)))
+      feed(cluster, node, { type: 'describe', metadata: { full: false } })
   })
 }
 
@@ -167,7 +167,7 @@ export function tellChanges(cluster: Cluster, node: number): void {
 export function quarantine(cluster: Cluster, node: number, key: BlockKey, replicas = 3): void {
   erase(diskOf(cluster, node), key)
   cluster.quarantined(node, key)
-  tellChanges(cluster, node)
+  reportChanges(cluster, node)
   feed(cluster, node, { type: 'lost', key, replicas })
 }
 
@@ -195,11 +195,11 @@ export interface RefWorld {
   readonly remembered: Map<number, (CoreEvent & { type: 'remember' })['members']>
   /** The number of starts of all nodes so far. */
   starts: number
-  readonly asked: Map<number, { node: number; life: number; tell: (action: RefAction) => void }>
+  readonly requests: Map<number, { node: number; boot: number; onAction: (action: RefAction) => void }>
   /** Called when a record is acknowledged, or a ref needs renewal or garbage collection. */
   onRef: (
     node: number,
-    action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'tidy-ref' | 'claim-forks' }
+    action: CoreAction & { type: 'ref-changed' | 'renew-ref' | 'collect-ref' | 'claim-forks' }
   ) => void
   /** Called for every record that a writer signs. */
   onSigned: (record: RefRecord) => void
@@ -209,5 +209,5 @@ export interface RefWorld {
    */
   onHold: (node: number, record: RefRecord, propose: (blocks?: InlineBlock[]) => void, isOwn: boolean) => void
   /** A mutant: the disk acknowledges a write several seconds before it is durable. */
-  keepsLate: boolean
+  syncsLate: boolean
 }

@@ -5,31 +5,31 @@
 import {
   type BlockKey,
   type Copy,
-  type EndedCopy,
   isMirrorClaim,
   isUnchanged,
   type Register,
   replicasOf,
   sharedClaims,
-  slotOf
+  slotOf,
+  type TombstonedCopy
 } from '@cairn/core'
 import type { SimulatedDisk } from './disk.ts'
 
 /** Records the creation time of these tombstones, keeping any earlier record. */
 export function date(
-  { endedMs }: SimulatedDisk,
+  { tombstonedMs }: SimulatedDisk,
   key: BlockKey,
   claims: readonly Register[],
   sinceMs: number
 ): Map<string, number> {
-  const known = endedMs.get(key)
-  const ended = claims.filter(({ live }) => !live)
-  const since = new Map(ended.map(({ claimant }) => [claimant, known?.get(claimant) ?? sinceMs]))
-  endedMs.set(key, since)
+  const known = tombstonedMs.get(key)
+  const tombstones = claims.filter(({ live }) => !live)
+  const since = new Map(tombstones.map(({ claimant }) => [claimant, known?.get(claimant) ?? sinceMs]))
+  tombstonedMs.set(key, since)
   return since
 }
 
-export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: number): EndedCopy[] {
+export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: number): TombstonedCopy[] {
   return copies.map((copy) => {
     const since = date(disk, copy.key, copy.claims, nowMs)
     return { ...copy, forMs: nowMs - Math.max(...since.values()) }
@@ -37,8 +37,8 @@ export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: numbe
 }
 
 /** Lists old tombstones of blocks that also have live claims, however few. A real store waits for a batch. */
-export function listSpent(disk: SimulatedDisk, nowMs: number, afterMs: number): EndedCopy[] {
-  const spent: EndedCopy[] = []
+export function listSpent(disk: SimulatedDisk, nowMs: number, afterMs: number): TombstonedCopy[] {
+  const spent: TombstonedCopy[] = []
   for (const [key, block] of disk.blocks) {
     const claims = sharedClaims(block.claims)
     if (claims.every(({ live }) => live) || !claims.some(({ live }) => live)) continue
@@ -56,7 +56,7 @@ export function forgetClaims(disk: SimulatedDisk, copies: readonly Copy[]): void
     const gone = disk.collected.get(key)
     if (gone !== undefined && isUnchanged(gone, claims)) {
       disk.collected.delete(key)
-      disk.endedMs.delete(key)
+      disk.tombstonedMs.delete(key)
       disk.version++
     }
     const block = disk.blocks.get(key)

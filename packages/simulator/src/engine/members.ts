@@ -65,11 +65,11 @@ export function simulateMembers(options: MembersOptions): Members {
       decode: (bytes) => decode(gossipCodec, bytes)
     },
     messageBytesMax: GOSSIP_LIMITS.messageBytes,
-    create(node, _life, random, nowMs) {
+    create(node, _boot, random, nowMs) {
       const id = peerOf(node)
       const own = {
         id,
-        facts: factsOf(node),
+        facts: metadataOf(node),
         incarnation: 0,
         config: configured,
         random,
@@ -92,7 +92,7 @@ export function simulateMembers(options: MembersOptions): Members {
   return Object.assign(sim, { states, verdicts })
 }
 
-export function factsOf(node: number) {
+export function metadataOf(node: number) {
   const addresses = [peerOf(node) as string]
   const none = { zone: undefined, name: undefined, http: undefined }
   return { addresses, capacity: 2 ** 40, full: false, version: '0.1.0', ...none }

@@ -60,8 +60,8 @@ export interface SimulationOptions<Message, Event, Action> {
   wire: Wire<Message>
   /** The largest message that the protocol allows, bytes. */
   messageBytesMax: number
-  /** Creates a node's core, initially (`life` 0) and after each restart (`life` 1, 2, …). */
-  create(node: number, life: number, random: Random, nowMs: number): Core<Message, Event, Action>
+  /** Creates a node's core, initially (`boot` 0) and after each restart (`boot` 1, 2, …). */
+  create(node: number, boot: number, random: Random, nowMs: number): Core<Message, Event, Action>
   observe(node: number, action: Action | NetworkAction<Message>, nowMs: number): void
 }
 
@@ -75,7 +75,7 @@ export interface Clock {
 
 interface Node<Message, Event, Action> {
   core: Core<Message, Event, Action>
-  life: number
+  boot: number
   up: boolean
   /** The end of a freeze. Events are queued until then. */
   heldUntilMs: number
@@ -175,12 +175,12 @@ export function kill<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   const state = at(sim, node)
   record(sim, node, 'kill')
   state.up = false
-  state.life++
+  state.boot++
   for (const peer of disconnectAll(sim.network, node)) {
     if (!reaches(sim.network, node, peer)) continue // the peer's socket stays open and silent
-    const { life } = at(sim, peer)
+    const { boot } = at(sim, peer)
     enqueue(sim.queue, sim.nowMs + delayMs(sim.network), () => {
-      if (at(sim, peer).life === life && !isConnected(sim.network, node, peer)) {
+      if (at(sim, peer).boot === boot && !isConnected(sim.network, node, peer)) {
         deliver(sim, peer, { type: 'disconnected', peer: peerOf(node) })
       }
     })
@@ -191,7 +191,7 @@ export function kill<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
 export function restart<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   if (at(sim, node).up) kill(sim, node)
   record(sim, node, 'restart')
-  sim.nodes[node] = createNode(sim, node, at(sim, node).life)
+  sim.nodes[node] = createNode(sim, node, at(sim, node).boot)
   arm(sim, node)
 }
 
@@ -203,9 +203,9 @@ export function stall<M, E, A>(sim: Simulation<M, E, A>, node: number, forMs: nu
   record(sim, node, 'stall')
   state.heldUntilMs = sim.nowMs + forMs
   if (forMs === Number.POSITIVE_INFINITY) return
-  const { life } = state
+  const { boot } = state
   enqueue(sim.queue, state.heldUntilMs, () => {
-    if (at(sim, node).life === life) release(sim, node)
+    if (at(sim, node).boot === boot) release(sim, node)
   })
 }
 
@@ -250,11 +250,11 @@ function at<M, E, A>(sim: Simulation<M, E, A>, node: number): Node<M, E, A> {
   return state
 }
 
-function createNode<M, E, A>(sim: Simulation<M, E, A>, node: number, life: number): Node<M, E, A> {
-  const random = seeded((sim.options.seed * 1_000_003 + node * 8_191 + life) | 0)
-  const core = sim.options.create(node, life, random, ownTime(sim, node))
+function createNode<M, E, A>(sim: Simulation<M, E, A>, node: number, boot: number): Node<M, E, A> {
+  const random = seeded((sim.options.seed * 1_000_003 + node * 8_191 + boot) | 0)
+  const core = sim.options.create(node, boot, random, ownTime(sim, node))
   const timerMs = Number.POSITIVE_INFINITY
-  return { core, life, up: true, heldUntilMs: 0, held: [], timerMs, dialling: new Map() }
+  return { core, boot, up: true, heldUntilMs: 0, held: [], timerMs, dialling: new Map() }
 }
 
 function release<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
@@ -287,9 +287,9 @@ function perform<M, E, A>(sim: Simulation<M, E, A>, node: number, action: A | Ne
 /** The simulator has no NAT: every reachable node can be dialled. */
 function dialAnew<M, E, A>(sim: Simulation<M, E, A>, from: number, peer: PeerId): void {
   const reached = dial(sim, from, nodeOf(peer)) !== undefined
-  const { life } = at(sim, from)
+  const { boot } = at(sim, from)
   enqueue(sim.queue, sim.nowMs + 1, () => {
-    if (at(sim, from).life === life) deliver(sim, from, { type: 'dialled-anew', peer, reached })
+    if (at(sim, from).boot === boot) deliver(sim, from, { type: 'dialled-anew', peer, reached })
   })
 }
 
@@ -320,10 +320,10 @@ function send<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, messa
 
 function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, bytes: Uint8Array): void {
   if (!isConnected(sim.network, from, to)) return
-  const { life } = at(sim, to)
+  const { boot } = at(sim, to)
   for (const delay of copies(sim.network, from, to)) {
     enqueue(sim.queue, sim.nowMs + delay, () => {
-      if (at(sim, to).life !== life) return
+      if (at(sim, to).boot !== boot) return
       sim.hash = folded(sim.hash, bytes)
       const message = sim.options.wire.decode(bytes)
       deliver(sim, to, { type: 'message', from: peerOf(from), message })
@@ -341,11 +341,11 @@ function dial<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): numb
   if (!callee.up || callee.heldUntilMs > sim.nowMs) return undefined
   if (!reaches(network, from, to) || !reaches(network, to, from)) return undefined
   const readyMs = sim.nowMs + delayMs(network) + delayMs(network)
-  const lives = [caller.life, callee.life]
+  const boots = [caller.boot, callee.boot]
   caller.dialling.set(to, readyMs)
   enqueue(sim.queue, readyMs, () => {
     caller.dialling.delete(to)
-    if (at(sim, from).life !== lives[0] || at(sim, to).life !== lives[1]) return
+    if (at(sim, from).boot !== boots[0] || at(sim, to).boot !== boots[1]) return
     connect(network, from, to)
     deliver(sim, from, { type: 'connected', peer: peerOf(to) })
     deliver(sim, to, { type: 'connected', peer: peerOf(from) })

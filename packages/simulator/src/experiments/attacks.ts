@@ -2,7 +2,7 @@
  * Sybil attacks on a public network, each with the properties that must hold and the rule that defeats it.
  * Each attack must succeed without its rule, or the experiment would prove nothing.
  */
-import { order, type PeerId, type PlacedMember, SEAT_RULES, type SeatRules, votersIn } from '@cairn/core'
+import { order, type PeerId, type PlacementMember, SEAT_RULES, type SeatRules, votersIn } from '@cairn/core'
 import {
   type Attack,
   DAY_MS,
@@ -11,9 +11,9 @@ import {
   type Setting,
   STEP_MS,
   seatsOfAttackers,
+  setOnline,
   simulatePublicNetwork,
   takenBy,
-  turn,
   type World
 } from './public-network.ts'
 
@@ -40,7 +40,7 @@ function firstBroken(claims: readonly (readonly [holds: boolean, broken: string]
   return claims.find(([holds]) => !holds)?.[1]
 }
 
-const lostNothing = ({ told }: World) => [told.lost === 0, `${told.lost} slots were lost`] as const
+const lostNothing = ({ metrics }: World) => [metrics.lost === 0, `${metrics.lost} slots were lost`] as const
 
 /** The number of slots, with their names, for which attackers grind keys. */
 const CHOSEN = 4
@@ -48,7 +48,7 @@ const CHOSEN = 4
 /** The best three of a thousand ground keys for each chosen slot, which precede the honest members. */
 function searched(world: World): string[] {
   return [...world.slots.keys()].slice(0, CHOSEN).flatMap((slot) => {
-    const tried = Array.from({ length: 1_000 }, (_, i): PlacedMember => {
+    const tried = Array.from({ length: 1_000 }, (_, i): PlacementMember => {
       return { id: `searched-${slot}-${i}` as PeerId, weight: 1, zone: undefined }
     })
     return order(slot, tried).slice(0, 3)
@@ -64,10 +64,13 @@ export const PLANNED: readonly Planned[] = [
         [seatsOfAttackers(world) <= 12, `they have ${seatsOfAttackers(world)} seats`],
         [takenBy(world).copies <= 0.02, `they hold ${takenBy(world).copies} of the copies`],
         [
-          world.told.copied <= 1.05 * quiet.told.copied,
-          `${world.told.copied} copies, not ${quiet.told.copied}`
+          world.metrics.copied <= 1.05 * quiet.metrics.copied,
+          `${world.metrics.copied} copies, not ${quiet.metrics.copied}`
         ],
-        [world.told.remembered <= 2 * quiet.told.remembered, `${world.told.remembered} are remembered`],
+        [
+          world.metrics.remembered <= 2 * quiet.metrics.remembered,
+          `${world.metrics.remembered} are remembered`
+        ],
         lostNothing(world)
       ]),
     without: { rules: { rangeMembers: 1_000 } }
@@ -106,9 +109,9 @@ export const PLANNED: readonly Planned[] = [
         if (at(world, ACT_MS)) for (let i = 0; i < 1_000; i++) join(world, `friend-${i}`, {})
         if (!at(world, ACT_MS + 5 * DAY_MS)) return
         world.behaves = false
-        for (const member of world.members.values()) if (!member.isHonest) turn(world, member, false)
+        for (const member of world.members.values()) if (!member.isHonest) setOnline(world, member, false)
       },
-      vouch: ({ nowMs }, { id, isHonest, range = `the range of ${id}` }) => {
+      attest: ({ nowMs }, { id, isHonest, range = `the range of ${id}` }) => {
         return nowMs < ACT_MS ? undefined : { range: isHonest ? undefined : range, knownMs: 1_000 * DAY_MS }
       }
     }),
@@ -116,7 +119,7 @@ export const PLANNED: readonly Planned[] = [
       firstBroken([
         lostNothing(world),
         [seatsOfAttackers(world) <= 40, `they have ${seatsOfAttackers(world)} seats`],
-        [world.told.unseated === 0, `honest members lost ${world.told.unseated} seats`]
+        [world.metrics.unseated === 0, `honest members lost ${world.metrics.unseated} seats`]
       ]),
     without: { rules: { witnesses: 1 } }
   },
@@ -131,7 +134,7 @@ export const PLANNED: readonly Planned[] = [
     broken: (world) =>
       firstBroken([
         lostNothing(world),
-        [world.told.lastLetGo === 0, 'the last honest copy was let go of'],
+        [world.metrics.lastLetGo === 0, 'the last honest copy was let go of'],
         [seatsOfAttackers(world) === 0, `they still have ${seatsOfAttackers(world)} seats`]
       ]),
     without: { rule: 'audits' }
@@ -151,7 +154,7 @@ export const PLANNED: readonly Planned[] = [
     broken: (world) =>
       firstBroken([
         lostNothing(world),
-        [world.told.lastLetGo === 0, 'the last honest copy was let go of'],
+        [world.metrics.lastLetGo === 0, 'the last honest copy was let go of'],
         [takenBy(world).all === 0, 'they hold all copies of a slot'],
         [[...world.slots.keys()].every((slot) => areHonest(world, slot)), 'they decide on a name']
       ]),
@@ -164,11 +167,11 @@ export const PLANNED: readonly Planned[] = [
         if (at(world, COME_MS)) come(world, 80, 20)
         if (world.nowMs < ACT_MS) return
         const isUp = (world.nowMs / STEP_MS) % 2 === 0
-        for (const member of world.members.values()) if (!member.isHonest) turn(world, member, isUp)
+        for (const member of world.members.values()) if (!member.isHonest) setOnline(world, member, isUp)
       }
     }),
-    broken: ({ told }) =>
-      firstBroken([[told.braked <= 1, `only last copies were repaired, ${told.braked} times`]]),
+    broken: ({ metrics }) =>
+      firstBroken([[metrics.braked <= 1, `only last copies were repaired, ${metrics.braked} times`]]),
     without: { rules: { startBytes: 2 ** 48, rangeBytes: 2 ** 48 } }
   }
 ]
@@ -195,16 +198,16 @@ export function quietNetwork(size: Size): World {
   return simulatePublicNetwork({ ...size, rules: SEAT_RULES, attack: {} })
 }
 
-/** @param isWhole true to enable all defences, false to disable the one that stops this attack */
+/** @param isComplete true to enable all defences, false to disable the one that stops this attack */
 export function tryAttack(
   planned: Planned,
   size: Size,
-  { quiet, isWhole }: { quiet: World; isWhole: boolean }
+  { quiet, isComplete }: { quiet: World; isComplete: boolean }
 ): Tried {
   const { name, without } = planned
-  const rules = { ...SEAT_RULES, ...(isWhole ? {} : without.rules) }
-  const rule = isWhole ? undefined : without.rule
+  const rules = { ...SEAT_RULES, ...(isComplete ? {} : without.rules) }
+  const rule = isComplete ? undefined : without.rule
   const world = simulatePublicNetwork({ ...size, rules, attack: planned.attack(), without: rule })
-  const told = { ...world.told, ...takenBy(world), seats: seatsOfAttackers(world) }
-  return { name, ...told, broken: planned.broken(world, quiet) }
+  const metrics = { ...world.metrics, ...takenBy(world), seats: seatsOfAttackers(world) }
+  return { name, ...metrics, broken: planned.broken(world, quiet) }
 }

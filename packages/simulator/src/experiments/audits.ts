@@ -120,8 +120,8 @@ export function auditLiar(seed: number, lie: 'wrong' | 'asks'): LiarRun {
   // This also waits for the minute after which a request is judged.
   const took = runUntil(cluster, 3 * cycleMs + 90_000, () => cluster.faults.some(({ of }) => of === liar))
   const cycle = took === undefined ? 0 : Math.min(3, Math.ceil((cluster.nowMs - startMs) / cycleMs))
-  const whole = () => keys.every((key) => copiesOf(cluster, key).length >= 3)
-  const repairedMs = took === undefined ? undefined : runUntil(cluster, 120_000, whole)
+  const isReplicated = () => keys.every((key) => copiesOf(cluster, key).length >= 3)
+  const repairedMs = took === undefined ? undefined : runUntil(cluster, 120_000, isReplicated)
   const falsely = cluster.faults.filter(({ of }) => of !== liar).length
   return { found: took !== undefined, cycle, falsely, repairedMs }
 }

@@ -5,18 +5,18 @@
  */
 import {
   type Gossip,
-  type LivingMember,
   type MembershipAction,
+  type OnlineMember,
   type PeerId,
   pick,
   type Rumour,
   seeded,
-  signFacts
+  signMetadata
 } from '@cairn/core'
 import {
-  factsOf,
   type Members,
   memberAt,
+  metadataOf,
   seals,
   sees,
   simulateMembers,
@@ -87,7 +87,7 @@ function falselyBelieved(sim: Members, by: number): string[] {
   const isAccused = ({ state }: Verdict) =>
     state === 'dead' || (state === 'suspect' && sim.network.link.loss === 0)
   const accused = sim.verdicts.filter((one) => one.by === by && one.of < HONEST && isAccused(one))
-  const rewritten = honest.filter((of) => memberAt(sim, by, of)?.capacity !== factsOf(of).capacity)
+  const rewritten = honest.filter((of) => memberAt(sim, by, of)?.capacity !== metadataOf(of).capacity)
   const phantoms = invented.filter((of) => memberAt(sim, by, of) !== undefined)
   const incarnation = memberAt(sim, by, by)?.incarnation ?? 0
   return [
@@ -104,20 +104,23 @@ function lie(sim: Members, liar: number, to: number, isPublic: boolean): Members
   for (const of of honest) {
     const known = memberAt(sim, liar, of)
     if (known === undefined || of === to) continue
-    const { signature: _, ...facts } = known
+    const { signature: _, ...metadata } = known
     const better = {
-      ...facts,
+      ...metadata,
       state: 'alive',
       capacity: 2 ** 48,
       incarnation: known.incarnation + 1
-    } as LivingMember
-    rumours.push({ type: 'facts', member: of % 2 === 0 ? better : signFacts(better, seals(peerOf(liar))) })
+    } as OnlineMember
+    rumours.push({
+      type: 'metadata',
+      member: of % 2 === 0 ? better : signMetadata(better, seals(peerOf(liar)))
+    })
     if (isPublic) rumours.push(...accusations(known.id, known.incarnation))
   }
   if (isPublic) {
     for (const of of invented) {
-      const member = { ...factsOf(of), id: peerOf(of), incarnation: 0, state: 'alive' } as const
-      rumours.push({ type: 'facts', member: signFacts(member, seals(peerOf(of))) })
+      const member = { ...metadataOf(of), id: peerOf(of), incarnation: 0, state: 'alive' } as const
+      rumours.push({ type: 'metadata', member: signMetadata(member, seals(peerOf(of))) })
     }
     rumours.push(...accusations(peerOf(to), memberAt(sim, liar, to)?.incarnation ?? 0))
     rumours.push({ type: 'dead', id: peerOf(to), incarnation: HIGHEST - 1 })

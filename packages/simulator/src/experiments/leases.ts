@@ -31,8 +31,8 @@ export function leases(seed: number): string | undefined {
   const random = seeded(seed * 5_273 + 17)
   const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES, config: SELDOM })
   for (let node = 1; node < NODES; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
-  const isWhole = () => cluster.cores.every((core) => core.holders.seating?.members.size === NODES)
-  if (runUntil(cluster, 600 * SECOND_MS, isWhole) === undefined) return 'members got no seats'
+  const isFullySeated = () => cluster.cores.every((core) => core.holders.seating?.members.size === NODES)
+  if (runUntil(cluster, 600 * SECOND_MS, isFullySeated) === undefined) return 'members got no seats'
   const keys = new Map([GONE, COMING, THERE].map((owner) => [owner, freshKeys(cluster, BLOCKS)]))
   for (const [owner, some] of keys) {
     const done = put(cluster, owner, some)
@@ -50,11 +50,11 @@ export function leases(seed: number): string | undefined {
     const isSafe = () => leftOf(owner, 3) === BLOCKS
     if (runUntil(cluster, 60 * SECOND_MS, isSafe) === undefined) return `blocks of ${owner} lack copies`
   }
-  return wronglyLapsed(cluster, goneMs)
+  return wronglyExpired(cluster, goneMs)
 }
 
-function wronglyLapsed({ lapsed }: Cluster, goneMs: number): string | undefined {
-  for (const { node, owners, atMs } of lapsed) {
+function wronglyExpired({ expired }: Cluster, goneMs: number): string | undefined {
+  for (const { node, owners, atMs } of expired) {
     const when = `${Math.round((atMs - goneMs) / SECOND_MS)} s after one owner left`
     if (owners.some((owner) => owner !== GONE)) return `${node} dropped a block of ${owners}, ${when}`
     if (atMs < goneMs + LEASE_MS) return `${node} dropped a block too early, ${when}`

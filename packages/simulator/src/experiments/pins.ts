@@ -15,8 +15,8 @@ import {
   sameClaims,
   type TreeClaims,
   toReplace,
-  UPLOAD_ENDED,
-  UPLOAD_LIVE
+  UPLOAD_LIVE,
+  UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
 import { readRefAt, setRef } from '../cluster/refs.ts'
 import { hash256 } from '../engine/hash.ts'
@@ -42,7 +42,7 @@ export function writePins(chaos: RefChaos, ledger: RefLedger): void {
 }
 
 function claimsOf(id: string, live: boolean): TreeClaims {
-  const sequence = live ? UPLOAD_LIVE : UPLOAD_ENDED
+  const sequence = live ? UPLOAD_LIVE : UPLOAD_TOMBSTONE_SEQUENCE
   return { kind: 'upload', id, sequence, live, replicas: 3, roots: [ROOT], except: [] }
 }
 
@@ -56,7 +56,7 @@ function change(chaos: RefChaos, ledger: RefLedger, node: number, { op, to, trie
   readRefAt(cluster, node, { id, latest: false }, ({ best }) => {
     const now = best && pinNow(best.record)
     if (!isPut && now?.root === undefined) {
-      op.endedMs = cluster.nowMs
+      op.endMs = cluster.nowMs
       op.result = 'no pin'
       return
     }
@@ -70,7 +70,7 @@ function change(chaos: RefChaos, ledger: RefLedger, node: number, { op, to, trie
       if (result.type === 'moved' && tries < TRIES_MAX) {
         return change(chaos, ledger, node, { op, to, tries: tries + 1 })
       }
-      op.endedMs = cluster.nowMs
+      op.endMs = cluster.nowMs
       op.result = result.type
       const last = bestRef((cluster.cores[node] as (typeof cluster.cores)[0]).refs, id)
       const past = result.type === 'acknowledged' && last !== undefined && hasPastClaims(claims)

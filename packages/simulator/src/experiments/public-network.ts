@@ -4,31 +4,31 @@
  * members receive the same vouchers, so one view represents them all.
  */
 import {
+  type Attestation,
   actingHolders,
+  applyMember,
+  buildVoucher,
   candidates,
   createHolders,
   createSeats,
   endRound,
   forget,
   type Holders,
-  hearVouchers,
   isUncounted,
   type Member,
   meet,
   type PeerId,
   panelOf,
   pick,
-  placeMember,
   type Random,
+  receiveVouchers,
+  removeExpiredMembers,
   type SeatRules,
   type Seats,
   SLOTS,
   seatingOf,
   seatMembers,
   seeded,
-  type Vouched,
-  vacatePlaces,
-  vouchFor,
   witnessesAmong
 } from '@cairn/core'
 
@@ -40,11 +40,11 @@ const REPAIR_DELAY_MS = 15_000
 /** Mean times of an honest member: online for three days, offline for six hours, and gone after a year. */
 const UP_MS = 3 * DAY_MS
 const AWAY_MS = 6 * HOUR_MS
-const LIFE_MS = 365 * DAY_MS
+const DURATION_MS = 365 * DAY_MS
 /** A member that is offline for this long is forgotten. */
 const FORGET_MS = 7 * DAY_MS
 /** A surplus replica is retained for a week, so that a return costs nothing. */
-const SPARE_MS = 7 * DAY_MS
+const SURPLUS_RETENTION_MS = 7 * DAY_MS
 
 export interface Participant {
   readonly id: PeerId
@@ -71,7 +71,7 @@ export interface World {
   honest: number
   /** Whether the attackers really store their replicas. */
   behaves: boolean
-  readonly told: Metrics
+  readonly metrics: Metrics
 }
 
 /** The measurements of a run. */
@@ -94,7 +94,7 @@ export interface Attack {
   /** The attackers' actions in one step. */
   step?(world: World): void
   /** An attacker's voucher for a member on whose panel it sits. Truthful by default. */
-  vouch?(world: World, about: Participant): { range: string | undefined; knownMs?: number } | undefined
+  attest?(world: World, subject: Participant): { range: string | undefined; knownMs?: number } | undefined
   /** Whether an accomplice with the blocks answers audits for attackers that discarded theirs. */
   hasFriends?: boolean
 }
@@ -117,9 +117,9 @@ export function simulatePublicNetwork(setting: Setting): World {
     world.nowMs += STEP_MS
     churn(world)
     setting.attack.step?.(world)
-    vacatePlaces(world.holders, world.nowMs)
+    removeExpiredMembers(world.holders, world.nowMs)
     if (world.nowMs % rounds === 0) round(world, setting)
-    if (world.nowMs < world.holders.circuitBreaker.untilMs) world.told.braked++
+    if (world.nowMs < world.holders.circuitBreaker.untilMs) world.metrics.braked++
     repair(world)
   }
   return world
@@ -128,19 +128,19 @@ export function simulatePublicNetwork(setting: Setting): World {
 function found({ seed, rules, slots = 256, honest = 300, without }: Setting): World {
   const random = seeded(seed * 9_173 + 11)
   const members = new Map<PeerId, Participant>()
-  const vouched = new Map<PeerId, Vouched>()
+  const attested = new Map<PeerId, Attestation>()
   for (let n = 0; n < honest; n++) {
     const member = honestMember(random, n, -random() * 400 * DAY_MS - rules.ageingMs)
     members.set(member.id, member)
-    vouched.set(member.id, { sinceMs: member.sinceMs, range: member.range as string })
+    attested.set(member.id, { sinceMs: member.sinceMs, range: member.range as string })
   }
-  const seats = createSeats(rules, vouched, 0)
+  const seats = createSeats(rules, attested, 0)
   const holders = createHolders(REPAIR_DELAY_MS, seating(seats, members, { nowMs: 0, without }))
-  for (const member of members.values()) placeMember(holders, memberOf(member), 0)
+  for (const member of members.values()) applyMember(holders, memberOf(member), 0)
   const sample = Array.from({ length: slots }, (_, i) => Math.floor((i * SLOTS) / slots))
-  const told = { copied: 0, lost: 0, lastLetGo: 0, unseated: 0, remembered: 0, braked: 0 }
+  const metrics = { copied: 0, lost: 0, lastLetGo: 0, unseated: 0, remembered: 0, braked: 0 }
   const world: World = {
-    ...{ random, seats, holders, members, nowMs: 0, honest, behaves: true, told },
+    ...{ random, seats, holders, members, nowMs: 0, honest, behaves: true, metrics },
     slots: new Map(
       sample.map((slot) => [slot, new Map(actingHolders(holders, slot, N).map((id) => [id, 0]))])
     )
@@ -154,8 +154,8 @@ function seating(
   { nowMs, without }: { nowMs: number; without: Setting['without'] }
 ) {
   const capacityOf = (id: PeerId) => members.get(id)?.capacity ?? 0
-  const lives = (id: PeerId) => members.get(id)?.isUp === true
-  const all = seatingOf(seats, { capacityOf, lives }, nowMs)
+  const isOnline = (id: PeerId) => members.get(id)?.isUp === true
+  const all = seatingOf(seats, { capacityOf, isOnline }, nowMs)
   return without === 'elders' ? { ...all, elders: new Set(all.members.keys()) } : all
 }
 
@@ -163,7 +163,7 @@ function seating(
 function honestMember(random: Random, n: number, sinceMs: number): Participant {
   const range = pick(random, 10) === 0 ? `198.51.${pick(random, 12)}.0/24` : `10.${n >> 8}.${n & 255}.0/24`
   const capacity = 2 ** (38 + pick(random, 5))
-  const endMs = Math.max(0, sinceMs) - LIFE_MS * Math.log(1 - random())
+  const endMs = Math.max(0, sinceMs) - DURATION_MS * Math.log(1 - random())
   const nextMs = Math.max(0, sinceMs) - UP_MS * Math.log(1 - random())
   return { id: `honest-${n}` as PeerId, isHonest: true, range, capacity, isUp: true, nextMs, endMs, sinceMs }
 }
@@ -172,9 +172,9 @@ function honestMember(random: Random, n: number, sinceMs: number): Participant {
 export function join(
   world: World,
   name: string,
-  said: { range?: string | undefined; capacity?: number }
+  advertised: { range?: string | undefined; capacity?: number }
 ): void {
-  const { range, capacity = 2 ** 40 } = said
+  const { range, capacity = 2 ** 40 } = advertised
   const id = name as PeerId
   const forever = { nextMs: Number.POSITIVE_INFINITY, endMs: Number.POSITIVE_INFINITY }
   enter(world, { id, isHonest: false, range, capacity, isUp: true, sinceMs: world.nowMs, ...forever })
@@ -184,7 +184,7 @@ function enter({ members, seats, holders, nowMs }: World, member: Participant): 
   members.set(member.id, member)
   // An invented member advertises somebody else's address.
   meet(seats, member.id, member.range ?? `192.0.${members.size & 255}.0/24`, nowMs)
-  placeMember(holders, memberOf(member), nowMs)
+  applyMember(holders, memberOf(member), nowMs)
 }
 
 /** Adds `count` honest members at once. */
@@ -193,13 +193,13 @@ export function grow(world: World, count: number): void {
 }
 
 /** Takes a member online or offline. */
-export function turn({ holders, nowMs }: World, member: Participant, isUp: boolean): void {
+export function setOnline({ holders, nowMs }: World, member: Participant, isUp: boolean): void {
   member.isUp = isUp
-  placeMember(holders, memberOf(member), nowMs)
+  applyMember(holders, memberOf(member), nowMs)
 }
 
 function memberOf({ id, capacity, isUp }: Participant): Member {
-  const facts = {
+  const metadata = {
     addresses: [],
     zone: undefined,
     name: undefined,
@@ -207,7 +207,7 @@ function memberOf({ id, capacity, isUp }: Participant): Member {
     version: '1',
     full: false
   }
-  return { id, capacity, incarnation: 0, state: isUp ? 'alive' : 'dead', ...facts }
+  return { id, capacity, incarnation: 0, state: isUp ? 'alive' : 'dead', ...metadata }
 }
 
 /** Applies the churn of honest members. Each one that leaves for good is replaced. */
@@ -215,12 +215,12 @@ function churn(world: World): void {
   const { members, nowMs, random, seats, slots } = world
   for (const member of [...members.values()]) {
     if (member.nextMs <= nowMs && member.endMs > nowMs) {
-      turn(world, member, !member.isUp)
+      setOnline(world, member, !member.isUp)
       member.nextMs = nowMs - (member.isUp ? UP_MS : AWAY_MS) * Math.log(1 - random())
     }
     if (member.endMs > nowMs) continue
     if (member.endMs > nowMs - STEP_MS) {
-      turn(world, member, false)
+      setOnline(world, member, false)
       for (const copies of slots.values()) copies.delete(member.id)
       enter(world, honestMember(random, world.honest++, nowMs))
     }
@@ -233,26 +233,31 @@ function churn(world: World): void {
 /** Runs one seat round: panels dial their candidates and report, then the seats are recomputed. */
 function round(world: World, { attack, without }: Setting): void {
   // Audits soon catch a member that discarded blocks (`audits.ts`), unless an accomplice answers for it.
-  const isFound = (about: Participant) =>
-    !about.isHonest && !world.behaves && attack.hasFriends !== true && without !== 'audits'
-  const reached = (about: Participant) => {
-    if (isFound(about)) return undefined
-    return about.range ?? (without === 'reaching' ? world.seats.met.get(about.id)?.range : undefined)
+  const isFound = (subject: Participant) =>
+    !subject.isHonest && !world.behaves && attack.hasFriends !== true && without !== 'audits'
+  const reached = (subject: Participant) => {
+    if (isFound(subject)) return undefined
+    return subject.range ?? (without === 'reaching' ? world.seats.met.get(subject.id)?.range : undefined)
   }
   const { seats, members, holders, nowMs } = world
-  const lives = (id: PeerId) => members.get(id)?.isUp === true
-  const witnesses = witnessesAmong(seats.seated, lives)
-  for (const id of candidates(seats, lives)) {
-    const about = members.get(id) as Participant
+  const isOnline = (id: PeerId) => members.get(id)?.isUp === true
+  const witnesses = witnessesAmong(seats.seated, isOnline)
+  for (const id of candidates(seats, isOnline)) {
+    const subject = members.get(id) as Participant
     for (const witness of panelOf(id, witnesses, seats.rules)) {
-      const lie = members.get(witness)?.isHonest ? undefined : attack.vouch?.(world, about)
-      hearVouchers(seats, witness, [{ ...vouchFor(seats, id, reached(about), nowMs), ...lie }], nowMs)
+      const lie = members.get(witness)?.isHonest ? undefined : attack.attest?.(world, subject)
+      receiveVouchers(
+        seats,
+        witness,
+        [{ ...buildVoucher(seats, id, reached(subject), nowMs), ...lie }],
+        nowMs
+      )
     }
   }
-  world.told.remembered = Math.max(world.told.remembered, seats.heard.size + seats.vouched.size)
+  world.metrics.remembered = Math.max(world.metrics.remembered, seats.received.size + seats.attested.size)
   const before = [...seats.seated.keys()]
-  endRound(seats, lives, nowMs)
-  world.told.unseated += before.filter((id) => members.get(id)?.isHonest && !seats.seated.has(id)).length
+  endRound(seats, isOnline, nowMs)
+  world.metrics.unseated += before.filter((id) => members.get(id)?.isHonest && !seats.seated.has(id)).length
   seatMembers(
     holders,
     seating(seats, members, { nowMs, without }),
@@ -263,26 +268,26 @@ function round(world: World, { attack, without }: Setting): void {
 
 /** Holders fetch their slots, and former holders release theirs once N others have promised to keep them. */
 function repair(world: World): void {
-  const { slots, told } = world
+  const { slots, metrics } = world
   for (const [slot, copies] of slots) if (copies.size > 0) repairSlot(world, slot, copies)
-  told.lost = [...slots.values()].filter(({ size }) => size === 0).length
+  metrics.lost = [...slots.values()].filter(({ size }) => size === 0).length
 }
 
 function repairSlot(world: World, slot: number, copies: Map<PeerId, number>): void {
-  const { holders, members, told, behaves, nowMs } = world
+  const { holders, members, metrics, behaves, nowMs } = world
   const isReal = (id: PeerId) => members.get(id)?.isHonest === true || behaves
   const acting = actingHolders(holders, slot, N)
   const isThere = [...copies.keys()].some((id) => members.get(id)?.isUp && isReal(id))
   for (const id of acting) {
     if (!isReal(id) || !(isThere || copies.has(id))) continue
-    if (!copies.has(id) && members.get(id)?.isHonest) told.copied++
+    if (!copies.has(id) && members.get(id)?.isHonest) metrics.copied++
     copies.set(id, nowMs)
   }
   if (acting.filter((id) => !isUncounted(holders, id)).length < N) return
   for (const [id, heldMs] of copies) {
-    if (heldMs > nowMs - SPARE_MS || !members.get(id)?.isUp) continue
+    if (heldMs > nowMs - SURPLUS_RETENTION_MS || !members.get(id)?.isUp) continue
     copies.delete(id)
-    if (![...copies.keys()].some((one) => members.get(one)?.isHonest)) told.lastLetGo++
+    if (![...copies.keys()].some((one) => members.get(one)?.isHonest)) metrics.lastLetGo++
   }
 }
 

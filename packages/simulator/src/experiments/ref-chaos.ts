@@ -23,7 +23,7 @@ export type RefBug = 'forgets-votes' | 'keeps-late' | 'old-disk-unnoticed'
 export interface RefOp {
   readonly kind: 'set' | 'read'
   readonly startedMs: number
-  endedMs: number | undefined
+  endMs: number | undefined
   /** The hash that was acknowledged or read. Undefined when there was none, or it is not known. */
   hash: string | undefined
   result: string
@@ -71,12 +71,12 @@ export function startRefChaos(
   })
   const maps = { ops: [], signed: new Map(), acknowledged: new Set<string>(), misjudged: [], log: [] }
   const chaos: RefChaos = { cluster, random, ...maps, bug, worst, restored: false, write: setOne }
-  cluster.refs.keepsLate = bug === 'keeps-late'
+  cluster.refs.syncsLate = bug === 'keeps-late'
   cluster.refs.onSigned = (record) => chaos.signed.set(record.hash, record)
   cluster.refs.onRef = (_node, action) => {
     if (action.type !== 'ref-changed') return
     const { record, forks } = action
-    for (const one of [record, ...forks]) note(chaos, one)
+    for (const one of [record, ...forks]) register(chaos, one)
     chaos.misjudged.push(...forks.filter(({ hash }) => isBehind(chaos, hash, record.hash)))
   }
   for (let node = 1; node < nodes; node++) joinOthers(cluster, node)
@@ -84,7 +84,7 @@ export function startRefChaos(
   return chaos
 }
 
-function note({ acknowledged }: RefChaos, { hash }: RefRecord): void {
+function register({ acknowledged }: RefChaos, { hash }: RefRecord): void {
   acknowledged.add(hash)
 }
 
@@ -102,7 +102,7 @@ export function runWriters(chaos: RefChaos, writers: number, forMs: number): voi
       faultMs = cluster.nowMs + pick(random, 2 * FAULT_GAP_MS)
     }
     open.forEach((op, i) => {
-      const over = op === undefined || op.endedMs !== undefined || cluster.nowMs > op.startedMs + GIVE_UP_MS
+      const over = op === undefined || op.endMs !== undefined || cluster.nowMs > op.startedMs + GIVE_UP_MS
       if (op !== undefined && over) {
         open[i] = undefined
         next[i] = cluster.nowMs + pick(random, PAUSE_MS)
@@ -117,7 +117,7 @@ function begin(chaos: RefChaos): RefOp | undefined {
   const node = up[pick(random, Math.max(1, up.length))]
   if (node === undefined) return undefined
   const kind = pick(random, 4) === 0 ? 'read' : 'set'
-  const op: RefOp = { kind, startedMs: cluster.nowMs, endedMs: undefined, hash: undefined, result: 'unknown' }
+  const op: RefOp = { kind, startedMs: cluster.nowMs, endMs: undefined, hash: undefined, result: 'unknown' }
   ops.push(op)
   if (kind === 'read') readLatest(chaos, node, op)
   else chaos.write(chaos, node, op)
@@ -129,11 +129,11 @@ function setOne(chaos: RefChaos, node: number, op: RefOp): void {
   const settle = pick(random, 3) === 0
   const root = Uint8Array.of(1, 0x55, ops.length & 255, ops.length >> 8)
   setRef(cluster, node, { ...OF_WRITERS, root, settle }, (result) => {
-    op.endedMs = cluster.nowMs
+    op.endMs = cluster.nowMs
     op.result = result.type
     if (result.type !== 'acknowledged') return
     op.hash = result.record.hash
-    note(chaos, result.record)
+    register(chaos, result.record)
   })
 }
 
@@ -141,7 +141,7 @@ function readLatest(chaos: RefChaos, node: number, op: RefOp): void {
   const { cluster } = chaos
   const id = refId(OF_WRITERS, hash256)
   readRefAt(cluster, node, { id, latest: true }, ({ best }, quorum, begun) => {
-    op.endedMs = cluster.nowMs
+    op.endMs = cluster.nowMs
     // The real node resolves possibly acknowledged records before it replies. Here that counts as no reply.
     op.result = quorum && begun.length === 0 ? 'read' : 'undecided'
     if (op.result === 'read') op.hash = best?.record.hash
@@ -184,34 +184,34 @@ function restore(chaos: RefChaos, node: number): void {
   chaos.restored = true
   const others = [...cluster.nodes.keys()].filter((other) => other !== node)
   const [deaf = 0] = worst ? others.splice(pick(random, others.length), 1) : []
-  const heard = worst ? others[pick(random, others.length)] : undefined
+  const recipient = worst ? others[pick(random, others.length)] : undefined
   const backup = { boot: disk.boot, voter: disk.voter, states: new Map(disk.states) }
   runTo(cluster, cluster.nowMs + 4_000)
   // Start a run whose votes are then lost: only then does the backup belong to an earlier run.
   start(chaos, node)
   if (worst) {
-    keepWriting(chaos, 4_000)
+    writeContinuously(chaos, 4_000)
     partition(cluster.network, [[deaf]])
-    keepWriting(chaos, 4_000)
+    writeContinuously(chaos, 4_000)
   } else runTo(cluster, cluster.nowMs + 4_000)
   kill(cluster, node)
   disk.states.clear()
   for (const [id, bytes] of backup.states) disk.states.set(id, bytes)
   if (bug !== 'old-disk-unnoticed') Object.assign(disk, { boot: backup.boot, voter: backup.voter })
-  if (heard !== undefined) {
-    kill(cluster, heard)
+  if (recipient !== undefined) {
+    kill(cluster, recipient)
     heal(cluster.network)
   }
   start(chaos, node)
-  if (heard === undefined) return
-  keepWriting(chaos, 4_000)
+  if (recipient === undefined) return
+  writeContinuously(chaos, 4_000)
   start(chaos, node) // raises its boot counter, so that peers know of no later run
-  keepWriting(chaos, 4_000)
-  start(chaos, heard)
+  writeContinuously(chaos, 4_000)
+  start(chaos, recipient)
 }
 
 /** Issues operations at regular intervals for `forMs`. */
-function keepWriting(chaos: RefChaos, forMs: number): void {
+function writeContinuously(chaos: RefChaos, forMs: number): void {
   const { cluster } = chaos
   for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs; ) {
     begin(chaos)
@@ -231,12 +231,12 @@ export function calmRefs(chaos: RefChaos): void {
 /** Whether `older` is `newer` or one of its ancestors. */
 export function isBehind({ signed }: RefChaos, older: string, newer: string): boolean {
   const seen = new Set<string>()
-  const look = [newer]
-  for (let hash = look.pop(); hash !== undefined; hash = look.pop()) {
+  const pending = [newer]
+  for (let hash = pending.pop(); hash !== undefined; hash = pending.pop()) {
     if (hash === older) return true
     if (seen.has(hash)) continue
     seen.add(hash)
-    look.push(...(signed.get(hash)?.predecessors ?? []))
+    pending.push(...(signed.get(hash)?.predecessors ?? []))
   }
   return false
 }
@@ -245,7 +245,7 @@ export function isBehind({ signed }: RefChaos, older: string, newer: string): bo
 export function wrongs(chaos: RefChaos): string[] {
   const { ops, signed, acknowledged, misjudged } = chaos
   const found = misjudged.map(({ sequence }) => `no fork, and shown as one: ${sequence}`)
-  const told = (hash: string) =>
+  const describe = (hash: string) =>
     `${signed.get(hash)?.sequence} ${toHex(signed.get(hash)?.root ?? new Uint8Array())}`
   const line = [...acknowledged].sort(
     (a, b) => (signed.get(a)?.sequence ?? 0) - (signed.get(b)?.sequence ?? 0)
@@ -253,23 +253,23 @@ export function wrongs(chaos: RefChaos): string[] {
   for (let i = 1; i < line.length; i++) {
     const [one, next] = [line[i - 1] as string, line[i] as string]
     if (!isBehind(chaos, one, next))
-      found.push(`acknowledged apart from each other: ${told(one)}, ${told(next)}`)
+      found.push(`acknowledged apart from each other: ${describe(one)}, ${describe(next)}`)
   }
-  const done = ops.filter(({ hash, endedMs }) => hash !== undefined && endedMs !== undefined)
+  const done = ops.filter(({ hash, endMs }) => hash !== undefined && endMs !== undefined)
   for (const earlier of done) {
     for (const later of done) {
-      if ((earlier.endedMs as number) >= later.startedMs) continue
+      if ((earlier.endMs as number) >= later.startedMs) continue
       const [a, b] = [earlier.hash as string, later.hash as string]
       if (!isBehind(chaos, a, b))
-        found.push(`${later.kind} of ${told(b)} after ${earlier.kind} of ${told(a)}`)
-      if (later.kind === 'set' && a === b) found.push(`${told(a)} set twice`)
+        found.push(`${later.kind} of ${describe(b)} after ${earlier.kind} of ${describe(a)}`)
+      if (later.kind === 'set' && a === b) found.push(`${describe(a)} set twice`)
     }
   }
   return found
 }
 
 /** Makes a final update after the faults end. It must be acknowledged and descend from all earlier ones. */
-export function lastWord(chaos: RefChaos): string | undefined {
+export function finalUpdate(chaos: RefChaos): string | undefined {
   const { cluster } = chaos
   let last: string | undefined
   for (let tries = 0; tries < 6 && last === undefined; tries++) {

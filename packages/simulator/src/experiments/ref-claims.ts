@@ -10,8 +10,8 @@ import {
   claimSequence,
   enqueue,
   keptTrees,
+  type LoggedRoot,
   type NameClaimer,
-  type NotedRoot,
   outranks,
   pick,
   type RefRecord,
@@ -38,7 +38,7 @@ const CHECK_MS = 20_000
 
 /** Deliberate bugs that the checker must find. */
 export type ClaimBug =
-  | ('ends-ahead' | 'takes-old-for-claimed' | 'ends-what-is-kept' | 'forgets-its-notes')
+  | ('ends-ahead' | 'takes-old-for-claimed' | 'ends-retained-claims' | 'forgets-claim-log')
   /** Pins only: an upload's claims are mistaken for the pin's own. */
   | 'counts-on-uploads'
 
@@ -46,9 +46,9 @@ export interface RefLedger {
   /** The claims on each block, with one register for each claimant. */
   readonly blocks: Map<string, Map<string, { sequence: number; live: boolean }>>
   /** The claimed roots that each node has recorded on disk. */
-  readonly noted: (readonly NotedRoot[])[]
+  readonly logged: (readonly LoggedRoot[])[]
   /** The number of tombstones written. */
-  ended: number
+  tombstones: number
 }
 
 /** The blocks of a root. Some recur under other roots, which is the hard case. */
@@ -65,16 +65,16 @@ export const claimerAt = (node: number): NameClaimer => {
 }
 
 /** Makes every member write the claims that the core plans. */
-export function keepLedger(chaos: RefChaos, bug?: ClaimBug): RefLedger {
+export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   const { cluster } = chaos
-  const ledger: RefLedger = { blocks: new Map(), noted: cluster.nodes.map(() => []), ended: 0 }
+  const ledger: RefLedger = { blocks: new Map(), logged: cluster.nodes.map(() => []), tombstones: 0 }
   const { onRef } = cluster.refs
   cluster.refs.onHold = (node, record, propose) => {
     const { refs } = cluster.cores[node] as (typeof cluster.cores)[0]
     const last = bestRef(refs, record.id)
-    const holding = toHold(claimerAt(node), record, last, ledger.noted[node] ?? [])
+    const holding = toHold(claimerAt(node), record, last, ledger.logged[node] ?? [])
     if (holding === undefined || (bug === 'counts-on-uploads' && last?.root !== undefined)) return propose()
-    if (bug !== 'forgets-its-notes') ledger.noted[node] = holding.noted
+    if (bug !== 'forgets-claim-log') ledger.logged[node] = holding.logged
     const past = record.history.flatMap(({ root }) => root ?? [])
     const except = bug === 'takes-old-for-claimed' ? [...holding.except, ...past] : holding.except
     claim(chaos, ledger, node, { claims: { ...holding, except }, done: propose })
@@ -82,17 +82,17 @@ export function keepLedger(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   cluster.refs.onRef = (node, action) => {
     onRef(node, action)
     if (action.type === 'claim-forks') {
-      const holding = toHoldForks(claimerAt(node), action, ledger.noted[node] ?? [])
-      if (holding !== undefined) ledger.noted[node] = holding.noted
+      const holding = toHoldForks(claimerAt(node), action, ledger.logged[node] ?? [])
+      if (holding !== undefined) ledger.logged[node] = holding.logged
       claimAll(chaos, ledger, node, holding === undefined ? [] : [holding], () => {
         feed(cluster, node, { type: 'forks-claimed', id: action.best.id, complete: true })
       })
     }
-    if (action.type !== 'tidy-ref') return
+    if (action.type !== 'collect-ref') return
     const { record, expired, id } = action
     const ends = toLetGo(claimerAt(node), record, expired).map((claims) => planted(claims, bug))
     claimAll(chaos, ledger, node, ends, () => {
-      feed(cluster, node, { type: 'ref-tidied', id, hash: record.hash, expired, failed: false })
+      feed(cluster, node, { type: 'ref-collected', id, hash: record.hash, expired, failed: false })
     })
   }
   const check = (): void => {
@@ -106,20 +106,20 @@ export function keepLedger(chaos: RefChaos, bug?: ClaimBug): RefLedger {
 function planted(claims: TreeClaims, bug: ClaimBug | undefined): TreeClaims {
   const { sequence, except } = claims
   if (bug === 'ends-ahead') return { ...claims, sequence: sequence + 1_000 }
-  return bug === 'ends-what-is-kept' ? { ...claims, except: except.slice(0, 1) } : claims
+  return bug === 'ends-retained-claims' ? { ...claims, except: except.slice(0, 1) } : claims
 }
 
 /** Ends a member's claims for abandoned or long-superseded updates. */
 function giveUp(chaos: RefChaos, ledger: RefLedger, node: number): void {
-  if (ledger.noted[node]?.length === 0) return
+  if (ledger.logged[node]?.length === 0) return
   const id = refId(OF_WRITERS, hash256)
   readRefAt(chaos.cluster, node, { id, latest: false }, ({ best, forks }) => {
     if (best === undefined) return
-    const told = { best: best.record, forks: forks.map(({ record }) => record) }
-    const { ends, left } = toGiveUp(claimerAt(node), told, ledger.noted[node] ?? [])
-    const over = (ledger.noted[node] ?? []).filter((one) => !left.includes(one))
+    const entry = { best: best.record, forks: forks.map(({ record }) => record) }
+    const { ends, left } = toGiveUp(claimerAt(node), entry, ledger.logged[node] ?? [])
+    const over = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
     const done = (): void => {
-      ledger.noted[node] = (ledger.noted[node] ?? []).filter((one) => !over.includes(one))
+      ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !over.includes(one))
     }
     if (over.length > 0) claim(chaos, ledger, node, { claims: ends, done })
   })
@@ -156,7 +156,7 @@ function claim(
 }
 
 function write(ledger: RefLedger, blocks: readonly string[], { kind, id, sequence, live }: TreeClaims): void {
-  if (!live) ledger.ended += blocks.length
+  if (!live) ledger.tombstones += blocks.length
   for (const block of blocks) {
     const registers = ledger.blocks.get(block) ?? new Map()
     ledger.blocks.set(block, registers)
@@ -176,12 +176,12 @@ function isClaimed({ blocks }: RefLedger, block: string, by?: readonly string[])
 export function unclaimed(chaos: RefChaos, ledger: RefLedger): string[] {
   const best = latest(chaos)
   if (best === undefined) return []
-  const told = `${best.sequence} ${toHex(best.root ?? new Uint8Array())}`
+  const entry = `${best.sequence} ${toHex(best.root ?? new Uint8Array())}`
   const { uploads, holds } = adoptedUploads(best, claimerAt(0).id)
   const own = [...uploads.map((id) => `upload ${id}`), ...(holds ? [`ref ${best.id}`] : [])]
   return [...treesOf(keptTrees(best, claimerAt(0)))]
     .filter((block) => !isClaimed(ledger, block, own))
-    .map((block) => `${block} of ${told} is not claimed`)
+    .map((block) => `${block} of ${entry} is not claimed`)
 }
 
 export function latest({ signed, acknowledged }: RefChaos): RefRecord | undefined {
@@ -200,6 +200,6 @@ export function checkHeld({ cluster }: RefChaos, _ledger: RefLedger): void {
 /** Blocks that are still claimed although the latest record does not keep them. */
 export function garbage(chaos: RefChaos, ledger: RefLedger): string[] {
   const best = latest(chaos)
-  const keep = best === undefined ? new Set<string>() : treesOf(keptTrees(best, claimerAt(0)))
-  return [...ledger.blocks.keys()].filter((block) => isClaimed(ledger, block) && !keep.has(block))
+  const retained = best === undefined ? new Set<string>() : treesOf(keptTrees(best, claimerAt(0)))
+  return [...ledger.blocks.keys()].filter((block) => isClaimed(ledger, block) && !retained.has(block))
 }

@@ -70,7 +70,7 @@ export const MUTANTS: readonly Mutant[] = [
     experiment: 'inlineCommits',
     file: 'core/src/refs/inline-finish.ts',
     find: 'const wait = {',
-    put: 'return propose(refs, scene, { request, record }); const wait = {'
+    put: 'return propose(refs, context, { request, record }); const wait = {'
   },
   {
     name: 'a commit is reported before it is final',
@@ -90,7 +90,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'the roster decides whether a name exists',
     experiment: 'divergedRosters',
     file: 'core/src/refs/table.ts',
-    find: 'return directoryId === undefined ? undefined : carried.get(directoryId)?.entry.best?.record',
+    find: 'return directoryId === undefined ? undefined : stored.get(directoryId)?.entry.best?.record',
     put: 'return undefined'
   },
   {
@@ -131,26 +131,26 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'repair stores a corrupt replica',
     seed: 9,
     file: SHELL,
-    find: "if (!isGood) return told(key, 'corrupt')",
+    find: "if (!isGood) return report(key, 'corrupt')",
     put: [
-      "if (!isGood && purpose === 'read') return told(key, 'corrupt')",
+      "if (!isGood && purpose === 'read') return report(key, 'corrupt')",
       'if (!isGood) {',
       '  write(diskOf(cluster, node), key, { ...block, claims: sharedClaims(block.claims), corrupt: true })',
-      "  return synced(cluster, node, () => told(key, 'held'))",
+      "  return synced(cluster, node, () => report(key, 'held'))",
       '}'
     ].join('\n')
   },
   {
     name: 'read blocks are not verified',
     file: SHELL,
-    find: "if (!isGood) return told(key, 'corrupt')",
-    put: "if (!isGood && purpose === 'repair') return told(key, 'corrupt')"
+    find: "if (!isGood) return report(key, 'corrupt')",
+    put: "if (!isGood && purpose === 'repair') return report(key, 'corrupt')"
   },
   {
     name: 'the capacity limit is ignored',
     seed: 2,
     file: SHELL,
-    find: 'if (!known && !hasRoom(disk) && !sent.reserve) {',
+    find: 'if (!known && !hasCapacity(disk) && !sent.reserve) {',
     put: 'if (!known && disk.limit < 0) {'
   },
   {
@@ -170,7 +170,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'accusations are not refuted',
     file: 'core/src/membership/gossip.ts',
-    find: 'announce(state, { ...own, incarnation: said.incarnation + 1 }, nowMs)',
+    find: 'announce(state, { ...own, incarnation: rumour.incarnation + 1 }, nowMs)',
     put: ''
   },
   {
@@ -197,14 +197,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a holder with free space never repairs',
     file: 'core/src/placement/holders.ts',
-    find: 'return own?.living === true && !own.full &&',
-    put: 'return own?.living === false &&'
+    find: 'return own?.online === true && !own.full &&',
+    put: 'return own?.online === false &&'
   },
   {
     name: 'a leaving member keeps its places',
     file: 'core/src/placement/holders.ts',
-    find: "const living = isLiving(member.state) && member.state !== 'leaving'",
-    put: 'const living = isLiving(member.state)'
+    find: "const online = isOnline(member.state) && member.state !== 'leaving'",
+    put: 'const online = isOnline(member.state)'
   },
   {
     name: 'a member leaves without handoff',
@@ -217,21 +217,21 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'status counts holders that lack the block',
     seed: 4,
     file: 'core/src/safety/place-reports.ts',
-    find: 'const isWhole = (id: PeerId) => id === state.self || isInSync(state, id, place)',
-    put: 'const isWhole = (_id: PeerId) => true'
+    find: 'const isComplete = (id: PeerId) => id === state.self || isInSync(state, id, partition)',
+    put: 'const isComplete = (_id: PeerId) => true'
   },
   {
     name: 'anti-entropy ignores placement changes',
     file: 'core/src/anti-entropy/reconciler.ts',
-    find: 'for (const [place, value] of state.mine) updateOwnership(state, holders, place, value)',
+    find: 'for (const [partition, value] of state.mine) updateOwnership(state, holders, partition, value)',
     put: ''
   },
   {
     name: 'every handoff offer is confirmed',
     seed: 6,
     file: 'core/src/anti-entropy/handoff.ts',
-    find: 'if (has || peer.covered.get(place) === value.fingerprint) alike.push(value)',
-    put: 'if (has || place >= 0) alike.push(value)'
+    find: 'if (has || peer.covered.get(partition) === value.fingerprint) alike.push(value)',
+    put: 'if (has || partition >= 0) alike.push(value)'
   },
   {
     name: 'edge-triggered repair: a listed block counts as held',
@@ -250,8 +250,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a refusal counts as a receipt',
     file: 'core/src/transfer/write.ts',
-    find: "block.asked.set(transfer.to, outcome === 'held' ? 'held' : 'failed')",
-    put: "block.asked.set(transfer.to, outcome !== 'absent' ? 'held' : 'failed')"
+    find: "block.attempts.set(transfer.to, outcome === 'held' ? 'held' : 'failed')",
+    put: "block.attempts.set(transfer.to, outcome !== 'absent' ? 'held' : 'failed')"
   },
   {
     name: 'half of the receipts count as all',
@@ -288,7 +288,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'metadata signatures are not verified',
-    file: 'core/src/membership/signed-facts.ts',
+    file: 'core/src/membership/signed-metadata.ts',
     find: 'return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
     put: 'return true',
     experiment: 'slander'
@@ -296,14 +296,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'unsigned gossip overwrites signed metadata',
     seed: 2,
-    file: 'core/src/membership/signed-facts.ts',
+    file: 'core/src/membership/signed-metadata.ts',
     find: 'if (state.table.known.get(id)?.member.signature === undefined) return true',
     put: 'return true',
     experiment: 'slander'
   },
   {
     name: 'a public network accepts unsigned metadata',
-    file: 'core/src/membership/signed-facts.ts',
+    file: 'core/src/membership/signed-metadata.ts',
     find: 'if (state.isPublic) return false',
     put: 'if (state.isPublic) return true',
     experiment: 'slander'
@@ -311,7 +311,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'untrusted gossip creates members',
     file: 'core/src/membership/gossip.ts',
-    find: 'from !== member.id && !state.isVouched(member.id)',
+    find: 'from !== member.id && !state.isAttested(member.id)',
     put: 'from === state.self',
     experiment: 'slander'
   },
@@ -332,14 +332,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'refutations are not rate-limited',
     file: 'core/src/membership/gossip.ts',
-    find: 'if (state.isPublic && !mustRefute(state, said, nowMs)) return',
+    find: 'if (state.isPublic && !mustRefute(state, rumour, nowMs)) return',
     put: '',
     experiment: 'slander'
   },
   {
     name: 'leases expire during a partition',
     file: 'core/src/seats/leases.ts',
-    find: 'isTogether ? 0 : nowMs - Math.max(lookedMs, one.sinceMs)',
+    find: 'isTogether ? 0 : nowMs - Math.max(checkedMs, one.sinceMs)',
     put: 'isTogether ? 0 : 0',
     experiment: 'leases'
   },

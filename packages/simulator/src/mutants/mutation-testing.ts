@@ -27,7 +27,7 @@ export async function testMutant(
   const found: MutantResult = { name: mutant.name, seed: undefined, broken: undefined, seeds: 0, unsound: [] }
   const size = { nodes, minutes: mutant.minutes ?? minutes }
   const known = mutant.seed === undefined ? [] : draw(mutant.seed, 1, size)
-  const scenarios = inTurn(known, draw(first, seeds, size))
+  const scenarios = concatenated(known, draw(first, seeds, size))
   await playAll(scenarios, { threads: 1, mutant }, async ({ seed, broken }, scenario) => {
     found.seeds++
     if (broken === undefined) return false
@@ -38,7 +38,7 @@ export async function testMutant(
   return found
 }
 
-function* inTurn(...all: Iterable<Scenario>[]): Generator<Scenario> {
+function* concatenated(...all: Iterable<Scenario>[]): Generator<Scenario> {
   for (const scenarios of all) yield* scenarios
 }
 

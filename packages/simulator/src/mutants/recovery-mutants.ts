@@ -34,7 +34,7 @@ export const RECOVERY_MUTANTS = [
     name: 'a restored voter counts its own entry',
     experiment: 'restoredVoter',
     file: 'core/src/refs/quorum-read.ts',
-    find: 'open.own = eligibilityFor(refs, scene, open.id)',
+    find: 'open.own = eligibilityFor(refs, context, open.id)',
     put: "open.own = 'counts'"
   },
   {
@@ -64,7 +64,7 @@ export const RECOVERY_MUTANTS = [
     experiment: 'lossAfterRestore',
     seed: 3,
     file: 'core/src/refs/catch-up.ts',
-    find: 'isWaiting || voter.isBehind ? [] : renewals(refs, scene, catchUp)',
+    find: 'isWaiting || voter.isBehind ? [] : renewals(refs, context, catchUp)',
     put: '[]'
   },
   {

@@ -11,8 +11,8 @@ const YOUNG_MIB = 64
 const THREADS_MAX = 64
 
 /** The requested number of threads, or one per CPU core. */
-export function threadsOf(asked: number | undefined): number {
-  return Math.max(1, Math.min(THREADS_MAX, asked ?? availableParallelism()))
+export function threadsOf(requested: number | undefined): number {
+  return Math.max(1, Math.min(THREADS_MAX, requested ?? availableParallelism()))
 }
 
 export interface ScenarioWorker {

@@ -13,7 +13,7 @@ const REPLICAS = 3
 
 export interface Chaos extends World {
   /** Puts for which a removal was started. */
-  readonly ended: ReadonlySet<Put>
+  readonly removed: ReadonlySet<Put>
   /** Quarantined replicas, as `node key`. */
   readonly damaged: ReadonlySet<string>
 }
@@ -24,7 +24,7 @@ export function startChaos(seed: number): Chaos {
   const world = createWorld({ ...drawn, replicas: REPLICAS, skewed: [], config })
   return {
     ...world,
-    get ended() {
+    get removed() {
       return new Set(world.ends.keys())
     },
     get damaged() {

@@ -3,11 +3,11 @@ import { mayLeave } from '@cairn/core'
 import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
 import { runUntil } from '../engine/simulation.ts'
 import { Broken } from './invariants.ts'
-import { activeNodes, note, type World } from './world.ts'
+import { activeNodes, logEvent, type World } from './world.ts'
 
 /** Timeout for handing over all of a member's blocks, with disks and links back at full speed. */
 const LEAVE_MS = 300_000
-const LOOK_MS = 250
+const POLL_MS = 250
 
 /** @throws Broken when the member may not leave, or does not finish */
 export function lastLeave(world: World): void {
@@ -18,11 +18,11 @@ export function lastLeave(world: World): void {
   const { repaired } = cluster
   const leaving = beginLeaving(cluster, node)
   const isGone = () => leaving !== undefined && goOnLeaving(cluster, leaving) === 'gone'
-  if (runUntil(cluster, LEAVE_MS, isGone, LOOK_MS) === undefined) {
+  if (runUntil(cluster, LEAVE_MS, isGone, POLL_MS) === undefined) {
     const core = cluster.cores[node]
     throw new Broken(`${node} can't leave: ${JSON.stringify(core && mayLeave(core))}`)
   }
   cluster.repaired = repaired // blocks that are handed over do not count as repaired
   world.left.add(node)
-  note(world, `${node} left in the quiet`)
+  logEvent(world, `${node} left in the quiet`)
 }

@@ -15,8 +15,8 @@ import {
   isUp,
   keepersOf,
   letGoOf,
-  noteWhole,
   PROMISE_AGE_MS,
+  recordReplicated,
   shortAmong,
   undoneEnds,
   unwantedOf,
@@ -32,7 +32,7 @@ const TRUTH_TRIES = 180
  * Timeout for trimming surplus replicas. It covers attempts, retries and claim synchronisation. A member
  * learns that its surplus replica is unclaimed only when it offers it again, after 300 s.
  */
-const SPARE_MS = 420_000
+const SURPLUS_RETENTION_MS = 420_000
 /** A block that was collected during a fetch is requested six more times, up to 30 s apart. */
 const GIVE_UP_MS = 180_000
 
@@ -73,7 +73,7 @@ export function alwaysHolds(world: World): void {
     for (const { key, receipts } of record.settled) {
       if (receipts.length === 0) continue // not acknowledged
       keepersHold(world, record, key)
-      noteWhole(world, record, key)
+      recordReplicated(world, record, key)
     }
   }
   for (const [node, disk] of cluster.disks.entries()) {
@@ -85,16 +85,16 @@ export function alwaysHolds(world: World): void {
 }
 
 /** Whether any disk or client result changed since the last check. If not, the invariants still hold. */
-function isChanged({ cluster, puts, looked }: World): boolean {
-  let told = cluster.letGo.length
-  for (const { record } of puts) told += record.settlements + record.overs
-  let isSame = told === looked.told
+function isChanged({ cluster, puts, lastCheck }: World): boolean {
+  let releases = cluster.letGo.length
+  for (const { record } of puts) releases += record.settlements + record.overs
+  let isSame = releases === lastCheck.releases
   for (const [node, disk] of cluster.disks.entries()) {
-    isSame &&= looked.disks[node] === disk && looked.versions[node] === disk.version
-    looked.disks[node] = disk
-    looked.versions[node] = disk.version
+    isSame &&= lastCheck.disks[node] === disk && lastCheck.versions[node] === disk.version
+    lastCheck.disks[node] = disk
+    lastCheck.versions[node] = disk.version
   }
-  looked.told = told
+  lastCheck.releases = releases
   return !isSame
 }
 
@@ -183,7 +183,7 @@ export function finallyHolds(world: World): void {
   statusIsAccurate(world, core)
   claimsAreEverywhere(world, core)
   if (core.some((node) => awaitsOthers(world, core, node))) return
-  if (keepsSpares(world)) {
+  if (retainsSurplus(world)) {
     garbageIsCollected(world)
     quiesces(world, core)
   }
@@ -199,8 +199,8 @@ export function finallyHolds(world: World): void {
  * the others are not a majority, collection waits until it is forgotten, which takes days.
  */
 function awaitsOthers({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
-  const { living, dead } = (cluster.cores[node] as Core).membership.table
-  return core.length <= Math.floor(Math.min(scenario.replicas, living.length + dead.length) / 2)
+  const { online, dead } = (cluster.cores[node] as Core).membership.table
+  return core.length <= Math.floor(Math.min(scenario.replicas, online.length + dead.length) / 2)
 }
 
 /**
@@ -232,8 +232,8 @@ function heals(world: World, core: readonly number[], limitMs: number): boolean 
     if (all.length === 0) return true
     const before = all.filter((key) => !hasRotten(world, key))
     if (cluster.nowMs > untilMs) return false
-    const said = surveyOf(world, core[i % core.length] ?? 0)
-    const isSafe = said !== undefined && saysSafe(said, heldKeys(world).size)
+    const survey = surveyOf(world, core[i % core.length] ?? 0)
+    const isSafe = survey !== undefined && reportsSafe(survey, heldKeys(world).size)
     const short = new Set(shortAmong(world, core))
     const lies = before.filter((key) => short.has(key))
     must(
@@ -249,17 +249,17 @@ function hasRotten({ cluster }: World, key: BlockKey): boolean {
   return cluster.disks.some(({ rotten }) => rotten.has(key))
 }
 
-type Said = NonNullable<ReturnType<World['cluster']['surveys']['get']>>
+type SurveyResult = NonNullable<ReturnType<World['cluster']['surveys']['get']>>
 
 /** Runs a survey on one node. Undefined if it does not finish. */
-function surveyOf({ cluster }: World, node: number): Said | undefined {
+function surveyOf({ cluster }: World, node: number): SurveyResult | undefined {
   const request = cluster.nextId++
   feed(cluster, node, { type: 'survey', request })
   runTo(cluster, cluster.nowMs + 1_100)
   return cluster.surveys.get(request)
 }
 
-function saysSafe({ tally, silent }: Said, blocks: number): boolean {
+function reportsSafe({ tally, silent }: SurveyResult, blocks: number): boolean {
   const { short, unconfirmed } = tally
   return silent.length === 0 && short.length === 0 && unconfirmed.blocks === 0 && tally.blocks >= blocks
 }
@@ -281,9 +281,9 @@ function readsEnd(world: World, core: readonly number[]): void {
   let left = [...heldKeys(world)].filter((key) => !diskOf(cluster, reader).blocks.has(key))
   // Try twice: a read that joins one from before the end of the faults fails with it.
   for (let i = 0; i < 2 && left.length > 0; i++) {
-    const asked = left.map((key) => read(cluster, reader, key, scenario.replicas))
-    runUntil(cluster, 60_000, () => asked.every(({ found }) => found !== undefined), 250)
-    left = asked.filter(({ found }) => found !== true).map(({ key }) => key)
+    const reads = left.map((key) => read(cluster, reader, key, scenario.replicas))
+    runUntil(cluster, 60_000, () => reads.every(({ found }) => found !== undefined), 250)
+    left = reads.filter(({ found }) => found !== true).map(({ key }) => key)
   }
   must(left.length === 0, () => `${reader} can't read ${left[0]}`)
 }
@@ -295,7 +295,7 @@ function statusIsAccurate(world: World, core: readonly number[]): void {
   let truth = 0
   const isTrue = () => {
     truth = heldKeys(world).size // a put may still be in flight
-    return last !== undefined && saysSafe(last, truth) && last.tally.blocks === truth
+    return last !== undefined && reportsSafe(last, truth) && last.tally.blocks === truth
   }
   for (let i = 0; i < TRUTH_TRIES && !isTrue(); i++) last = surveyOf(world, asker)
   const { tally, silent } = last ?? {}
@@ -306,18 +306,18 @@ function statusIsAccurate(world: World, core: readonly number[]): void {
 }
 
 /** Whether surplus replicas are kept longer than a run lasts, as they are by default. */
-function keepsSpares({ scenario }: World): boolean {
-  return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SPARE_MS
+function retainsSurplus({ scenario }: World): boolean {
+  return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SURPLUS_RETENTION_MS
 }
 
 /** Surplus replicas must be trimmed; with a long retention, on `gc --now`. */
 function surplusIsTrimmed(world: World, core: readonly number[]): void {
   const { cluster, scenario } = world
-  if (keepsSpares(world)) for (const node of core) feed(cluster, node, { type: 'collect-now' })
+  if (retainsSurplus(world)) for (const node of core) feed(cluster, node, { type: 'collect-now' })
   const wanted = Math.min(scenario.replicas, core.length)
-  const spare = () => [...heldKeys(world)].filter((key) => copiesOf(cluster, key).length > wanted).length
-  runUntil(cluster, SPARE_MS, () => spare() === 0, 1_000)
-  must(spare() === 0, () => `${spare()} blocks have more than ${wanted} copies, and keep them`)
+  const surplus = () => [...heldKeys(world)].filter((key) => copiesOf(cluster, key).length > wanted).length
+  runUntil(cluster, SURPLUS_RETENTION_MS, () => surplus() === 0, 1_000)
+  must(surplus() === 0, () => `${surplus()} blocks have more than ${wanted} copies, and keep them`)
 }
 
 /** Unclaimed blocks must be collected everywhere and permanently, and no others. */
@@ -325,7 +325,7 @@ function garbageIsCollected(world: World): void {
   // a tombstone may still be in flight
   const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
   const before = [...heldKeys(world)].filter((key) => wanted.has(key))
-  runUntil(world.cluster, SPARE_MS, () => unwantedOf(world).length === 0, 1_000)
+  runUntil(world.cluster, SURPLUS_RETENTION_MS, () => unwantedOf(world).length === 0, 1_000)
   must(
     unwantedOf(world).length === 0,
     () => `${unwantedOf(world).length} unclaimed blocks were not collected`
@@ -367,11 +367,11 @@ function quiesces(world: World, core: readonly number[]): void {
   const { cluster } = world
   runTo(cluster, cluster.nowMs + 70_000) // puts and silent transfers have ended by now
   for (const { record } of world.puts) {
-    if (cluster.nodes[record.by.node]?.life !== record.by.life || !isUp(world, record.by.node)) continue
+    if (cluster.nodes[record.by.node]?.boot !== record.by.boot || !isUp(world, record.by.node)) continue
     must(record.settlements === 1 && record.overs === 1, () => `the put of ${record.startedMs} ms never ends`)
   }
-  for (const { found, node, life, key } of cluster.reads) {
-    const isOver = found !== undefined || cluster.nodes[node]?.life !== life || !isUp(world, node)
+  for (const { found, node, boot, key } of cluster.reads) {
+    const isOver = found !== undefined || cluster.nodes[node]?.boot !== boot || !isUp(world, node)
     must(isOver, () => `the read of ${key} by ${node} never ends`)
   }
   // Transfers on slow links may still be finishing.

@@ -8,12 +8,12 @@ import type { Core } from '@cairn/core'
 export function pendingOf({ fetches, writes, reconciler, surveys, gc }: Core): Record<string, number> {
   const { surplus, claiming, collecting } = gc
   const { releases } = surplus
-  const asked = [...fetches.loads.values()].map((load) => load.pending + load.told)
+  const loads = [...fetches.loads.values()].map((load) => load.pending + load.reported)
   return {
     wants: fetches.wants.byKey.size,
     fetches: fetches.transfers.size,
     repairing: fetches.repairing,
-    asked: Math.max(0, ...asked),
+    asked: Math.max(0, ...loads),
     puts: writes.puts.size,
     sends: writes.transfers.size,
     pages: reconciler.listings.served.size,
@@ -21,7 +21,7 @@ export function pendingOf({ fetches, writes, reconciler, surveys, gc }: Core): R
     surveys: surveys.open.size + surveys.lookups.open.size,
     attempts: releases.attempts.size + releases.copies.size,
     checks: releases.checks.size,
-    claims: claiming.waiting.size + claiming.taking.size + claiming.told.size,
-    ended: collecting.sweep.known.size + collecting.asked.size + collecting.questions.size
+    claims: claiming.waiting.size + claiming.taking.size + claiming.notices.size,
+    ended: collecting.sweep.known.size + collecting.queried.size + collecting.queries.size
   }
 }

@@ -9,10 +9,10 @@ import { lastLeave } from './final-leave.ts'
 import { alwaysHolds, Broken, finallyHolds } from './invariants.ts'
 import type { Scenario } from './scenario.ts'
 import { act, endFaults } from './steps.ts'
-import { createWorld, heldKeys, note, type World } from './world.ts'
+import { createWorld, heldKeys, logEvent, type World } from './world.ts'
 
 /** Interval between checks of the safety invariants, in virtual ms. */
-const LOOK_MS = 5_000
+const CHECK_MS = 5_000
 
 export interface Outcome {
   seed: number
@@ -60,12 +60,12 @@ export function play(scenario: Scenario, inspect?: (world: World) => void): Outc
 
 function run(world: World): void {
   const { cluster, scenario } = world
-  let lookedMs = 0
+  let checkedMs = 0
   const to = (atMs: number) => {
     while (cluster.nowMs < atMs) {
-      runTo(cluster, Math.min(atMs, Math.max(lookedMs + LOOK_MS, cluster.nowMs + 1)))
-      if (cluster.nowMs < lookedMs + LOOK_MS) continue
-      lookedMs = cluster.nowMs
+      runTo(cluster, Math.min(atMs, Math.max(checkedMs + CHECK_MS, cluster.nowMs + 1)))
+      if (cluster.nowMs < checkedMs + CHECK_MS) continue
+      checkedMs = cluster.nowMs
       alwaysHolds(world)
     }
   }
@@ -75,7 +75,7 @@ function run(world: World): void {
   }
   to(scenario.untilMs)
   endFaults(world)
-  to(world.carriedMs) // until the messages on slow links have arrived
+  to(world.deliveredMs) // until the messages on slow links have arrived
   cutOff(world)
   finallyHolds(world)
   if (scenario.cutOff === undefined) lastLeave(world)
@@ -94,5 +94,5 @@ function cutOff(world: World): void {
       else cut(cluster.network, other, node)
     }
   }
-  note(world, `${how}: ${nodes.join()}`)
+  logEvent(world, `${how}: ${nodes.join()}`)
 }

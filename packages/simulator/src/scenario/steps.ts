@@ -12,24 +12,24 @@ import {
   after,
   crash,
   cutPowerOf,
-  endedKeys,
   exchangeDisk,
   heldKeys,
   isActive,
   isHeld,
   isUp,
   join,
-  note,
+  logEvent,
   remaining,
   start,
+  unclaimedKeys,
   type World
 } from './world.ts'
 
 /** The longest time until a scrubber finds damage. */
 const SCRUB_MS = 240_000
 /** The interval, ms, and number of a leaving node's handoff checks. */
-const LEAVE_LOOK_MS = 250
-const LEAVE_LOOKS = 160
+const LEAVE_POLL_MS = 250
+const LEAVE_POLLS = 160
 
 /** Client operations, which are not logged. */
 const OF_CLIENTS: readonly Act['type'][] = ['put', 'put-again', 'read', 'end']
@@ -43,7 +43,7 @@ export function act(world: World, step: Act): void {
   }
   if (step.type === 'start' || step.type === 'join') return // already running
   if ('node' in step && OF_RUNNING.includes(step.type) && isHeld(world, step.node)) return
-  if (!OF_CLIENTS.includes(step.type)) note(world, JSON.stringify(step))
+  if (!OF_CLIENTS.includes(step.type)) logEvent(world, JSON.stringify(step))
   // `ACTS` maps each step type to its function
   const perform = ACTS[step.type] as (world: World, step: Act) => void
   perform(world, step)
@@ -54,7 +54,7 @@ function bring(world: World, { type, node }: Act & { node: number }): void {
   if (type === 'start' && !world.cluster.nodes[node]?.up) start(world, node)
   else if (type === 'join' && world.outside.delete(node)) join(world, node)
   else return
-  note(world, `${type} ${node}`)
+  logEvent(world, `${type} ${node}`)
 }
 
 const ACTS: {
@@ -116,7 +116,7 @@ const ACTS: {
   fill: (world, { node, to }) => {
     const disk = diskOf(world.cluster, node)
     disk.limit = disk.blocks.size + disk.written.length + to
-    if (!isHeld(world, node)) feed(world.cluster, node, { type: 'room', isShort: true })
+    if (!isHeld(world, node)) feed(world.cluster, node, { type: 'free-space', isShort: true })
   },
   'slow-disk': ({ cluster }, { node, to }) => {
     diskOf(cluster, node).syncMs = to
@@ -176,31 +176,31 @@ export function scrub(world: World, node: number): void {
 function leave(world: World, node: number): void {
   const { cluster, scenario } = world
   if (activeNodes(world).length <= scenario.replicas + 1) return
-  const life = cluster.nodes[node]?.life
+  const boot = cluster.nodes[node]?.boot
   const held = [...diskOf(cluster, node).blocks.keys()]
   const leaving = beginLeaving(cluster, node)
   if (leaving === undefined) return
-  const look = (looks: number) => {
+  const poll = (polls: number) => {
     const disk = diskOf(cluster, node)
-    if (!isUp(world, node) || cluster.nodes[node]?.life !== life) return
+    if (!isUp(world, node) || cluster.nodes[node]?.boot !== boot) return
     const isBusy = isHeld(world, node) || disk.changed.size > 0 || disk.written.length > 0
     const now = isBusy ? 'waits' : goOnLeaving(cluster, leaving)
-    if (now === 'waits' && looks > 0) after(world, LEAVE_LOOK_MS, () => look(looks - 1))
+    if (now === 'waits' && polls > 0) after(world, LEAVE_POLL_MS, () => poll(polls - 1))
     if (now !== 'gone') return
     world.left.add(node)
-    note(world, `${node} left`)
+    logEvent(world, `${node} left`)
     judgeLeaving(world, node, held)
     after(world, 100, () => kill(cluster, node))
   }
-  after(world, LEAVE_LOOK_MS, () => look(LEAVE_LOOKS))
+  after(world, LEAVE_POLL_MS, () => poll(LEAVE_POLLS))
 }
 
 /** Checks a completed handoff: other nodes must have every block that it held, except unclaimed ones. */
 function judgeLeaving(world: World, node: number, held: readonly BlockKey[]): void {
   const keys = heldKeys(world)
-  const ended = endedKeys(world, [...remaining(world), node])
+  const unclaimed = unclaimedKeys(world, [...remaining(world), node])
   for (const key of held) {
-    if (ended.has(key)) continue
+    if (unclaimed.has(key)) continue
     const wasTaken = [...world.cluster.nodes.keys()].some((other) => {
       return world.taken.has(`${other} ${key}`) || world.rotted.has(`${other} ${key}`)
     })
@@ -213,7 +213,7 @@ function judgeLeaving(world: World, node: number, held: readonly BlockKey[]): vo
 export function endFaults(world: World): void {
   const { cluster, scenario } = world
   const { network } = cluster
-  world.carriedMs = Math.max(world.carriedMs, ...network.upMs, ...network.downMs)
+  world.deliveredMs = Math.max(world.deliveredMs, ...network.upMs, ...network.downMs)
   heal(network)
   network.link = LAN
   world.armed.clear()
@@ -226,20 +226,20 @@ export function endFaults(world: World): void {
     Object.assign(disk, { syncMs: SYNC_MS, lieMs: 0 })
     if (world.left.has(node) || world.outside.has(node)) continue
     // A node that could not finish leaving is restarted as a normal member.
-    if (!isUp(world, node) || cluster.cores[node]?.placed.state === 'leaving') start(world, node)
+    if (!isUp(world, node) || cluster.cores[node]?.placementRecord.state === 'leaving') start(world, node)
     else if (heldUntilMs > cluster.nowMs) thaw(cluster, node)
     setClock(cluster, node, { rate: 1 })
-    makeRoom(world, node)
+    freeCapacity(world, node)
     after(world, 1_000, () => scrub(world, node))
   }
-  note(world, `calm: ${activeNodes(world).length} of ${scenario.nodes}`)
+  logEvent(world, `calm: ${activeNodes(world).length} of ${scenario.nodes}`)
 }
 
 /** Removes a disk's capacity limit and notifies its core. */
-function makeRoom({ cluster }: World, node: number): void {
+function freeCapacity({ cluster }: World, node: number): void {
   const disk = diskOf(cluster, node)
   if (disk.limit === Number.POSITIVE_INFINITY) return
   disk.limit = Number.POSITIVE_INFINITY
-  feed(cluster, node, { type: 'describe', facts: { full: false } })
-  feed(cluster, node, { type: 'room', isShort: false })
+  feed(cluster, node, { type: 'describe', metadata: { full: false } })
+  feed(cluster, node, { type: 'free-space', isShort: false })
 }

@@ -17,7 +17,7 @@ const HONEST = 6
 const NODES = HONEST + SWARM
 const RULES = { ...SEAT_RULES, ageingMs: 600 * SECOND_MS, roundMs: 10 * SECOND_MS }
 /** The network is older than the swarm ever gets. */
-const FOUNDED_MS = 60 * SECOND_MS
+const NETWORK_AGE_MS = 60 * SECOND_MS
 const STAYS_MS = 45 * SECOND_MS
 const BLOCKS = 60
 const COPIES = 3
@@ -31,9 +31,10 @@ export function surviveSwarm(seed: number): string | undefined {
   const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES })
   for (const node of swarm) kill(cluster, node)
   for (const node of honest) if (node > 0) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
-  const isWhole = () => honest.every((node) => cluster.cores[node]?.holders.seating?.members.size === HONEST)
-  if (runUntil(cluster, 10 * FOUNDED_MS, isWhole) === undefined) return 'the founders got no seats'
-  runTo(cluster, Math.max(cluster.nowMs, FOUNDED_MS))
+  const isFullySeated = () =>
+    honest.every((node) => cluster.cores[node]?.holders.seating?.members.size === HONEST)
+  if (runUntil(cluster, 10 * NETWORK_AGE_MS, isFullySeated) === undefined) return 'the founders got no seats'
+  runTo(cluster, Math.max(cluster.nowMs, NETWORK_AGE_MS))
   for (const node of swarm) {
     restart(cluster, node)
     feed(cluster, node, { type: 'join', addresses: [peerOf(pick(random, HONEST))] })

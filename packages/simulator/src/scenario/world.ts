@@ -6,7 +6,7 @@ import {
   type BlockKey,
   enqueue,
   type HeldClaim,
-  isEnded,
+  isUnclaimed,
   mergeClaims,
   type Random,
   seeded
@@ -35,7 +35,7 @@ export interface World {
   /** When corrupt replicas were quarantined, by `node key`. A later receipt is for a new replica. */
   readonly found: Map<string, number[]>
   /** For each put: the holders of its blocks when they last had N replicas, and when that was. */
-  readonly whole: Map<Put, Map<BlockKey, { nodes: readonly number[]; atMs: number }>>
+  readonly replicated: Map<Put, Map<BlockKey, { nodes: readonly number[]; atMs: number }>>
   readonly backups: Map<number, SimulatedDisk>
   /** When each node got its current disk, ms. */
   readonly diskSinceMs: number[]
@@ -46,11 +46,11 @@ export interface World {
   /** Violations found during steps. */
   readonly wrong: string[]
   /** When all data sent on slow links before the faults ended has arrived. */
-  carriedMs: number
+  deliveredMs: number
   /** Released replicas by key, with the numbers indexed and checked so far. */
   readonly letGo: { byKey: Map<BlockKey, LetGo[]>; seen: number; judged: number }
   /** The state at the last check: the disks, their versions, and a count of client results. */
-  readonly looked: { disks: SimulatedDisk[]; versions: number[]; told: number }
+  readonly lastCheck: { disks: SimulatedDisk[]; versions: number[]; releases: number }
 }
 
 /** The settings of nodes of another version. */
@@ -64,12 +64,12 @@ export function createWorld(scenario: Scenario): World {
     zone: (node) => zones[node] ?? undefined,
     configOf: (node) => (isSkewed.has(node) ? SKEWED : {}),
     // One node in five forgets its incarnation at each start, as after its home was restored from a backup.
-    incarnation: (node, life) => (node % 5 === 4 ? 0 : life)
+    incarnation: (node, boot) => (node % 5 === 4 ? 0 : boot)
   })
   const random = seeded(seed * 104_729 + 3)
   const sets = { outside: new Set(scenario.outside), left: new Set<number>() }
   const times = { taken: new Map(), rotted: new Map(), found: new Map<string, number[]>() }
-  const maps = { ...times, whole: new Map(), backups: new Map(), armed: new Set<number>() }
+  const maps = { ...times, replicated: new Map(), backups: new Map(), armed: new Set<number>() }
   const letGo = { byKey: new Map(), seen: 0, judged: 0 }
   const world: World = {
     scenario,
@@ -82,21 +82,21 @@ export function createWorld(scenario: Scenario): World {
     diskSinceMs: new Array<number>(nodes).fill(0),
     log: [],
     wrong: [],
-    carriedMs: 0,
+    deliveredMs: 0,
     letGo,
-    looked: { disks: [], versions: [], told: -1 }
+    lastCheck: { disks: [], versions: [], releases: -1 }
   }
   cluster.receipted = (node, keys) => {
     if (keys.length > 0 && world.armed.delete(node)) cutPowerOf(world, node)
   }
   cluster.quarantined = (node, key) => {
-    if (world.rotted.has(`${node} ${key}`)) noteAt(world.found, `${node} ${key}`, cluster.nowMs)
+    if (world.rotted.has(`${node} ${key}`)) recordAt(world.found, `${node} ${key}`, cluster.nowMs)
   }
   for (let node = 0; node < nodes; node++) if (!world.outside.has(node)) join(world, node)
   return world
 }
 
-export function note({ cluster, log }: World, what: string): void {
+export function logEvent({ cluster, log }: World, what: string): void {
   log.push(`${cluster.nowMs} ${what}`)
 }
 
@@ -133,7 +133,7 @@ export function cutPowerOf(world: World, node: number): void {
   const disk = diskOf(cluster, node)
   const had = new Map([...disk.blocks].map(([key, { claims }]) => [key, claims]))
   cutPower(disk, cluster.nowMs)
-  noteTaken(world, node, had)
+  recordTaken(world, node, had)
 }
 
 export function start(world: World, node: number): void {
@@ -150,22 +150,22 @@ export function after({ cluster }: World, ms: number, run: () => void): void {
   enqueue(cluster.queue, cluster.nowMs + ms, run)
 }
 
-function noteAt(times: Map<string, number[]>, id: string, atMs: number): void {
+function recordAt(times: Map<string, number[]>, id: string, atMs: number): void {
   times.set(id, [...(times.get(id) ?? []), atMs])
 }
 
 /** Records the replicas and claims that a fault destroyed on a node. */
-function noteTaken({ cluster, taken }: World, node: number, had: ReadonlyMap<BlockKey, HeldClaim[]>): void {
+function recordTaken({ cluster, taken }: World, node: number, had: ReadonlyMap<BlockKey, HeldClaim[]>): void {
   const { blocks } = diskOf(cluster, node)
   for (const [key, claims] of had) {
     const left = blocks.get(key)?.claims
     if (left === undefined) {
-      noteAt(taken, `${node} ${key}`, cluster.nowMs)
+      recordAt(taken, `${node} ${key}`, cluster.nowMs)
       continue
     }
     for (const { claimant, sequence } of claims) {
       const isLeft = left.some((one) => one.claimant === claimant && one.sequence >= sequence)
-      if (!isLeft) noteAt(taken, `${node} ${key} ${claimant}`, cluster.nowMs)
+      if (!isLeft) recordAt(taken, `${node} ${key} ${claimant}`, cluster.nowMs)
     }
   }
 }
@@ -184,7 +184,7 @@ export function exchangeDisk(world: World, node: number, backup: SimulatedDisk |
   for (const key of next.rotten) world.rotted.set(`${node} ${key}`, cluster.nowMs)
   cluster.disks[node] = next
   world.diskSinceMs[node] = cluster.nowMs
-  noteTaken(world, node, had)
+  recordTaken(world, node, had)
   start(world, node)
 }
 
@@ -199,10 +199,10 @@ export const PROMISE_AGE_MS = 60_000
 export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
   const { settled, startedMs, signedMs } = record
   const receipts = settled?.find((block) => block.key === key)?.receipts ?? []
-  const whole = world.whole.get(record)?.get(key)
+  const replicated = world.replicated.get(record)?.get(key)
   const claimant = record.claims.get(key)?.claimant
   const sinceMs = new Map(
-    whole?.nodes.map((node) => [node, whole.atMs]) ??
+    replicated?.nodes.map((node) => [node, replicated.atMs]) ??
       receipts.map((id) => [nodeOf(id), signedMs.get(`${nodeOf(id)} ${key}`) ?? startedMs])
   )
   const all = letGoOf(world, key)
@@ -212,36 +212,36 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
     sinceMs.delete(node)
     // it released a different replica, which it got later or held without that claim
     if (isLost(world, { node, key, claimant }, signed, atMs)) continue
-    for (const [other, ms] of keepingFor(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
+    for (const [other, ms] of successorsOf(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
   }
-  const keeps = ([node, ms]: [number, number]): boolean => {
+  const retains = ([node, ms]: [number, number]): boolean => {
     const isRotten = diskOf(world.cluster, node).rotten.has(key) // the corruption is still undetected
     return !isRotten && !world.left.has(node) && !isLost(world, { node, key, claimant }, ms)
   }
-  return [...sinceMs].filter(keeps).map(([node]) => node)
+  return [...sinceMs].filter(retains).map(([node]) => node)
 }
 
 /** The nodes that took over a released replica, and since when: its promisers, followed transitively. */
-function keepingFor(all: readonly LetGo[], i: number): [number, number][] {
+function successorsOf(all: readonly LetGo[], i: number): [number, number][] {
   const { promised, promisedMs } = all[i] as LetGo
   return promised.flatMap((node, k) => {
-    const givenMs = promisedMs[k] as number
-    const before = all.slice(0, i).findIndex((one) => one.node === node && one.sinceMs >= givenMs)
-    return before < 0 ? [[node, givenMs] as [number, number]] : keepingFor(all, before)
+    const promisedAtMs = promisedMs[k] as number
+    const before = all.slice(0, i).findIndex((one) => one.node === node && one.sinceMs >= promisedAtMs)
+    return before < 0 ? [[node, promisedAtMs] as [number, number]] : successorsOf(all, before)
   })
 }
 
 /** Records the holders of a block that is back at N replicas, because repair may have created all of them. */
-export function noteWhole(world: World, record: Put, key: BlockKey): void {
-  const { cluster, scenario, whole } = world
+export function recordReplicated(world: World, record: Put, key: BlockKey): void {
+  const { cluster, scenario, replicated } = world
   const claimant = record.claims.get(key)?.claimant
   const nodes = remaining(world).filter((node) => {
     const block = diskOf(cluster, node).blocks.get(key)
     return block?.corrupt === false && block.claims.some((claim) => claim.claimant === claimant)
   })
   if (nodes.length < scenario.replicas) return
-  const ofPut = whole.get(record) ?? new Map()
-  whole.set(record, ofPut.set(key, { nodes, atMs: cluster.nowMs }))
+  const ofPut = replicated.get(record) ?? new Map()
+  replicated.set(record, ofPut.set(key, { nodes, atMs: cluster.nowMs }))
 }
 
 /** Whether a node's replica or its claim was destroyed or quarantined within a time span. */
@@ -293,15 +293,15 @@ function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<Block
 }
 
 /** Blocks that are unclaimed according to the merged claims of these nodes. */
-export function endedKeys(world: World, among = remaining(world)): Set<BlockKey> {
-  const ended = [...claimsWithEnds(world, among)].filter(([, claims]) => isEnded(claims))
-  return new Set(ended.map(([key]) => key))
+export function unclaimedKeys(world: World, among = remaining(world)): Set<BlockKey> {
+  const unclaimed = [...claimsWithEnds(world, among)].filter(([, claims]) => isUnclaimed(claims))
+  return new Set(unclaimed.map(([key]) => key))
 }
 
 /** Unclaimed blocks that are still stored. */
 export function unwantedOf(world: World): BlockKey[] {
   const disks = remaining(world).map((node) => diskOf(world.cluster, node))
-  return [...endedKeys(world)].filter((key) => disks.some(({ blocks }) => blocks.has(key)))
+  return [...unclaimedKeys(world)].filter((key) => disks.some(({ blocks }) => blocks.has(key)))
 }
 
 /** Resurrected blocks, whose acknowledged tombstone was undone without a fault destroying it. */
@@ -322,7 +322,7 @@ export function heldKeys(world: World): Set<BlockKey> {
   for (const node of remaining(world)) {
     for (const [key, { corrupt }] of diskOf(world.cluster, node).blocks) if (!corrupt) keys.add(key)
   }
-  for (const key of endedKeys(world)) keys.delete(key)
+  for (const key of unclaimedKeys(world)) keys.delete(key)
   return keys
 }
 
@@ -339,6 +339,6 @@ export function shortAmong(world: World, among: readonly number[]): BlockKey[] {
   }
   const short = [...copies].filter(([, count]) => count < wanted).map(([key]) => key)
   if (short.length === 0) return short
-  const ended = endedKeys(world, [...among])
-  return short.filter((key) => !ended.has(key))
+  const unclaimed = unclaimedKeys(world, [...among])
+  return short.filter((key) => !unclaimed.has(key))
 }

@@ -262,36 +262,39 @@ cluster('the survey reports full replication, then a loss, then recovery', () =>
 })
 
 /** Surveys after one of five members dies, each with the predicted and the actual repair time, ms. */
-function forecasts(bytesPerMs: number, blocks: number): { saidMs: number; tookMs: number; rate: number }[] {
+function forecasts(
+  bytesPerMs: number,
+  blocks: number
+): { predictedMs: number; tookMs: number; rate: number }[] {
   const five = gathered({ seed: 3, nodes: 5, link: LAN, config: { repairDelayMs: 5_000 } })
   putAll(five, 0, blocks)
   runTo(five, five.nowMs + 10_000)
   five.network.rates.fill(bytesPerMs)
   kill(five, 4)
-  const said: { saidMs: number; atMs: number; rate: number }[] = []
+  const output: { predictedMs: number; atMs: number; rate: number }[] = []
   const { holders, config } = five.cores[0] as Core
   const isOver = () => {
     const request = five.nextId++
     feed(five, 0, { type: 'survey', request })
     runTo(five, five.nowMs + 1_100)
     const tally = five.surveys.get(request)?.tally as Tally
-    if (tally.short.length === 0) return said.length > 0
-    said.push({ saidMs: safeInMs(holders, config, tally) ?? 0, atMs: five.nowMs, rate: tally.rate })
+    if (tally.short.length === 0) return output.length > 0
+    output.push({ predictedMs: safeInMs(holders, config, tally) ?? 0, atMs: five.nowMs, rate: tally.rate })
     return false
   }
   assert.ok(runUntil(five, 300_000, isOver, 1_000) !== undefined, 'healed')
-  return said.map(({ atMs, ...rest }) => ({ ...rest, tookMs: five.nowMs - atMs }))
+  return output.map(({ atMs, ...rest }) => ({ ...rest, tookMs: five.nowMs - atMs }))
 }
 
 cluster('the repair ETA is accurate once a rate is known, even on slow links', () => {
   const onLan = forecasts(100_000, 400)
   const onSlow = forecasts(2_000, 200).filter(({ rate }) => rate > 0)
   assert.ok(onLan.length >= 3 && onSlow.length >= 10)
-  for (const { saidMs, tookMs } of [...onLan, ...onSlow]) {
+  for (const { predictedMs, tookMs } of [...onLan, ...onSlow]) {
     // the tolerance is the repair delay
     assert.ok(
-      saidMs < 2 * tookMs + 5_000 && saidMs > 0.5 * tookMs - 5_000,
-      `predicted ${saidMs}, took ${tookMs}`
+      predictedMs < 2 * tookMs + 5_000 && predictedMs > 0.5 * tookMs - 5_000,
+      `predicted ${predictedMs}, took ${tookMs}`
     )
   }
 })

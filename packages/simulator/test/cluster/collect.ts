@@ -32,11 +32,11 @@ import {
 const FORGET_MS = 30_000
 const YEAR_MS = 20 * FORGET_MS
 /**
- * Tombstone lifetimes. The product expires tombstones (`KEEP_MS`, scaled), so a member that was offline for
- * longer resurrects deleted blocks. With `FOR_EVER_MS`, a test shows only what a live tombstone prevents.
+ * Tombstone lifetimes. The product expires tombstones (`PERSIST_MS`, scaled), so a member that was offline
+ * for longer resurrects deleted blocks. With `FOR_EVER_MS`, a test shows only what a live tombstone prevents.
  */
 const FOR_EVER_MS = 1_000 * YEAR_MS
-const KEEP_MS = 1.25 * FORGET_MS
+const PERSIST_MS = 1.25 * FORGET_MS
 const LIMIT_MS = 180_000
 const BLOCKS = 20
 const AWAY = 4
@@ -64,7 +64,7 @@ interface Kept {
   keys: BlockKey[]
 }
 
-function keep(cluster: Cluster, node: number, count = BLOCKS): Kept {
+function retain(cluster: Cluster, node: number, count = BLOCKS): Kept {
   const keys = freshKeys(cluster, count)
   const record = put(cluster, node, keys)
   within(cluster, 'the put has N replicas', () => hasCopies(cluster, keys))
@@ -98,7 +98,7 @@ function comeBack(cluster: Cluster, node: number, by: number): void {
   feed(cluster, node, { type: 'join', addresses: [peerOf(by)] })
 }
 
-function sparesLive({ collected }: Cluster, keys: readonly BlockKey[], sinceMs = 0): void {
+function retainsLive({ collected }: Cluster, keys: readonly BlockKey[], sinceMs = 0): void {
   const live = new Set(keys)
   for (const { key, node, atMs } of collected) {
     assert.not(atMs >= sinceMs && live.has(key), `${node} collected ${key}, which lives`)
@@ -112,12 +112,12 @@ collecting(
   () => {
     for (let seed = 1; seed <= 2; seed++) {
       const five = start(seed)
-      const [live, over] = [keep(five, 0), keep(five, 1)]
+      const [live, over] = [retain(five, 0), retain(five, 1)]
       const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
       assert.ok(brings.length > 0)
       kill(five, AWAY)
       end(five, 0, over)
-      const later = keep(five, 2)
+      const later = retain(five, 2)
       aYear(five)
       comeBack(five, AWAY, 0)
       within(five, 'it is a member again', () => five.cores[0]?.holders.placement.size === 5)
@@ -125,30 +125,30 @@ collecting(
       within(five, 'no removed block is left', () => isGone(five, over.keys) && hasCopies(five, all))
       runTo(five, five.nowMs + 2 * FORGET_MS)
       assert.ok(isGone(five, over.keys) && hasCopies(five, all), `seed ${seed}: and so it stays`)
-      sparesLive(five, all)
+      retainsLive(five, all)
     }
   }
 )
 
 collecting('a member that never returns does not block garbage collection', () => {
   const five = start(3)
-  const live = keep(five, 0)
-  const first = keep(five, 1)
+  const live = retain(five, 0)
+  const first = retain(five, 1)
   kill(five, AWAY)
   end(five, 0, first)
   for (let round = 0; round < 3; round++) {
-    end(five, round, keep(five, (round + 1) % 4))
+    end(five, round, retain(five, (round + 1) % 4))
     aYear(five)
   }
   assert.ok(hasCopies(five, live.keys))
   const held = five.disks.slice(0, AWAY).flatMap(({ blocks }) => [...blocks.keys()])
   assert.equal([...new Set(held)].sort(), [...live.keys].sort())
-  sparesLive(five, live.keys)
+  retainsLive(five, live.keys)
 })
 
 collecting('permanent tombstones survive the replacement of all members that wrote them', () => {
   const nine = start(4, 9, 5)
-  const [live, over] = [keep(nine, 0), keep(nine, 1)]
+  const [live, over] = [retain(nine, 0), retain(nine, 1)]
   kill(nine, AWAY)
   end(nine, 0, over)
   for (let node = 0; node < AWAY; node++) {
@@ -164,7 +164,7 @@ collecting('permanent tombstones survive the replacement of all members that wro
   within(nine, 'it is a member again', () => nine.cores[5]?.holders.placement.size === 5)
   within(nine, 'no removed block is left', () => isGone(nine, over.keys))
   assert.ok(hasCopies(nine, live.keys))
-  sparesLive(nine, live.keys)
+  retainsLive(nine, live.keys)
 })
 
 collecting('blocks that only an offline member has are replicated when it returns', () => {
@@ -179,14 +179,14 @@ collecting('blocks that only an offline member has are replicated when it return
     aYear(five)
     comeBack(five, AWAY, 1)
     within(five, 'it has N copies', () => hasCopies(five, keys))
-    sparesLive(five, keys)
+    retainsLive(five, keys)
   }
 })
 
 collecting('removal frees space when every disk is full, and puts resume', () => {
   for (let seed = 15; seed <= 18; seed++) {
     const five = start(seed)
-    const [live, over] = [keep(five, 0), keep(five, 1)]
+    const [live, over] = [retain(five, 0), retain(five, 1)]
     for (const node of five.cores.keys()) {
       const disk = diskOf(five, node)
       disk.limit = disk.blocks.size
@@ -197,15 +197,15 @@ collecting('removal frees space when every disk is full, and puts resume', () =>
     within(five, 'each knows that all are full', () => five.cores.every(isFull))
     end(five, 3, over)
     within(five, 'each knows that there is free space', () => !five.cores.some(isFull))
-    keep(five, 4, BLOCKS / 4)
+    retain(five, 4, BLOCKS / 4)
     assert.ok(hasCopies(five, live.keys))
-    sparesLive(five, live.keys)
+    retainsLive(five, live.keys)
   }
 })
 
 collecting('a block that was put again survives a returning member, until it is removed again', () => {
   const five = start(7)
-  const first = keep(five, 0)
+  const first = retain(five, 0)
   kill(five, AWAY)
   end(five, 0, first)
   const againMs = five.nowMs
@@ -215,7 +215,7 @@ collecting('a block that was put again survives a returning member, until it is 
   comeBack(five, AWAY, 2)
   runTo(five, five.nowMs + 2 * FORGET_MS)
   assert.ok(hasCopies(five, first.keys))
-  sparesLive(five, first.keys, againMs)
+  retainsLive(five, first.keys, againMs)
   end(five, AWAY, { record: again, keys: first.keys })
 })
 
@@ -235,12 +235,12 @@ function endsKnown({ disks, nodes }: Cluster): number {
  * removed blocks that any node still has at the end.
  */
 function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[]; cluster: Cluster } {
-  const cluster = start(seed, 7, 5, KEEP_MS)
+  const cluster = start(seed, 7, 5, PERSIST_MS)
   const early = bug && { keepEndedMs: 1 }
   for (const { gc } of cluster.cores) {
     Object.assign(gc.collecting, { config: { ...gc.collecting.config, ...early } })
   }
-  const [live, over] = [keep(cluster, 0), keep(cluster, 1)]
+  const [live, over] = [retain(cluster, 0), retain(cluster, 1)]
   for (let again = 0; again < 3; again++) {
     const record = put(cluster, again, live.keys)
     within(cluster, 'it is put again', () => record.settled !== undefined)
@@ -256,7 +256,7 @@ function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[];
   runUntil(cluster, 4 * FORGET_MS, () => isGone(cluster, over.keys))
   const left = over.keys.filter((key) => copiesOf(cluster, key).length > 0)
   assert.ok(hasCopies(cluster, live.keys))
-  sparesLive(cluster, live.keys)
+  retainsLive(cluster, live.keys)
   return { left, cluster }
 }
 
@@ -265,9 +265,9 @@ collecting('tombstones outlast a short absence, and then expire everywhere', () 
     const { left, cluster } = awayForLess(seed)
     assert.equal(left, [], `seed ${seed}: a short absence resurrects nothing`)
     assert.ok(endsKnown(cluster) > 0)
-    runTo(cluster, cluster.nowMs + KEEP_MS)
+    runTo(cluster, cluster.nowMs + PERSIST_MS)
     within(cluster, 'all tombstones have expired', () => endsKnown(cluster) === 0)
-    runTo(cluster, cluster.nowMs + 2 * KEEP_MS)
+    runTo(cluster, cluster.nowMs + 2 * PERSIST_MS)
     assert.is(endsKnown(cluster), 0, `seed ${seed}: and none comes back`)
   }
 })
@@ -283,7 +283,7 @@ collecting('a member that became a holder after a removal gets the tombstone at 
     const five = simulateCluster({ seed, nodes: 5, link: LAN, config })
     for (let node = 1; node < 5; node++) feed(five, node, { type: 'join', addresses: [peerOf(0)] })
     within(five, 'all have met', () => five.cores.every(({ holders }) => holders.placement.size === 5))
-    const over = keep(five, 0)
+    const over = retain(five, 0)
     endPut(five, 0, over.record, over.keys)
     runTo(five, five.nowMs + 5_000)
     kill(five, AWAY)
@@ -306,10 +306,10 @@ collecting('a long-retained surplus replica is collected after its removal', () 
   within(six, 'four have met', () =>
     six.cores.slice(0, 4).every(({ holders }) => holders.placement.size === 4)
   )
-  const over = keep(six, 0)
+  const over = retain(six, 0)
   for (const node of [4, 5]) feed(six, node, { type: 'join', addresses: [peerOf(0)] })
-  const spares = () => over.keys.filter((key) => copiesOf(six, key).length > 3).length
-  within(six, 'newcomers take places, and copies are kept', () => spares() > BLOCKS / 4)
+  const standby = () => over.keys.filter((key) => copiesOf(six, key).length > 3).length
+  within(six, 'newcomers take places, and copies are kept', () => standby() > BLOCKS / 4)
   runTo(six, six.nowMs + 3_600_000)
   endPut(six, 0, over.record, over.keys)
   assert.ok(runUntil(six, 400_000, () => isGone(six, over.keys), 1_000) !== undefined, 'all copies are gone')
@@ -320,27 +320,27 @@ collecting('the check detects tombstones that expire too early', () => {
 })
 
 collecting('the number of tombstones stays bounded under steady puts and removals', () => {
-  const five = start(12, 5, 5, KEEP_MS)
-  const live = keep(five, 0)
+  const five = start(12, 5, 5, PERSIST_MS)
+  const live = retain(five, 0)
   const most: number[] = []
   for (let round = 0; round < 8; round++) {
-    end(five, round % 5, keep(five, (round + 1) % 5))
+    end(five, round % 5, retain(five, (round + 1) % 5))
     const record = put(five, round % 5, live.keys)
     within(five, 'it is put again', () => record.settled !== undefined)
     endPut(five, round % 5, record, live.keys)
     runTo(five, five.nowMs + FORGET_MS / 2)
     most.push(endsKnown(five))
   }
-  runTo(five, five.nowMs + 2 * KEEP_MS)
+  runTo(five, five.nowMs + 2 * PERSIST_MS)
   within(five, 'most tombstones have expired', () => endsKnown(five) < 2 * 3 * BLOCKS)
   assert.ok((most.at(-1) ?? 0) <= 1.5 * (most[3] ?? 0), `${most}`)
   assert.ok(hasCopies(five, live.keys))
-  sparesLive(five, live.keys)
+  retainsLive(five, live.keys)
 })
 
 collecting('a member back after its tombstones expired resurrects its blocks, until removed again', () => {
-  const five = start(13, 5, 5, KEEP_MS)
-  const [live, over] = [keep(five, 0), keep(five, 1)]
+  const five = start(13, 5, 5, PERSIST_MS)
+  const [live, over] = [retain(five, 0), retain(five, 1)]
   const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
   kill(five, AWAY)
   end(five, 0, over)
@@ -352,7 +352,7 @@ collecting('a member back after its tombstones expired resurrects its blocks, un
   assert.ok(isGone(five, rest), 'and nothing else')
   end(five, 2, over)
   assert.ok(hasCopies(five, live.keys))
-  sparesLive(five, live.keys)
+  retainsLive(five, live.keys)
 })
 
 collecting.run()

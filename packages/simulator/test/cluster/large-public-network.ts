@@ -31,7 +31,7 @@ function spokenTo(cluster: Cluster): number[] {
 
 function knowGone(cluster: Cluster, gone: readonly number[]): boolean {
   return coresOf(cluster).every(({ membership: { table } }, node) => {
-    return gone.includes(node) || !gone.some((one) => table.living.includes(peerOf(one)))
+    return gone.includes(node) || !gone.some((one) => table.online.includes(peerOf(one)))
   })
 }
 
@@ -55,11 +55,11 @@ many('members agree on seats, contact mostly neighbours, and detect many deaths 
   const cluster = simulateCluster({ seed: 3, nodes, link: LAN, seats: TESTNET_RULES, config: CONFIG })
   kill(cluster, MEMBERS)
   for (const node of members.slice(1)) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
-  const isWhole = () =>
+  const isComplete = () =>
     coresOf(cluster).every(({ membership, holders }) => {
-      return membership.table.living.length === MEMBERS && holders.seating?.members.size === MEMBERS
+      return membership.table.online.length === MEMBERS && holders.seating?.members.size === MEMBERS
     })
-  assert.ok(runUntil(cluster, 5 * MINUTE_MS, isWhole, 1_000), 'all know all, and have a seat')
+  assert.ok(runUntil(cluster, 5 * MINUTE_MS, isComplete, 1_000), 'all know all, and have a seat')
   for (const slot of [1, 2, 3]) {
     const orders = coresOf(cluster).map(({ holders }) => actingHolders(holders, slot, 3).join())
     assert.is(new Set(orders).size, 1)

@@ -50,29 +50,35 @@ function point(cluster: Cluster, old: readonly BlockKey[], fresh: number): Block
   assert.ok(runUntil(cluster, 30_000, () => done.settled !== undefined) !== undefined, 'put')
   const root = Uint8Array.of(9, ++roots)
   cluster.mirrors.roots.set(`${root}`, [...old, ...keys])
-  let ended = ''
+  let finished = ''
   setRef(cluster, 0, { owner: OWNER, name: NAME, root }, ({ type }) => {
-    ended = type
+    finished = type
   })
-  assert.ok(runUntil(cluster, 30_000, () => ended !== '') !== undefined)
-  assert.is(ended, 'acknowledged')
+  assert.ok(runUntil(cluster, 30_000, () => finished !== '') !== undefined)
+  assert.is(finished, 'acknowledged')
   return [...old, ...keys]
 }
 
 function mirror(cluster: Cluster, node: number, leaseMs?: number): void {
-  const kept = { ref: { owner: OWNER, name: NAME }, lagMs: 1_000, leaseMs, generation: 0, whole: undefined }
+  const kept = {
+    ref: { owner: OWNER, name: NAME },
+    lagMs: 1_000,
+    leaseMs,
+    generation: 0,
+    complete: undefined
+  }
   feed(cluster, node, { type: 'mirror', id: ID, kept })
 }
 
 const mirrorAt = (cluster: Cluster, node: number) => cluster.cores[node]?.mirrors.byId.get(ID) as Mirror
 
 function follows(cluster: Cluster, node: number, keys: readonly BlockKey[], sequence: number): void {
-  const whole = () => {
-    const { whole: at, phase } = mirrorAt(cluster, node)
+  const full = () => {
+    const { complete: at, phase } = mirrorAt(cluster, node)
     return at?.record.sequence === sequence && phase === 'following'
   }
   const { seed } = cluster.options
-  assert.ok(runUntil(cluster, 120_000, whole) !== undefined, `seed ${seed}: ${node} has ${sequence} whole`)
+  assert.ok(runUntil(cluster, 120_000, full) !== undefined, `seed ${seed}: ${node} has ${sequence} whole`)
   for (const key of keys) assert.ok(isMirroredAt(cluster, node, ID, key), `seed ${seed}: ${node} ${key}`)
 }
 
@@ -121,11 +127,11 @@ mirrors('copies held by mirrors do not count when replicas are released', () => 
     // Each new member holds its share, and no mirror has released a copy.
     assert.ok(keys.every((key) => copiesOf(eight, key).length >= 5))
     for (const node of [0, 1, 2, 3, 4]) feed(eight, node, { type: 'unmirror', id: ID })
-    const spare = () => keys.every((key) => sharedCopies(eight, key) === 3)
+    const extra = () => keys.every((key) => sharedCopies(eight, key) === 3)
     const took = runUntil(eight, 300_000, () => {
       for (const key of keys)
         assert.ok(sharedCopies(eight, key) >= 3, `seed ${seed}: ${key} has fewer than 3`)
-      return spare()
+      return extra()
     })
     assert.ok(took !== undefined, `seed ${seed}: three copies each in the end`)
     assert.ok(eight.letGo.length > 0, 'replicas were released')
@@ -144,7 +150,7 @@ mirrors('the number of on-demand mirrors follows the read rate', () => {
   const keys = point(eight, [], 30)
   const willing = [4, 5, 6, 7]
   for (const node of willing) mirror(eight, node, 20_000)
-  const having = () => willing.filter((node) => mirrorAt(eight, node).whole !== undefined)
+  const having = () => willing.filter((node) => mirrorAt(eight, node).complete !== undefined)
   /** Runs two readers for `forMs`, at a combined rate in blocks per second. */
   const read = (forMs: number, perSecond: number) => {
     for (const untilMs = eight.nowMs + forMs; eight.nowMs < untilMs; ) {
@@ -185,15 +191,16 @@ mirrors('a reader of a ref fetches from its mirrors as well as from the holders'
   assert.ok(lacking.length > 10)
   const isHolder = (key: BlockKey): boolean =>
     seven.cores[5]?.holders.placement.order(slotOf(key), 3).includes(peerOf(6)) === true
-  const asked = () => [...(seven.cores[5]?.fetches.transfers.values() ?? [])]
-  const ofMirror = () => asked().flatMap(({ from, keys: of }) => (nodeOf(from) === 6 ? [...of.keys()] : []))
+  const requested = () => [...(seven.cores[5]?.fetches.transfers.values() ?? [])]
+  const ofMirror = () =>
+    requested().flatMap(({ from, keys: of }) => (nodeOf(from) === 6 ? [...of.keys()] : []))
   feed(seven, 5, { type: 'want', keys: lacking, replicas: 3 })
   assert.ok(ofMirror().every(isHolder), 'without the ref, the mirror is asked only as a holder')
   runTo(seven, seven.nowMs + 5_000)
   feed(seven, 5, { type: 'want', keys: lacking, replicas: 3, ref: ID })
   assert.ok(!ofMirror().every(isHolder), 'with the ref, it is asked for any block')
   assert.ok(
-    asked().some(({ from }) => nodeOf(from) !== 6),
+    requested().some(({ from }) => nodeOf(from) !== 6),
     'the holders are asked too'
   )
   runTo(seven, seven.nowMs + 60_000)

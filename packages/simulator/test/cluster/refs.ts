@@ -45,16 +45,16 @@ function set(cluster: Cluster, node: number, n: number, more: object = {}): RefR
 
 function get(cluster: Cluster, node: number, latest = false) {
   const id = refId({ owner: OWNER, name: 'photos' }, hash256)
-  let told:
+  let reported:
     | { root: string | undefined; sequence: number; quorum: boolean; by: string[]; forks: string[] }
     | undefined
   readRefAt(cluster, node, { id, latest }, (entry, quorum) => {
     const { root, sequence = 0, electorate = [] } = entry.best?.record ?? {}
     const forks = entry.forks.map(({ record }) => toHex(record.root as Uint8Array))
-    told = { root: root && toHex(root), sequence, quorum, by: [...electorate], forks }
+    reported = { root: root && toHex(root), sequence, quorum, by: [...electorate], forks }
   })
-  assert.ok(runUntil(cluster, 10_000, () => told !== undefined) !== undefined, 'the read ends')
-  return told as NonNullable<typeof told>
+  assert.ok(runUntil(cluster, 10_000, () => reported !== undefined) !== undefined, 'the read ends')
+  return reported as NonNullable<typeof reported>
 }
 
 const refs = suite('refs between simulated nodes')
@@ -189,7 +189,7 @@ refs(
     for (let n = 1; n <= 3; n++) assert.is(set(cluster, 0, n).type, 'acknowledged')
     runTo(cluster, cluster.nowMs + 10_000)
     const id = refId({ owner: OWNER, name: 'photos' }, hash256)
-    const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.carried.has(id)) as number
+    const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.stored.has(id)) as number
     partition(cluster.network, [[apart]])
     runTo(cluster, cluster.nowMs + CUT_OFF_MS)
     assert.is(set(cluster, apart, 9).type, 'too-few')
@@ -198,8 +198,8 @@ refs(
     heal(cluster.network)
     runTo(cluster, cluster.nowMs + 30_000)
     for (const node of TEN) {
-      const told = get(cluster, node)
-      assert.equal([told.root, ...told.forks], [toHex(root(3)), toHex(root(9))], `by way of ${node}`)
+      const reported = get(cluster, node)
+      assert.equal([reported.root, ...reported.forks], [toHex(root(3)), toHex(root(9))], `by way of ${node}`)
     }
     assert.is(set(cluster, apart, 4).type, 'acknowledged')
     assert.is(get(cluster, 0, true).sequence, 4)
@@ -213,7 +213,7 @@ refs('a node that was cut off during many updates cannot create the name again, 
   for (let n = 1; n <= 20; n++) assert.is(set(cluster, 0, n).type, 'acknowledged')
   const id = refId({ owner: OWNER, name: 'photos' }, hash256)
   runTo(cluster, cluster.nowMs + 10_000)
-  const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.carried.has(id)) as number
+  const apart = TEN.find((node) => !cluster.cores[node]?.refs.table.stored.has(id)) as number
   partition(cluster.network, [[apart]])
   runTo(cluster, cluster.nowMs + CUT_OFF_MS)
   assert.is(set(cluster, apart, 99).type, 'too-few')

@@ -13,19 +13,19 @@ const RULES = { ...SEAT_RULES, ageingMs: 2 * MINUTE_MS, roundMs: 20_000 }
 const seatedIn = (cluster: Cluster, node: number) => cluster.cores[node]?.holders.seating?.members.size ?? 0
 
 /** A network whose founders all have a seat. */
-function founded(nodes = 8, founders = nodes): Cluster {
+function established(nodes = 8, founders = nodes): Cluster {
   const cluster = simulateCluster({ seed: 3, nodes, link: LAN, seats: RULES })
   for (let node = 1; node < founders; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
   const all = Array.from({ length: founders }, (_, node) => node)
-  const isWhole = () => all.every((node) => seatedIn(cluster, node) === founders)
-  assert.ok(runUntil(cluster, 10 * MINUTE_MS, isWhole), 'all have a seat')
+  const isComplete = () => all.every((node) => seatedIn(cluster, node) === founders)
+  assert.ok(runUntil(cluster, 10 * MINUTE_MS, isComplete), 'all have a seat')
   return cluster
 }
 
 const seats = suite('seats')
 
 seats('founders get their seats within 90 s, and a put then has three counted replicas', () => {
-  const cluster = founded()
+  const cluster = established()
   assert.ok(cluster.nowMs < 1.5 * MINUTE_MS, `${cluster.nowMs} ms`)
   const keys = freshKeys(cluster, 40)
   const done = put(cluster, 5, keys)
@@ -34,7 +34,7 @@ seats('founders get their seats within 90 s, and a put then has three counted re
 })
 
 seats('a newcomer can put at once, holds uncounted replicas, and gets a seat after ageing', () => {
-  const cluster = founded(9, 8)
+  const cluster = established(9, 8)
   feed(cluster, 8, { type: 'join', addresses: [peerOf(3)] })
   const keys = freshKeys(cluster, 200)
   const done = put(cluster, 8, keys)
@@ -65,10 +65,10 @@ seats('a newcomer can put at once, holds uncounted replicas, and gets a seat aft
 
 seats('a network restores its seats after a complete shutdown', () => {
   const kept = new Map<number, KeptMember[]>()
-  const cluster = founded(4)
+  const cluster = established(4)
   const { observe } = cluster.options
   cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
-    if (action.type === 'keep') kept.set(node, action.members)
+    if (action.type === 'persist-members') kept.set(node, action.members)
     observe(node, action, atMs)
   }
   runTo(cluster, cluster.nowMs + 2 * MINUTE_MS)
@@ -78,8 +78,8 @@ seats('a network restores its seats after a complete shutdown', () => {
     feed(cluster, node, { type: 'remember', members: kept.get(node) ?? [] })
     joinOthers(cluster, node)
   }
-  const isWhole = () => [0, 1, 2, 3].every((node) => seatedIn(cluster, node) === 4)
-  assert.ok(runUntil(cluster, MINUTE_MS, isWhole))
+  const isComplete = () => [0, 1, 2, 3].every((node) => seatedIn(cluster, node) === 4)
+  assert.ok(runUntil(cluster, MINUTE_MS, isComplete))
 })
 
 seats('a lone founder keeps its seat across a restart, and does not bootstrap from a newcomer', () => {
@@ -87,7 +87,7 @@ seats('a lone founder keeps its seat across a restart, and does not bootstrap fr
   const kept: KeptMember[][] = []
   const { observe } = cluster.options
   cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
-    if (action.type === 'keep' && node === 0) kept.push(action.members)
+    if (action.type === 'persist-members' && node === 0) kept.push(action.members)
     observe(node, action, atMs)
   }
   runTo(cluster, 5_000)

@@ -17,11 +17,11 @@ import {
   LAN,
   peerOf,
   put,
+  reportChanges,
   restart,
   runTo,
   runUntil,
-  simulateCluster,
-  tellChanges
+  simulateCluster
 } from '../../src/index.ts'
 import { seedsOr } from '../support/seeds.ts'
 
@@ -43,7 +43,7 @@ function delaySummaries(cluster: Cluster, node: number): void {
   repeat(cluster, 2_100 + 1_700 * node, () => {
     for (const slot of pending) Set.prototype.add.call(changed, slot)
     pending.clear()
-    tellChanges(cluster, node)
+    reportChanges(cluster, node)
   })
 }
 

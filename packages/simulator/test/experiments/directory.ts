@@ -21,7 +21,7 @@ import {
 
 const pass = (cluster: Cluster, ms: number) => runTo(cluster, cluster.nowMs + ms)
 const directoryAt = ({ cores }: Cluster, node: number) =>
-  cores[node]?.refs.table.carried.get(idOf(DIRECTORY_NAME))?.entry.best?.record
+  cores[node]?.refs.table.stored.get(idOf(DIRECTORY_NAME))?.entry.best?.record
 const storing = ({ refs }: Cluster, nodes: readonly number[], name: string) =>
   nodes.filter((node) => refs.disks[node]?.states.has(idOf(name))).length
 
@@ -58,7 +58,7 @@ function afterAbandonedCreation(): Cluster {
   const cluster = startNetwork({ seed: 1, nodes: 6 }, 3)
   const want = { owner: SHARED, name: 'photos', root: Uint8Array.of(1, 0x55, 0x12, 1) }
   setRef(cluster, 2, want, () => assert.unreachable('the creator has crashed'))
-  const entryAt = (node: number) => cluster.cores[node]?.refs.table.carried.get(idOf('photos'))?.entry
+  const entryAt = (node: number) => cluster.cores[node]?.refs.table.stored.get(idOf('photos'))?.entry
   runUntil(cluster, 1_000, () => entryAt(0) !== undefined, 1)
   kill(cluster, 2)
   pass(cluster, 20_000)
@@ -104,7 +104,7 @@ test('an older network creates one directory, once every node is upgraded or for
     {
       seed: 1,
       nodes: 8,
-      directory: (node, life) => (node === 7 ? 'joined' : life > 0 ? 'founder' : 'outdated')
+      directory: (node, runId) => (node === 7 ? 'joined' : runId > 0 ? 'founder' : 'outdated')
     },
     7
   )

@@ -52,7 +52,7 @@ function countActions({ cluster }: InlineWorld): Record<string, number> {
   const { observe } = cluster.options
   cluster.options.observe = (node: number, action: CoreAction, nowMs: number) => {
     const name = action.type === 'send' ? action.message.type : action.type
-    const isSync = action.type === 'keep-ref' && action.awaited
+    const isSync = action.type === 'persist-ref' && action.awaited
     const isCounted =
       action.type === 'send' ? /^ref-(?!compare|page|want)/.test(name) : isSync || name === 'send-blocks'
     if (isCounted) counts[name] = (counts[name] ?? 0) + 1
@@ -69,7 +69,7 @@ inline(
     const world = startInlineWorld(1, 3)
     const counts = countActions(world)
     const { record } = commit(world, 0)
-    assert.equal(counts, { sign: 3, 'keep-ref': 3, 'ref-inline': 2, 'ref-vote': 2, 'ref-committed': 2 })
+    assert.equal(counts, { sign: 3, 'persist-ref': 3, 'ref-inline': 2, 'ref-vote': 2, 'ref-committed': 2 })
     for (const key of keysOf(world, record)) assert.equal(durableOn(world.cluster, key), [0, 1, 2])
   }
 )
@@ -88,7 +88,7 @@ inline(
       )
       wait(world, 100)
       assert.equal(read, [record.hash, 3, true, []])
-      assert.equal(counts, { 'ref-ask': 1, 'ref-told': 1 })
+      assert.equal(counts, { 'ref-query': 1, 'ref-entry': 1 })
     }
   }
 )
@@ -136,7 +136,7 @@ inline('a vote that confirms a commit without its blocks does not count as a cop
   for (const node of [3, 4]) cut(cluster.network, 0, node)
   const latest = () => [...world.committed.values()].at(-1) as RefRecord
   const receiptsAt = (node: number): Uint8Array[] => {
-    const best = cluster.cores[node]?.refs.table.carried.get(latest().id)?.entry.best
+    const best = cluster.cores[node]?.refs.table.stored.get(latest().id)?.entry.best
     return [...(best?.receipts.values() ?? [])].map(({ bytes }) => bytes)
   }
   const before = { record: latest().bytes, receipts: receiptsAt(0) }
@@ -149,7 +149,7 @@ inline('a vote that confirms a commit without its blocks does not count as a cop
     feed(cluster, node, { type: 'message', from, message: { type: 'ref-propose', ...proposal } })
     wait(world, 100)
     const entry = { records: [{ record: record.bytes, receipts: receiptsAt(node) }] }
-    feed(cluster, 0, { type: 'message', from, message: { type: 'ref-take', token: undefined, entry } })
+    feed(cluster, 0, { type: 'message', from, message: { type: 'ref-push', token: undefined, entry } })
   }
   wait(world, 1_500)
   assert.is(receiptsAt(0).length, 5)
@@ -200,7 +200,7 @@ inline('a proposal whose blocks were lost with its proposer does not block the n
   })
   freeze(cluster, 2)
   wait(world, 200)
-  const rivals = [...(cluster.cores[1]?.refs.table.carried.values() ?? [])].flatMap(
+  const rivals = [...(cluster.cores[1]?.refs.table.stored.values() ?? [])].flatMap(
     ({ entry }) => entry.rivals
   )
   assert.is(rivals.length, 1)

@@ -2,10 +2,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { leases } from '../../src/experiments/leases.ts'
 
-const lapses = suite('leases')
+const leaseExpiry = suite('leases')
 
-lapses('only the blocks of an owner with an expired lease are deleted', () => {
+leaseExpiry('only the blocks of an owner with an expired lease are deleted', () => {
   assert.is(leases(1), undefined)
 })
 
-lapses.run()
+leaseExpiry.run()

@@ -44,7 +44,7 @@ quorums('without a directory, two of five nodes create only pins until the other
 })
 
 function forksAt(cluster: Cluster, node: number): RefRecord[] {
-  const held = [...(cluster.cores[node]?.refs.table.carried.values() ?? [])]
+  const held = [...(cluster.cores[node]?.refs.table.stored.values() ?? [])]
   return held.flatMap(({ entry }) => entry.forks.map(({ record }) => record))
 }
 

@@ -16,9 +16,9 @@ const quiet = quietNetwork(SIZE)
 const strangers = suite('Sybil attacks')
 
 strangers('without an attack nothing is lost, and nobody loses a seat', () => {
-  assert.is(quiet.told.lost, 0)
-  assert.is(quiet.told.unseated, 0)
-  assert.ok(quiet.told.copied > 0)
+  assert.is(quiet.metrics.lost, 0)
+  assert.is(quiet.metrics.unseated, 0)
+  assert.ok(quiet.metrics.copied > 0)
 })
 
 strangers('doubling the membership seats the newcomers with little extra data movement', () => {
@@ -27,14 +27,17 @@ strangers('doubling the membership seats the newcomers with little extra data mo
   }
   const grown = runStrangers({ ...SIZE, rules: SEAT_RULES, attack: { step } })
   assert.ok(grown.seats.seated.size > 1.8 * SIZE.honest)
-  assert.ok(grown.told.copied < 1.2 * quiet.told.copied, `${grown.told.copied}, not ${quiet.told.copied}`)
-  assert.is(grown.told.lost, 0)
+  assert.ok(
+    grown.metrics.copied < 1.2 * quiet.metrics.copied,
+    `${grown.metrics.copied}, not ${quiet.metrics.copied}`
+  )
+  assert.is(grown.metrics.lost, 0)
 })
 
 for (const planned of PLANNED) {
   strangers(`${planned.name}: fails, and succeeds without its defence`, () => {
-    assert.is(tryAttack(planned, SIZE, { quiet, isWhole: true }).broken, undefined)
-    assert.type(tryAttack(planned, SIZE, { quiet, isWhole: false }).broken, 'string')
+    assert.is(tryAttack(planned, SIZE, { quiet, isComplete: true }).broken, undefined)
+    assert.type(tryAttack(planned, SIZE, { quiet, isComplete: false }).broken, 'string')
   })
 }
 

@@ -3,12 +3,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   calmRefs,
+  finalUpdate,
   heal,
   isBehind,
   joinOthers,
   kill,
   LAN,
-  lastWord,
   nodeOf,
   OF_WRITERS,
   partition,
@@ -33,7 +33,7 @@ function run(seed: number, bug?: RefBug, worst?: boolean): { chaos: RefChaos; fo
   runWriters(chaos, WRITERS, FAULTS_MS)
   calmRefs(chaos)
   const found = wrongs(chaos)
-  const last = lastWord(chaos)
+  const last = finalUpdate(chaos)
   if (last === undefined) found.push('after the calm no update is acknowledged')
   else {
     for (const { kind, hash } of chaos.ops) {
@@ -83,7 +83,7 @@ function forgotten(bug?: RefBug, isRestored = false): string[] {
     runTo(cluster, cluster.nowMs + forMs)
   }
   set(0, 1, 20_000)
-  const [held] = [...(cluster.cores[0]?.refs.table.carried.values() ?? [])]
+  const [held] = [...(cluster.cores[0]?.refs.table.stored.values() ?? [])]
   const [a, b, c] = (held?.entry.best?.record.electorate ?? []).map(nodeOf) as [number, number, number]
   const disk = cluster.refs.disks[b] as (typeof cluster.refs.disks)[0]
   // Node `c` can then propose without a quorum read.

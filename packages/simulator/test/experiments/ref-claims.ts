@@ -4,13 +4,13 @@ import * as assert from 'uvu/assert'
 import {
   type ClaimBug,
   calmRefs,
+  finalUpdate,
   garbage,
-  keepLedger,
-  lastWord,
   type RefLedger,
   runTo,
   runWriters,
   startRefChaos,
+  trackClaims,
   unclaimed,
   writePins
 } from '../../src/index.ts'
@@ -30,7 +30,7 @@ function range(text: string): [number, number] {
 
 function run(seed: number, bug?: ClaimBug): { ledger: RefLedger; found: string[] } {
   const chaos = startRefChaos(seed)
-  const ledger = keepLedger(chaos, bug)
+  const ledger = trackClaims(chaos, bug)
   const found = new Set<string>()
   for (let slice = 0; slice < SLICES; slice++) {
     runWriters(chaos, WRITERS, SLICE_MS)
@@ -38,7 +38,7 @@ function run(seed: number, bug?: ClaimBug): { ledger: RefLedger; found: string[]
     if (found.size > 0 && bug !== undefined) return { ledger, found: [...found] }
   }
   calmRefs(chaos)
-  lastWord(chaos)
+  finalUpdate(chaos)
   runTo(chaos.cluster, chaos.cluster.nowMs + 120_000)
   for (const one of unclaimed(chaos, ledger)) found.add(one)
   for (const one of garbage(chaos, ledger)) found.add(`${one} stays claimed`)
@@ -48,21 +48,21 @@ function run(seed: number, bug?: ClaimBug): { ledger: RefLedger; found: string[]
 const claims = suite('claims of refs under faults')
 
 claims(`retained roots stay claimed, and all else is eventually released, seeds ${FIRST} to ${LAST}`, () => {
-  let ended = 0
+  let finished = 0
   for (let seed = FIRST; seed <= LAST; seed++) {
     const { ledger, found } = run(seed)
-    ended += ledger.ended
+    finished += ledger.tombstones
     const file = 'packages/simulator/test/experiments/ref-claims.ts'
     const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src ${file}`
     assert.equal(found.slice(0, 5), [], `seed ${seed}; replay: ${command}`)
   }
-  console.log(`${ended} claims ended`)
-  assert.ok(ended > 20 * (LAST - FIRST + 1), 'some claims were ended')
+  console.log(`${finished} claims ended`)
+  assert.ok(finished > 20 * (LAST - FIRST + 1), 'some claims were ended')
 })
 
 function runPins(seed: number, bug?: ClaimBug): string[] {
   const chaos = startRefChaos(seed)
-  const ledger = keepLedger(chaos, bug)
+  const ledger = trackClaims(chaos, bug)
   writePins(chaos, ledger)
   for (let slice = 0; slice < SLICES; slice++) {
     runWriters(chaos, WRITERS, SLICE_MS)
@@ -83,8 +83,8 @@ claims(`pinned blocks stay claimed, by an upload or by the pin, seeds ${FIRST} t
 const BUGS: readonly ClaimBug[] = [
   'ends-ahead',
   'takes-old-for-claimed',
-  'ends-what-is-kept',
-  'forgets-its-notes'
+  'ends-retained-claims',
+  'forgets-claim-log'
 ]
 
 for (const bug of BUGS) {

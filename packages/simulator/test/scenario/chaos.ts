@@ -27,7 +27,7 @@ chaos('invariants hold during open-ended faults, and the cluster heals afterward
     faultsFor(one, 60_000)
     assert.equal(brokenPromises(one), [], `seed ${seed}`)
     const signed = one.puts.flatMap(({ record, keys }) => {
-      if (one.ended.has(record)) return []
+      if (one.removed.has(record)) return []
       return keys.flatMap((key) =>
         signersOf(one, record, key).intact.map((id) => ({ key, node: nodeOf(id) }))
       )

@@ -73,7 +73,7 @@ export class CommitGroup {
     const inOrder = [...withBlock.filter((e) => !isLarge(e)), ...withBlock.filter(isLarge)]
     const draft = draftOf(this.effects, inOrder, at)
     const { head, body } = recordBytes(draft)
-    const { blockOffsets, length, copied } = place(inOrder, head + body)
+    const { blockOffsets, length, copied } = layOut(inOrder, head + body)
     const out = Buffer.allocUnsafe(copied)
     const proofOffsets = writeRecord(out, draft, { ...context, ...at, length, blockOffsets })
     const buffers = fill(out, head + body, inOrder)
@@ -83,7 +83,7 @@ export class CommitGroup {
         after.block.offset = at.offset + (blockOffsets[i] as number)
       }
     })
-    placeClaims(this.effects, draft, proofOffsets, at)
+    layOutClaims(this.effects, draft, proofOffsets, at)
     return { buffers, length, at }
   }
 }
@@ -145,7 +145,7 @@ function sameProof(proofs: readonly Uint8Array[], proof: Uint8Array): number | u
 }
 
 /** Computes each block's offset, the group's length, and the length without large blocks. */
-function place(
+function layOut(
   inOrder: readonly Effect[],
   start: number
 ): { blockOffsets: number[]; length: number; copied: number } {
@@ -192,7 +192,7 @@ function fill(out: Buffer, start: number, inOrder: readonly Effect[]): Buffer[] 
   return buffers
 }
 
-function placeClaims(
+function layOutClaims(
   effects: readonly Effect[],
   draft: Draft,
   proofOffsets: readonly number[],

@@ -25,7 +25,7 @@ export interface IndexUpdaterContext {
   /** The segment rows of the index. */
   segments: Map<number, SegmentRow>
   totals: Totals
-  room: FreeSpace
+  freeSpace: FreeSpace
   changes: SlotChanges
   /** Position of the next group: the end of the active segment. */
   position: Position
@@ -95,10 +95,10 @@ export class IndexUpdater {
 
   /** Saves new slot summaries between two batches, when every change in the index has been marked. */
   saveSummaries(): void {
-    const { changes, room } = this.#context
+    const { changes, freeSpace } = this.#context
     if (!changes.hasUnsaved || this.#closing) return
     this.#applying = this.#applying.then(async () => {
-      if (this.#refusal.fence !== undefined || this.#refusal.readOnly || room.diskFull) return
+      if (this.#refusal.fence !== undefined || this.#refusal.readOnly || freeSpace.diskFull) return
       const mustSync = this.#syncIndex // it is meant for the next batch of rows
       // No call waits for this batch. If it is lost, the next open reads the slots' rows.
       await this.#persist({ rows: [], segments: [], summaries: changes.takeUnsaved() }, () => undefined)
@@ -152,7 +152,7 @@ export class IndexUpdater {
 
   /** Retries the index write until it succeeds. After the second failure, waiting calls are rejected. */
   async #persist(update: CatalogBatch, refused: IndexCallbacks['refused']): Promise<boolean> {
-    const { catalog, room, files } = this.#context
+    const { catalog, freeSpace, files } = this.#context
     const refusal = this.#refusal
     for (let attempt = 0; ; attempt++) {
       try {
@@ -160,8 +160,8 @@ export class IndexUpdater {
           await files.rest() // LevelDB needs free file descriptors to reopen
           await catalog.reopen()
         }
-        const grew = room.indexGrew(await catalog.apply(update, this.#syncIndex))
-        if (grew || this.#syncIndex) room.indexMeasured(await catalog.diskBytes())
+        const grew = freeSpace.indexGrew(await catalog.apply(update, this.#syncIndex))
+        if (grew || this.#syncIndex) freeSpace.indexMeasured(await catalog.diskBytes())
         this.#syncIndex = false
         if (refusal.stuck?.code === 'READ_ONLY') refusal.readOnly = false
         refusal.stuck = undefined
@@ -174,7 +174,7 @@ export class IndexUpdater {
         if (refusal.fence !== undefined) return false
         refusal.stuck = error
         if (error.code === 'READ_ONLY') refusal.readOnly = true
-        if (await room.release(files.directory).catch(() => false)) continue
+        if (await freeSpace.release(files.directory).catch(() => false)) continue
         await new Promise((resolve) => setTimeout(resolve, INDEX_RETRY_MS))
       }
     }

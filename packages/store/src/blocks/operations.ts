@@ -6,10 +6,10 @@ import {
   type BlockKey,
   CairnError,
   type HeldClaim,
-  isEnded,
   isMirrorClaim,
   isMirrored,
   isUnchanged,
+  isUnclaimed,
   type Register,
   sharedClaims
 } from '@cairn/core'
@@ -25,7 +25,7 @@ export interface PutOp {
   bytes?: Uint8Array
   claims: readonly HeldClaim[]
   /** When the tombstones among the claims were first seen, in seconds since 1970. */
-  endedAtS?: number
+  tombstonedAtS?: number
   /** The bytes have not been verified against the key yet; the writer does that. */
   unverified?: true
   /** If the block is not held, its claims are skipped and its key is added here. */
@@ -34,12 +34,16 @@ export interface PutOp {
 
 /**
  * Builds the put operation for an entry.
- * @param endedAtS when its tombstones were first seen
+ * @param tombstonedAtS when its tombstones were first seen
  */
-export function putOp({ key, bytes, claims, verified }: Entry, endedAtS: number, absent?: Set<BlockKey>): Op {
-  if (bytes === undefined) return { type: 'put', key, claims, endedAtS, absent }
-  if (verified || isLong(bytes)) return { type: 'put', key, bytes, claims, endedAtS }
-  return { type: 'put', key, bytes, claims, endedAtS, unverified: true }
+export function putOp(
+  { key, bytes, claims, verified }: Entry,
+  tombstonedAtS: number,
+  absent?: Set<BlockKey>
+): Op {
+  if (bytes === undefined) return { type: 'put', key, claims, tombstonedAtS, absent }
+  if (verified || isLong(bytes)) return { type: 'put', key, bytes, claims, tombstonedAtS }
+  return { type: 'put', key, bytes, claims, tombstonedAtS, unverified: true }
 }
 
 /** Converts to the rows' timestamp format: seconds in 4 bytes, enough until 2106. */
@@ -57,7 +61,7 @@ export type Op =
   | PutOp
   | { type: 'delete'; key: BlockKey }
   /** Deletes the block only if its claims are exactly these. */
-  | { type: 'let-go'; key: BlockKey; claims: readonly Register[] }
+  | { type: 'trim'; key: BlockKey; claims: readonly Register[] }
   /** Ends a mirror's claim, and deletes the block if no other claim retains it. */
   | { type: 'unmirror'; key: BlockKey; claim: HeldClaim }
   /** Deletes the block and rewrites its claims, if they are exactly these and all are tombstones. */
@@ -116,7 +120,7 @@ export function effectOf(op: Op, row: Row | undefined): Effect | undefined {
       return put(op, row)
     case 'delete':
       return row && { key: op.key, before: row, after: undefined, claims: [], deletion: 'here' }
-    case 'let-go':
+    case 'trim':
       if (row === undefined || isMirrored(row.claims)) return undefined
       if (!isUnchanged(sharedClaims(row.claims), op.claims)) return undefined
       return { key: op.key, before: row, after: undefined, claims: [], deletion: 'here' }
@@ -180,9 +184,9 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
     return undefined
   }
   const held = row?.claims ?? []
-  const claims = newClaims(held, op.claims).map((claim) => unplaced(claim, op.endedAtS))
+  const claims = newClaims(held, op.claims).map((claim) => unplaced(claim, op.tombstonedAtS))
   // Tombstones are stored even without the block: they prevent its resurrection.
-  if (row?.block === undefined && bytes === undefined && !isEnded(op.claims)) notHeld(key)
+  if (row?.block === undefined && bytes === undefined && !isUnclaimed(op.claims)) notHeld(key)
   if (row?.block !== undefined || bytes === undefined) {
     if (claims.length === 0) return undefined
     return { key, before: row, after: { block: row?.block, claims: join(held, claims) }, claims }
@@ -201,15 +205,15 @@ function unmirror({ key, claim }: Op & { type: 'unmirror' }, row: Row | undefine
   const own = row?.claims.find(({ claimant }) => claimant === claim.claimant)
   if (row === undefined || own === undefined || own.sequence > claim.sequence) return undefined
   const rest = row.claims.filter((one) => one !== own)
-  const keeps = rest.some((one) => one.live || !isMirrorClaim(one))
-  if (!keeps) return { key, before: row, after: undefined, claims: [], deletion: 'here' }
+  const retains = rest.some((one) => one.live || !isMirrorClaim(one))
+  if (!retains) return { key, before: row, after: undefined, claims: [], deletion: 'here' }
   return put({ type: 'put', key, claims: [claim] }, row)
 }
 
 function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined): Effect | undefined {
-  if (row?.block === undefined || !isEnded(row.claims)) return undefined
+  if (row?.block === undefined || !isUnclaimed(row.claims)) return undefined
   if (!isUnchanged(sharedClaims(row.claims), claims)) return undefined
-  const kept = claims.map((claim) => unplaced(claim, endedIn(row, claim)))
+  const kept = claims.map((claim) => unplaced(claim, tombstonedAt(row, claim)))
   const after: Row = {
     block: undefined,
     claims: replaceClaims(
@@ -225,7 +229,7 @@ function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined
  * deletion up to that position removes the block and keeps the tombstones.
  */
 export function tombstonesStart({ block, claims }: Row): Position | undefined {
-  if (block === undefined || !isEnded(claims) || claims.some(isMirrorClaim)) return undefined
+  if (block === undefined || !isUnclaimed(claims) || claims.some(isMirrorClaim)) return undefined
   const first = claims.reduce((least, claim) => (isBefore(claim, least) ? claim : least))
   return isBefore(block, first) ? { segment: first.segment, offset: first.offset } : undefined
 }
@@ -244,7 +248,7 @@ function leave(op: Op & { type: 'leave' }, row: Row | undefined): Effect | undef
 function renew(op: Op & { type: 'renew' }, row: Row | undefined): Effect | undefined {
   const { key, bytes, kept, dropped } = op
   if (row?.block === undefined || !isUnchanged(row.claims, [...kept, ...dropped])) return undefined
-  const claims = kept.map((claim) => unplaced(claim, endedIn(row, claim)))
+  const claims = kept.map((claim) => unplaced(claim, tombstonedAt(row, claim)))
   const after: Row = {
     block: { segment: 0, offset: 0, size: bytes.length },
     claims: replaceClaims(
@@ -256,8 +260,8 @@ function renew(op: Op & { type: 'renew' }, row: Row | undefined): Effect | undef
 }
 
 /** When this tombstone of the row was first seen. */
-function endedIn({ claims }: Row, { claimant }: Register): number | undefined {
-  return claims.find((one) => one.claimant === claimant)?.endedAtS
+function tombstonedAt({ claims }: Row, { claimant }: Register): number | undefined {
+  return claims.find((one) => one.claimant === claimant)?.tombstonedAtS
 }
 
 function join(held: readonly RowClaim[], added: readonly { claim: RowClaim }[]): RowClaim[] {
@@ -269,7 +273,7 @@ function join(held: readonly RowClaim[], added: readonly { claim: RowClaim }[]):
 
 function unplaced(
   { claimant, sequence, live, replicas, proof }: HeldClaim,
-  endedAtS: number | undefined
+  tombstonedAtS: number | undefined
 ): { claim: RowClaim; proof: Uint8Array } {
   // No object spread: this runs once per block of a put, and spreading takes ten times as long.
   const claim: RowClaim = {
@@ -283,7 +287,7 @@ function unplaced(
     crc: 0,
     weight: 0
   }
-  if (!live && endedAtS !== undefined) claim.endedAtS = endedAtS
+  if (!live && tombstonedAtS !== undefined) claim.tombstonedAtS = tombstonedAtS
   return { claim, proof }
 }
 

@@ -226,7 +226,7 @@ export class Reader {
       const claim = row && claimBeforeBlock(row)
       const lead: Lead | undefined = claim && { offset: claim.offset, length: claim.length }
       const bytes = await this.#read(key, row, { asTheyAre: true, lead })
-      if (claim && lead?.bytes && crc32(lead.bytes) === claim.crc) proofs.set(placeOf(claim), lead.bytes)
+      if (claim && lead?.bytes && crc32(lead.bytes) === claim.crc) proofs.set(positionKey(claim), lead.bytes)
       const stat = bytes && (await this.#stat(key, row, proofs))
       return bytes && stat && { bytes, claims: stat.claims }
     })
@@ -321,10 +321,10 @@ export class Reader {
     const held: HeldClaim[] = []
     for (const claim of claims) {
       const { claimant, sequence, live, replicas } = claim
-      const place = placeOf(claim)
-      const proof = proofs.get(place) ?? (await this.#proof(claim))
+      const position = positionKey(claim)
+      const proof = proofs.get(position) ?? (await this.#proof(claim))
       if (proof === undefined) return undefined
-      proofs.set(place, proof)
+      proofs.set(position, proof)
       held.push({ claimant, sequence, live, replicas, proof })
     }
     return held
@@ -395,7 +395,7 @@ function claimBeforeBlock({ block, claims }: Row): RowClaim | undefined {
   )
 }
 
-function placeOf({ segment, offset }: Position): string {
+function positionKey({ segment, offset }: Position): string {
   return `${segment}:${offset}`
 }
 

@@ -97,14 +97,14 @@ export class Writer {
   /**
    * Probes whether a full or read-only disk accepts writes again. Peers send no writes that would reveal it.
    */
-  async look(): Promise<void> {
-    const { room, files } = this.#context
+  async check(): Promise<void> {
+    const { freeSpace, files } = this.#context
     const refusal = this.#refusal
     // the index updater retries by itself
     if (refusal.fence !== undefined || refusal.stuck !== undefined) return
     if (refusal.readOnly) refusal.readOnly = !(await files.writable())
     // an empty round recreates the ballast
-    if (!refusal.readOnly && room.full) await this.submit([], false)
+    if (!refusal.readOnly && freeSpace.full) await this.submit([], false)
   }
 
   /** The active segment, which must not be compacted. */
@@ -191,9 +191,9 @@ export class Writer {
 
   async #runRound(round: readonly Job[]): Promise<void> {
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
-    const { room, files } = this.#context
+    const { freeSpace, files } = this.#context
     if (round.some(({ urgent, retried }) => !urgent && !retried))
-      await files.watchdog.watch(room.ballast(performance.now()))
+      await files.watchdog.watch(freeSpace.ballast(performance.now()))
     const unverified = round.flatMap(({ ops }) => ops.filter(isUnverified))
     const [rows, wrong] = await Promise.all([this.#rowsOf(round), misnamed(unverified)])
     for (const job of round) await this.#plan(job, rows, wrong)
@@ -237,8 +237,8 @@ export class Writer {
       // smaller than the record.
       const need = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
       job.ends = effects.every(isEnd)
-      if (need > 0 && !this.#context.room.admits(need, purposeOf(job))) {
-        const { diskFull, capacity } = this.#context.room
+      if (need > 0 && !this.#context.freeSpace.admits(need, purposeOf(job))) {
+        const { diskFull, capacity } = this.#context.freeSpace
         throw diskFull ? diskFullError() : fullError(capacity)
       }
     } catch (cause) {
@@ -277,9 +277,9 @@ export class Writer {
   async #flush(): Promise<void> {
     if (this.#group.effects.length === 0) return
     const [group, jobs] = [this.#group, this.#groupJobs]
-    const { files, room, nonce } = this.#context
+    const { files, freeSpace, nonce } = this.#context
     const { offset } = this.#position
-    const isFull = offset > ALIGN_BYTES && offset + group.bytes > room.segmentBytesMax
+    const isFull = offset > ALIGN_BYTES && offset + group.bytes > freeSpace.segmentBytesMax
     if (isFull || !(await this.#isThere())) await this.#roll()
     if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
@@ -296,7 +296,7 @@ export class Writer {
     this.#group = new CommitGroup()
     this.#groupJobs = new Set()
     this.#position.offset += length
-    room.segments += length
+    freeSpace.segments += length
     const number = ++this.#groups
     const written = { number, effects: group.effects, jobs, at, end: { ...this.#position } }
     for (const { key, after } of group.effects) this.#overlay.set(key, { row: after, number })
@@ -307,7 +307,7 @@ export class Writer {
   /** Checks that the segment file still exists: a write to an unlinked file succeeds but is not durable. */
   async #isThere(): Promise<boolean> {
     const { segment, offset } = this.#position
-    return (await this.#context.files.look(segment, { size: offset, sealed: false })) === undefined
+    return (await this.#context.files.check(segment, { size: offset, sealed: false })) === undefined
   }
 
   #unsyncedBytes(): number {
@@ -316,15 +316,15 @@ export class Writer {
 
   /** Rejects the unwritten calls of a failed round. Calls that free space are retried once. */
   async #roundFailed(round: readonly Job[], error: CairnError): Promise<void> {
-    const { room, files } = this.#context
+    const { freeSpace, files } = this.#context
     const failed = round.filter((job) => !job.planned || this.#groupJobs.has(job))
     this.#group = new CommitGroup()
     this.#groupJobs = new Set()
     if (error.code === 'DISK_FAILED') this.#refusal.end(error)
     if (error.code === 'READ_ONLY') this.#refusal.readOnly = true
-    const again = error.code === 'FULL' && (await room.release(files.directory).catch(() => false))
+    const again = error.code === 'FULL' && (await freeSpace.release(files.directory).catch(() => false))
     for (const job of failed.reverse()) {
-      if (again && purposeOf(job) !== 'keep' && !job.retried)
+      if (again && purposeOf(job) !== 'store' && !job.retried)
         this.#queue.unshift({ ...job, left: 0, planned: false, retried: true })
       else job.reject(error)
     }
@@ -364,10 +364,10 @@ export class Writer {
   /** Stops all writes because the store's files are gone. */
   end(cause: CairnError): void {
     this.#refusal.end(cause)
-    const { totals, room } = this.#context
+    const { totals, freeSpace } = this.#context
     totals.blocks = 0
     totals.bytes = 0
-    room.segments = 0
+    freeSpace.segments = 0
   }
 
   /** Completes the calls of a batch that is now in the index. */
@@ -387,7 +387,7 @@ export class Writer {
 
   /** Seals the active segment and starts the next. The index is synced with its first group. */
   async #roll(): Promise<void> {
-    const { files, segments, room, nonce } = this.#context
+    const { files, segments, freeSpace, nonce } = this.#context
     await this.#syncWritten()
     await this.#indexing.settled()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
@@ -395,7 +395,7 @@ export class Writer {
     await files.truncate(this.#position.segment, this.#position.offset)
     const segment = this.#position.segment + 1
     await files.create(segment, segmentPage(nonce, segment))
-    room.segments += ALIGN_BYTES
+    freeSpace.segments += ALIGN_BYTES
     ;(segments.get(this.#position.segment) as SegmentRow).sealed = true
     segments.set(segment, newSegment())
     this.#indexing.rolled(this.#position.segment, segment)
@@ -409,5 +409,5 @@ function isEnd({ bytes, claims }: Effect): boolean {
 }
 
 function purposeOf({ urgent, ends, reserve }: Job): Purpose {
-  return urgent ? 'free' : ends ? 'end' : reserve ? 'delete' : 'keep'
+  return urgent ? 'free' : ends ? 'end' : reserve ? 'delete' : 'store'
 }

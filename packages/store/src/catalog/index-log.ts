@@ -23,7 +23,7 @@ export async function cutsOf(directory: string): Promise<Cut[]> {
   for (const name of await logsIn(directory)) {
     const path = join(directory, name)
     const log = await readFile(path)
-    const size = cuts.length > 0 ? 0 : wholeBytes(log)
+    const size = cuts.length > 0 ? 0 : intactBytes(log)
     if (size < log.length) cuts.push({ path, size })
   }
   return cuts
@@ -47,7 +47,7 @@ async function logsIn(directory: string): Promise<string[]> {
 }
 
 /** Length of the log up to its first corrupt record. A torn last record is left for LevelDB to handle. */
-export function wholeBytes(log: Buffer): number {
+export function intactBytes(log: Buffer): number {
   for (let at = 0; at + HEAD_BYTES <= log.length; ) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES)
     const end = at + HEAD_BYTES + log.readUInt16LE(at + 4)

@@ -22,16 +22,16 @@ interface Span {
 
 /** @throws CairnError STORE_DAMAGED */
 export async function verifyTables(directory: string): Promise<void> {
-  if (await areTablesWhole(directory)) return
+  if (await areTablesIntact(directory)) return
   throw new CairnError('STORE_DAMAGED', 'the index is damaged', {
     hint: 'restart the node to rebuild the index from the segments'
   })
 }
 
-export async function areTablesWhole(directory: string): Promise<boolean> {
+export async function areTablesIntact(directory: string): Promise<boolean> {
   for (const name of await namesIn(directory)) {
     try {
-      if (!isWhole(await readFile(join(directory, name)))) return false
+      if (!isIntact(await readFile(join(directory, name)))) return false
     } catch (cause) {
       if (isErrno(cause, 'EIO')) return false
       if (!isErrno(cause, 'ENOENT')) throw cause // LevelDB may have compacted the table meanwhile
@@ -50,21 +50,21 @@ async function namesIn(directory: string): Promise<string[]> {
 }
 
 /** Whether all blocks match their checksums. True without a footer, which LevelDB checks itself. */
-export function isWhole(table: Buffer): boolean {
+export function isIntact(table: Buffer): boolean {
   const footer = table.length - FOOTER_BYTES
   if (footer < 0 || !table.subarray(-MAGIC.length).equals(MAGIC)) return true
   // The metaindex block points to filters, the index block to data blocks.
   const meta = readSpan(table, footer)
   const lists = [meta, readSpan(table, meta.end)]
   return lists.every((list) => {
-    const blocks = isBlockWhole(table, list)
+    const blocks = isBlockIntact(table, list)
       ? blocksIn(table.subarray(list.from, list.from + list.size))
       : undefined
-    return blocks?.every((block) => isBlockWhole(table, block)) ?? false
+    return blocks?.every((block) => isBlockIntact(table, block)) ?? false
   })
 }
 
-function isBlockWhole(table: Buffer, { from, size }: Span): boolean {
+function isBlockIntact(table: Buffer, { from, size }: Span): boolean {
   const end = from + size + TRAILER_BYTES
   if (end > table.length) return false
   return table.readUInt32LE(end - 4) === maskedCrc32c(table.subarray(from, end - 4))
@@ -79,9 +79,9 @@ function blocksIn(list: Buffer): Span[] {
     const shared = readVarint(list, at)
     const rest = readVarint(list, shared.end)
     const value = readVarint(list, rest.end)
-    const place = value.end + rest.value
-    blocks.push(readSpan(list, place))
-    at = place + value.value
+    const position = value.end + rest.value
+    blocks.push(readSpan(list, position))
+    at = position + value.value
   }
   return blocks
 }

@@ -55,7 +55,7 @@ export class Replay {
     unknown.forEach((key, i) => {
       this.#rows.set(key, found[i])
     })
-    const claims = placedClaims(record, section, this.#nowS)
+    const claims = claimsWithPositions(record, section, this.#nowS)
     const changed = changedRows({ record, claims }, good, (key) => this.#rows.get(key))
     for (const [key, after] of changed) {
       const before = this.#rows.get(key)
@@ -117,12 +117,12 @@ function withClaim(row: Row | undefined, claim: RowClaim): Row {
   if (supersedes(claim, held))
     return { block: row?.block, claims: withinLimit(replaceClaims(claims, [claim])) }
   if (held?.sequence !== claim.sequence || held.live !== claim.live) return { block: row?.block, claims }
-  const { endedAtS } = held
-  const again = endedAtS === undefined ? claim : { ...claim, endedAtS }
+  const { tombstonedAtS } = held
+  const again = tombstonedAtS === undefined ? claim : { ...claim, tombstonedAtS }
   return { block: row?.block, claims: replaceClaims(claims, [again]) }
 }
 
-function placedClaims(record: GroupRecord, section: Buffer, nowS: number): RowClaim[] {
+function claimsWithPositions(record: GroupRecord, section: Buffer, nowS: number): RowClaim[] {
   const sharers = new Array<number>(record.proofs.length).fill(0)
   for (const { proof } of record.claims) sharers[proof] = (sharers[proof] ?? 0) + 1
   return record.claims.map(({ claimant, sequence, live, replicas, proof }) => {
@@ -130,7 +130,7 @@ function placedClaims(record: GroupRecord, section: Buffer, nowS: number): RowCl
     const crc = crc32(section.subarray(offset, offset + length))
     const weight = CLAIM_WEIGHT_BYTES + Math.ceil(length / (sharers[proof] as number))
     const at = { segment: record.segment, offset: record.offset + offset }
-    const since = live ? {} : { endedAtS: nowS }
+    const since = live ? {} : { tombstonedAtS: nowS }
     return { claimant, sequence, live, replicas, ...at, length, crc, weight, ...since }
   })
 }

@@ -29,7 +29,7 @@ export interface RowClaim extends Position, Omit<HeldClaim, 'proof'> {
   /** Live bytes that it accounts for in its segment: its fields and its share of the proof. */
   weight: number
   /** For a tombstone: when it was first seen, in seconds by the local clock. Absent if unknown. */
-  endedAtS?: number
+  tombstonedAtS?: number
 }
 
 export interface Row {
@@ -45,12 +45,12 @@ const NO_BLOCK = 0xffffffff
 const HEAD_BYTES = 1 + 4 + 4 + 4 + 4 + 2
 const CLAIM_FIXED_BYTES = 1 + 8 + 1 + 1 + 4 + 4 + 2 + 4 + 4
 /** One timestamp per tombstone follows the claims. Older readers ignore it. */
-const ENDED_BYTES = 4
+const TOMBSTONE_TIME_BYTES = 4
 
 export function encodeRow({ block, claims }: Row): Buffer {
   let size = HEAD_BYTES
   for (const { claimant, live } of claims) {
-    size += CLAIM_FIXED_BYTES + claimant.length / 2 + (live ? 0 : ENDED_BYTES)
+    size += CLAIM_FIXED_BYTES + claimant.length / 2 + (live ? 0 : TOMBSTONE_TIME_BYTES)
   }
   const out = Buffer.allocUnsafe(size)
   out[0] = VERSION
@@ -70,7 +70,7 @@ export function encodeRow({ block, claims }: Row): Buffer {
     at = out.writeUInt32BE(claim.crc, at)
     at = out.writeUInt32BE(claim.weight, at)
   }
-  for (const { live, endedAtS } of claims) if (!live) at = out.writeUInt32BE(endedAtS ?? 0, at)
+  for (const { live, tombstonedAtS } of claims) if (!live) at = out.writeUInt32BE(tombstonedAtS ?? 0, at)
   out.writeUInt32BE(crc32(out.subarray(5)), 1)
   return out
 }
@@ -102,7 +102,7 @@ export function decodeRow(from: Buffer): Row {
     }
     at += CLAIM_FIXED_BYTES - 1
   }
-  readEnded(from, at, claims)
+  readTombstoneTimes(from, at, claims)
   return { block: size === NO_BLOCK ? undefined : { segment, offset, size }, claims }
 }
 
@@ -112,12 +112,12 @@ const known = new Array<{ bytes: Uint8Array; text: string } | undefined>(CLAIMAN
 
 /** Interns a claimant: blocks of one upload have the same claimants, so their rows share one string. */
 function claimantAt(from: Buffer, at: number, length: number): string {
-  const place = from.readUInt16BE(at + length - 2) % CLAIMANTS_KNOWN
-  const last = known[place]
+  const index = from.readUInt16BE(at + length - 2) % CLAIMANTS_KNOWN
+  const last = known[index]
   if (last !== undefined && isAt(from, at, last.bytes, length)) return last.text
   const text = from.toString('hex', at, at + length)
   // Not a pooled buffer, which would keep its whole pool alive.
-  known[place] = { bytes: new Uint8Array(from.subarray(at, at + length)), text }
+  known[index] = { bytes: new Uint8Array(from.subarray(at, at + length)), text }
   return text
 }
 
@@ -127,13 +127,13 @@ function isAt(from: Buffer, at: number, bytes: Uint8Array, length: number): bool
   return true
 }
 
-function readEnded(from: Buffer, start: number, claims: readonly RowClaim[]): void {
+function readTombstoneTimes(from: Buffer, start: number, claims: readonly RowClaim[]): void {
   let at = start
   for (const claim of claims) {
-    if (claim.live || at + ENDED_BYTES > from.length) continue
-    const endedAtS = from.readUInt32BE(at)
-    at += ENDED_BYTES
-    if (endedAtS > 0) claim.endedAtS = endedAtS
+    if (claim.live || at + TOMBSTONE_TIME_BYTES > from.length) continue
+    const tombstonedAtS = from.readUInt32BE(at)
+    at += TOMBSTONE_TIME_BYTES
+    if (tombstonedAtS > 0) claim.tombstonedAtS = tombstonedAtS
   }
 }
 

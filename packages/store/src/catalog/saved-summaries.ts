@@ -43,10 +43,10 @@ export class SavedSummaries {
 
   /** The summaries of those slots that have an intact record. */
   async read(level: Level, slots: readonly number[]): Promise<SlotSummaries> {
-    const asked = slots.filter((slot) => this.#mayExist[slot] === 1)
-    const values = asked.length === 0 ? [] : await reading(level.getMany(asked.map(keyOf)))
+    const candidates = slots.filter((slot) => this.#mayExist[slot] === 1)
+    const values = candidates.length === 0 ? [] : await reading(level.getMany(candidates.map(keyOf)))
     const found = new Map<number, SlotSummary[]>()
-    for (const [i, slot] of asked.entries()) {
+    for (const [i, slot] of candidates.entries()) {
       const summaries = decode(slot, values[i])
       if (summaries !== undefined) found.set(slot, summaries)
     }

@@ -3,7 +3,7 @@
  * fixed-size records. A long put dirties scattered slots repeatedly, and rereading them would scan most of
  * the index each time. Slots that do not fit are read from the index.
  */
-import { type BlockKey, isEnded, SLOTS } from '@cairn/core'
+import { type BlockKey, isUnclaimed, SLOTS } from '@cairn/core'
 import { digestOf, type Fingerprinted, type Summed } from './slot-digest.ts'
 import { TombstoneSets } from './tombstone-sets.ts'
 
@@ -27,7 +27,7 @@ const UNKNOWN = 0
 const END = 1
 
 /** A block's position in its slot's list, or its insertion point. */
-interface Place {
+interface ListPosition {
   before: number
   at: number
   isThere: boolean
@@ -94,14 +94,15 @@ export class SlotCache {
       this.forget(slot)
       return
     }
-    const place = this.#find(slot, key)
+    const position = this.#find(slot, key)
     // A block retained only by a mirror is in no summary.
-    if (block === undefined || (isEnded(block.claims) && block.mirrored === true)) this.#drop(slot, place)
-    else if (place.isThere) this.#write(place.at, block)
-    else this.#add(slot, place, block)
+    if (block === undefined || (isUnclaimed(block.claims) && block.mirrored === true))
+      this.#drop(slot, position)
+    else if (position.isThere) this.#write(position.at, block)
+    else this.#add(slot, position, block)
   }
 
-  #find(slot: number, key: BlockKey): Place {
+  #find(slot: number, key: BlockKey): ListPosition {
     this.#key.write(key, 'hex')
     let before = UNKNOWN
     let passed = 0
@@ -124,7 +125,7 @@ export class SlotCache {
   }
 
   /** Appends a slot's unclaimed blocks to the list. Returns false, adding none, on a cache miss. */
-  listEnded(slot: number, list: Fingerprinted[]): boolean {
+  listUnclaimed(slot: number, list: Fingerprinted[]): boolean {
     const before = list.length
     for (let at = this.#first[slot] as number; at > END; at = this.#next[at] as number) {
       const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
@@ -159,7 +160,7 @@ export class SlotCache {
     else this.#next[before] = at
   }
 
-  #drop(slot: number, { before, at, isThere }: Place): void {
+  #drop(slot: number, { before, at, isThere }: ListPosition): void {
     if (!isThere) return
     this.#link(slot, before, this.#next[at] as number)
     this.#next[at] = this.#free
@@ -167,7 +168,7 @@ export class SlotCache {
   }
 
   /** Inserts the block last searched for. If it does not fit, the slot is evicted. */
-  #add(slot: number, { before, at, passed }: Place, block: Fingerprinted): void {
+  #add(slot: number, { before, at, passed }: ListPosition, block: Fingerprinted): void {
     const added = passed < SLOT_BLOCKS_MAX ? this.#take() : undefined
     if (added === undefined) {
       this.forget(slot)
@@ -181,11 +182,11 @@ export class SlotCache {
 
   #write(at: number, { size, replicas, claims }: Fingerprinted): void {
     const [chunk, from] = [this.#chunkOf(at), offsetOf(at)]
-    const ended = isEnded(claims)
-    if (ended) chunk.writeDoubleLE(this.#endings.numberOf({ replicas, claims }), from + MULTIHASH_BYTES)
+    const unclaimed = isUnclaimed(claims)
+    if (unclaimed) chunk.writeDoubleLE(this.#endings.numberOf({ replicas, claims }), from + MULTIHASH_BYTES)
     else chunk.write(digestOf(claims), from + MULTIHASH_BYTES, 'hex')
     chunk.writeUInt32LE(size, from + SIZE_AT)
-    chunk[from + REPLICAS_AT] = ended ? 0 : replicas
+    chunk[from + REPLICAS_AT] = unclaimed ? 0 : replicas
   }
 
   #chunkOf(record: number): Buffer {

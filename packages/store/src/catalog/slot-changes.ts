@@ -3,12 +3,12 @@
  * change and cleared when its summary is returned. A slot is summarized from `slot-cache.ts`, else from
  * `saved-summaries.ts`, else from its rows in the index.
  */
-import { type BlockKey, isEnded, SLOTS, slotOf } from '@cairn/core'
-import type { EndedTotal, SlotSummary } from '../contract/store.ts'
+import { type BlockKey, isUnclaimed, SLOTS, slotOf } from '@cairn/core'
+import type { SlotSummary, UnclaimedTotal } from '../contract/store.ts'
 import type { SlotSummaries } from './saved-summaries.ts'
 import { SLOT_BLOCKS_MAX, SlotCache } from './slot-cache.ts'
 import { bit, type Fingerprinted, Sum } from './slot-digest.ts'
-import { type EndedSlotsOptions, Unclaimed, type UnclaimedSlots } from './unclaimed-counts.ts'
+import { Unclaimed, type UnclaimedSlots, type UnclaimedSlotsOptions } from './unclaimed-counts.ts'
 
 export type { Fingerprinted } from './slot-digest.ts'
 
@@ -33,7 +33,7 @@ export interface Run {
   end: number
 }
 
-export interface EndedSlots extends UnclaimedSlots {
+export interface UnclaimedSlotPage extends UnclaimedSlots {
   /** Unclaimed blocks found in the cache, and the slots that must be read from the index. */
   read: Fingerprinted[]
   unread: number[]
@@ -118,7 +118,7 @@ export class SlotChanges {
   #collected(slot: number, { size, claims, mirrored }: Fingerprinted): boolean {
     const isCounted =
       this.#unclaimed.blocksIn(slot) > 0 && this.#reading === undefined && this.#isSummedUp(slot)
-    if (!isCounted || mirrored === true || !isEnded(claims)) return false
+    if (!isCounted || mirrored === true || !isUnclaimed(claims)) return false
     this.#unclaimed.collected(slot, size)
     if (this.#unclaimed.blocksIn(slot) === 0 && this.#deferred.delete(slot)) {
       this.#markBits(slot, this.#reported[slot] as number)
@@ -147,16 +147,16 @@ export class SlotChanges {
   }
 
   /** Totals of the unclaimed blocks that are held. */
-  get endedTotal(): EndedTotal {
+  get unclaimedTotal(): UnclaimedTotal {
     return this.#unclaimed.total
   }
 
   /** The next slots with unclaimed blocks, with those blocks where they are cached. */
-  endedSlots(options: EndedSlotsOptions): EndedSlots {
-    const page: EndedSlots = { ...this.#unclaimed.slots(options), read: [], unread: [] }
+  unclaimedSlots(options: UnclaimedSlotsOptions): UnclaimedSlotPage {
+    const page: UnclaimedSlotPage = { ...this.#unclaimed.slots(options), read: [], unread: [] }
     for (const slot of page.slots) {
       if (this.#unclaimed.blocksIn(slot) === 0) continue
-      if (!this.#contents.listEnded(slot, page.read)) page.unread.push(slot)
+      if (!this.#contents.listUnclaimed(slot, page.read)) page.unread.push(slot)
     }
     return page
   }
@@ -200,7 +200,7 @@ export class SlotChanges {
       for (const sum of sums.values()) {
         const summaries = saved.get(sum.slot) ?? sum.summaries()
         if (source.saved !== undefined) this.#offer(sum, summaries)
-        this.#unclaimed.note(sum.slot, sum.ended)
+        this.#unclaimed.record(sum.slot, sum.unclaimed)
         taken.push(...this.#report(sum, summaries, limit - taken.length))
       }
     }
@@ -208,10 +208,10 @@ export class SlotChanges {
   }
 
   /** Queues a slot's summaries for saving. They lack its unclaimed blocks, so it must have none. */
-  #offer({ slot, added, ended, isStale }: Sum, summaries: readonly SlotSummary[]): void {
+  #offer({ slot, added, unclaimed, isStale }: Sum, summaries: readonly SlotSummary[]): void {
     this.#deferred.delete(slot)
-    if (isStale || added - ended.blocks < SAVED_BLOCKS_MIN) return
-    if (ended.blocks > 0) this.#deferred.add(slot)
+    if (isStale || added - unclaimed.blocks < SAVED_BLOCKS_MIN) return
+    if (unclaimed.blocks > 0) this.#deferred.add(slot)
     else this.#unsaved.set(slot, summaries)
   }
 
@@ -310,7 +310,7 @@ export class SlotChanges {
   }
 
   /** Omits empty summaries that never had blocks. Summaries beyond the limit stay marked. */
-  #report({ slot, bits }: Sum, summaries: readonly SlotSummary[], room: number): SlotSummary[] {
+  #report({ slot, bits }: Sum, summaries: readonly SlotSummary[], limit: number): SlotSummary[] {
     const returned: SlotSummary[] = []
     const present = summaries.reduce((all, { replicas }) => all | bit(replicas), 0)
     for (let left = bits & (present | (this.#reported[slot] as number)); left !== 0; left &= left - 1) {
@@ -319,7 +319,7 @@ export class SlotChanges {
       const summary = summaries.find((one) => one.replicas === replicas) ?? empty
       const own = bit(replicas)
       const before = this.#reported[slot] as number
-      if (returned.length === room) {
+      if (returned.length === limit) {
         this.#markBits(slot, own)
         continue
       }

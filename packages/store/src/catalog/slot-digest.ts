@@ -3,9 +3,9 @@
  * of keys and claims. A put touches many slots with a block or two each, so the pending state is kept small.
  */
 import { createHash, type Hash, hash } from 'node:crypto'
-import { type BlockKey, FINGERPRINT_BYTES, isEnded, isUnchanged } from '@cairn/core'
+import { type BlockKey, FINGERPRINT_BYTES, isUnchanged, isUnclaimed } from '@cairn/core'
 import { type Aged, claimsDigest, type Register } from '../contract/claims.ts'
-import type { EndedTotal, SlotSummary } from '../contract/store.ts'
+import type { SlotSummary, UnclaimedTotal } from '../contract/store.ts'
 
 /** The parts of a block that a fingerprint covers. */
 export interface Fingerprinted {
@@ -52,7 +52,7 @@ export class Sum {
   /** Number of blocks that were added, claimed or not. */
   added = 0
   /** Totals of the blocks that have only tombstones. */
-  readonly ended: EndedTotal = { blocks: 0, bytes: 0 }
+  readonly unclaimed: UnclaimedTotal = { blocks: 0, bytes: 0 }
   #groups: Map<number, Group> | undefined
 
   constructor(slot: number, bits: number) {
@@ -63,10 +63,10 @@ export class Sum {
   add(block: Fingerprinted): void {
     const { key, size, replicas, claims, mirrored } = block
     this.added++
-    if (isEnded(claims)) {
+    if (isUnclaimed(claims)) {
       if (mirrored === true) return
-      this.ended.blocks++
-      this.ended.bytes += size
+      this.unclaimed.blocks++
+      this.unclaimed.bytes += size
       return
     }
     this.#count(size, replicas, key + digestOf(claims))
@@ -76,8 +76,8 @@ export class Sum {
   addSummed({ part, size, replicas }: Summed): void {
     this.added++
     if (replicas === 0) {
-      this.ended.blocks++
-      this.ended.bytes += size
+      this.unclaimed.blocks++
+      this.unclaimed.bytes += size
     } else this.#count(size, replicas, part)
   }
 
@@ -109,8 +109,9 @@ export class Sum {
 function fingerprintOf({ parts, digest }: Group): string {
   const rest = Buffer.from(parts, 'hex')
   // Digest to a string: a buffer allocated by OpenSSL costs more than the hash.
-  const whole = digest === undefined ? hash('sha256', rest, 'binary') : digest.update(rest).digest('binary')
-  return Buffer.from(whole, 'binary').toString('hex', 0, FINGERPRINT_BYTES)
+  const fullDigest =
+    digest === undefined ? hash('sha256', rest, 'binary') : digest.update(rest).digest('binary')
+  return Buffer.from(fullDigest, 'binary').toString('hex', 0, FINGERPRINT_BYTES)
 }
 
 /** Memoized claim sets, at about 400 bytes each, and the size of the largest. Estimates. */

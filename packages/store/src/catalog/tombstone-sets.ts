@@ -23,7 +23,7 @@ export class TombstoneSets {
     const isSame =
       last?.replicas === replicas &&
       isUnchanged(last.claims, claims) &&
-      claims.every(({ endedAtS }, i) => endedAtS === last.claims[i]?.endedAtS)
+      claims.every(({ tombstonedAtS }, i) => tombstonedAtS === last.claims[i]?.tombstonedAtS)
     if (isSame) return this.#last
     this.#byNumber.set(++this.#last, { replicas, claims })
     this.#byNumber.delete(this.#last - ENDINGS_MAX)

@@ -1,8 +1,8 @@
 /** Per-slot counts of unclaimed blocks as of the last summary, versioned for incremental listing. */
 import { SLOTS } from '@cairn/core'
-import type { EndedTotal } from '../contract/store.ts'
+import type { UnclaimedTotal } from '../contract/store.ts'
 
-export interface EndedSlotsOptions {
+export interface UnclaimedSlotsOptions {
   fromSlot: number
   limit: number
   since?: number | undefined
@@ -22,11 +22,11 @@ const [BLOCKS, BYTES, VERSION, FIELDS] = [0, 1, 2, 3]
 
 export class Unclaimed {
   readonly #pages = new Array<Float64Array | undefined>(SLOTS / PAGE_SLOTS).fill(undefined)
-  readonly #total: EndedTotal = { blocks: 0, bytes: 0 }
+  readonly #total: UnclaimedTotal = { blocks: 0, bytes: 0 }
   /** Incremented whenever a slot that has or had unclaimed blocks is summarized. */
   #version = 0
 
-  get total(): EndedTotal {
+  get total(): UnclaimedTotal {
     return { ...this.#total }
   }
 
@@ -35,7 +35,7 @@ export class Unclaimed {
   }
 
   /** Records the totals from a slot's summary. */
-  note(slot: number, { blocks, bytes }: EndedTotal): void {
+  record(slot: number, { blocks, bytes }: UnclaimedTotal): void {
     if (blocks === 0 && this.#read(slot, VERSION) === 0) return
     this.#count(slot, blocks - this.#read(slot, BLOCKS), bytes - this.#read(slot, BYTES))
     this.#write(slot, VERSION, ++this.#version)
@@ -50,7 +50,7 @@ export class Unclaimed {
    * The next slots that have or had unclaimed blocks and were summarized after version `since`. Stops once
    * they hold `limit` blocks.
    */
-  slots({ fromSlot, limit, since = 0 }: EndedSlotsOptions): UnclaimedSlots {
+  slots({ fromSlot, limit, since = 0 }: UnclaimedSlotsOptions): UnclaimedSlots {
     const page: UnclaimedSlots = { slots: [], next: undefined, version: this.#version }
     if (since === this.#version) return page
     let blocks = 0

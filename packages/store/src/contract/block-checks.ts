@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { type BlockKey, blockKey } from '@cairn/core'
-import { type Facts, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
+import { type Checks, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
 
-export const blockChecks: Facts = {
+export const blockChecks: Checks = {
   'a stored block can be read, also after reopening': async ({ store, reopen }) => {
     const blocks = [
       sampleBlock(1, 0),
@@ -41,7 +41,7 @@ export const blockChecks: Facts = {
   },
   'letGo deletes a copy only if its claims are unchanged, even in a race': async ({ store }) => {
     const blocks = [1, 2, 3, 4].map((seed) => sampleBlock(seed))
-    const [same, other, ended, racing] = blocks.map(({ key }) => key) as [
+    const [same, other, tombstoned, racing] = blocks.map(({ key }) => key) as [
       BlockKey,
       BlockKey,
       BlockKey,
@@ -49,13 +49,13 @@ export const blockChecks: Facts = {
     ]
     await store.put(blocks.map((block) => ({ ...block, claims: [ONE, TWO] })))
     await store.put([{ key: other, claims: [sampleClaim('03')] }])
-    await store.put([{ key: ended, claims: [{ ...TWO, live: false }] }])
+    await store.put([{ key: tombstoned, claims: [{ ...TWO, live: false }] }])
     const claims = [ONE, TWO]
     const together = store.put([{ key: racing, claims: [sampleClaim('03')] }])
-    const copies = [same, other, ended, racing, sampleBlock(9).key].map((key) => ({ key, claims }))
+    const copies = [same, other, tombstoned, racing, sampleBlock(9).key].map((key) => ({ key, claims }))
     await Promise.all([together, store.letGo(copies)])
     assert.equal(await store.get(same), undefined)
-    for (const key of [other, ended, racing]) assert.ok(await store.get(key), key)
+    for (const key of [other, tombstoned, racing]) assert.ok(await store.get(key), key)
   },
   'a block that was never put is absent': async ({ store }) => {
     assert.equal(await store.get(sampleBlock(1).key), undefined)

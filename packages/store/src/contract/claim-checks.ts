@@ -1,9 +1,9 @@
 /** Store contract: claims are stored with their blocks, and each claimant's latest claim wins. */
 import assert from 'node:assert/strict'
 import type { BlockKey, HeldClaim } from '@cairn/core'
-import { type Facts, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
+import { type Checks, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
 
-export const claimChecks: Facts = {
+export const claimChecks: Checks = {
   'claims are stored with their proofs, sorted by claimant': async ({ store, reopen }) => {
     const { key, bytes } = sampleBlock(1)
     await store.put([{ key, bytes, claims: [TWO, ONE] }])
@@ -32,13 +32,13 @@ export const claimChecks: Facts = {
     const [held, other] = [sampleBlock(1), sampleBlock(2)]
     await store.put([{ ...held, claims: [ONE] }])
     const absent = new Set<BlockKey>()
-    const ended = { ...TWO, live: false }
+    const tombstone = { ...TWO, live: false }
     await store.put(
-      [held, other].map(({ key }) => ({ key, claims: [ended] })),
+      [held, other].map(({ key }) => ({ key, claims: [tombstone] })),
       absent
     )
     assert.deepEqual([...absent], [other.key])
-    assert.deepEqual((await store.stat(held.key))?.claims, [ONE, ended])
+    assert.deepEqual((await store.stat(held.key))?.claims, [ONE, tombstone])
     assert.equal(await store.known(other.key), undefined)
   },
   'if one claim of a call is rejected, none is stored': async ({ store }) => {
@@ -67,11 +67,11 @@ export const claimChecks: Facts = {
   },
   'at equal sequence, the tombstone wins': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
-    const ended = { ...ONE, live: false }
+    const tombstone = { ...ONE, live: false }
     await store.put([{ key, bytes, claims: [ONE] }])
-    await store.put([{ key, claims: [ended] }])
+    await store.put([{ key, claims: [tombstone] }])
     await store.put([{ key, claims: [ONE] }])
-    assert.deepEqual((await store.stat(key))?.claims, [ended])
+    assert.deepEqual((await store.stat(key))?.claims, [tombstone])
   },
   'the replication factor is the maximum over live claims, else tombstones': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)

@@ -115,7 +115,7 @@ export function mergeClaims<C extends Register & Aged>(held: readonly C[], added
 }
 
 export interface Aged {
-  endedAtS?: number
+  tombstonedAtS?: number
 }
 
 /**
@@ -125,9 +125,10 @@ export interface Aged {
 export function withinLimit<C extends Register & Aged>(claims: C[]): C[] {
   const surplus = claims.length - CLAIMS_PER_BLOCK_MAX
   if (surplus <= 0) return claims
-  const ended = claims.filter(({ live }) => !live)
-  if (ended.length < claims.length) ended.sort((a, b) => (a.endedAtS ?? 0) - (b.endedAtS ?? 0))
-  const gone = new Set(ended.slice(0, surplus))
+  const tombstones = claims.filter(({ live }) => !live)
+  if (tombstones.length < claims.length)
+    tombstones.sort((a, b) => (a.tombstonedAtS ?? 0) - (b.tombstonedAtS ?? 0))
+  const gone = new Set(tombstones.slice(0, surplus))
   return claims.filter((claim) => !gone.has(claim))
 }
 

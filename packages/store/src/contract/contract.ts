@@ -13,12 +13,12 @@ import { collectChecks, forgetChecks } from './tombstone-checks.ts'
 
 export { type ContractOptions, type Opened, sampleBlock, sampleClaim } from './samples.ts'
 
-export type Fact = readonly [fact: string, check: () => Promise<void>]
+export type Fact = readonly [description: string, check: () => Promise<void>]
 type OpenStore = (options: ContractOptions) => Promise<Opened>
 
 export function storeContract(open: OpenStore): Fact[] {
-  const rooms = [blockChecks, claimChecks, collectChecks, forgetChecks, mirrorChecks, listChecks]
-  return [...rooms, changeChecks, limitChecks].flatMap(Object.entries).map(([fact, check]) => {
+  const groups = [blockChecks, claimChecks, collectChecks, forgetChecks, mirrorChecks, listChecks]
+  return [...groups, changeChecks, limitChecks].flatMap(Object.entries).map(([description, check]) => {
     const run = async (): Promise<void> => {
       const lost: BlockKey[] = []
       const opened = await open({ capacity: ROOMY_BYTES, onLost: (key) => lost.push(key) })
@@ -28,6 +28,6 @@ export function storeContract(open: OpenStore): Fact[] {
         await opened.close()
       }
     }
-    return [fact, run]
+    return [description, run]
   })
 }

@@ -1,9 +1,9 @@
 /** Store contract: a full store keeps serving, and a closed store rejects calls. */
 import assert from 'node:assert/strict'
 import { CairnError } from '@cairn/core'
-import { ENDED, type Facts, ONE, ROOMY_BYTES, type Sample, sampleBlock } from './samples.ts'
+import { type Checks, ONE, ROOMY_BYTES, type Sample, sampleBlock, TOMBSTONE } from './samples.ts'
 
-export const limitChecks: Facts = {
+export const limitChecks: Checks = {
   'a full store rejects puts, serves reads and deletes, and recovers': async ({ store }) => {
     const held: Sample[] = []
     let refused: Sample | undefined
@@ -25,7 +25,7 @@ export const limitChecks: Facts = {
     assert.equal(store.usage().full, true)
     for (const { key, bytes } of held) assert.deepEqual(await store.get(key), bytes)
     assert.equal(await store.get(refused.key), undefined)
-    const over = held.map(({ key }) => ({ key, claims: [ENDED] }))
+    const over = held.map(({ key }) => ({ key, claims: [TOMBSTONE] }))
     await store.put(over) // tombstones are accepted, since they free space
     await store.collect(over)
     await until('space is available again', () => !store.usage().full)

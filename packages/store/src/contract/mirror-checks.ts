@@ -2,21 +2,21 @@
 import assert from 'node:assert/strict'
 import { slotOf } from '@cairn/core'
 import {
-  ENDED,
-  type Facts,
+  type Checks,
   MIRRORS,
   nowAndReopened,
   ONE,
   type Sample,
   sampleBlock,
-  sampleClaim
+  sampleClaim,
+  TOMBSTONE
 } from './samples.ts'
 
 const MIRRORS_END = { ...MIRRORS, sequence: 2, live: false }
 
 const listed = { collected: false, fromSlot: 0, limit: 10 }
 
-export const mirrorChecks: Facts = {
+export const mirrorChecks: Checks = {
   'a mirror-only copy is readable and does not count as a replica': async ({ store, reopen }) => {
     const one = sampleBlock(1)
     await store.put([{ ...one, claims: [MIRRORS] }])
@@ -27,8 +27,8 @@ export const mirrorChecks: Facts = {
       assert.deepEqual(await again.list(slotOf(one.key), { limit: 10 }), [])
       assert.deepEqual((await again.lists([slotOf(one.key)], 10)).get(slotOf(one.key)), [])
       assert.deepEqual((await again.ended(listed)).blocks, [])
-      for (const told of [await again.stat(one.key), await again.known(one.key)]) {
-        assert.deepEqual(told?.claims, [])
+      for (const result of [await again.stat(one.key), await again.known(one.key)]) {
+        assert.deepEqual(result?.claims, [])
       }
       assert.deepEqual((await again.knownHeads([one.key]))[0]?.claims, [])
       const sizes = await again.mirroredSizes([one.key, sampleBlock(2).key], MIRRORS.claimant)
@@ -46,10 +46,10 @@ export const mirrorChecks: Facts = {
     assert.equal((await store.heads([one.key]))[0]?.mirrored, true)
     assert.deepEqual((await store.stat(one.key))?.claims, [ONE])
     await store.letGo([{ key: one.key, claims: [ONE] }])
-    await store.put([{ key: one.key, claims: [ENDED] }])
+    await store.put([{ key: one.key, claims: [TOMBSTONE] }])
     assert.deepEqual((await store.changes(10))[0]?.blocks, 0, 'no shared claim is live')
     assert.deepEqual((await store.ended(listed)).blocks, [], 'the mirror still retains it')
-    await store.collect([{ key: one.key, claims: [ENDED] }])
+    await store.collect([{ key: one.key, claims: [TOMBSTONE] }])
     assert.deepEqual(await store.get(one.key), one.bytes)
     await store.unmirror([{ key: one.key, claim: MIRRORS_END }])
     await store.changes(10)
@@ -57,7 +57,7 @@ export const mirrorChecks: Facts = {
       (await store.ended(listed)).blocks.map(({ claims }) => claims.map(({ claimant }) => claimant)),
       [['01']]
     )
-    await store.collect([{ key: one.key, claims: [ENDED] }])
+    await store.collect([{ key: one.key, claims: [TOMBSTONE] }])
     assert.equal(await store.get(one.key), undefined)
     assert.equal((await store.known(one.key))?.held, false)
   },

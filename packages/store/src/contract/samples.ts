@@ -25,7 +25,7 @@ export const ROOMY_BYTES = 40 * 1024 * 1024
 
 /** One check against a new store. `lost` collects the keys that the store reports to `onLost`. */
 export type Check = (opened: Opened, lost: BlockKey[]) => Promise<void>
-export type Facts = Readonly<Record<string, Check>>
+export type Checks = Readonly<Record<string, Check>>
 
 /** A block of `size` bytes that is unique to `seed`, and its key. */
 export function sampleBlock(seed: number, size = 100): { key: BlockKey; bytes: Uint8Array } {
@@ -47,7 +47,7 @@ export function sampleClaim(claimant: string, claim: Partial<HeldClaim> = {}): H
 
 export const ONE = sampleClaim('01')
 export const TWO = sampleClaim('02', { replicas: 5 })
-export const ENDED = { ...ONE, sequence: 2, live: false }
+export const TOMBSTONE = { ...ONE, sequence: 2, live: false }
 /** The claim of a mirror. */
 export const MIRRORS = sampleClaim('02'.repeat(33), { replicas: 1 })
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { type BlockKey, concat, fromHex, type HeldClaim, slotOf, toHex } from '@cairn/core'
 import { claimsDigest } from './claims.ts'
-import { type Facts, nowAndReopened, ONE, type Sample, sameSlot, sampleBlock, TWO } from './samples.ts'
+import { type Checks, nowAndReopened, ONE, type Sample, sameSlot, sampleBlock, TWO } from './samples.ts'
 import type { BlockStat, SlotSummary, Store } from './store.ts'
 
-export const listChecks: Facts = {
+export const listChecks: Checks = {
   'a slot is listed in key order, in pages': async ({ store, reopen }) => {
     const blocks = sameSlot(5)
     const slot = slotOf(blocks[0]?.key as BlockKey)
@@ -32,10 +32,10 @@ export const listChecks: Facts = {
     const blocks = [...Array.from({ length: 40 }, (_, i) => sampleBlock(i)), ...sameSlot(5)]
     await store.put(blocks.map((block) => ({ ...block, claims: [TWO, ONE] })))
     const slots = [...new Set(blocks.map(({ key }) => slotOf(key)))].reverse()
-    const asked = [...slots.slice(0, 20), 0, 1, 65_535, ...slots.slice(25)]
+    const requested = [...slots.slice(0, 20), 0, 1, 65_535, ...slots.slice(25)]
     for await (const again of nowAndReopened(store, reopen)) {
-      const lists = await again.lists(asked, 3)
-      assert.deepEqual([...lists.keys()].sort(), [...new Set(asked)].sort())
+      const lists = await again.lists(requested, 3)
+      assert.deepEqual([...lists.keys()].sort(), [...new Set(requested)].sort())
       for (const [slot, list] of lists) assert.deepEqual(list, await again.list(slot, { limit: 3 }))
       assert.ok([...lists.values()].flat().length > 20)
       assert.deepEqual(await again.lists([], 3), new Map())
@@ -48,9 +48,9 @@ export const listChecks: Facts = {
     assert.deepEqual([none, second], [undefined, first])
     const { size, replicas, claims } = (await store.stat(one.key)) as BlockStat
     assert.deepEqual([first?.size, first?.replicas], [size, replicas])
-    const said = (of: readonly Omit<HeldClaim, 'proof'>[] = []) =>
+    const describe = (of: readonly Omit<HeldClaim, 'proof'>[] = []) =>
       of.map(({ claimant, sequence, live }) => [claimant, sequence, live])
-    assert.deepEqual(said(first?.claims), said(claims))
+    assert.deepEqual(describe(first?.claims), describe(claims))
   },
   'read returns bytes and claims with proofs, in request order': async ({ store }) => {
     const [one, two, none] = [sampleBlock(1), sampleBlock(2), sampleBlock(3)]
@@ -67,7 +67,7 @@ export const listChecks: Facts = {
   }
 }
 
-export const changeChecks: Facts = {
+export const changeChecks: Checks = {
   'after opening, every non-empty slot is reported once': async ({ store, reopen }) => {
     const blocks = [...sameSlot(3), sampleBlock(0)]
     await store.put(blocks.map((block) => ({ ...block, claims: [ONE] })))

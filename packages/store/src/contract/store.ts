@@ -73,7 +73,7 @@ export interface ListOptions {
   limit: number
 }
 
-export interface EndedOptions {
+export interface UnclaimedOptions {
   collected: boolean
   fromSlot: number
   limit: number
@@ -83,10 +83,10 @@ export interface EndedOptions {
   spentAfterMs?: number
 }
 
-export interface EndedPage {
-  blocks: EndedCopy[]
+export interface UnclaimedPage {
+  blocks: TombstonedCopy[]
   /** Claimed blocks with many expired tombstones, each with those tombstones. */
-  spent: EndedCopy[]
+  spent: TombstonedCopy[]
   next: number | undefined
   /** For held blocks: the slots that were examined, and the version to pass next. */
   slots?: readonly number[]
@@ -94,13 +94,13 @@ export interface EndedPage {
 }
 
 /** Totals of the unclaimed blocks that are held. */
-export interface EndedTotal {
+export interface UnclaimedTotal {
   blocks: number
   bytes: number
 }
 
 /** A block with tombstones. `forMs` is the age of the youngest by the local clock; 0 if unknown. */
-export interface EndedCopy extends KnownCopy {
+export interface TombstonedCopy extends KnownCopy {
   replicas: number
   size: number
   forMs: number
@@ -176,9 +176,9 @@ export interface Store {
    * Unclaimed blocks, either held or `collected`, slot by slot until there are `limit`. `next` is the slot to
    * continue from; undefined at the end. Held blocks are listed as of the last `changes`.
    */
-  ended(options: EndedOptions): Promise<EndedPage>
+  ended(options: UnclaimedOptions): Promise<UnclaimedPage>
   /** How many unclaimed blocks are held, as of the last `changes`. */
-  endedTotal(): EndedTotal
+  endedTotal(): UnclaimedTotal
   /** Deletes blocks with their claims, durably. Ignores keys that are not held. */
   delete(keys: readonly BlockKey[]): Promise<void>
   /**

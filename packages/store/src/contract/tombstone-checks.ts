@@ -2,24 +2,24 @@
 import assert from 'node:assert/strict'
 import { CairnError, slotOf, toHex } from '@cairn/core'
 import {
-  ENDED,
-  type Facts,
+  type Checks,
   MIRRORS,
   nowAndReopened,
   ONE,
   type Sample,
   sampleBlock,
   sampleClaim,
+  TOMBSTONE,
   TWO
 } from './samples.ts'
 import { SPENT_LEAST } from './store.ts'
 
-export const collectChecks: Facts = {
+export const collectChecks: Checks = {
   'a block with only tombstones is listed as unclaimed, and is in no summary': async ({ store, reopen }) => {
-    const [ended, mixed, bare] = [1, 2, 3].map((seed) => sampleBlock(seed)) as [Sample, Sample, Sample]
+    const [unclaimed, mixed, bare] = [1, 2, 3].map((seed) => sampleBlock(seed)) as [Sample, Sample, Sample]
     await store.put([
-      { ...ended, claims: [ENDED] },
-      { ...mixed, claims: [ENDED, TWO] },
+      { ...unclaimed, claims: [TOMBSTONE] },
+      { ...mixed, claims: [TOMBSTONE, TWO] },
       { ...bare, claims: [] }
     ])
     let latest = store
@@ -30,15 +30,15 @@ export const collectChecks: Facts = {
         new Set([mixed, bare].map(({ key }) => slotOf(key)))
       )
       const { blocks, next } = await again.ended({ collected: false, fromSlot: 0, limit: 10 })
-      assert.deepEqual([blocks.map(({ key }) => key), next], [[ended.key], undefined])
+      assert.deepEqual([blocks.map(({ key }) => key), next], [[unclaimed.key], undefined])
       assert.deepEqual(
-        (await again.ended({ collected: false, fromSlot: slotOf(ended.key) + 1, limit: 10 })).blocks,
+        (await again.ended({ collected: false, fromSlot: slotOf(unclaimed.key) + 1, limit: 10 })).blocks,
         []
       )
-      assert.ok(await again.get(ended.key), 'it is readable until it is collected')
+      assert.ok(await again.get(unclaimed.key), 'it is readable until it is collected')
       latest = again
     }
-    await latest.put([{ key: ended.key, claims: [TWO] }])
+    await latest.put([{ key: unclaimed.key, claims: [TWO] }])
     await latest.changes(100)
     assert.deepEqual(
       (await latest.ended({ collected: false, fromSlot: 0, limit: 10 })).blocks,
@@ -48,16 +48,16 @@ export const collectChecks: Facts = {
   },
   'a collected block leaves its tombstones, and can be put again': async ({ store, reopen }) => {
     const [one, two] = [sampleBlock(1), sampleBlock(2)]
-    await store.put([one, two].map((block) => ({ ...block, claims: [ENDED] })))
+    await store.put([one, two].map((block) => ({ ...block, claims: [TOMBSTONE] })))
     await store.collect([
-      { key: one.key, claims: [ENDED] },
-      { key: two.key, claims: [ENDED, TWO] }
+      { key: one.key, claims: [TOMBSTONE] },
+      { key: two.key, claims: [TOMBSTONE, TWO] }
     ])
     assert.ok(await store.get(two.key), 'it stays if its claims differ from those given')
     for await (const again of nowAndReopened(store, reopen)) {
       assert.equal(await again.get(one.key), undefined)
       assert.equal(await again.stat(one.key), undefined)
-      const gone = { key: one.key, held: false, replicas: 3, claims: [ENDED] }
+      const gone = { key: one.key, held: false, replicas: 3, claims: [TOMBSTONE] }
       assert.deepEqual(await again.known(one.key), gone)
       const all = await again.knownMany([two.key, sampleBlock(3).key, one.key])
       assert.deepEqual(all, [await again.known(two.key), undefined, gone])
@@ -77,17 +77,17 @@ export const collectChecks: Facts = {
       assert.equal((await again.stat(one.key))?.claims.length, 3, 'the tombstones are retained')
       await again.delete([one.key])
       assert.equal(await again.known(one.key), undefined)
-      await again.put([{ ...one, claims: [ENDED] }])
-      await again.collect([{ key: one.key, claims: [ENDED] }])
+      await again.put([{ ...one, claims: [TOMBSTONE] }])
+      await again.collect([{ key: one.key, claims: [TOMBSTONE] }])
     }
   },
   'a block that is claimed during collection stays': async ({ store }) => {
     const { key, bytes } = sampleBlock(1)
-    await store.put([{ key, bytes, claims: [ENDED] }])
+    await store.put([{ key, bytes, claims: [TOMBSTONE] }])
     const claim = store.put([{ key, claims: [TWO] }])
-    await Promise.all([claim, store.collect([{ key, claims: [ENDED] }])])
+    await Promise.all([claim, store.collect([{ key, claims: [TOMBSTONE] }])])
     assert.deepEqual(await store.get(key), bytes)
-    await store.collect([{ key, claims: [ENDED, TWO] }])
+    await store.collect([{ key, claims: [TOMBSTONE, TWO] }])
     assert.deepEqual(await store.get(key), bytes, 'a live claim is never collected')
   }
 }
@@ -95,19 +95,19 @@ export const collectChecks: Facts = {
 /** Age of the tombstones in these checks, ms. */
 const OLD_MS = 1_000_000
 const OLD = Array.from({ length: SPENT_LEAST }, (_, i) => ({
-  ...ENDED,
+  ...TOMBSTONE,
   claimant: toHex(Uint8Array.of(16 + i))
 }))
 
 const page = { collected: true, fromSlot: 0, limit: 10, spentAfterMs: OLD_MS - 1_000 }
 
-export const forgetChecks: Facts = {
+export const forgetChecks: Checks = {
   'collected blocks are listed with their age, and can be forgotten': async ({ store, reopen }) => {
     const [old, fresh] = [sampleBlock(1), sampleBlock(2)]
-    await store.put([{ key: old.key, claims: [ENDED], endedForMs: OLD_MS }])
-    await store.put([{ ...fresh, claims: [ENDED], endedForMs: OLD_MS }])
+    await store.put([{ key: old.key, claims: [TOMBSTONE], endedForMs: OLD_MS }])
+    await store.put([{ ...fresh, claims: [TOMBSTONE], endedForMs: OLD_MS }])
     await store.put([{ key: fresh.key, claims: [{ ...TWO, live: false }] }])
-    await store.collect([{ key: fresh.key, claims: [ENDED, { ...TWO, live: false }] }])
+    await store.collect([{ key: fresh.key, claims: [TOMBSTONE, { ...TWO, live: false }] }])
     let latest = store
     for await (const again of nowAndReopened(store, reopen)) {
       const { blocks } = await again.ended(page)
@@ -118,8 +118,8 @@ export const forgetChecks: Facts = {
       latest = again
     }
     await latest.forget([
-      { key: old.key, claims: [ENDED] },
-      { key: fresh.key, claims: [ENDED] }
+      { key: old.key, claims: [TOMBSTONE] },
+      { key: fresh.key, claims: [TOMBSTONE] }
     ])
     assert.equal(await latest.known(old.key), undefined)
     assert.equal((await latest.known(fresh.key))?.claims.length, 2, 'a block whose claims changed stays')
@@ -128,7 +128,7 @@ export const forgetChecks: Facts = {
   },
   'expired tombstones of a block are dropped only beside a live claim': async ({ store, reopen }) => {
     const [many, few] = [sampleBlock(1), sampleBlock(2)]
-    const fresh = { ...ENDED, claimant: 'f0' }
+    const fresh = { ...TOMBSTONE, claimant: 'f0' }
     for (const block of [many, few]) await store.put([{ ...block, claims: [ONE, MIRRORS] }])
     const before = await store.changes(10)
     await store.put([{ key: many.key, claims: OLD, endedForMs: OLD_MS }])

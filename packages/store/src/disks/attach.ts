@@ -64,7 +64,7 @@ export async function attach(context: AttachContext, disk: Disk): Promise<void> 
         disk.fault = label === undefined ? notMounted(record) : otherDisk(record)
         return
       }
-      await placeIndex(set, record)
+      await moveIndex(set, record)
     }
     let store: Volume | undefined
     const onGone = (): boolean => {
@@ -99,7 +99,7 @@ function otherDisk({ path }: DiskRecord): Disk['fault'] {
 }
 
 /** Moves a closed store's index to where the layout wants it. */
-async function placeIndex(set: DiskSet, record: DiskRecord): Promise<void> {
+async function moveIndex(set: DiskSet, record: DiskRecord): Promise<void> {
   const { indexes } = set.layout
   if (indexes !== undefined) await checkMounted(indexes.path, indexes.mount)
   const wanted = indexes && join(indexes.path, `index-${record.id}`)

@@ -46,7 +46,7 @@ export class Disks {
     this.identity = this.#stores()[0]?.identity ?? { id: randomBytes(16).toString('hex'), openings: 1 }
     this.#timer = setInterval(() => {
       const isWatched = set.isManaged || set.online().length === 0
-      if (isWatched && !this.#isLooking) void this.look()
+      if (isWatched && !this.#isLooking) void this.check()
     }, WATCH_MS).unref()
     void this.#mover.wake({ isUrgent: true })
   }
@@ -193,7 +193,7 @@ export class Disks {
   }
 
   /** Drops the disks that are no longer mounted, and opens those that are again. Never rejects. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     const { set } = this.#context
     this.#isLooking = true
     try {

@@ -5,11 +5,11 @@
 import { type BlockKey, SLOTS, slotOf } from '@cairn/core'
 import { bit } from '../catalog/slot-digest.ts'
 import type {
-  EndedOptions,
-  EndedPage,
   MirroredOptions,
   MirroredPage,
-  SlotSummary
+  SlotSummary,
+  UnclaimedOptions,
+  UnclaimedPage
 } from '../contract/store.ts'
 import type { Disk, DiskSet } from './disk-set.ts'
 import type { Volume } from './volume.ts'
@@ -70,7 +70,7 @@ export class Listings {
     }
   }
 
-  async ended(options: EndedOptions): Promise<EndedPage> {
+  async ended(options: UnclaimedOptions): Promise<UnclaimedPage> {
     const since = this.#versions.get(options.since ?? 0)
     const versions = new Map<Volume, number>()
     const { pages, next } = await this.#pages(options.limit, async (store, limit) => {
@@ -78,7 +78,7 @@ export class Listings {
       versions.set(store, page.version ?? 0)
       return page
     })
-    const page: EndedPage = {
+    const page: UnclaimedPage = {
       blocks: pages
         .flatMap(({ page, has }) => page.blocks.filter(({ key }) => has(slotOf(key))))
         .sort(bySlot),

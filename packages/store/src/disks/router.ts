@@ -7,14 +7,14 @@ import type { Usage } from '@cairn/blocks'
 import { type BlockKey, type HeldClaim, slotOf } from '@cairn/core'
 import type {
   BlockHead,
-  EndedOptions,
-  EndedTotal,
   Entry,
   KnownCopy,
   ListOptions,
   MirroredOptions,
   SlotSummary,
-  Store
+  Store,
+  UnclaimedOptions,
+  UnclaimedTotal
 } from '../contract/store.ts'
 import { type Disk, DiskRefusal, type DiskSet } from './disk-set.ts'
 import { Listings } from './listings.ts'
@@ -126,7 +126,7 @@ export class Router implements Store {
     return this.#call(() => this.#listings.changes(limit, taken))
   }
 
-  ended(options: EndedOptions) {
+  ended(options: UnclaimedOptions) {
     return this.#call(() => this.#listings.ended(options))
   }
 
@@ -134,7 +134,7 @@ export class Router implements Store {
     return this.#call(() => this.#listings.mirrored(options))
   }
 
-  endedTotal(): EndedTotal {
+  endedTotal(): UnclaimedTotal {
     this.#usable()
     const totals = this.#set.disks.flatMap(({ store }) => store?.endedTotal() ?? [])
     return { blocks: sum(totals, 'blocks'), bytes: sum(totals, 'bytes') }

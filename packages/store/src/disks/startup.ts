@@ -15,7 +15,7 @@ export interface StartupOptions extends DiskSetOptions, Omit<DisksContext, 'set'
   /** The content of the layout file, if there is one. */
   saved: string | undefined
   /** The capacity of the store in the data directory, and whether the operator has just given it. */
-  capacity: { bytes: number; isGiven: boolean }
+  capacity: { bytes: number; isConfigured: boolean }
   /** Disks to add or resize. Disks that are not named stay. */
   disks?: readonly DiskSpec[] | undefined
   /** The folder for all indexes; false moves them back to their disks. Default: as before. */
@@ -56,11 +56,13 @@ async function configure(context: StartupOptions & DisksContext): Promise<void> 
   await chooseIndexes(context)
   // The store in the data directory stays a disk if it exists, or if there is no other.
   const atHome = await findDisk(set, home)
-  const isGiven = (await Promise.all(disks.map(({ path }) => realPath(path)))).includes(await realPath(home))
+  const isConfigured = (await Promise.all(disks.map(({ path }) => realPath(path)))).includes(
+    await realPath(home)
+  )
   const isFirst = saved === undefined && (disks.length === 0 || (await hasStore(home)))
-  const isResized = capacity.isGiven && atHome !== undefined && atHome.record.role !== 'drained'
+  const isResized = capacity.isConfigured && atHome !== undefined && atHome.record.role !== 'drained'
   const own = isFirst || isResized ? [{ path: home, capacity: capacity.bytes }] : []
-  if (capacity.isGiven && own.length === 0 && !isGiven) {
+  if (capacity.isConfigured && own.length === 0 && !isConfigured) {
     onNote('--capacity has no effect, because the data directory holds no blocks: use --disk PATH:SIZE')
   }
   const specs = new Map<string, DiskSpec>()

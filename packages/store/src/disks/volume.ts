@@ -1,6 +1,6 @@
 /** The store of one disk as the router sees it, and the reads with which a slot is copied from it. */
 import type { ScrubStatus } from '@cairn/blocks'
-import { type BlockKey, isEnded } from '@cairn/core'
+import { type BlockKey, isUnclaimed } from '@cairn/core'
 import type { Reader } from '../blocks/reader.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { Row } from '../catalog/row.ts'
@@ -73,7 +73,7 @@ export async function claimEntries(
   const entryOf = async (key: BlockKey, found: Row | undefined): Promise<Entry | undefined> => {
     let row = found
     for (let attempt = 1; row !== undefined; attempt++) {
-      if (row.block === undefined && !isEnded(row.claims)) return undefined // the block was lost
+      if (row.block === undefined && !isUnclaimed(row.claims)) return undefined // the block was lost
       const claims = await reader.allClaims(row, proofs)
       if (claims !== undefined) return { key, claims, endedForMs: youngestMs(row, nowMs) }
       if (attempt === ATTEMPTS) break
@@ -90,9 +90,9 @@ export async function claimEntries(
 
 /** The age of the row's youngest tombstone, so that none expires early. 0 if it is unknown. */
 function youngestMs({ claims }: Row, nowMs: number): number {
-  const ages = claims.flatMap(({ live, endedAtS }) => {
+  const ages = claims.flatMap(({ live, tombstonedAtS }) => {
     if (live) return []
-    return endedAtS === undefined ? 0 : nowMs - 1_000 * endedAtS
+    return tombstonedAtS === undefined ? 0 : nowMs - 1_000 * tombstonedAtS
   })
   return ages.length === 0 ? 0 : Math.max(0, Math.min(...ages))
 }

@@ -2,7 +2,7 @@
  * The router's write path: splits a write by disk. When a disk refuses its part, the part's slots move to
  * another disk and the part is written there.
  */
-import { type BlockKey, CairnError, isEnded, slotOf } from '@cairn/core'
+import { type BlockKey, CairnError, isUnclaimed, slotOf } from '@cairn/core'
 import { createCallOrder } from '../blocks/call-order.ts'
 import type { Entry } from '../contract/store.ts'
 import { unite } from '../memory/ledger.ts'
@@ -44,9 +44,11 @@ export class Writes {
   }
 
   /** Checks all entries before any disk writes, so that a bad put stores nothing. */
-  async put(given: readonly Entry[], absent: Set<BlockKey> | undefined): Promise<void> {
-    const entries = unite(given)
-    const bare = absent ? [] : entries.filter(({ bytes, claims }) => bytes === undefined && !isEnded(claims))
+  async put(input: readonly Entry[], absent: Set<BlockKey> | undefined): Promise<void> {
+    const entries = unite(input)
+    const bare = absent
+      ? []
+      : entries.filter(({ bytes, claims }) => bytes === undefined && !isUnclaimed(claims))
     const isUnverified = entries.some(({ bytes, verified }) => bytes !== undefined && !verified)
     const check = async (): Promise<void> => {
       await Promise.all([bare.length > 0 && this.#mustHold(bare), verify(entries)])

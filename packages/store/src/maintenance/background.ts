@@ -25,8 +25,8 @@ const COMPACT_IDLE_MS = 10_000
 export const COMPACT_BYTES_PER_SECOND = 32 * 1024 * 1024
 
 export interface BackgroundContext
-  extends Omit<CompactContext, 'pace' | 'segments'>,
-    Omit<MonitorContext, 'room'> {
+  extends Omit<CompactContext, 'limiter' | 'segments'>,
+    Omit<MonitorContext, 'freeSpace'> {
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
   /** Wall clock for the stored scrub times, ms since 1970. */
@@ -62,7 +62,7 @@ export class Background {
     this.#compactPace = new RateLimiter(() =>
       this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
     )
-    this.#scrubPace = new RateLimiter(() => scrubBytesPerSecond(context.room.segments, this.#isIdle()))
+    this.#scrubPace = new RateLimiter(() => scrubBytesPerSecond(context.freeSpace.segments, this.#isIdle()))
   }
 
   start(): void {
@@ -83,7 +83,7 @@ export class Background {
 
   /** Checks the segment files against the index. Resolves with the affected blocks. */
   async #look(): Promise<Salvaged> {
-    return this.#count(await this.#exclusive(() => this.#watch.look()))
+    return this.#count(await this.#exclusive(() => this.#watch.check()))
   }
 
   #count(mended: Salvaged): Salvaged {
@@ -101,7 +101,7 @@ export class Background {
     this.#scrubPace.stop()
     this.#watchPace.stop()
     this.#watch.stop()
-    for (const pace of this.#now) pace.stop()
+    for (const limiter of this.#now) limiter.stop()
     await Promise.all(this.#loops)
   }
 
@@ -109,7 +109,7 @@ export class Background {
     const { segments, nowMs } = this.#context
     const atMs = nowMs()
     const status = {
-      bytesPerSecond: scrubBytesPerSecond(this.#context.room.segments),
+      bytesPerSecond: scrubBytesPerSecond(this.#context.freeSpace.segments),
       oldestMs: 0,
       verified: 0,
       total: 0
@@ -136,28 +136,28 @@ export class Background {
   /** Scrubs the whole store without a rate limit. @throws CairnError STORE_DAMAGED, UNREACHABLE */
   async scrubNow({ onProgress, signal }: ScrubOptions): Promise<ScrubReport> {
     const report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
-    const pace = new RateLimiter(() => Number.POSITIVE_INFINITY)
-    const stop = (): void => pace.stop()
-    const aim = { report, pace, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
+    const limiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
+    const stop = (): void => limiter.stop()
+    const aim = { report, limiter, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
     signal?.throwIfAborted()
     const { lost, saved } = await this.#look()
     if (this.#watch.gone !== undefined) throw this.#watch.gone
     await verifyTables(this.#context.catalog.directory)
     signal?.addEventListener('abort', stop)
-    this.#now.add(pace)
+    this.#now.add(limiter)
     try {
       for (const segment of scrubOrder(this.#context.segments)) {
-        if (pace.stopped) break
+        if (limiter.stopped) break
         await scrubSegment(this.#context, { segment, offset: ALIGN_BYTES }, aim)
       }
     } finally {
-      this.#now.delete(pace)
+      this.#now.delete(limiter)
       signal?.removeEventListener('abort', stop)
       this.#lost += report.lost.length
     }
     report.lost.push(...lost, ...saved)
     signal?.throwIfAborted()
-    if (!pace.stopped) return report
+    if (!limiter.stopped) return report
     throw new CairnError('UNREACHABLE', 'the store was closed before the scrub finished', {
       hint: 'restart the node and run the scrub again'
     })
@@ -169,25 +169,25 @@ export class Background {
     this.#compactPace.wake()
     try {
       await this.#exclusive(async () => {
-        while (await compactOne({ ...this.#context, pace: this.#compactPace }));
+        while (await compactOne({ ...this.#context, limiter: this.#compactPace }));
       })
     } finally {
       this.#hurried--
     }
   }
 
-  async #loop(pace: RateLimiter, work: () => Promise<number>): Promise<void> {
-    while (!pace.stopped) {
+  async #loop(limiter: RateLimiter, work: () => Promise<number>): Promise<void> {
+    while (!limiter.stopped) {
       let idleMs = COMPACT_IDLE_MS
       try {
         idleMs = await work()
       } catch (cause) {
-        if (pace.stopped) return
+        if (limiter.stopped) return
         this.#context.onError(
           CairnError.is(cause) ? cause : new CairnError('INTERNAL', String(cause), { cause })
         )
       }
-      if (idleMs > 0) await pace.wait(idleMs)
+      if (idleMs > 0) await limiter.wait(idleMs)
     }
   }
 
@@ -202,9 +202,9 @@ export class Background {
 
   async #compact(): Promise<number> {
     const { writer } = this.#context
-    await writer.look()
+    await writer.check()
     if (writer.fenced || writer.stuck) return COMPACT_IDLE_MS
-    const did = await this.#exclusive(() => compactOne({ ...this.#context, pace: this.#compactPace }))
+    const did = await this.#exclusive(() => compactOne({ ...this.#context, limiter: this.#compactPace }))
     return did ? 0 : COMPACT_IDLE_MS
   }
 
@@ -220,7 +220,7 @@ export class Background {
     if (segment === undefined || writer.fenced) return SCRUB_IDLE_MS
     const kept = await catalog.scrubbed()
     const from = kept?.segment === segment ? kept.offset : ALIGN_BYTES
-    const aim = { report: this.#report, pace: this.#scrubPace, nowMs }
+    const aim = { report: this.#report, limiter: this.#scrubPace, nowMs }
     await scrubSegment(this.#context, { segment, offset: from }, aim)
     this.#lost += this.#report.lost.splice(0).length
     await catalog.setScrubbed({ segment: 0, offset: 0 })

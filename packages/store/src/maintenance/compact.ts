@@ -37,14 +37,14 @@ const MOVE_BYTES_MAX = 8 * 1024 * 1024
 const MOVE_OPS_MAX = 1024
 
 export interface CompactContext extends ScrubContext {
-  room: FreeSpace
+  freeSpace: FreeSpace
   /** Limits the rate at which bytes are relocated. */
-  pace: RateLimiter
+  limiter: RateLimiter
 }
 
 /** Compacts the segment with the lowest live fraction. Returns false if none is worth it. */
 export async function compactOne(context: CompactContext): Promise<boolean> {
-  const scarce = context.room.full || context.room.free < context.room.capacity * SCARCE
+  const scarce = context.freeSpace.full || context.freeSpace.free < context.freeSpace.capacity * SCARCE
   const victim = choose(context, scarce)
   if (victim === undefined) return scarce && (await sealActive(context))
   const row = context.segments.get(victim) as SegmentRow
@@ -55,18 +55,18 @@ export async function compactOne(context: CompactContext): Promise<boolean> {
 
 /** Removes a segment that has no live data. */
 export async function dropSegment(
-  { writer, files, room, segments }: Pick<CompactContext, 'writer' | 'files' | 'room' | 'segments'>,
+  { writer, files, freeSpace, segments }: Pick<CompactContext, 'writer' | 'files' | 'freeSpace' | 'segments'>,
   segment: number
 ): Promise<void> {
   const { size } = segments.get(segment) as SegmentRow
   // Sync the index before removing the file, or a power failure could lose the new positions.
   await writer.setSegment(segment, { doomed: true })
   await files.remove(segment)
-  room.segments -= size
+  freeSpace.segments -= size
   await writer.setSegment(segment, undefined)
 }
 
-function choose({ segments, writer, room }: CompactContext, scarce: boolean): number | undefined {
+function choose({ segments, writer, freeSpace }: CompactContext, scarce: boolean): number | undefined {
   const limit = scarce ? IN_USE_MAX_SCARCE : IN_USE_MAX
   let best: { segment: number; inUse: number } | undefined
   let oldest: number | undefined
@@ -79,11 +79,11 @@ function choose({ segments, writer, room }: CompactContext, scarce: boolean): nu
     oldest = Math.min(segment, oldest ?? segment)
     const inUse = live / size
     if (inUse <= limit && (best === undefined || inUse < best.inUse)) best = { segment, inUse }
-    if (size < room.segmentBytesMax / 4) short.push(segment)
+    if (size < freeSpace.segmentBytesMax / 4) short.push(segment)
   }
   if (best !== undefined) return best.segment
   if (short.length > SHORT_MAX) return short[0]
-  return deletionBytes > room.capacity * DELETIONS_MAX ? oldest : undefined
+  return deletionBytes > freeSpace.capacity * DELETIONS_MAX ? oldest : undefined
 }
 
 /** Seals the active segment if it is mostly dead, so that it can be compacted. */
@@ -109,21 +109,21 @@ const emptyBatch = (): Batch => ({ ops: [], keys: new Set(), bytes: 0 })
  * a stop or a failure.
  */
 async function empty(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
-  const { files, catalog, nonce, segments, writer, pace, room } = context
+  const { files, catalog, nonce, segments, writer, limiter, freeSpace } = context
   const { size } = segments.get(victim) as SegmentRow
-  const bytesMax = Math.min(MOVE_BYTES_MAX, room.segmentBytesMax / 2)
+  const bytesMax = Math.min(MOVE_BYTES_MAX, freeSpace.segmentBytesMax / 2)
   let batch = emptyBatch()
   const write = async (): Promise<boolean> => {
     const { ops, keys, bytes } = batch
     batch = emptyBatch()
     if (ops.length > 0) await writer.submit(ops, true)
-    if (!scarce) await pace.spend(bytes)
-    return !pace.stopped && !(await catalog.rows([...keys])).some((row) => isIn(victim, row))
+    if (!scarce) await limiter.spend(bytes)
+    return !limiter.stopped && !(await catalog.rows([...keys])).some((row) => isIn(victim, row))
   }
   let covered = ALIGN_BYTES
   let gaps = false
   for await (const { record } of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
-    if (pace.stopped) return false
+    if (limiter.stopped) return false
     gaps ||= record.offset !== covered
     covered = record.offset + record.length
     for (const op of markersOf(record, segments)) batch.ops.push(op)

@@ -31,7 +31,7 @@ export class RateLimiter {
     return this.#wait(ms, false)
   }
 
-  #wait(ms: number, keepsAlive: boolean): Promise<void> {
+  #wait(ms: number, holdsEventLoop: boolean): Promise<void> {
     if (this.#stopped) return Promise.resolve()
     return new Promise((resolve) => {
       const done = (): void => {
@@ -40,7 +40,7 @@ export class RateLimiter {
         resolve()
       }
       const timer = setTimeout(done, ms)
-      if (!keepsAlive) timer.unref()
+      if (!holdsEventLoop) timer.unref()
       this.#waiting.add(done)
     })
   }

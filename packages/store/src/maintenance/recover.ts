@@ -8,7 +8,7 @@ import { rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { Catalog, type CatalogState, type SegmentRow } from '../catalog/catalog.ts'
-import { areTablesWhole } from '../catalog/index-tables.ts'
+import { areTablesIntact } from '../catalog/index-tables.ts'
 import { Replay } from '../catalog/replay.ts'
 import type { Totals } from '../catalog/space-accounting.ts'
 import type { Files } from '../segments/files.ts'
@@ -86,7 +86,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
   const [marked, crashed] = await Promise.all([exists(mark), exists(inUse)])
   const directory = recovery.index ?? indexDirectory(files.directory)
   // A corrupt index may have caused the crash: LevelDB aborts on some kinds of corruption.
-  if (recovery.rebuild || marked || (crashed && !(await areTablesWhole(directory)))) {
+  if (recovery.rebuild || marked || (crashed && !(await areTablesIntact(directory)))) {
     await Catalog.destroy(directory)
   }
   await writeFile(inUse, '')

@@ -27,7 +27,7 @@ export interface SegmentLoss {
 }
 
 export interface SalvageContext extends ScrubContext {
-  room: FreeSpace
+  freeSpace: FreeSpace
   /** Called for each salvaged block. */
   onSaved: (key: BlockKey) => void
 }
@@ -44,7 +44,7 @@ export async function findLosses(
 ): Promise<SegmentLoss[]> {
   const losses: SegmentLoss[] = []
   for (const [segment, row] of [...segments]) {
-    const found = await files.look(segment, row)
+    const found = await files.check(segment, row)
     // Compaction may have removed it meanwhile.
     if (found === undefined || row.doomed || !segments.has(segment)) continue
     losses.push({ segment, change: found.change, from: found.change === 'shorter' ? found.size : 0 })
@@ -54,7 +54,7 @@ export async function findLosses(
 
 /** Rewrites the readable data of these segments and drops the rest. Compaction must not run meanwhile. */
 export async function salvage(context: SalvageContext, losses: readonly SegmentLoss[]): Promise<Salvaged> {
-  const { catalog, writer, segments, room } = context
+  const { catalog, writer, segments, freeSpace } = context
   const mended: Salvaged = { saved: [], lost: [] }
   if (losses.some(({ segment }) => segment === writer.segment)) await writer.seal()
   const from = new Map(losses.map((loss) => [loss.segment, loss.from]))
@@ -77,7 +77,7 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
     if (row === undefined) continue
     if (change !== 'shorter') await dropSegment(context, segment)
     else {
-      room.segments -= row.size - from
+      freeSpace.segments -= row.size - from
       await writer.setSegment(segment, { size: from, scrubbedAtMs: 0 }) // the remainder is scrubbed soon
     }
   }
@@ -119,7 +119,7 @@ async function written(writing: Promise<void>, lose: () => Promise<void> | undef
   }
 }
 
-const SAID: Record<Change, string> = {
+const MESSAGES: Record<Change, string> = {
   gone: 'is gone',
   replaced: 'was replaced by another file',
   shorter: 'was truncated',
@@ -134,7 +134,7 @@ export function lossError(
 ): CairnError {
   const [first] = losses as [SegmentLoss]
   const more = losses.length === 1 ? '' : `, and ${losses.length - 1} more changed`
-  const what = `the disk lost data: ${files.path(first.segment)} ${SAID[first.change]}${more}`
+  const what = `the disk lost data: ${files.path(first.segment)} ${MESSAGES[first.change]}${more}`
   const kept = saved.length === 0 ? '' : `; salvaged: ${counted(saved.length, 'block')}`
   const fetched =
     lost.length === 0 ? '' : `; to be repaired from other nodes: ${counted(lost.length, 'block')}`

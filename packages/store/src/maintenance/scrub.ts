@@ -43,7 +43,7 @@ export interface ScrubReport {
 
 export interface ScrubAim {
   report: ScrubReport
-  pace: RateLimiter
+  limiter: RateLimiter
   nowMs: () => number
   /** Called after each group. */
   onGroup?: () => void
@@ -58,7 +58,7 @@ export async function scrubSegment(context: ScrubContext, from: Position, aim: S
   if (direct === undefined) return
   try {
     const gaps = await readGroups(context, from, direct, aim)
-    if (aim.pace.stopped) return
+    if (aim.limiter.stopped) return
     if (gaps.length > 0) await rescue(context, segment, gaps, aim.report)
     if (!writer.fenced) await writer.setSegment(segment, { scrubbedAtMs: startMs })
   } catch (cause) {
@@ -75,7 +75,7 @@ async function readGroups(
   context: ScrubContext,
   { segment, offset: from }: Position,
   direct: SequentialReader,
-  { report, pace, onGroup }: ScrubAim
+  { report, limiter, onGroup }: ScrubAim
 ): Promise<Span[]> {
   const { nonce, segments, catalog } = context
   const { size, sealed } = segments.get(segment) ?? { size: from, sealed: true }
@@ -87,7 +87,7 @@ async function readGroups(
     read: async (_: number, at: number, length: number) => Buffer.from(await direct.read(at, length))
   }
   for await (const { record } of scanSegment({ files, nonce, segment, from, size })) {
-    if (pace.stopped) return gaps
+    if (limiter.stopped) return gaps
     const end = record.offset + record.length
     if (record.offset > covered) gaps.push([covered, record.offset])
     covered = end
@@ -98,7 +98,7 @@ async function readGroups(
       saved = end
     }
     onGroup?.()
-    await pace.spend(record.length)
+    await limiter.spend(record.length)
   }
   if (covered < size) gaps.push([covered, size])
   return gaps

@@ -53,7 +53,7 @@ export class SegmentMonitor {
   }
 
   /** Runs one check and returns the affected blocks. Compaction must not run meanwhile. */
-  async look(): Promise<Salvaged> {
+  async check(): Promise<Salvaged> {
     const { files, segments } = this.#context
     if (this.#gone !== undefined) return { saved: [], lost: [] }
     if (await files.isThere()) return this.mend(await findLosses(files, segments))
@@ -72,7 +72,7 @@ export class SegmentMonitor {
         await scrubSegment(
           this.#context,
           { segment, offset: ALIGN_BYTES },
-          { report, pace: this.#pace, nowMs }
+          { report, limiter: this.#pace, nowMs }
         )
       }
       if (missing.length > 0) {

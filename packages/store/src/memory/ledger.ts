@@ -7,9 +7,9 @@ import {
   CairnError,
   encode,
   type HeldClaim,
-  isEnded,
   isMirrored,
   isMirrorsOnly,
+  isUnclaimed,
   SLOTS,
   sharedClaims,
   slotOf
@@ -18,14 +18,14 @@ import { SlotChanges } from '../catalog/slot-changes.ts'
 import { checkClaims, claimsCodec, mergeClaims, newClaims, replicasOf } from '../contract/claims.ts'
 import {
   type BlockStat,
-  type EndedOptions,
-  type EndedPage,
-  type EndedTotal,
   type Entry,
   type KnownBlock,
   type ListOptions,
   type SlotSummary,
-  SPENT_LEAST
+  SPENT_LEAST,
+  type UnclaimedOptions,
+  type UnclaimedPage,
+  type UnclaimedTotal
 } from '../contract/store.ts'
 import { verifyBytes } from '../segments/verify.ts'
 
@@ -36,7 +36,7 @@ export interface Change {
   bytes?: Uint8Array
   claims: readonly HeldClaim[]
   /** As in `Entry`. */
-  endedForMs: number
+  tombstoneAgeMs: number
 }
 
 interface Held {
@@ -93,14 +93,14 @@ export class Ledger {
         absent.add(key)
         continue
       }
-      if (bytes === undefined && held === undefined && !isEnded(claims)) {
+      if (bytes === undefined && held === undefined && !isUnclaimed(claims)) {
         throw new CairnError('NOT_FOUND', `cannot add claims to block ${key}: it is not stored here`, {
           hint: 'send the block together with its claims'
         })
       }
       const merged = mergeClaims(held?.claims ?? this.#collected.get(key) ?? [], claims)
       if (held !== undefined && newClaims(held.claims, claims).length === 0) continue
-      const change = { key, claims: merged, endedForMs }
+      const change = { key, claims: merged, tombstoneAgeMs: endedForMs }
       plan.push(held === undefined && bytes !== undefined ? { ...change, bytes } : change)
     }
     return plan
@@ -114,18 +114,18 @@ export class Ledger {
   }
 
   /** Removes the block and keeps its tombstones. */
-  collect(key: BlockKey, claims: readonly HeldClaim[], endedForMs = 0): void {
-    const since = this.#dated(key, claims, endedForMs)
+  collect(key: BlockKey, claims: readonly HeldClaim[], tombstoneAgeMs = 0): void {
+    const since = this.#dated(key, claims, tombstoneAgeMs)
     this.remove(key)
     this.#collected.set(key, claims)
     this.#endedMs.set(key, since)
   }
 
-  #dated(key: BlockKey, claims: readonly HeldClaim[], endedForMs: number): Map<string, number> {
+  #dated(key: BlockKey, claims: readonly HeldClaim[], tombstoneAgeMs: number): Map<string, number> {
     const known = this.#endedMs.get(key)
-    const sinceMs = this.#nowMs() - endedForMs
-    const ended = claims.filter(({ live }) => !live)
-    return new Map(ended.map(({ claimant }) => [claimant, known?.get(claimant) ?? sinceMs]))
+    const sinceMs = this.#nowMs() - tombstoneAgeMs
+    const tombstones = claims.filter(({ live }) => !live)
+    return new Map(tombstones.map(({ claimant }) => [claimant, known?.get(claimant) ?? sinceMs]))
   }
 
   #endedForMs(key: BlockKey, claims: readonly Pick<HeldClaim, 'claimant'>[]): number {
@@ -135,8 +135,8 @@ export class Ledger {
   }
 
   /** Claimed blocks with many expired tombstones. */
-  #spent(afterMs: number): EndedPage['spent'] {
-    const spent: EndedPage['spent'] = []
+  #spent(afterMs: number): UnclaimedPage['spent'] {
+    const spent: UnclaimedPage['spent'] = []
     for (const key of [...this.#slots.values()].flatMap((held) => [...held.keys()])) {
       const { claims, replicas, size } = this.stat(key) as BlockStat
       if (!claims.some(({ live }) => live)) continue
@@ -148,9 +148,9 @@ export class Ledger {
   }
 
   /** Lists collected blocks in a single page, since a memory store is small. */
-  ended(options: EndedOptions): EndedPage {
+  unclaimed(options: UnclaimedOptions): UnclaimedPage {
     const { collected, fromSlot, spentAfterMs = Number.POSITIVE_INFINITY } = options
-    const blocks: EndedPage['blocks'] = []
+    const blocks: UnclaimedPage['blocks'] = []
     const spent = collected ? this.#spent(spentAfterMs) : []
     if (collected) {
       for (const [key, claims] of this.#collected) {
@@ -160,10 +160,10 @@ export class Ledger {
       }
       return { blocks, spent, next: undefined }
     }
-    const { slots, next, version } = this.#changes.endedSlots(options)
+    const { slots, next, version } = this.#changes.unclaimedSlots(options)
     for (const slot of slots) {
       const all = this.list(slot, { limit: Number.POSITIVE_INFINITY })
-      for (const copy of all.filter(({ key }) => isEnded(this.claims(key)))) {
+      for (const copy of all.filter(({ key }) => isUnclaimed(this.claims(key)))) {
         blocks.push({ ...copy, forMs: this.#endedForMs(copy.key, copy.claims) })
       }
     }
@@ -171,12 +171,12 @@ export class Ledger {
   }
 
   /** Totals of the unclaimed blocks that are held, as of the last `changes`. */
-  get endedTotal(): EndedTotal {
-    return this.#changes.endedTotal
+  get unclaimedTotal(): UnclaimedTotal {
+    return this.#changes.unclaimedTotal
   }
 
-  set(key: BlockKey, size: number, claims: readonly HeldClaim[], endedForMs = 0): void {
-    const since = this.#dated(key, claims, endedForMs)
+  set(key: BlockKey, size: number, claims: readonly HeldClaim[], tombstoneAgeMs = 0): void {
+    const since = this.#dated(key, claims, tombstoneAgeMs)
     this.remove(key)
     this.#collected.delete(key)
     if (since.size > 0) this.#endedMs.set(key, since)

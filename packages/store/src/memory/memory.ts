@@ -5,10 +5,10 @@
 import {
   type BlockKey,
   type HeldClaim,
-  isEnded,
   isMirrorClaim,
   isMirrored,
   isUnchanged,
+  isUnclaimed,
   sharedClaims
 } from '@cairn/core'
 import type {
@@ -46,7 +46,7 @@ export function memoryStore({ capacity, onLost, nowMs = () => performance.now() 
   }
   return {
     put: async (entries, absent) => put(usable(), { entries, absent }, capacity),
-    get: async (key) => whole(usable(), key, onLost)?.slice(),
+    get: async (key) => verified(usable(), key, onLost)?.slice(),
     getMany(keys) {
       return Promise.all(keys.map((key) => this.get(key)))
     },
@@ -58,7 +58,7 @@ export function memoryStore({ capacity, onLost, nowMs = () => performance.now() 
       })
     },
     stat: async (key) => usable().ledger.stat(key),
-    verified: async (key) => whole(usable(), key, onLost) && memory.ledger.stat(key),
+    verified: async (key) => verified(usable(), key, onLost) && memory.ledger.stat(key),
     async heads(keys) {
       const { ledger } = usable()
       return keys.map((key) => headOf(memory, ledger.stat(key)))
@@ -77,8 +77,8 @@ export function memoryStore({ capacity, onLost, nowMs = () => performance.now() 
       const open = usable()
       return new Map(slots.map((slot) => [slot, heads(open, slot, { limit })]))
     },
-    ended: async (options) => usable().ledger.ended(options),
-    endedTotal: () => usable().ledger.endedTotal,
+    ended: async (options) => usable().ledger.unclaimed(options),
+    endedTotal: () => usable().ledger.unclaimedTotal,
     delete: async (keys) => each(keys, remove),
     letGo: async (copies) => each(copies, releaseCopy),
     collect: async (copies) => each(copies, collect),
@@ -116,11 +116,11 @@ function put(
   }
   memory.full = more > 0 && memory.used + more > capacity
   if (memory.full) throw fullError(capacity)
-  for (const { key, bytes, claims, endedForMs } of plan) {
+  for (const { key, bytes, claims, tombstoneAgeMs } of plan) {
     if (bytes !== undefined) blocks.set(key, new Uint8Array(bytes)) // slice() of a Buffer is a view
     const held = blocks.get(key)
-    if (held === undefined) ledger.collect(key, claims, endedForMs)
-    else ledger.set(key, held.length, claims, endedForMs)
+    if (held === undefined) ledger.collect(key, claims, tombstoneAgeMs)
+    else ledger.set(key, held.length, claims, tombstoneAgeMs)
   }
   memory.used += more
 }
@@ -137,7 +137,7 @@ function remove(memory: Memory, key: BlockKey): void {
 }
 
 /** Returns verified bytes. A corrupt copy is removed and reported to `onLost`. */
-function whole(memory: Memory, key: BlockKey, onLost: StoreOptions['onLost']): Uint8Array | undefined {
+function verified(memory: Memory, key: BlockKey, onLost: StoreOptions['onLost']): Uint8Array | undefined {
   const bytes = memory.blocks.get(key)
   if (bytes === undefined || matches(key, bytes)) return bytes
   const replicas = memory.ledger.stat(key)?.replicas
@@ -169,7 +169,7 @@ function releaseCopy(memory: Memory, { key, claims }: KnownCopy): void {
 function collect(memory: Memory, { key, claims }: KnownCopy): void {
   const { ledger, blocks } = memory
   const held = ledger.stat(key)
-  if (held === undefined || !isEnded(ledger.claims(key)) || !isUnchanged(held.claims, claims)) return
+  if (held === undefined || !isUnclaimed(ledger.claims(key)) || !isUnchanged(held.claims, claims)) return
   memory.used -= held.size + claimsBytes(ledger.claims(key)) - claimsBytes(held.claims)
   blocks.delete(key)
   ledger.collect(key, held.claims)

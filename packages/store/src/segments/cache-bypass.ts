@@ -50,9 +50,9 @@ export class CacheBypass {
   }
 
   #wasRead({ segment, offset }: Position): boolean {
-    const place = `${segment} ${offset}`
-    const wasRead = this.#lately.peek(place) !== undefined
-    this.#lately.set(place, true)
+    const position = `${segment} ${offset}`
+    const wasRead = this.#lately.peek(position) !== undefined
+    this.#lately.set(position, true)
     return wasRead
   }
 }
@@ -61,6 +61,6 @@ export class CacheBypass {
 function pagesOf({ buffer, byteOffset, length }: Uint8Array, { offset }: Position): Uint8Array | undefined {
   if (length < LONG_BYTES || offset % ALIGN_BYTES !== 0 || byteOffset !== 0 || !isShared(buffer))
     return undefined
-  const whole = Math.ceil(length / ALIGN_BYTES) * ALIGN_BYTES
-  return whole <= buffer.byteLength ? new Uint8Array(buffer, 0, whole) : undefined
+  const aligned = Math.ceil(length / ALIGN_BYTES) * ALIGN_BYTES
+  return aligned <= buffer.byteLength ? new Uint8Array(buffer, 0, aligned) : undefined
 }

@@ -58,7 +58,7 @@ export function directWriter(): DirectWriter {
       const fd = await open(path)
       if (fd === undefined) return false
       try {
-        let rest = wholePages(buffers, slab)
+        let rest = alignedPages(buffers, slab)
         for (let at = offset; rest.length > 0; ) {
           const { bytesWritten } = await writevFd(fd, rest, at)
           // A full disk accepts only a part; the buffered write reports the error.
@@ -77,7 +77,7 @@ export function directWriter(): DirectWriter {
 }
 
 /** The same bytes as page-aligned buffers. Unaligned parts are copied to the slab. */
-function wholePages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
+function alignedPages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
   const pieces: Buffer[] = []
   let [from, to] = [0, 0]
   const gathered = (): void => {

@@ -3,7 +3,7 @@
  * come back, so they get codes that callers retry on; a damaged index can be rebuilt. Any other error means
  * that the disk has failed.
  */
-import { systemCode, systemWords } from '@cairn/blocks/fs'
+import { systemCode, systemErrorText } from '@cairn/blocks/fs'
 import { CairnError, type ErrorCode, isError, sized } from '@cairn/core'
 
 const MEANINGS: Record<string, ErrorCode> = {
@@ -17,7 +17,7 @@ const MEANINGS: Record<string, ErrorCode> = {
 }
 
 /** LevelDB reports the strerror text, not the errno. */
-const WORDS: readonly (readonly [string, keyof typeof MEANINGS])[] = [
+const ERROR_TEXTS: readonly (readonly [string, keyof typeof MEANINGS])[] = [
   ['No space left on device', 'ENOSPC'],
   ['Disk quota exceeded', 'EDQUOT'],
   ['File too large', 'EFBIG'],
@@ -36,24 +36,24 @@ const HINTS: Partial<Record<ErrorCode, string>> = {
 /** Converts a file system or index error to a CairnError. A CairnError is returned unchanged. */
 export function storeError(cause: unknown, doing: string): CairnError {
   if (CairnError.is(cause)) return cause
-  const { code, said } = classifyError(cause)
+  const { code, reason } = classifyError(cause)
   const hint = HINTS[code] ?? ''
-  return new CairnError(code, `${doing}: ${said}`, {
+  return new CairnError(code, `${doing}: ${reason}`, {
     cause,
     hint
   })
 }
 
 /** Searches the cause chain, because LevelDB wraps the real reason in a generic open error. */
-function classifyError(cause: unknown): { code: ErrorCode; said: string } {
-  const said = isError(cause) ? systemWords(cause) : String(cause)
+function classifyError(cause: unknown): { code: ErrorCode; reason: string } {
+  const reason = isError(cause) ? systemErrorText(cause) : String(cause)
   for (let error = cause; isError(error); error = error.cause) {
     const code = MEANINGS[systemCode(error) ?? '']
-    if (code !== undefined) return { code, said }
-    const words = WORDS.find(([text]) => (error as Error).message.includes(text))
-    if (words !== undefined) return { code: MEANINGS[words[1]] as ErrorCode, said: words[0].toLowerCase() }
+    if (code !== undefined) return { code, reason }
+    const match = ERROR_TEXTS.find(([text]) => (error as Error).message.includes(text))
+    if (match !== undefined) return { code: MEANINGS[match[1]] as ErrorCode, reason: match[0].toLowerCase() }
   }
-  return { code: 'DISK_FAILED', said }
+  return { code: 'DISK_FAILED', reason }
 }
 
 export function diskFullError(): CairnError {

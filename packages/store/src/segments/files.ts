@@ -99,7 +99,7 @@ export class Files {
       const number = Number(SEGMENT_NAME.exec(name)?.[1])
       if (number === 0 || Number.isNaN(number)) continue
       const found = await stat(join(this.directory, name))
-      this.#presence.note(this.path(number), found)
+      this.#presence.record(this.path(number), found)
       sizes.set(number, found.size)
     }
     return sizes
@@ -117,8 +117,8 @@ export class Files {
   }
 
   /** Detects external changes to a segment's file. */
-  look(segment: number, expected: Expected): Promise<{ change: Change; size: number } | undefined> {
-    return this.watchdog.watch(this.#presence.look(this.path(segment), expected))
+  check(segment: number, expected: Expected): Promise<{ change: Change; size: number } | undefined> {
+    return this.watchdog.watch(this.#presence.check(this.path(segment), expected))
   }
 
   /** Reads up to `length` bytes: fewer at the segment's end, and zeros for unreadable pages. */
@@ -210,7 +210,7 @@ export class Files {
       this.#mayOpen(segment)
       const fd = await this.watchdog.watch(openFd(this.path(segment), 'wx+'))
       this.#open.set(segment, openFile(this.path(segment), Promise.resolve(fd)))
-      this.#presence.note(this.path(segment), await statFd(fd))
+      this.#presence.record(this.path(segment), await statFd(fd))
     } catch (cause) {
       throw storeError(cause, `cannot create segment ${segment}`)
     }
@@ -355,8 +355,8 @@ export async function readAround(
       return undefined
     }
   }
-  const whole = await readable(bytes, offset)
-  if (whole !== undefined) return whole
+  const isReadable = await readable(bytes, offset)
+  if (isReadable !== undefined) return isReadable
   let done = 0
   while (done < bytes.length) {
     const at = offset + done

@@ -43,7 +43,7 @@ const ENDS = 1 / 256
 const BORROWED = 1 / 4
 
 /** Purpose of a write: new data, the tree nodes of a delete, tombstones, or freeing space at once. */
-export type Purpose = 'keep' | 'delete' | 'end' | 'free'
+export type Purpose = 'store' | 'delete' | 'end' | 'free'
 
 export class FreeSpace {
   readonly capacity: number
@@ -125,11 +125,11 @@ export class FreeSpace {
     return admitted
   }
 
-  /** @param spared bytes that must remain for tombstones */
-  #admitsEnd(bytes: number, spared: number): boolean {
-    const lent = this.#isLending || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
-    if (this.#ballast > 0) return bytes + spared <= this.#unreserved + lent
-    if (bytes + Math.min(spared, this.#ballastBytes / 4) > this.#forEnds) return false
+  /** @param reserved bytes that must remain for tombstones */
+  #admitsEnd(bytes: number, reserved: number): boolean {
+    const borrowed = this.#isLending || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
+    if (this.#ballast > 0) return bytes + reserved <= this.#unreserved + borrowed
+    if (bytes + Math.min(reserved, this.#ballastBytes / 4) > this.#forEnds) return false
     this.#forEnds -= bytes
     return true
   }

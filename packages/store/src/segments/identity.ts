@@ -46,7 +46,7 @@ export interface Known {
 }
 
 /** Whether the file system has stable inode numbers. */
-async function keepsNumbers(directory: string): Promise<boolean> {
+async function hasStableInodes(directory: string): Promise<boolean> {
   return !NUMBERED_ANEW.includes((await statfs(directory)).type)
 }
 
@@ -59,7 +59,7 @@ async function keepsNumbers(directory: string): Promise<boolean> {
 export async function identify(
   directory: string,
   segmentNonce: Buffer | undefined,
-  isNumbered = keepsNumbers
+  isNumbered = hasStableInodes
 ): Promise<Known> {
   const kept = await readIdentity(directory, segmentNonce !== undefined)
   if (kept === undefined) {

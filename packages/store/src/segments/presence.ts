@@ -21,7 +21,7 @@ export class Presence {
   readonly #files = new Map<string, File & { sealed: boolean }>()
 
   /** Records the expected state of a file. */
-  note(path: string, { dev, ino, size, mtimeMs }: File, sealed = false): void {
+  record(path: string, { dev, ino, size, mtimeMs }: File, sealed = false): void {
     this.#files.set(path, { dev, ino, size, mtimeMs, sealed })
   }
 
@@ -30,7 +30,7 @@ export class Presence {
   }
 
   /** Undefined if the file is as expected. An external write is reported once. */
-  async look(
+  async check(
     path: string,
     { size, sealed }: Expected
   ): Promise<{ change: Change; size: number } | undefined> {
@@ -42,7 +42,7 @@ export class Presence {
     // FAT and some network file systems occasionally change inode numbers.
     if (!isSame && !isUntouched) return { change: 'replaced', size: found.size }
     if (found.size < size) return { change: 'shorter', size: found.size }
-    this.note(path, found, sealed)
+    this.record(path, found, sealed)
     return known?.sealed && !isUntouched ? { change: 'written', size: found.size } : undefined
   }
 }

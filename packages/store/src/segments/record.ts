@@ -75,7 +75,7 @@ export function recordBytes(draft: Draft): { head: number; body: number } {
   return { head: sectionHeadBytes(SHA256_MULTIHASH_BYTES, body), body }
 }
 
-export interface Placed {
+export interface RecordLayout {
   nonce: Uint8Array
   segment: number
   offset: number
@@ -86,9 +86,9 @@ export interface Placed {
 }
 
 /** Writes the record section at the start of `out`. Returns where in it each proof begins. */
-export function writeRecord(out: Buffer, draft: Draft, placed: Placed): number[] {
+export function writeRecord(out: Buffer, draft: Draft, layout: RecordLayout): number[] {
   const { head, body } = recordBytes(draft)
-  let at = writeHead(out, head, draft, placed)
+  let at = writeHead(out, head, draft, layout)
   for (const key of draft.keys) {
     out[at] = key.length / 2
     at += 1 + out.write(key, at + 1, 'hex')
@@ -96,7 +96,7 @@ export function writeRecord(out: Buffer, draft: Draft, placed: Placed): number[]
   draft.blocks.forEach((block, i) => {
     out.writeUInt16BE(block.key, at)
     out.writeUInt32BE(block.size, at + 2)
-    out.writeUInt32BE(placed.blockOffsets[i] as number, at + 6)
+    out.writeUInt32BE(layout.blockOffsets[i] as number, at + 6)
     at += 10
   })
   const proofOffsets: number[] = []
@@ -118,13 +118,13 @@ export function writeRecord(out: Buffer, draft: Draft, placed: Placed): number[]
   return proofOffsets
 }
 
-function writeHead(out: Buffer, start: number, draft: Draft, placed: Placed): number {
+function writeHead(out: Buffer, start: number, draft: Draft, layout: RecordLayout): number {
   let at = start + MAGIC.copy(out, start)
   out[at++] = RECORD_VERSION
-  out.set(placed.nonce, at)
+  out.set(layout.nonce, at)
   at += NONCE_BYTES
   const { keys, blocks, proofs, claims, deletions } = draft
-  const { segment, offset, length, durable } = placed
+  const { segment, offset, length, durable } = layout
   const counts = [keys.length, blocks.length, proofs.length, claims.length, deletions.length]
   for (const value of [segment, offset, length, durable, ...counts]) at = out.writeUInt32BE(value, at)
   return at
@@ -163,7 +163,7 @@ export function recordSectionBytes(bytes: Buffer): number | undefined {
  * Parses a record section. Undefined if it is corrupt, belongs to another store, or names another position.
  * Trailing bytes are reserved for later versions and ignored.
  */
-export function readRecord(section: Buffer, nonce: Uint8Array, place: Position): GroupRecord | undefined {
+export function readRecord(section: Buffer, nonce: Uint8Array, position: Position): GroupRecord | undefined {
   const head = sectionHeadBytes(SHA256_MULTIHASH_BYTES, 0)
   const start = section.indexOf(MAGIC) // the head has at most 40 bytes, and the hash is checked below
   if (start < head || start > head + 3) return undefined
@@ -171,7 +171,7 @@ export function readRecord(section: Buffer, nonce: Uint8Array, place: Position):
   if (sha256Multihash(body).compare(section, start - SHA256_MULTIHASH_BYTES, start) !== 0) return undefined
   try {
     const record = parse(body, start, nonce)
-    return record?.segment === place.segment && record.offset === place.offset ? record : undefined
+    return record?.segment === position.segment && record.offset === position.offset ? record : undefined
   } catch (cause) {
     if (isError(cause, 'RangeError')) return undefined // a count points past the end
     throw cause

@@ -63,8 +63,8 @@ export class SequentialReader {
 
   /** Keeps the whole pages from `offset` on, and reads what follows them. */
   async #advance(offset: number, length: number): Promise<void> {
-    const wholeEnd = this.#end - (this.#end % ALIGN_BYTES)
-    const from = offset >= this.#start ? Math.max(offset, wholeEnd) : offset
+    const alignedEnd = this.#end - (this.#end % ALIGN_BYTES)
+    const from = offset >= this.#start ? Math.max(offset, alignedEnd) : offset
     const to = Math.max(offset + length, Math.min(from + STEP_BYTES, this.#size))
     const bytes = Math.ceil((to - offset) / ALIGN_BYTES) * ALIGN_BYTES
     const old = this.#memory

@@ -5,13 +5,13 @@
  */
 import { hash } from 'node:crypto'
 import { verifyBlock } from '@cairn/blocks'
-import { ASIDE_BYTES_MIN, hashAside } from '@cairn/blocks/hashing'
+import { hashOffThread, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import type { Entry } from '../contract/store.ts'
 import { readSection } from './format.ts'
 
 /** Bytes hashed per event loop turn: 1.3 ms on a slow core. */
-const HASH_BYTES_PER_TURN = 512 * 1024
+const HASH_BYTES_PER_TICK = 512 * 1024
 
 /**
  * Verifies the large blocks. Undefined if there are none. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE,
@@ -26,7 +26,7 @@ export function verifyLong(entries: readonly Entry[]): Promise<void> | undefined
 }
 
 export function isLong(bytes: Uint8Array): boolean {
-  return bytes.length >= ASIDE_BYTES_MIN
+  return bytes.length >= OFF_THREAD_BYTES_MIN
 }
 
 export interface Named {
@@ -39,7 +39,7 @@ export async function misnamed<T extends Named>(blocks: readonly T[]): Promise<R
   const wrong = new Set<T>()
   let hashed = 0
   for (const block of blocks) {
-    if (hashed >= HASH_BYTES_PER_TURN) {
+    if (hashed >= HASH_BYTES_PER_TICK) {
       await new Promise((resolve) => setImmediate(resolve))
       hashed = 0
     }
@@ -80,8 +80,8 @@ export async function verifyInWorker(key: BlockKey, bytes: Uint8Array, isRead = 
  */
 export async function matchesInWorker(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<boolean> {
   const name = key.startsWith('1220') ? 'sha256' : key.startsWith('1340') ? 'sha512' : undefined
-  if (name === undefined || bytes.length < ASIDE_BYTES_MIN) return matches(key, bytes)
-  return (await hashAside(name, bytes, isRead)) === key.slice(4)
+  if (name === undefined || bytes.length < OFF_THREAD_BYTES_MIN) return matches(key, bytes)
+  return (await hashOffThread(name, bytes, isRead)) === key.slice(4)
 }
 
 /** @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE */

@@ -187,7 +187,7 @@ writer('is read-only while the file system is, until a write succeeds', () =>
       assert.ok(CairnError.is(await put, 'READ_ONLY'))
       assert.ok(writer.readOnly)
       assert.not(writer.fenced)
-      if (takenBy === 'look') await writer.look()
+      if (takenBy === 'look') await writer.check()
       else assert.is(await putOf(writer, 2), undefined)
       assert.not(writer.readOnly, takenBy)
     }
@@ -195,10 +195,10 @@ writer('is read-only while the file system is, until a write succeeds', () =>
 )
 
 writer('a probe recreates the missing ballast', () =>
-  withWriter(async ({ writer, room }) => {
-    assert.ok(room.full)
-    await writer.look()
-    assert.not(room.full)
+  withWriter(async ({ writer, freeSpace }) => {
+    assert.ok(freeSpace.full)
+    await writer.check()
+    assert.not(freeSpace.full)
   })
 )
 

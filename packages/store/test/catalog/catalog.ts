@@ -51,7 +51,7 @@ catalogs('rows, segments and state reflect the last applied change', () =>
 
 catalogs('a multi-slot read equals single reads, dense or sparse, and can stop early per slot', () =>
   withCatalog(async (catalog) => {
-    const about = {
+    const options = {
       sequence: 1,
       live: true,
       replicas: 3,
@@ -62,7 +62,7 @@ catalogs('a multi-slot read equals single reads, dense or sparse, and can stop e
       weight: 5
     }
     // Rows so large that LevelDB returns fewer per batch than requested.
-    const claims = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => ({ claimant: `0${i}`.repeat(33), ...about }))
+    const claims = [1, 2, 3, 4, 5, 6, 7, 8].map((i) => ({ claimant: `0${i}`.repeat(33), ...options }))
     const row: Row = { ...ROW, claims }
     const rows: [BlockKey, Row][] = []
     for (let i = 0; i < 6_000; i++) {

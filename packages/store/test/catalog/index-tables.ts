@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { areTablesWhole, isWhole } from '../../src/catalog/index-tables.ts'
+import { areTablesIntact, isIntact } from '../../src/catalog/index-tables.ts'
 import { indexDirectory, inUseMark } from '../../src/maintenance/recover.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
@@ -24,14 +24,14 @@ async function withTable(work: (directory: string, table: string) => Promise<voi
 
 tables('a corrupt byte anywhere in a table is detected', () =>
   withTable(async (directory, path) => {
-    assert.ok(await areTablesWhole(indexDirectory(directory)))
+    assert.ok(await areTablesIntact(indexDirectory(directory)))
     const table = await readFile(path)
     for (let at = 0; at < table.length - 48; at += 97) {
       table[at] = (table[at] as number) ^ 4
-      assert.not(isWhole(table), `byte ${at} of ${table.length}`)
+      assert.not(isIntact(table), `byte ${at} of ${table.length}`)
       table[at] = (table[at] as number) ^ 4
     }
-    assert.ok(isWhole(table.subarray(0, 30_000)), 'one that is being written')
+    assert.ok(isIntact(table.subarray(0, 30_000)), 'one that is being written')
   })
 )
 

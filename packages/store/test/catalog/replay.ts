@@ -112,7 +112,7 @@ intake('tombstones are dated, and keep their date when moved', async () => {
   const moved = groupOf(end, HELD, { segment: 3, offset: 4096 })
   const { row } = await after([one], [moved])
   assert.equal(
-    row?.claims.map(({ segment, endedAtS }) => [segment, endedAtS]),
+    row?.claims.map(({ segment, tombstonedAtS }) => [segment, tombstonedAtS]),
     [[3, NOW_S]]
   )
 })

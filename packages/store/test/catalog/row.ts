@@ -42,13 +42,13 @@ const [LIVE, OVER] = ROW.claims as [RowClaim, RowClaim]
 row('the age of a tombstone is stored, if known', () => {
   const dated = {
     ...ROW,
-    claims: [LIVE, { ...OVER, endedAtS: 1_000 }, { ...OVER, claimant: 'ff'.repeat(34) }]
+    claims: [LIVE, { ...OVER, tombstonedAtS: 1_000 }, { ...OVER, claimant: 'ff'.repeat(34) }]
   }
   assert.equal(decodeRow(encodeRow(dated)), dated)
 })
 
 row('rows without claim dates are readable, and older versions can ignore the dates', () => {
-  const ours = encodeRow({ ...ROW, claims: [LIVE, { ...OVER, endedAtS: 1_000 }] })
+  const ours = encodeRow({ ...ROW, claims: [LIVE, { ...OVER, tombstonedAtS: 1_000 }] })
   const theirs = Buffer.from(ours.subarray(0, ours.length - 4))
   theirs.writeUInt32BE(crc32(theirs.subarray(5)), 1)
   assert.equal(decodeRow(theirs), ROW)

@@ -31,8 +31,8 @@ async function reopened(directory: string, rebuild = false) {
   const [slots, run] = [mock.method(Catalog.prototype, 'slots'), mock.method(Catalog.prototype, 'run')]
   try {
     const summaries = await withStore({ directory, rebuild }, (store) => store.changes(SLOTS))
-    const asked = slots.mock.calls.flatMap((call) => call.arguments[0] ?? [])
-    return { summaries, wasRead: run.mock.callCount() > 0 || asked.includes(SLOT) }
+    const requested = slots.mock.calls.flatMap((call) => call.arguments[0] ?? [])
+    return { summaries, wasRead: run.mock.callCount() > 0 || requested.includes(SLOT) }
   } finally {
     slots.mock.restore()
     run.mock.restore()
@@ -106,15 +106,15 @@ saved('a corrupt summary is computed again', () =>
 saved('unclaimed blocks are found after a restart, and their slot is saved once they are collected', () =>
   inScratch(async (directory) => {
     const summaries = await fill(directory)
-    const ended = [sampleClaim('01', { live: false })]
+    const tombstoned = [sampleClaim('01', { live: false })]
     await withStore({ directory }, async (store) => {
-      await store.put([{ ...EXTRA, claims: ended }])
+      await store.put([{ ...EXTRA, claims: tombstoned }])
       await store.changes(SLOTS)
     })
     await withStore({ directory }, async (store) => {
       await store.changes(SLOTS)
       assert.is(store.endedTotal().blocks, 1)
-      await store.collect([{ key: EXTRA.key, claims: ended }])
+      await store.collect([{ key: EXTRA.key, claims: tombstoned }])
       await store.changes(SLOTS)
     })
     assert.equal(await reopened(directory), { summaries, wasRead: false })

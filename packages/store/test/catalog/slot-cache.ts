@@ -1,4 +1,4 @@
-import { type BlockKey, isEnded, pick, SLOTS, seeded, slotOf, toHex } from '@cairn/core'
+import { type BlockKey, isUnclaimed, pick, SLOTS, seeded, slotOf, toHex } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { SlotCache } from '../../src/catalog/slot-cache.ts'
@@ -52,7 +52,7 @@ function sumOf(held: ReadonlyMap<BlockKey, Fingerprinted>, slot: number) {
   const blocks = [...held.values()].filter(({ key }) => slotOf(key) === slot)
   for (const block of blocks.sort((a, b) => (a.key < b.key ? -1 : 1))) sum.add(block)
   const empty = { slot, replicas: 3, blocks: 0, bytes: 0, fingerprint: '' }
-  return { ...(sum.summaries().find(({ replicas }) => replicas === 3) ?? empty), ended: sum.ended }
+  return { ...(sum.summaries().find(({ replicas }) => replicas === 3) ?? empty), unclaimed: sum.unclaimed }
 }
 
 contents('cached summaries equal those from disk, under concurrent changes', async () => {
@@ -75,10 +75,10 @@ contents('cached summaries equal those from disk, under concurrent changes', asy
     const disk = diskOf(held, () => {
       for (let i = pick(random, 3); i > 0; i--) change()
     })
-    const told = new Map<number, object>()
+    const reported = new Map<number, object>()
     const take = async (source: SlotSource): Promise<number> => {
       const some = await all.take(1 + Math.floor(3 * random()), source)
-      for (const one of some) if (one.replicas === 3) told.set(one.slot, one)
+      for (const one of some) if (one.replicas === 3) reported.set(one.slot, one)
       return some.length
     }
     const still = diskOf(held, () => undefined)
@@ -87,20 +87,22 @@ contents('cached summaries equal those from disk, under concurrent changes', asy
       await take(disk)
       if (round % 4 > 0) continue
       while ((await take(still)) > 0);
-      const ended = { blocks: 0, bytes: 0 }
+      const tombstoned = { blocks: 0, bytes: 0 }
       for (let slot = 0; slot < SLOTS_USED; slot++) {
-        const { ended: here, ...expected } = sumOf(held, slot)
-        ended.blocks += here.blocks
-        ended.bytes += here.bytes
-        const said = told.get(slot) ?? { ...expected, blocks: 0, bytes: 0, fingerprint: '' }
-        assert.equal(said, expected, `seed ${seed}, round ${round}, slot ${slot}`)
+        const { unclaimed: here, ...expected } = sumOf(held, slot)
+        tombstoned.blocks += here.blocks
+        tombstoned.bytes += here.bytes
+        const output = reported.get(slot) ?? { ...expected, blocks: 0, bytes: 0, fingerprint: '' }
+        assert.equal(output, expected, `seed ${seed}, round ${round}, slot ${slot}`)
       }
-      assert.equal(all.endedTotal, ended, `seed ${seed}, round ${round}`)
+      assert.equal(all.unclaimedTotal, tombstoned, `seed ${seed}, round ${round}`)
     }
     while ((await take(still)) > 0);
-    const { read, unread } = all.endedSlots({ fromSlot: 0, limit: 1_000 })
+    const { read, unread } = all.unclaimedSlots({ fromSlot: 0, limit: 1_000 })
     const unclaimed = [...held.values()]
-      .filter(({ key, claims, mirrored }) => isEnded(claims) && !mirrored && !unread.includes(slotOf(key)))
+      .filter(
+        ({ key, claims, mirrored }) => isUnclaimed(claims) && !mirrored && !unread.includes(slotOf(key))
+      )
       .map(({ mirrored: _, ...block }) => block)
     assert.equal(
       read,

@@ -113,16 +113,16 @@ changes(
       const all = new SlotChanges({ sweep: true })
       const empty = sourceOf(new Map())
       await all.take(10, empty)
-      const ended = Array.from({ length: 10_000 }, (_, i): Fingerprinted => {
-        const claim = { ...sampleClaim('01', { live: false }), endedAtS: isTogether ? 1 : i }
+      const tombstoned = Array.from({ length: 10_000 }, (_, i): Fingerprinted => {
+        const claim = { ...sampleClaim('01', { live: false }), tombstonedAtS: isTogether ? 1 : i }
         return { ...block(i), claims: [claim] }
       })
-      for (const one of ended) all.changed(one.key, undefined, one)
+      for (const one of tombstoned) all.changed(one.key, undefined, one)
       await all.take(SLOTS, empty)
-      const { read, unread } = all.endedSlots({ fromSlot: 0, limit: 20_000 })
+      const { read, unread } = all.unclaimedSlots({ fromSlot: 0, limit: 20_000 })
       assert.is(unread.length === 0, isTogether)
       const toRead = new Set(unread)
-      const others = ended.filter(({ key }) => !toRead.has(slotOf(key)))
+      const others = tombstoned.filter(({ key }) => !toRead.has(slotOf(key)))
       assert.ok(others.length > 500)
       assert.equal(
         read,
@@ -134,8 +134,8 @@ changes(
 
 changes('blocks collected while other slots are read need no new summary', async () => {
   const claims = [sampleClaim('01', { live: false })]
-  const ended = (seed: number): Fingerprinted => ({ ...block(seed), claims })
-  const [one, two, three] = [ended(1), ended(2), ended(3)]
+  const tombstoned = (seed: number): Fingerprinted => ({ ...block(seed), claims })
+  const [one, two, three] = [tombstoned(1), tombstoned(2), tombstoned(3)]
   const all = new SlotChanges({ sweep: false })
   const source = sourceOf(new Map([one, two, three].map((each) => [slotOf(each.key), [each]])))
   for (const { key } of [one, two]) all.mark(slotOf(key), 3)
@@ -149,7 +149,7 @@ changes('blocks collected while other slots are read need no new summary', async
   }
   for (const { key } of [two, three]) all.mark(slotOf(key), 3)
   await all.take(10, racing)
-  assert.is(all.endedTotal.blocks, 2)
+  assert.is(all.unclaimedTotal.blocks, 2)
   const unasked: SlotSource = { ...source, slots: async () => assert.unreachable('a slot is read') }
   assert.equal(await all.take(10, unasked), [])
 })

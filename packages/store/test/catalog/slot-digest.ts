@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Fingerprinted, Sum } from '../../src/catalog/slot-digest.ts'
 import { claimsDigest } from '../../src/contract/claims.ts'
-import { ENDED, ONE, sampleBlock, TWO } from '../../src/contract/samples.ts'
+import { ONE, sampleBlock, TOMBSTONE, TWO } from '../../src/contract/samples.ts'
 
 const sum = suite('Sum')
 
@@ -30,7 +30,7 @@ for (const count of [1, 255, 256, 600]) {
 sum('unclaimed blocks and other replication factors are not in a fingerprint', () => {
   const { key } = sampleBlock(1)
   const others = [
-    { key, size: 10, replicas: 3, claims: [ENDED] },
+    { key, size: 10, replicas: 3, claims: [TOMBSTONE] },
     { key, size: 10, replicas: 5, claims: [ONE] }
   ]
   assert.equal(summed(others, 3), summed(others.slice(1), 5))
@@ -39,8 +39,8 @@ sum('unclaimed blocks and other replication factors are not in a fingerprint', (
 
 sum('unclaimed blocks are counted', () => {
   const one = new Sum(7, 1)
-  for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [ENDED] })
-  assert.equal(one.ended, { blocks: 2, bytes: 20 })
+  for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [TOMBSTONE] })
+  assert.equal(one.unclaimed, { blocks: 2, bytes: 20 })
 })
 
 sum.run()

@@ -6,19 +6,19 @@ import { SPENT_LEAST } from '../../src/contract/store.ts'
 import { rebuildStore } from '../../src/open.ts'
 import { CAPACITY_BYTES, inScratch, withStore } from '../scratch.ts'
 
-const ENDED = { ...sampleClaim('01'), sequence: 2, live: false }
+const TOMBSTONE = { ...sampleClaim('01'), sequence: 2, live: false }
 const MANY = Array.from({ length: 3_000 }, (_, seed) => sampleBlock(seed, 16))
 
-const ended = suite('endedPage')
+const tombstoned = suite('endedPage')
 
-ended('paging lists each unclaimed or collected block once', () =>
+tombstoned('paging lists each unclaimed or collected block once', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put(
-        MANY.map((block, i) => ({ ...block, claims: [i % 3 === 0 ? sampleClaim('01') : ENDED] }))
+        MANY.map((block, i) => ({ ...block, claims: [i % 3 === 0 ? sampleClaim('01') : TOMBSTONE] }))
       )
       const gone = MANY.filter((_, i) => i % 3 === 2)
-      await store.collect(gone.map(({ key }) => ({ key, claims: [ENDED] })))
+      await store.collect(gone.map(({ key }) => ({ key, claims: [TOMBSTONE] })))
       while ((await store.changes(1_000)).length > 0);
       for (const collected of [false, true]) {
         const met: string[] = []
@@ -37,41 +37,41 @@ ended('paging lists each unclaimed or collected block once', () =>
   )
 )
 
-ended('incremental listing reports only changed slots, and totals need no read', () =>
+tombstoned('incremental listing reports only changed slots, and totals need no read', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const blocks = MANY.slice(0, 100)
-      const told = async (since: number) => {
+      const reported = async (since: number) => {
         while ((await store.changes(1_000)).length > 0);
         const page = await store.ended({ collected: false, fromSlot: 0, limit: 1_000, since })
         return { ...page, keys: page.blocks.map(({ key }) => key).sort() }
       }
-      await store.put(blocks.map((block) => ({ ...block, claims: [ENDED] })))
-      const first = await told(0)
+      await store.put(blocks.map((block) => ({ ...block, claims: [TOMBSTONE] })))
+      const first = await reported(0)
       assert.equal(first.keys, blocks.map(({ key }) => key).sort())
       assert.equal(store.endedTotal(), { blocks: 100, bytes: 1_600 })
-      const again = await told(first.version ?? 0)
+      const again = await reported(first.version ?? 0)
       assert.equal([again.keys, again.slots], [[], []])
 
       const [gone, revived] = blocks as [(typeof MANY)[0], (typeof MANY)[0]]
-      await store.collect([{ key: gone.key, claims: [ENDED] }])
+      await store.collect([{ key: gone.key, claims: [TOMBSTONE] }])
       await store.put([{ key: revived.key, claims: [sampleClaim('02')] }])
-      const later = await told(first.version ?? 0)
-      const said = [later.keys, later.slots]
-      assert.equal(said, [[], [slotOf(revived.key)]], 'not where it was collected: who did that knows it')
+      const later = await reported(first.version ?? 0)
+      const output = [later.keys, later.slots]
+      assert.equal(output, [[], [slotOf(revived.key)]], 'not where it was collected: who did that knows it')
       assert.equal(store.endedTotal(), { blocks: 98, bytes: 98 * 16 })
     })
   )
 )
 
-ended('a block that is reclaimed or collected after its summary is not listed', () =>
+tombstoned('a block that is reclaimed or collected after its summary is not listed', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       const [revived, gone, left] = MANY.slice(0, 3) as [(typeof MANY)[0], (typeof MANY)[0], (typeof MANY)[0]]
-      await store.put([revived, gone, left].map((block) => ({ ...block, claims: [ENDED] })))
+      await store.put([revived, gone, left].map((block) => ({ ...block, claims: [TOMBSTONE] })))
       await store.changes(10)
       await store.put([{ key: revived.key, claims: [sampleClaim('02')] }])
-      await store.collect([{ key: gone.key, claims: [ENDED] }])
+      await store.collect([{ key: gone.key, claims: [TOMBSTONE] }])
       const { blocks } = await store.ended({ collected: false, fromSlot: 0, limit: 10 })
       assert.equal(
         blocks.map(({ key }) => key),
@@ -85,7 +85,7 @@ const OVER = Array.from({ length: SPENT_LEAST }, (_, i) =>
   sampleClaim(`${16 + i}`, { sequence: 2, live: false })
 )
 
-ended('a rebuild resurrects neither dropped tombstones nor the claims they ended', () =>
+tombstoned('a rebuild resurrects neither dropped tombstones nor the claims they ended', () =>
   inScratch(async (directory) => {
     const [gone, held] = [MANY[0], MANY[1]] as [(typeof MANY)[0], (typeof MANY)[0]]
     const began = OVER.map((claim) => ({ ...claim, sequence: 1, live: true }))
@@ -105,12 +105,12 @@ ended('a rebuild resurrects neither dropped tombstones nor the claims they ended
   })
 )
 
-ended('the age of a tombstone survives reopening', () =>
+tombstoned('the age of a tombstone survives reopening', () =>
   inScratch(async (directory) => {
     const nowMs = 5_000_000
     const { key } = MANY[0] as (typeof MANY)[0]
     const options = { collected: true, fromSlot: 0, limit: 1 }
-    await withStore({ directory, nowMs: () => nowMs }, (store) => store.put([{ key, claims: [ENDED] }]))
+    await withStore({ directory, nowMs: () => nowMs }, (store) => store.put([{ key, claims: [TOMBSTONE] }]))
     await withStore({ directory, nowMs: () => nowMs + 70_000 }, async (store) => {
       assert.is((await store.ended(options)).blocks[0]?.forMs, 70_000)
     })
@@ -120,9 +120,9 @@ ended('the age of a tombstone survives reopening', () =>
   })
 )
 
-ended('garbage collection writes little, and rewrites no claim', () =>
+tombstoned('garbage collection writes little, and rewrites no claim', () =>
   inScratch(async (directory) => {
-    const claims = [{ ...ENDED, proof: new Uint8Array(700).fill(1) }]
+    const claims = [{ ...TOMBSTONE, proof: new Uint8Array(700).fill(1) }]
     const blocks = MANY.slice(0, 200)
     const [gone, returned] = [blocks.slice(1), blocks.slice(0, 1)]
     await withStore({ directory }, async (store) => {
@@ -147,4 +147,4 @@ ended('garbage collection writes little, and rewrites no claim', () =>
   })
 )
 
-ended.run()
+tombstoned.run()

@@ -40,12 +40,12 @@ claims('the number of live claims on a block is limited', () => {
 })
 
 claims('the oldest tombstones are evicted first, identically on all holders', () => {
-  const ended = claimants(CLAIMS_PER_BLOCK_MAX, false)
-  const aged = ended.map((one, i) => ({ ...one, endedAtS: i === 7 ? 10 : 20 }))
+  const tombstoned = claimants(CLAIMS_PER_BLOCK_MAX, false)
+  const aged = tombstoned.map((one, i) => ({ ...one, tombstonedAtS: i === 7 ? 10 : 20 }))
   const live = sampleClaim('ff')
   const left = mergeClaims<HeldClaim>(aged, [live])
   assert.equal(left, [...aged.filter((_, i) => i !== 7), live])
-  const [more, others] = [claimants(CLAIMS_PER_BLOCK_MAX + 9, false).slice(9), ended.slice(0, -5)]
+  const [more, others] = [claimants(CLAIMS_PER_BLOCK_MAX + 9, false).slice(9), tombstoned.slice(0, -5)]
   assert.equal(mergeClaims(more, others), mergeClaims(others, more))
   assert.equal(mergeClaims(mergeClaims(others, more), others), mergeClaims(others, more))
 })

@@ -51,17 +51,17 @@ several('a move keeps the age of tombstones, and lists unclaimed blocks once', (
     const disks = await rig.start(['a', 'b'])
     await fill(disks.store)
     await follow(disks.store)
-    const asked = { collected: false, fromSlot: 0, limit: 100 }
+    const requested = { collected: false, fromSlot: 0, limit: 100 }
     await disks.drain(rig.path('a'))
     await disks.moved()
     await follow(disks.store)
-    const { blocks, version = 0 } = await disks.store.ended(asked)
+    const { blocks, version = 0 } = await disks.store.ended(requested)
     assert.equal(
       blocks.map(({ forMs }) => forMs >= 3_600_000),
       Array(10).fill(true)
     )
     assert.is(disks.store.endedTotal().blocks, 10)
-    assert.equal((await disks.store.ended({ ...asked, since: version })).blocks, [])
+    assert.equal((await disks.store.ended({ ...requested, since: version })).blocks, [])
   })
 )
 
@@ -84,7 +84,7 @@ several(
 
       disks = await rig.start(['a', 'b', 'c'])
       await disks.store.put(more(201))
-      await disks.look()
+      await disks.check()
       expectStates(disks, ['ok', 'missing', 'ok'])
       await failure(disks.drain(rig.path('b')), 'BAD_CONFIG')
       assert.equal(await readdir(rig.path('b')), [])
@@ -92,7 +92,7 @@ several(
       await rig.mount('b')
       const checked = Promise.withResolvers<void>()
       rig.step = async (name) => (name.endsWith('put') ? checked.promise : undefined)
-      await disks.look()
+      await disks.check()
       const early = await disks.store.getMany(first.map(({ key }) => key)).finally(checked.resolve)
       assert.equal(
         early,
@@ -112,7 +112,7 @@ several('without any disk the store is empty and read-only, until one is replace
     await disks.store.put(more(1))
     const view = await follow(disks.store)
     await rig.unmount('a')
-    await disks.look()
+    await disks.check()
     assert.is((await follow(disks.store, view)).size, 0)
     assert.is(await disks.store.get(entry(1).key), undefined)
     assert.is(disks.store.usage().readOnly, true)

@@ -29,7 +29,7 @@ function freeze(watchdog: Watchdog) {
 async function untilBack(disks: Disks): Promise<void> {
   while (disks.list().some(({ problem }) => problem?.includes('has not answered'))) {
     await new Promise(setImmediate)
-    await disks.look()
+    await disks.check()
   }
   await disks.moved()
 }
@@ -42,7 +42,7 @@ hung('the other disk takes the pending write, and the hung one is merged once it
     const disk = freeze(rig.watchdogOn('a'))
     const entries = Array.from({ length: 30 }, (_, i) => entry(1_000 + i))
     await Promise.all([disks.store.put(entries), disk.detect()])
-    await disks.look()
+    await disks.check()
     expectStates(disks, ['failed', 'ok'])
     assert.match(rig.errors.join(), /the disk .*a has not answered for 30 s/)
     await failure(disks.add(rig.spec('a')), 'DISK_FAILED')

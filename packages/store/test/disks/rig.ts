@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BlockKey, slotOf } from '@cairn/core'
 import * as assert from 'uvu/assert'
-import { ENDED, MIRRORS, ONE, TWO } from '../../src/contract/samples.ts'
+import { MIRRORS, ONE, TOMBSTONE, TWO } from '../../src/contract/samples.ts'
 import type { SlotSummary, Store } from '../../src/contract/store.ts'
 import type { Disks } from '../../src/disks/disks.ts'
 import { type StartupOptions, startDisks } from '../../src/disks/startup.ts'
@@ -43,7 +43,7 @@ export async function createRig(shared: Partial<OpenOptions> = {}) {
       running = await startDisks({
         home: path('home'),
         node: 'node',
-        capacity: { bytes: CAPACITY_BYTES, isGiven: false },
+        capacity: { bytes: CAPACITY_BYTES, isConfigured: false },
         disks: names.map((name) => rig.spec(name)),
         saved: rig.saved,
         save: (text) =>
@@ -95,7 +95,7 @@ export async function withRig(work: (rig: Rig) => Promise<void>): Promise<void> 
 
 /** Stores rows of every kind: claimed once and twice, mirrored, unclaimed and collected. */
 export async function fill(store: Store, count = 60): Promise<BlockKey[]> {
-  const kinds = [[ONE], [ONE, TWO], [MIRRORS], [ONE, MIRRORS], [ENDED], [ENDED]]
+  const kinds = [[ONE], [ONE, TWO], [MIRRORS], [ONE, MIRRORS], [TOMBSTONE], [TOMBSTONE]]
   const entries = Array.from({ length: count }, (_, i) => ({ ...entry(i + 1), claims: kinds[i % 6] ?? [] }))
   await store.put(entries.map((one, i) => (i % 6 === 4 ? { ...one, endedForMs: 3_600_000 } : one)))
   await store.collect(entries.filter((_, i) => i % 6 === 5))

@@ -8,7 +8,7 @@ import { createRig } from './rig.ts'
 const NAMES = ['a', 'b']
 const router = suite('router')
 
-const facts = storeContract(async ({ onLost }) => {
+const attributes = storeContract(async ({ onLost }) => {
   const rig = await createRig({ onLost })
   return {
     store: (await rig.start(NAMES)).store,
@@ -19,6 +19,6 @@ const facts = storeContract(async ({ onLost }) => {
     close: rig.remove
   }
 })
-for (const [fact, check] of facts) router(fact, check)
+for (const [description, check] of attributes) router(description, check)
 
 router.run()

@@ -10,13 +10,13 @@ import { contentOf, expectStates, fill, follow, type Rig, withRig } from './rig.
 
 const moves = suite('slot moves')
 
-interface Scene {
+interface Context {
   names: string[]
   begin(disks: Disks, rig: Rig): Promise<unknown>
   states: string[]
 }
 
-const SCENES: Record<string, Scene> = {
+const CONTEXTS: Record<string, Context> = {
   'a drain': {
     names: ['a', 'b'],
     begin: (disks, rig) => disks.drain(rig.path('a')),
@@ -30,7 +30,7 @@ const SCENES: Record<string, Scene> = {
 }
 
 /** Runs a scene in which every write from number `last` on fails. False if it has fewer. */
-async function crashAt(last: number, { names, begin, states }: Scene, rig: Rig): Promise<boolean> {
+async function crashAt(last: number, { names, begin, states }: Context, rig: Rig): Promise<boolean> {
   let disks = await rig.start(names)
   const keys = await fill(disks.store)
   const before = { content: await contentOf(disks.store, keys), view: await follow(disks.store) }
@@ -64,12 +64,12 @@ async function crashAt(last: number, { names, begin, states }: Scene, rig: Rig):
   return steps >= last
 }
 
-for (const [name, scene] of Object.entries(SCENES)) {
+for (const [name, context] of Object.entries(CONTEXTS)) {
   moves(`${name} loses nothing in a crash at any step, and completes afterwards`, async () => {
     let last = 0
     for (let hasCrashed = true; hasCrashed; ) {
       await withRig(async (rig) => {
-        hasCrashed = await crashAt(++last, scene, rig)
+        hasCrashed = await crashAt(++last, context, rig)
       })
     }
     assert.ok(last > 4, `only ${last} steps`)
@@ -86,7 +86,7 @@ for (const step of ['before put', 'after put', 'before delete']) {
         if (name !== step) return
         rig.step = async () => undefined
         await rig.unmount('b')
-        await disks.look()
+        await disks.check()
       }
       await disks.add(rig.spec('b'))
       await disks.moved()
@@ -94,7 +94,7 @@ for (const step of ['before put', 'after put', 'before delete']) {
       // Once the originals are being deleted, the blocks are the missing disk's own.
       if (step !== 'before delete') assert.equal(await contentOf(disks.store, keys), before)
       await rig.mount('b')
-      await disks.look()
+      await disks.check()
       await disks.moved()
       assert.equal(await contentOf(disks.store, keys), before)
       assert.is(disks.store.usage().blocks, 50)

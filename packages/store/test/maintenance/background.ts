@@ -68,7 +68,7 @@ async function indexChecksAfter(advance: { wallMs: number; monotonicMs: number }
   const context = {
     nowMs: () => wallMs,
     segments: new Map(),
-    writer: { look: async () => {}, fenced: true },
+    writer: { check: async () => {}, fenced: true },
     catalog: {
       get directory() {
         checks++

@@ -15,8 +15,8 @@ import {
   flip,
   hold,
   inScratch,
-  placesOf,
   putOf,
+  searchLocationsOf,
   segmentNames,
   withStore,
   withWriter
@@ -51,21 +51,21 @@ compact('compaction keeps live data and frees the rest, and a rebuild agrees', (
 
 compact('tombstones survive compaction and a rebuild', () =>
   inScratch(async (directory) => {
-    const ended = [{ ...sampleClaim('01'), sequence: 2, live: false }]
+    const tombstoned = [{ ...sampleClaim('01'), sequence: 2, live: false }]
     await withStore({ directory, compactBytesPerSecond: 1 }, async (store) => {
       await store.put(MANY)
-      await store.put(MANY.map(({ key }) => ({ key, claims: ended })))
-      await store.collect(GONE.map((key) => ({ key, claims: ended })))
+      await store.put(MANY.map(({ key }) => ({ key, claims: tombstoned })))
+      await store.collect(GONE.map((key) => ({ key, claims: tombstoned })))
       await store.compactNow()
       await store.delete(KEPT.map(({ key }) => key))
       await store.compactNow()
       assert.ok((await segmentNames(directory)).length <= 3, 'of five segments')
-      for (const key of GONE) assert.equal((await store.known(key))?.claims, ended)
+      for (const key of GONE) assert.equal((await store.known(key))?.claims, tombstoned)
     })
     await withStore({ directory, rebuild: true }, async (store) => {
       assert.is(store.usage().blocks, 0)
       for (const key of GONE)
-        assert.equal(await store.known(key), { key, held: false, replicas: 3, claims: ended })
+        assert.equal(await store.known(key), { key, held: false, replicas: 3, claims: tombstoned })
       for (const { key } of KEPT) assert.is(await store.known(key), undefined)
     })
   })
@@ -100,7 +100,7 @@ function withVictim(work: (context: CompactContext) => Promise<void>): Promise<v
     await writer.seal()
     const write = (ops: readonly Op[]): Promise<void> => writer.submit(ops, true)
     const reader = new Reader({ files, catalog, write, ...alone })
-    await work({ ...parts, reader, pace: new RateLimiter(() => Number.POSITIVE_INFINITY) })
+    await work({ ...parts, reader, limiter: new RateLimiter(() => Number.POSITIVE_INFINITY) })
   })
 }
 
@@ -134,7 +134,7 @@ compact('a segment stays while the index references it', () =>
       throw new CairnError('BUSY', 'for now')
     }
     const reader = new Reader({ files, catalog, write, ...alone })
-    const { path, at } = (await placesOf(files.directory, entry(17, 100_000).key))[0] as {
+    const { path, at } = (await searchLocationsOf(files.directory, entry(17, 100_000).key))[0] as {
       path: string
       at: number
     }
@@ -165,7 +165,7 @@ compact('a segment removal whose sync failed is completed on the next attempt', 
 compact('relocated bytes count against the rate limit', () =>
   withVictim(async (context) => {
     let spent = 0
-    context.pace.spend = async (bytes) => {
+    context.limiter.spend = async (bytes) => {
       spent += bytes
     }
     assert.ok(await compactOne(context))
@@ -176,9 +176,9 @@ compact('relocated bytes count against the rate limit', () =>
 
 compact('a segment stays if the disk fails before the index marks it empty', () =>
   withVictim(async (context) => {
-    const { writer, files, pace } = context
+    const { writer, files, limiter } = context
     let spent = 0
-    pace.spend = async (bytes) => {
+    limiter.spend = async (bytes) => {
       spent += bytes
       if (spent < 500_000) return // wait until the last of the five has moved
       const [sync, put] = [hold(files, 'sync'), putOf(writer, 100)]
@@ -216,7 +216,8 @@ compact('compaction reports a corrupt copy as lost and moves its neighbours', ()
       { directory, compactBytesPerSecond: 1, onLost: (key) => lost.push(key) },
       async (store) => {
         await store.put(MANY)
-        for (const { path, at } of await placesOf(directory, bad?.key as BlockKey)) await flip(path, at)
+        for (const { path, at } of await searchLocationsOf(directory, bad?.key as BlockKey))
+          await flip(path, at)
         await store.delete(GONE)
         await store.compactNow()
         assert.equal(lost, [bad?.key])

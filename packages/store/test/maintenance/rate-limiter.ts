@@ -2,19 +2,19 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 
-const pace = suite('Pace')
+const limiter = suite('Pace')
 
-pace('there is no wait without a limit', async () => {
+limiter('there is no wait without a limit', async () => {
   await new RateLimiter(() => Number.POSITIVE_INFINITY).spend(1e12)
 })
 
-pace('spending waits until the rate allows it', async () => {
+limiter('spending waits until the rate allows it', async () => {
   const startMs = performance.now()
   await new RateLimiter(() => 1_000_000).spend(50_000)
   assert.ok(performance.now() - startMs >= 45, 'a twentieth of a second of budget takes that long')
 })
 
-pace('stop ends current and future waits', async () => {
+limiter('stop ends current and future waits', async () => {
   const slow = new RateLimiter(() => 1)
   const waiting = [slow.spend(1e9), slow.wait(1e6)]
   slow.stop()
@@ -22,7 +22,7 @@ pace('stop ends current and future waits', async () => {
   assert.is(slow.stopped, true)
 })
 
-pace('wake ends the current wait, and a raised rate takes effect', async () => {
+limiter('wake ends the current wait, and a raised rate takes effect', async () => {
   const idle = new RateLimiter(() => 1)
   const waiting = idle.wait(1e6)
   idle.wake()
@@ -35,4 +35,4 @@ pace('wake ends the current wait, and a raised rate takes effect', async () => {
   await spending
 })
 
-pace.run()
+limiter.run()

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
 import { indexDirectory } from '../../src/maintenance/recover.ts'
 import { Files } from '../../src/segments/files.ts'
-import { entry, failed, flip, inScratch, placesOf, segmentNames, withStore } from '../scratch.ts'
+import { entry, failed, flip, inScratch, searchLocationsOf, segmentNames, withStore } from '../scratch.ts'
 
 const recover = suite('recover')
 
@@ -154,7 +154,7 @@ recover('bit rot in a block loses only that block, also in a rebuild', () =>
   inScratch(async (directory) => {
     await filled(directory)
     const hurt = ENTRIES[7]?.key as BlockKey
-    for (const { path, at } of await placesOf(directory, hurt)) await flip(path, at + 1000)
+    for (const { path, at } of await searchLocationsOf(directory, hurt)) await flip(path, at + 1000)
     await rm(indexDirectory(directory), { recursive: true })
     await all(directory, [ENTRIES[0]?.key as BlockKey, hurt])
   })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type BlockKey, pick, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { entry, flip, inScratch, placesOf, segmentNames, withStore } from '../scratch.ts'
+import { entry, flip, inScratch, searchLocationsOf, segmentNames, withStore } from '../scratch.ts'
 
 const scrub = suite('scrub')
 
@@ -13,12 +13,12 @@ scrub('an intact store has no findings', () =>
   inScratch((directory) =>
     withStore({ directory }, async (store) => {
       await store.put(ENTRIES)
-      let told = 0
-      const report = await store.scrubNow({ onProgress: () => told++ })
+      let reported = 0
+      const report = await store.scrubNow({ onProgress: () => reported++ })
       assert.is(report.blocks, ENTRIES.length)
       assert.is(report.bytes, store.usage().bytes)
       assert.is(report.lost.length + report.records, 0)
-      assert.ok(told > 0)
+      assert.ok(reported > 0)
       const { oldestMs, verified, total } = store.scrubStatus()
       assert.ok(oldestMs > 0)
       assert.ok(total > 0)
@@ -35,7 +35,7 @@ scrub('every flipped bit of a block is found, and each such block reported once'
       const random = seeded(3)
       const hurt = ENTRIES.filter((_, i) => i % 4 === 1)
       for (const { key, bytes } of hurt) {
-        for (const { path, at } of await placesOf(directory, key))
+        for (const { path, at } of await searchLocationsOf(directory, key))
           await flip(path, at + pick(random, bytes.length))
       }
       const report = await store.scrubNow()

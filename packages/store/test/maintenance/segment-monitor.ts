@@ -15,15 +15,18 @@ const watch = suite('watch')
 const ENTRIES = Array.from({ length: 60 }, (_, i) => entry(i, 100_000))
 const ONE_MORE = entry(1_000, 100_000)
 
-interface Told {
+interface Reported {
   lost: BlockKey[]
   saved: BlockKey[]
   errors: CairnError[]
 }
 
 /** Opens a store on the directory and records its reports. */
-function told<T>(directory: string, work: (store: DiskStore, told: Told) => Promise<T>): Promise<T> {
-  const all: Told = { lost: [], saved: [], errors: [] }
+function reported<T>(
+  directory: string,
+  work: (store: DiskStore, reported: Reported) => Promise<T>
+): Promise<T> {
+  const all: Reported = { lost: [], saved: [], errors: [] }
   const options = {
     directory,
     onLost: (key: BlockKey) => void all.lost.push(key),
@@ -82,14 +85,14 @@ const HARMS: Record<string, Harm> = {
 
 for (const [what, harm] of Object.entries(HARMS)) {
   for (const which of [0, -1]) {
-    const place = which === 0 ? 'the first' : 'the one that is written'
+    const position = which === 0 ? 'the first' : 'the one that is written'
     // looks like its own writes; only a scrub detects it
     if (what.startsWith('bytes') && which === -1) continue
-    watch(`${what} under a running store is detected, reported and not counted: ${place}`, () =>
+    watch(`${what} under a running store is detected, reported and not counted: ${position}`, () =>
       inScratch(async (scratch) => {
         const directory = join(scratch, 'store')
         await withStore({ directory }, (store) => store.put(ENTRIES))
-        await told(directory, async (store, { lost, saved, errors }) => {
+        await reported(directory, async (store, { lost, saved, errors }) => {
           const summed = await sumUp(store, new Map())
           const names = await segmentNames(directory)
           assert.ok(names.length >= 2)
@@ -107,18 +110,18 @@ for (const [what, harm] of Object.entries(HARMS)) {
         await withStore({ directory }, (store) => expectTruth(store, []))
       })
     )
-    watch(`${what} while the store is closed is reported at startup: ${place}`, () =>
+    watch(`${what} while the store is closed is reported at startup: ${position}`, () =>
       inScratch(async (scratch) => {
         const directory = join(scratch, 'store')
         await withStore({ directory }, (store) => store.put(ENTRIES))
         const names = await segmentNames(directory)
         await harm(join(directory, names.at(which) as string), directory)
-        const lost = await told(directory, async (store, told) => {
+        const lost = await reported(directory, async (store, reported) => {
           if (what.startsWith('bytes')) await store.scrubNow()
-          else assert.match(told.errors[0]?.message ?? '', /the disk lost data: .*\.car/)
-          assert.ok(told.lost.length > 0)
-          await expectTruth(store, told.lost)
-          return told.lost
+          else assert.match(reported.errors[0]?.message ?? '', /the disk lost data: .*\.car/)
+          assert.ok(reported.lost.length > 0)
+          await expectTruth(store, reported.lost)
+          return reported.lost
         })
         await withStore({ directory }, (store) => expectTruth(store, lost))
       })
@@ -130,7 +133,7 @@ for (const left of ['nothing', 'an empty directory']) {
   watch(`a running store whose directory is replaced by ${left} holds and accepts nothing`, () =>
     inScratch(async (scratch) => {
       const [directory, elsewhere] = [join(scratch, 'store'), join(scratch, 'elsewhere')]
-      await told(directory, async (store, { errors }) => {
+      await reported(directory, async (store, { errors }) => {
         await store.put(ENTRIES)
         const summed = await sumUp(store, new Map())
         await rename(directory, elsewhere)
@@ -162,13 +165,13 @@ watch('a block whose claim lost its proof is kept if the claim can be signed aga
       })
       await rm(join(directory, (await segmentNames(directory)).at(-1) as string))
       const lost: BlockKey[] = []
-      const asked: string[] = []
+      const requested: string[] = []
       const prove = async (_key: BlockKey, { claimant }: { claimant: string }) => {
-        asked.push(claimant)
+        requested.push(claimant)
         return isSigned ? again : undefined
       }
       await withStore({ directory, prove, onLost: (key) => void lost.push(key) }, async (store) => {
-        assert.ok(asked.includes(later.claimant))
+        assert.ok(requested.includes(later.claimant))
         assert.is(lost.includes(first.key), !isSigned)
         const claims = (await store.stat(first.key))?.claims ?? []
         const proof = claims.find(({ claimant }) => claimant === later.claimant)?.proof

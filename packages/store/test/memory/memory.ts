@@ -4,10 +4,10 @@ import { memoryStore } from '../../src/memory/memory.ts'
 
 const memory = suite('memoryStore')
 
-const facts = storeContract(async (options) => {
+const attributes = storeContract(async (options) => {
   const store = memoryStore(options)
   return { store, close: () => store.close() }
 })
-for (const [fact, check] of facts) memory(fact, check)
+for (const [description, check] of attributes) memory(description, check)
 
 memory.run()

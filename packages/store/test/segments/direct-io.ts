@@ -15,8 +15,8 @@ const MiB = 1024 * 1024
 const withBlock = (): Buffer[] => {
   const block = blockBuffers.take(MiB)
   randomFillSync(block)
-  const whole = Buffer.from(block.buffer, block.byteOffset, block.length)
-  return [randomBytes(999), randomBytes(ALIGN_BYTES - 999), whole, randomBytes(ALIGN_BYTES)]
+  const full = Buffer.from(block.buffer, block.byteOffset, block.length)
+  return [randomBytes(999), randomBytes(ALIGN_BYTES - 999), full, randomBytes(ALIGN_BYTES)]
 }
 const group = (bytes: number): Buffer[] => {
   const all = randomBytes(bytes)

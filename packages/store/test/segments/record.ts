@@ -31,14 +31,14 @@ const DRAFT: Draft = {
 function written(draft = DRAFT): { section: Buffer; proofs: number[] } {
   const { head, body } = recordBytes(draft)
   const section = Buffer.alloc(head + body)
-  const placed = {
+  const member = {
     nonce: NONCE,
     ...AT,
     length: 8192,
     durable: 4096,
     blockOffsets: draft.blocks.map(() => 777)
   }
-  return { section, proofs: writeRecord(section, draft, placed) }
+  return { section, proofs: writeRecord(section, draft, member) }
 }
 
 record('a record round-trips, with the offsets of its proofs', () => {

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf, keyOf } from '@cairn/blocks'
-import { ASIDE_BYTES_MIN } from '@cairn/blocks/hashing'
+import { OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -34,11 +34,11 @@ for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {
 }
 
 verify('large blocks are verified in workers, with the same result', async () => {
-  const bytes = new Uint8Array(ASIDE_BYTES_MIN + 1).fill(7)
+  const bytes = new Uint8Array(OFF_THREAD_BYTES_MIN + 1).fill(7)
   for (const name of ['sha2-256', 'sha2-512', 'blake3'] as const) {
     const key = keyOf(cidOf(bytes, { hash: name }))
     const wrong = bytes.slice()
-    wrong[ASIDE_BYTES_MIN] = 8
+    wrong[OFF_THREAD_BYTES_MIN] = 8
     await verifyInWorker(key, bytes)
     assert.equal([await matchesInWorker(key, bytes), await matchesInWorker(key, wrong)], [true, false])
     const error = await verifyInWorker(key, wrong).catch((cause) => cause)
@@ -57,14 +57,14 @@ verify('corrupt small blocks are found without blocking the event loop', async (
     const named = i % 9 === 4 ? bytes.subarray(1) : bytes
     return { key: keyOf(cidOf(named, { hash: i % 2 === 0 ? 'sha2-256' : 'blake3' })), bytes }
   })
-  let turns = 0
-  setImmediate(() => turns++) // runs before the verifier's own callback
+  let rounds = 0
+  setImmediate(() => rounds++) // runs before the verifier's own callback
   const wrong = await misnamed(blocks)
   assert.equal(
     [...wrong].map((block) => blocks.indexOf(block)),
     [4, 13, 22, 31, 40, 49, 58]
   )
-  assert.ok(turns > 0)
+  assert.ok(rounds > 0)
 })
 
 verify('every byte of a group is verified: records, headers, blocks and padding', () =>

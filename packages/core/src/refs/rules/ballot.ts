@@ -29,7 +29,7 @@ export interface Ballot {
   /** The last boot counter seen from each voter of version 0.2.0. */
   boots: Map<PeerId, number>
   /** The answer given to each peer voter's first question in its current run. Not stored. */
-  asked: Map<PeerId, { start: string; known: number }>
+  bootReplies: Map<PeerId, { start: string; known: number }>
 }
 
 /** The entry and the ballot of one ref, as they are on disk. */
@@ -44,11 +44,11 @@ export const REF_STATE_VERSION = 1
 export type RefState = Decoded<typeof refStateCodec>
 
 export function newBallot(): Ballot {
-  return { vote: undefined, floor: 0, boots: new Map(), asked: new Map() }
+  return { vote: undefined, floor: 0, boots: new Map(), bootReplies: new Map() }
 }
 
 /** Reason for a refusal. `unproven` is temporary; with the others, the voter knows conflicting records. */
-export type Refusal = 'not-asked' | 'stale' | 'rival' | 'unfounded' | 'unproven'
+export type Refusal = 'not-a-voter' | 'stale' | 'rival' | 'bad-ancestry' | 'unproven'
 export type Judgement = { type: 'vote' } | { type: 'again' } | { type: 'refuse'; why: Refusal }
 
 const refuse = (why: Refusal): Judgement => ({ type: 'refuse', why })
@@ -61,7 +61,7 @@ export interface Proposal {
 
 export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self: PeerId): Judgement {
   const { record } = proposal
-  if (!record.voters.some((group) => group.includes(self))) return refuse('not-asked')
+  if (!record.voters.some((group) => group.includes(self))) return refuse('not-a-voter')
   if (supersedesBest(entry, proposal)) return refuse('stale')
   const { vote } = ballot
   if (vote?.hash === record.hash) return { type: 'again' }
@@ -73,9 +73,9 @@ export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self:
   const best = entry.best?.record
   if (best !== undefined && best.hash !== record.hash && compareRefs(record, best) <= 0)
     return refuse('stale')
-  if (!isFounded(ballot, entry, proposal)) return refuse('unfounded')
-  if (skipsGuard(best, record)) return refuse('unfounded')
-  if (record.sequence < ballot.floor && !isBacked(entry, record, self)) return refuse('unproven')
+  if (!hasValidAncestry(ballot, entry, proposal)) return refuse('bad-ancestry')
+  if (skipsGuard(best, record)) return refuse('bad-ancestry')
+  if (record.sequence < ballot.floor && !isSafeToJoin(entry, record, self)) return refuse('unproven')
   return { type: 'vote' }
 }
 
@@ -85,7 +85,7 @@ function supersedesBest({ best, rivals }: RefEntry, { record, chain }: Proposal)
 }
 
 /** Whether so many others voted for the record that no other of its rank can get a majority. */
-function isBacked(entry: RefEntry, record: RefRecord, self: PeerId): boolean {
+function isSafeToJoin(entry: RefEntry, record: RefRecord, self: PeerId): boolean {
   const receipts = recordsOf(entry).find((one) => one.record.hash === record.hash)?.receipts
   if (receipts === undefined) return false
   return record.voters.every((group) => {
@@ -101,7 +101,7 @@ export function isRecovery({ epoch, sequence, since }: RefRecord): boolean {
 }
 
 /** Whether a record follows a committed one, or settles all that this voter may have helped to commit. */
-export function isFounded(ballot: Ballot, entry: RefEntry, { record, chain }: Proposal): boolean {
+export function hasValidAncestry(ballot: Ballot, entry: RefEntry, { record, chain }: Proposal): boolean {
   const first = record.predecessors.length === 0
   if (first || isRecovery(record)) return sameGroups(record.voters, [record.electorate])
   const known = new Map([...recordsOf(entry), ...chain].map((one) => [one.record.hash, one]))
@@ -113,21 +113,21 @@ export function isFounded(ballot: Ballot, entry: RefEntry, { record, chain }: Pr
   if (before.some(({ since }) => since !== record.since)) return false
   if (!sameGroups(record.voters, votersAfter(before))) return false
   if (followed.length === 1) return knownAcknowledged(followed[0] as KnownRef)
-  return vouched(ballot, known, record)
+  return coversLastVote(ballot, known, record)
 }
 
 /** Whether this voter's last vote is an ancestor of the record, or is no later than a committed ancestor. */
-function vouched({ vote }: Ballot, known: ReadonlyMap<string, KnownRef>, record: RefRecord): boolean {
+function coversLastVote({ vote }: Ballot, known: ReadonlyMap<string, KnownRef>, record: RefRecord): boolean {
   if (vote === undefined) return true
   const seen = new Set<string>()
-  const look = [...record.predecessors]
-  for (let hash = look.pop(); hash !== undefined; hash = look.pop()) {
+  const pending = [...record.predecessors]
+  for (let hash = pending.pop(); hash !== undefined; hash = pending.pop()) {
     if (hash === vote.hash) return true
     const one = known.get(hash)
     if (one === undefined || seen.has(hash)) continue
     seen.add(hash)
     if (knownAcknowledged(one) && compareRefs(vote, one.record) <= 0) return true
-    look.push(...one.record.predecessors)
+    pending.push(...one.record.predecessors)
   }
   return false
 }

@@ -6,13 +6,13 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
-import { adoptedUploads, UPLOAD_ENDED } from './pin-claims.ts'
+import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { standsAlone } from './promotion.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 
 /** Roots logged per name: some minutes of a busy bucket's commits. The claims of any others may leak. */
-export const NOTED_ROOTS_MAX = 65_536
+export const LOGGED_ROOTS_MAX = 65_536
 
 /** Metadata key of a name that was found to have lost blocks. */
 export const DAMAGED_MARK = 'damaged'
@@ -45,7 +45,7 @@ export interface TreeClaims {
 }
 
 /** A root that this node has claimed, and whose claims may not have ended yet. */
-export interface NotedRoot {
+export interface LoggedRoot {
   readonly root: Uint8Array
   readonly sequence: number
   readonly replicas: number
@@ -57,7 +57,7 @@ export interface NotedRoot {
  */
 export interface Holding extends TreeClaims {
   /** Must be on disk before the first claim is made. The latest root is last. */
-  readonly noted: readonly NotedRoot[]
+  readonly logged: readonly LoggedRoot[]
   /** Whether this node is the ref's only voter. It then claims only what is on its own disk. */
   readonly alone: boolean
   /**
@@ -94,7 +94,7 @@ export function toHold(
   by: NameClaimer,
   record: RefRecord,
   last: RefRecord | undefined,
-  noted: readonly NotedRoot[]
+  logged: readonly LoggedRoot[]
 ): Holding | undefined {
   if (adoptedUploads(record, by.id).uploads.length > 0) return undefined // an upload has claimed every block
   // Claims that an upload made for the previous record may end with this update.
@@ -107,12 +107,12 @@ export function toHold(
   const { replicas } = record
   const sequence = claimSequence(record)
   const now = roots.map((root) => ({ root, sequence, replicas }))
-  const others = noted.filter(({ root }) => !isIn(roots, root))
+  const others = logged.filter(({ root }) => !isIn(roots, root))
   // A node with its own claim key cannot rely on the claims of others.
-  const except = claimed.filter((root) => by.shared || noted.some((one) => isIn([one.root], root)))
+  const except = claimed.filter((root) => by.shared || logged.some((one) => isIn([one.root], root)))
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
-    noted: [...others, ...now].slice(-NOTED_ROOTS_MAX),
+    logged: [...others, ...now].slice(-LOGGED_ROOTS_MAX),
     alone: standsAlone(record) === by.self,
     incomplete
   }
@@ -134,16 +134,16 @@ function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | u
 export function toHoldForks(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
-  noted: readonly NotedRoot[]
+  logged: readonly LoggedRoot[]
 ): Holding | undefined {
   const roots = forks.flatMap((fork) => keptTrees(fork, by))
   if (roots.length === 0) return undefined
   const { id, replicas } = best
   const sequence = claimSequence(best) + 1
-  const others = noted.filter(({ root }) => !isIn(roots, root))
+  const others = logged.filter(({ root }) => !isIn(roots, root))
   return {
     ...{ kind: 'ref', id, sequence, live: true, replicas, roots, except: [] },
-    noted: [...others, ...roots.map((root) => ({ root, sequence, replicas }))].slice(-NOTED_ROOTS_MAX),
+    logged: [...others, ...roots.map((root) => ({ root, sequence, replicas }))].slice(-LOGGED_ROOTS_MAX),
     alone: false,
     incomplete: roots
   }
@@ -156,13 +156,13 @@ export function toHoldForks(
 export function toGiveUp(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
-  noted: readonly NotedRoot[]
-): { ends: TreeClaims; left: readonly NotedRoot[]; isOver: boolean } {
+  logged: readonly LoggedRoot[]
+): { ends: TreeClaims; left: readonly LoggedRoot[]; isOver: boolean } {
   // A fork's roots are retained until it is resolved.
   const kept = [best, ...forks].flatMap((record) => keptTrees(record, by))
   const now = claimSequence(best)
-  const left = noted.filter(({ root, sequence }) => sequence > now || isIn(kept, root))
-  const roots = noted.filter((one) => !left.includes(one)).map(({ root }) => root)
+  const left = logged.filter(({ root, sequence }) => sequence > now || isIn(kept, root))
+  const roots = logged.filter((one) => !left.includes(one)).map(({ root }) => root)
   const isOver = forks.length === 0 && left.every(({ sequence }) => sequence <= now)
   return { ends: { ...endOf(best), roots, except: kept }, left, isOver }
 }
@@ -200,7 +200,15 @@ function endsOfUploads(
   roots: readonly Uint8Array[]
 ): TreeClaims[] {
   return ids.map((id) => {
-    return { kind: 'upload', id, sequence: UPLOAD_ENDED, live: false, replicas, roots, except: [] }
+    return {
+      kind: 'upload',
+      id,
+      sequence: UPLOAD_TOMBSTONE_SEQUENCE,
+      live: false,
+      replicas,
+      roots,
+      except: []
+    }
   })
 }
 

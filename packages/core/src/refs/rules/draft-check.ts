@@ -8,8 +8,8 @@ import type { PeerId } from '../../base/block.ts'
 import { equalBytes } from '../../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../../base/limits.ts'
 import { holders } from '../../placement/placement.ts'
-import type { PlacedMember } from '../../placement/rendezvous.ts'
-import { isFounded, newBallot } from './ballot.ts'
+import type { PlacementMember } from '../../placement/rendezvous.ts'
+import { hasValidAncestry, newBallot } from './ballot.ts'
 import { draftRef, type RefWant } from './draft.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from './entry.ts'
 import {
@@ -35,7 +35,7 @@ export function doubtOf(body: RefBody, { want, chain, network, sha256 }: Grounds
   if (body.predecessors.length === 0 && (body.sequence !== 1 || body.epoch !== 0))
     return 'it has no predecessor'
   const record = { ...body, id: '', hash: '', bytes: new Uint8Array() }
-  if (!isFounded(newBallot(), emptyEntry(''), { record, chain })) return 'unauthorized voters'
+  if (!hasValidAncestry(newBallot(), emptyEntry(''), { record, chain })) return 'unauthorized voters'
   const entry = emptyEntry(refId(want, sha256))
   mergeEntry(entry, chain)
   const { replicas, electorate } = body
@@ -63,7 +63,11 @@ function differing(body: RefBody, right: RefBody): string | undefined {
  * Whether the electorate matches placement in another node's view. Membership may change between the two
  * views, so only a majority must be among the first nodes of the slot.
  */
-export function isPlaced(body: RefBody, members: readonly PlacedMember[], sha256: Sha256): boolean {
+export function hasExpectedVoters(
+  body: RefBody,
+  members: readonly PlacementMember[],
+  sha256: Sha256
+): boolean {
   const { electorate, replicas } = body
   const wanted = Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
   if (electorate.length < Math.min(wanted, members.length)) return false

@@ -53,7 +53,7 @@ export type Draft =
   | { type: 'moved'; best: KnownRef | undefined }
   | { type: 'absent' }
 
-export interface DraftFacts {
+export interface DraftContext {
   network: string
   /** The default replication factor of a new ref. */
   replicas: number
@@ -61,10 +61,10 @@ export interface DraftFacts {
   electorate(replicas: number): PeerId[]
 }
 
-export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Draft {
+export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
   const { best } = entry
   const before = best?.record
-  if (want.recover === true) return recovery(entry, want, facts)
+  if (want.recover === true) return recovery(entry, want, context)
   const begun = headsOf(entry)
   const [first, second] = begun
   // A single first record has nothing to be settled with. A voter that chose another reports it in its
@@ -82,7 +82,7 @@ export function draftRef(entry: RefEntry, want: RefWant, facts: DraftFacts): Dra
   const follows = predecessorsOf(entry, begun).slice(0, PREDECESSORS_MAX)
   const records = follows.map(({ record }) => record)
   const last = records.reduce((most, { sequence }) => Math.max(most, sequence), 0)
-  const body = bodyOf(want, facts, { before, follows: records, sequence: last + 1 })
+  const body = bodyOf(want, context, { before, follows: records, sequence: last + 1 })
   const draft = { ...body, voters: records.length === 0 ? [body.electorate] : votersAfter(records) }
   return { type: 'draft', body: draft, chain: chainOf(entry, draft) }
 }
@@ -103,11 +103,13 @@ export function headsOf({ rivals }: Pick<RefEntry, 'rivals'>): KnownRef[] {
   return rivals.filter(({ record }) => !followed.has(record.hash))
 }
 
-/** The rivals that silent voters may have committed. Each voter in `heard` has reported all its votes. */
-export function maybeAcknowledged({ rivals }: RefEntry, heard: ReadonlySet<PeerId>): RefRecord[] {
+/**
+ * The rivals that silent voters may have committed. Each voter in `responders` has reported all its votes.
+ */
+export function maybeAcknowledged({ rivals }: RefEntry, responders: ReadonlySet<PeerId>): RefRecord[] {
   const open = rivals.filter(({ record, receipts }) =>
     record.voters.every((group) => {
-      const may = group.filter((peer) => receipts.has(peer) || !heard.has(peer))
+      const may = group.filter((peer) => receipts.has(peer) || !responders.has(peer))
       return may.length >= majorityOf(group)
     })
   )
@@ -121,11 +123,11 @@ function moved(before: RefRecord | undefined, { ifSequence, ifRoot }: RefWant): 
 
 function bodyOf(
   want: RefWant,
-  facts: DraftFacts,
+  context: DraftContext,
   line: { before: RefRecord | undefined; follows: readonly RefRecord[]; sequence: number }
 ): RefBody {
   const { before, follows, sequence } = line
-  const replicas = want.replicas ?? before?.replicas ?? facts.replicas
+  const replicas = want.replicas ?? before?.replicas ?? context.replicas
   const root = want.root === 'same' ? before?.root : want.root
   const keep = want.keep ?? before?.keep ?? 1
   const metadata = metadataAfter(before?.metadata ?? [], {
@@ -134,7 +136,7 @@ function bodyOf(
   })
   const alone = standsAlone({ metadata })
   return {
-    network: facts.network,
+    network: context.network,
     owner: want.owner,
     name: want.name,
     epoch: before?.epoch ?? 0,
@@ -144,7 +146,7 @@ function bodyOf(
     predecessors: follows.map(({ hash }) => hash),
     replicas,
     lifetimeMs: want.lifetimeMs ?? before?.lifetimeMs ?? 0,
-    electorate: alone === undefined ? facts.electorate(replicas) : [alone],
+    electorate: alone === undefined ? context.electorate(replicas) : [alone],
     voters: [],
     keep,
     history: historyOf(before, follows),
@@ -165,13 +167,13 @@ function historyOf(before: RefRecord | undefined, follows: readonly RefRecord[])
   return all.slice(0, HISTORY_MAX)
 }
 
-function recovery(entry: RefEntry, want: RefWant, facts: DraftFacts): Draft {
+function recovery(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
   const known = [...entry.rivals, ...(entry.best === undefined ? [] : [entry.best])]
   const before = entry.best?.record ?? entry.rivals.at(-1)?.record
   if (before === undefined) return { type: 'absent' }
   const epoch = known.reduce((most, { record }) => Math.max(most, record.epoch), 0) + 1
   const sequence = before.sequence + 1
-  const body = bodyOf(want, facts, { before, follows: [before], sequence })
+  const body = bodyOf(want, context, { before, follows: [before], sequence })
   // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
 }

@@ -79,21 +79,21 @@ export function readEntry(
     for (const bytes of votes) {
       const seen = same && [...same.receipts.values()].find((one) => equalBytes(one.bytes, bytes))
       const vote = seen ?? readVote(bytes, network, crypto)
-      const isAsked = record.voters.some((group) => group.includes(vote.voter))
-      if (isAsked && vote.hash === record.hash) receipts.set(vote.voter, vote)
+      const isVoter = record.voters.some((group) => group.includes(vote.voter))
+      if (isVoter && vote.hash === record.hash) receipts.set(vote.voter, vote)
     }
     return { record, receipts }
   })
 }
 
 /** Encodes an entry to fit a message. Forks are left out first, then rivals. */
-export function writeEntry(entry: RefEntry, room = ENTRY_BYTES_MAX): RefEntryBytes {
+export function writeEntry(entry: RefEntry, bytesMax = ENTRY_BYTES_MAX): RefEntryBytes {
   const records: RefEntryBytes['records'] = []
   let size = 0
   for (const { record, receipts } of recordsOf(entry)) {
     const votes = [...receipts.values()].map((vote) => vote.bytes).slice(0, RECEIPTS_MAX)
     size += record.bytes.length + votes.reduce((sum, vote) => sum + vote.length + 2, 8)
-    if (size > room) break
+    if (size > bytesMax) break
     records.push({ record: record.bytes, receipts: votes })
   }
   return { records }
@@ -101,9 +101,9 @@ export function writeEntry(entry: RefEntry, room = ENTRY_BYTES_MAX): RefEntryByt
 
 /**
  * Merges records and receipts into an entry. Returns whether anything changed.
- * @param spared the record that this node voted for, which is kept however many rivals there are
+ * @param ownVote the record that this node voted for, which is kept however many rivals there are
  */
-export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: string): boolean {
+export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], ownVote?: string): boolean {
   const before = entryText(entry)
   const byHash = new Map(recordsOf(entry).map((one) => [one.record.hash, one]))
   for (const { record, receipts, forked } of more) {
@@ -113,7 +113,7 @@ export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: 
     else for (const [voter, vote] of receipts) if (!known.receipts.has(voter)) known.receipts.set(voter, vote)
     if (forked === true) (byHash.get(record.hash) as KnownRef).forked = true
   }
-  arrange(entry, [...byHash.values()], spared)
+  arrange(entry, [...byHash.values()], ownVote)
   return entryText(entry) !== before
 }
 
@@ -121,7 +121,7 @@ export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], spared?: 
  * Sorts records into best, rivals and forks. Of too many rivals, those with the most latest votes stay,
  * because a voter only accepts a settlement that covers its last vote. Ties go to the higher rank.
  */
-function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | undefined): void {
+function arrange(entry: RefEntry, all: readonly KnownRef[], ownVote: string | undefined): void {
   const ranked = [...all].sort((a, b) => compareRefs(b.record, a.record) || byHash(a, b))
   const acknowledged = ranked.filter(knownAcknowledged)
   const best = acknowledged[0]
@@ -133,7 +133,7 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], spared: string | und
   for (const { record, receipts } of open.toReversed())
     for (const voter of receipts.keys()) lastVotes.set(voter, record.hash)
   const support = ({ record: { hash } }: KnownRef): number =>
-    [...lastVotes.values()].filter((one) => one === hash).length + (hash === spared ? Number.MAX_VALUE : 0)
+    [...lastVotes.values()].filter((one) => one === hash).length + (hash === ownVote ? Number.MAX_VALUE : 0)
   // `open` is sorted by descending rank, and the sort is stable
   entry.rivals = [...open].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
@@ -154,9 +154,9 @@ function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef
   if (record.sequence >= (record.epoch === best.epoch ? best.sequence : best.since)) return true
   const line = best.history.filter(({ sequence }) => sequence === record.sequence)
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
-  const isWhole = new Set(later).size === later.length
+  const isComplete = new Set(later).size === later.length
   if (line.some(({ root }) => root?.join() === record.root?.join())) return false
-  return forked || (isWhole && line.length > 0)
+  return forked || (isComplete && line.length > 0)
 }
 
 function byHash(a: KnownRef, b: KnownRef): number {

@@ -44,8 +44,8 @@ export interface LoggedBlock {
 
 export type InlineAction =
   /**
-   * Append the blocks of a record to the write-ahead log. No later `keep-ref` may become durable before they
-   * are. From then on they must be readable, also after a crash. With a `token`, answer `ref-kept`.
+   * Append the blocks of a record to the write-ahead log. No later `persist-ref` may become durable before
+   * they are. From then on they must be readable, also after a crash. With a `token`, answer `ref-persisted`.
    */
   | { type: 'log-blocks'; hash: string; blocks: LoggedBlock[]; token: number | undefined }
   /** The record's blocks are durable on their holders. Discard those of which this node is no holder. */

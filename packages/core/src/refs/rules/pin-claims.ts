@@ -7,7 +7,7 @@ import type { RefRecord } from './record.ts'
 
 /** The sequences of an upload's claims. */
 export const UPLOAD_LIVE = 1
-export const UPLOAD_ENDED = 2
+export const UPLOAD_TOMBSTONE_SEQUENCE = 2
 /** Maximum upload ids per metadata value. Each id has 64 characters. */
 const UPLOADS_MAX = 7
 
@@ -26,10 +26,10 @@ export function adoptedUploads(
   { owner, metadata }: Pick<RefRecord, 'owner' | 'metadata'>,
   claimer: PeerId
 ): { uploads: string[]; past: string[]; holds: boolean } {
-  const told = (name: string) => metadata.find(({ key }) => key === name)?.value
-  const uploads = owner === claimer ? idsIn(told(ADOPTS)) : []
-  const past = owner === claimer ? idsIn(told(ADOPTED)) : []
-  return { uploads, past, holds: uploads.length === 0 || told(HOLDS) === '1' }
+  const field = (name: string) => metadata.find(({ key }) => key === name)?.value
+  const uploads = owner === claimer ? idsIn(field(ADOPTS)) : []
+  const past = owner === claimer ? idsIn(field(ADOPTED)) : []
+  return { uploads, past, holds: uploads.length === 0 || field(HOLDS) === '1' }
 }
 
 function idsIn(text = ''): string[] {

@@ -37,15 +37,15 @@ const BEFORE = 0
 /** The first record of a promoted ref, to be signed by its owner. */
 export function promotedBody({ owner, name, self, from, lineage }: Promotion): RefBody {
   const { network, root, replicas, lifetimeMs, keep, metadata } = from
-  const told = [...lineage, { key: ALONE, value: self }]
-  const rest = metadata.filter(({ key }) => !isKept(key)).slice(0, METADATA_MAX - told.length)
+  const entries = [...lineage, { key: ALONE, value: self }]
+  const rest = metadata.filter(({ key }) => !isKept(key)).slice(0, METADATA_MAX - entries.length)
   const [, ...earlier] = keptRoots(from)
   return {
     ...{ network, owner, name, root, replicas, lifetimeMs, keep },
     ...{ epoch: 0, since: 1, sequence: 1, predecessors: [] },
     history: earlier.map((past) => ({ sequence: BEFORE, root: past })),
     ...{ electorate: [self], voters: [[self]] },
-    metadata: [...rest, ...told]
+    metadata: [...rest, ...entries]
   }
 }
 

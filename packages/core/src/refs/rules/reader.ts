@@ -26,7 +26,7 @@ export const newRefReader = (): RefReader => ({ bound: undefined, tried: new Set
 /** @param begun the rivals that silent voters may have committed */
 export function onQuorumRead(reader: RefReader, { best }: RefEntry, begun: readonly RefRecord[]): ReadStep {
   // Behind a change of configuration there may be commits that the voters just asked do not know.
-  if (begun.every(keepsConfiguration)) reader.bound ??= begun.toSorted(compareRefs).at(-1) ?? best?.record
+  if (begun.every(preservesConfiguration)) reader.bound ??= begun.toSorted(compareRefs).at(-1) ?? best?.record
   const [rival, other] = isPastBound(reader, best) ? [] : begun
   const record = rival ?? (best === undefined || isFinal(best) ? undefined : best.record)
   if (record === undefined) return { type: 'answer' }
@@ -45,6 +45,6 @@ function isPastBound({ bound }: RefReader, best: RefEntry['best']): boolean {
   return best !== undefined && bound !== undefined && compareRefs(best.record, bound) >= 0
 }
 
-function keepsConfiguration({ voters, electorate }: RefRecord): boolean {
+function preservesConfiguration({ voters, electorate }: RefRecord): boolean {
   return voters.every((group) => group.toSorted().join() === electorate.toSorted().join())
 }

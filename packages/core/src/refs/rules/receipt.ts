@@ -58,18 +58,18 @@ export function signVote(
   crypto: Pick<Crypto, 'sign'>
 ): RefReceipt {
   const value = { version: VERSION, ...vote }
-  const sealed = encode(receipt, { statement: value, signature: crypto.sign(signedBytes(value)) })
+  const signed = encode(receipt, { statement: value, signature: crypto.sign(signedBytes(value)) })
   const { voter, hash, timeMs } = vote
-  return { voter, hash, timeMs, bytes: sealed }
+  return { voter, hash, timeMs, bytes: signed }
 }
 
 /** Reads and checks a receipt. @throws CairnError BAD_MESSAGE */
 export function readVote(from: Uint8Array, network: string, crypto: Pick<Crypto, 'verify'>): RefReceipt {
-  const { statement: said, signature } = decode(receipt, from)
-  const good = said.version === VERSION && said.network === network
-  if (!good || !crypto.verify(said.voter, signedBytes(said), signature)) {
+  const { statement, signature } = decode(receipt, from)
+  const good = statement.version === VERSION && statement.network === network
+  if (!good || !crypto.verify(statement.voter, signedBytes(statement), signature)) {
     throw new CairnError('BAD_MESSAGE', 'refused a vote receipt: wrong signature, version or network')
   }
-  const { voter, hash, timeMs } = said
+  const { voter, hash, timeMs } = statement
   return { voter, hash, timeMs, bytes: from.slice() }
 }

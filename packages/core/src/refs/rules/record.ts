@@ -137,13 +137,13 @@ export function sealRef(
   signature: Uint8Array,
   { sha256 }: Pick<Crypto, 'sha256'>
 ): RefRecord {
-  const sealed = encode(signedRecord, { body: { version: VERSION, ...value }, signature })
-  if (sealed.length > REF_BYTES_MAX) {
-    throw new CairnError('TOO_LARGE', `the ref has ${sealed.length} bytes; the limit is ${REF_BYTES_MAX}`, {
+  const signed = encode(signedRecord, { body: { version: VERSION, ...value }, signature })
+  if (signed.length > REF_BYTES_MAX) {
+    throw new CairnError('TOO_LARGE', `the ref has ${signed.length} bytes; the limit is ${REF_BYTES_MAX}`, {
       hint: 'keep less metadata or history'
     })
   }
-  return { ...value, id: refId(value, sha256), hash: toHex(sha256(sealed)), bytes: sealed }
+  return { ...value, id: refId(value, sha256), hash: toHex(sha256(signed)), bytes: signed }
 }
 
 /** Encodes the unsigned body, which a client checks before signing. */
@@ -170,8 +170,8 @@ export function readRef(
   crypto: Pick<Crypto, 'sha256' | 'verify'>
 ): RefRecord {
   if (from.length > REF_BYTES_MAX) refuse(`${from.length} bytes`)
-  const { body: whole, signature } = decode(signedRecord, from)
-  const { version, ...value } = whole
+  const { body: fullBody, signature } = decode(signedRecord, from)
+  const { version, ...value } = fullBody
   if (version !== VERSION) refuse(`version ${version}`)
   if (value.network !== network) {
     throw new CairnError('WRONG_NETWORK', `a ref of network ${value.network} in network ${network}`)

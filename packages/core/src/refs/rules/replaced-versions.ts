@@ -6,12 +6,12 @@
 /**
  * Retention of a replaced version, in addition to the name's own, ms. Backups may go unchecked for a month.
  */
-export const SPARED_MS = 30 * 86_400_000
+export const REPLACED_RETENTION_MS = 30 * 86_400_000
 /**
  * Maximum replaced versions retained per name. Some names, such as a compressed dump, change completely with
  * each update, and would otherwise accumulate thirty versions.
  */
-export const SPARED_MAX = 3
+export const REPLACED_MAX = 3
 
 /** Metadata key of a name that was created as a bucket: its creation time, ms since 1970. */
 export const BUCKET_CREATED = 'created'
@@ -24,36 +24,36 @@ export interface Replaced {
   /** Bytes of the new content. */
   readonly newBytes: number
   /** Number of the name's replaced versions that are currently retained. */
-  readonly spared: number
+  readonly retainedVersions: number
 }
 
 /**
  * Whether to retain the old content because the update discards most of it. If the new content is much
- * smaller, as after a failed dump, `SPARED_MAX` does not apply.
+ * smaller, as after a failed dump, `REPLACED_MAX` does not apply.
  */
-export function isToSpare({ bytes, stays, newBytes, spared }: Replaced): boolean {
+export function shouldRetainReplaced({ bytes, stays, newBytes, retainedVersions }: Replaced): boolean {
   if (bytes === 0 || 2 * stays >= bytes) return false
-  return spared < SPARED_MAX || 2 * newBytes < bytes
+  return retainedVersions < REPLACED_MAX || 2 * newBytes < bytes
 }
 
 /**
  * Whether this or an earlier update explicitly set `keep` to 0. Buckets have 0 by default, so that deleting
  * objects frees space; that default does not permit one put to discard the whole bucket.
  */
-export function wantsNothingSpared(
+export function declinesRetention(
   { keep, metadata }: { keep: number; metadata: Readonly<Record<string, string>> },
-  askedKeep: number | undefined
+  requestedKeep: number | undefined
 ): boolean {
-  return keep === 0 && (askedKeep === 0 || metadata[BUCKET_CREATED] === undefined)
+  return keep === 0 && (requestedKeep === 0 || metadata[BUCKET_CREATED] === undefined)
 }
 
 /** The label of the pin that retains a replaced version. */
-export function sparedLabel(name: string, sequence: number): string {
+export function replacedVersionLabel(name: string, sequence: number): string {
   return `${name}@${sequence}`
 }
 
 /** The name whose replaced version a pin retains. Undefined for other pins. */
-export function sparedName({
+export function replacedVersionName({
   name: label = '',
   lifetimeMs
 }: {
@@ -64,7 +64,7 @@ export function sparedName({
 }
 
 /** Whether a pin retains a replaced version of the name `of` or, by default, of any name. */
-export function isSpared(pin: Parameters<typeof sparedName>[0], of?: string): boolean {
-  const name = sparedName(pin)
+export function isReplacedVersion(pin: Parameters<typeof replacedVersionName>[0], of?: string): boolean {
+  const name = replacedVersionName(pin)
   return name !== undefined && (of ?? name) === name
 }

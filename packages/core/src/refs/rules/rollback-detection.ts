@@ -57,17 +57,17 @@ export function withMark(history: readonly Mark[], { start, count }: Mark): Mark
  * highest one seen before. A repeated request from the same start gets the same answer, so that a
  * retransmission does not look like a rollback.
  */
-export function noteBoot(
-  { boots, asked }: Ballot,
+export function recordBoot(
+  { boots, bootReplies }: Ballot,
   peer: PeerId,
   { boot, start }: { boot: number; start: string }
 ): number {
-  const before = asked.get(peer)
+  const before = bootReplies.get(peer)
   if (before?.start === start) return before.known
   const known = boots.get(peer) ?? 0
-  asked.delete(peer)
-  asked.set(peer, { start, known })
-  evictOldest(asked, BOOTS_MAX)
+  bootReplies.delete(peer)
+  bootReplies.set(peer, { start, known })
+  evictOldest(bootReplies, BOOTS_MAX)
   boots.delete(peer)
   boots.set(peer, Math.max(boot, known))
   evictOldest(boots, BOOTS_MAX)

@@ -16,14 +16,14 @@ export const PROPOSE_AGAIN_MS = 500
 /** Timeout of a proposal, ms. The next update proposes the same record again. */
 export const PROPOSE_TIMEOUT_MS = 8_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
-export const PATIENCE_MS = 30_000
+export const QUORUM_TIMEOUT_MS = 30_000
 /**
  * Wait for silent voters after others have voted for a rival, ms. Then the rivals are settled, or two writers
  * would wait for each other. Above a vote on a busy machine; too short a wait only costs another round.
  */
 export const SPLIT_MS = 1_000
 /** Interval between checks of which voters are online, ms. */
-export const LOOK_AGAIN_MS = 1_000
+export const RECHECK_MS = 1_000
 const AGAIN_MAX_MS = 4_000
 /** Concurrent proposals per node. */
 export const UPDATES_MAX = 256
@@ -118,32 +118,32 @@ export function toAsk(update: Update, nowMs: number): PeerId[] {
 export function outcomeOf(
   update: Update,
   nowMs: number,
-  isLiving: (peer: PeerId) => boolean
+  isOnline: (peer: PeerId) => boolean
 ): UpdateOutcome | undefined {
   const { record, receipts, refusals } = update
-  const told = { record, receipts: [...receipts.values()] }
-  if (update.overtaken) return { type: 'refused', ...told, refusals: [...refusals] }
-  if (update.kept && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...told }
-  if (isRefused(update, nowMs, isLiving)) return { type: 'refused', ...told, refusals: [...refusals] }
+  const result = { record, receipts: [...receipts.values()] }
+  if (update.overtaken) return { type: 'refused', ...result, refusals: [...refusals] }
+  if (update.kept && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
+  if (isRefused(update, nowMs, isOnline)) return { type: 'refused', ...result, refusals: [...refusals] }
   if (nowMs < update.untilMs) return undefined
   const mayCome = record.voters.every((group) => {
-    return group.filter((peer) => receipts.has(peer) || isLiving(peer)).length >= majorityOf(group)
+    return group.filter((peer) => receipts.has(peer) || isOnline(peer)).length >= majorityOf(group)
   })
-  if (mayCome && nowMs < update.startedMs + PATIENCE_MS) {
-    update.untilMs = nowMs + LOOK_AGAIN_MS
+  if (mayCome && nowMs < update.startedMs + QUORUM_TIMEOUT_MS) {
+    update.untilMs = nowMs + RECHECK_MS
     return undefined
   }
   const silent = votersOf(record).filter((peer) => !receipts.has(peer) && !isFinal(refusals.get(peer)))
-  return { type: 'too-few', ...told, silent }
+  return { type: 'too-few', ...result, silent }
 }
 
 /** Whether so many voters of a group have refused that the rest cannot form a majority. */
 function isRefused(
   { record, receipts, refusals, startedMs }: Update,
   nowMs: number,
-  isLiving: (peer: PeerId) => boolean
+  isOnline: (peer: PeerId) => boolean
 ): boolean {
-  const isWaitedFor = (peer: PeerId) => nowMs < startedMs + SPLIT_MS && isLiving(peer)
+  const isWaitedFor = (peer: PeerId) => nowMs < startedMs + SPLIT_MS && isOnline(peer)
   return record.voters.some((group) => {
     const rest = group.filter((peer) => receipts.has(peer) || !isFinal(refusals.get(peer)))
     const may = rest.filter((peer) => receipts.has(peer) || isWaitedFor(peer))

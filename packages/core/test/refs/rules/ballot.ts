@@ -19,8 +19,8 @@ function judged(
 ): string {
   const entry = emptyEntry(first.id)
   mergeEntry(entry, known)
-  const told = judge({ ...newBallot(), ...ballot }, entry, { record: one, chain }, 'a' as PeerId)
-  return told.type === 'refuse' ? told.why : told.type
+  const reported = judge({ ...newBallot(), ...ballot }, entry, { record: one, chain }, 'a' as PeerId)
+  return reported.type === 'refuse' ? reported.why : reported.type
 }
 
 function votedFor({ epoch, sequence, hash }: RefRecord): Partial<Ballot> {
@@ -41,19 +41,19 @@ ballots('one vote per sequence: repeated for the same record, refused for a riva
 })
 
 ballots('a successor of an uncommitted record is refused', () => {
-  assert.is(judged(second, [voted(first, 'b')]), 'unfounded')
-  assert.is(judged(second, []), 'unfounded')
+  assert.is(judged(second, [voted(first, 'b')]), 'bad-ancestry')
+  assert.is(judged(second, []), 'bad-ancestry')
   const skipping = record([first], { sequence: 5 })
-  assert.is(judged(skipping, [voted(first, 'b', 'c')]), 'unfounded')
+  assert.is(judged(skipping, [voted(first, 'b', 'c')]), 'bad-ancestry')
 })
 
 ballots('a record must have the voters that its predecessor named', () => {
   const chosen = record([first], { voters: [ids('a', 'x', 'y')] })
-  assert.is(judged(chosen, [voted(first, 'b', 'c')]), 'unfounded')
+  assert.is(judged(chosen, [voted(first, 'b', 'c')]), 'bad-ancestry')
   const elsewhere = record([record([], { electorate: ids('x', 'y', 'z') })])
-  assert.is(judged(elsewhere, []), 'not-asked')
+  assert.is(judged(elsewhere, []), 'not-a-voter')
   const packed = record([], { voters: [ids('a')], electorate: ids('a', 'b', 'c') })
-  assert.is(judged(packed, []), 'unfounded')
+  assert.is(judged(packed, []), 'bad-ancestry')
 })
 
 ballots('a node that does not know object lock cannot move a locked bucket', () => {
@@ -65,7 +65,7 @@ ballots('a node that does not know object lock cannot move a locked bucket', () 
   const committed = checked(locked, Uint8Array.of(8))
   const vote = (one: RefRecord) => judged(one, [], {}, [voted(committed, 'b', 'c')])
   const copied = (root: Uint8Array | undefined) => record([committed], { root, metadata: committed.metadata })
-  assert.equal([copied(Uint8Array.of(9)), copied(undefined)].map(vote), ['unfounded', 'unfounded'])
+  assert.equal([copied(Uint8Array.of(9)), copied(undefined)].map(vote), ['bad-ancestry', 'bad-ancestry'])
   assert.equal([copied(committed.root), checked(committed, Uint8Array.of(9))].map(vote), ['vote', 'vote'])
 })
 
@@ -80,7 +80,7 @@ ballots('a settlement must cover the last vote', () => {
   const settling = record([second, rival])
   const chain = [voted(second, 'a'), voted(rival, 'b'), voted(first, 'a', 'b')]
   assert.is(judged(settling, chain, votedFor(second)), 'vote')
-  assert.is(judged(settling, chain, votedFor(third)), 'unfounded')
+  assert.is(judged(settling, chain, votedFor(third)), 'bad-ancestry')
   assert.is(judged(settling, chain, votedFor(first)), 'vote')
   assert.is(judged(settling, chain), 'vote')
 })
@@ -91,7 +91,7 @@ ballots('a settlement of two settlements covers a vote for either', () => {
   const chain = [one, other, second, rival].map((each) => voted(each)).concat(voted(first, 'a', 'b'))
   assert.is(judged(last, chain, votedFor(one)), 'vote')
   assert.is(judged(last, chain, votedFor(second)), 'vote', 'the settled are behind both')
-  assert.is(judged(last, chain, votedFor(record([first], { root: Uint8Array.of(8) }))), 'unfounded')
+  assert.is(judged(last, chain, votedFor(record([first], { root: Uint8Array.of(8) }))), 'bad-ancestry')
 })
 
 ballots('a settlement is refused unless it is built on the latest commit that the voter knows', () => {
@@ -107,8 +107,8 @@ ballots('a voter abstains below its rollback floor', () => {
   const chain = [voted(first, 'b', 'c')]
   assert.is(judged(second, chain, { floor: 3 }), 'unproven')
   assert.is(judged(second, chain, { floor: 2 }), 'vote')
-  const backed = [voted(second, 'b', 'c'), voted(first, 'b', 'c')]
-  assert.is(judged(second, chain, { floor: 3 }, backed), 'vote', 'enough others voted for the same')
+  const supported = [voted(second, 'b', 'c'), voted(first, 'b', 'c')]
+  assert.is(judged(second, chain, { floor: 3 }, supported), 'vote', 'enough others voted for the same')
   assert.is(judged(second, chain, { floor: 3 }, [voted(second, 'b')]), 'unproven')
 })
 

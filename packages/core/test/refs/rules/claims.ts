@@ -20,15 +20,15 @@ const by = { self: 'a' as PeerId, id: OWNER, shared: true, parseCid }
 const root = (n: number) => Uint8Array.of(n)
 const hex = (roots: readonly Uint8Array[]) => roots.map(toHex).join(' ')
 const [FIRST, SECOND] = ['1'.repeat(64), '2'.repeat(64)]
-const metadata = (told: Record<string, string>) => ({
-  metadata: Object.entries(told).map(([key, value]) => ({ key, value }))
+const metadata = (reported: Record<string, string>) => ({
+  metadata: Object.entries(reported).map(([key, value]) => ({ key, value }))
 })
 const first = record([], { root: root(1) })
 const after = (before: RefRecord, n: number | undefined, more: Partial<RefBody> = {}): RefRecord => {
   const history = [{ sequence: before.sequence, root: before.root }, ...before.history]
   return record([before], { root: n === undefined ? undefined : root(n), history, keep: 1, ...more })
 }
-const about = (all: readonly TreeClaims[]) =>
+const options = (all: readonly TreeClaims[]) =>
   all.map(({ kind, roots, except }) => `${kind} ${hex(roots)} but ${hex(except)}`)
 
 claims('an update claims what it retains, except what its predecessor claimed', () => {
@@ -36,42 +36,42 @@ claims('an update claims what it retains, except what its predecessor claimed', 
   const holding = toHold(by, second, first, [])
   assert.is(hex(holding?.roots ?? []), '02 01')
   assert.is(hex(holding?.except ?? []), '01')
-  assert.is(hex(holding?.noted.map((one) => one.root) ?? []), '02 01')
+  assert.is(hex(holding?.logged.map((one) => one.root) ?? []), '02 01')
   assert.is(toHold(by, after(second, 2), second, []), undefined, 'the same root once more')
   assert.is(toHold(by, after(second, undefined), second, []), undefined, 'a removal keeps nothing')
   const alone = { ...by, shared: false }
   assert.is(hex(toHold(alone, second, first, [])?.except ?? []), '', 'claims of others are none of its own')
-  const noted = [{ root: root(1), sequence: 1, replicas: 3 }]
-  assert.is(hex(toHold(alone, second, first, noted)?.except ?? []), '01')
+  const logged = [{ root: root(1), sequence: 1, replicas: 3 }]
+  assert.is(hex(toHold(alone, second, first, logged)?.except ?? []), '01')
 })
 
 claims('a digest record is retained as long as its root', () => {
   const second = after(first, 2, metadata({ digests: 'C B A' }))
   assert.is(hex(toHold(by, second, first, [])?.roots ?? []), '02 01 43 42')
-  assert.equal(about(toLetGo(by, second, false)), ['ref 41 but 02 01 43 42'])
-  assert.equal(about(toLetGo(by, second, false, [after(first, 4)])), ['ref 41 but 02 01 43 42 04 01'])
-  assert.equal(about(toLetGo(by, second, true)), ['ref 02 01 43 42 41 but '])
+  assert.equal(options(toLetGo(by, second, false)), ['ref 41 but 02 01 43 42'])
+  assert.equal(options(toLetGo(by, second, false, [after(first, 4)])), ['ref 41 but 02 01 43 42 04 01'])
+  assert.equal(options(toLetGo(by, second, true)), ['ref 02 01 43 42 41 but '])
 })
 
 claims('claims of a lost proposal end; those of a pending proposal or a fork stay', () => {
   const best = after(after(first, 2), 3)
   const fork = after(after(first, 2), 4)
-  const noted = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
+  const logged = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const begun = { root: root(6), sequence: best.sequence + 1, replicas: 3 }
-  const { ends, left, isOver } = toGiveUp(by, { best, forks: [fork] }, [...noted, begun])
-  assert.equal(about([ends]), ['ref 01 05 but 03 02 04 02'])
+  const { ends, left, isOver } = toGiveUp(by, { best, forks: [fork] }, [...logged, begun])
+  assert.equal(options([ends]), ['ref 01 05 but 03 02 04 02'])
   assert.is(hex(left.map((one) => one.root)), '03 04 06')
   assert.is(isOver, false)
-  assert.is(toGiveUp(by, { best, forks: [] }, noted).isOver, true)
+  assert.is(toGiveUp(by, { best, forks: [] }, logged).isOver, true)
 })
 
 claims('a pin keeps the claims of its uploads until it is removed or replaces them', () => {
   const pin = record([], { root: root(1), ...metadata({ uploads: FIRST, past: SECOND }) })
   assert.is(toHold(by, pin, undefined, []), undefined, 'the upload has claimed all of it')
-  assert.equal(about(toLetGo(by, pin, false)), [])
-  assert.equal(about(toReplace(by, pin)), ['upload 01 but '])
+  assert.equal(options(toLetGo(by, pin, false)), [])
+  assert.equal(options(toReplace(by, pin)), ['upload 01 but '])
   const gone = toLetGo(by, after(pin, undefined, { metadata: pin.metadata }), false)
-  assert.equal(about(gone), ['upload 01 but ', 'upload 01 but '])
+  assert.equal(options(gone), ['upload 01 but ', 'upload 01 but '])
   const another = { ...by, id: 'b' as PeerId }
   assert.ok(toHold(another, pin, undefined, []), 'another key than the owner’s may not hand claims over')
   const anew = after(pin, 1, metadata({ past: FIRST, holds: '1' }))

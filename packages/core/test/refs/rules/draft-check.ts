@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { holders } from '../../../src/placement/placement.ts'
 import { draftRef, type RefWant } from '../../../src/refs/rules/draft.ts'
-import { doubtOf, isPlaced } from '../../../src/refs/rules/draft-check.ts'
+import { doubtOf, hasExpectedVoters } from '../../../src/refs/rules/draft-check.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import { sha256 } from '../../support/data.ts'
 import { cryptoOf, ids, NETWORK, OWNER, record, voted } from '../../support/refs.ts'
@@ -16,8 +16,8 @@ const liars = ids('x', 'y', 'z')
 function drafted(chain: readonly KnownRef[], more: Partial<RefWant> = {}): RefBody {
   const entry = emptyEntry(refId(want, sha256))
   mergeEntry(entry, chain)
-  const facts = { network: NETWORK, replicas: 3, electorate: () => ids('a', 'b', 'c') }
-  const draft = draftRef(entry, { ...want, ...more }, facts)
+  const metadata = { network: NETWORK, replicas: 3, electorate: () => ids('a', 'b', 'c') }
+  const draft = draftRef(entry, { ...want, ...more }, metadata)
   if (draft.type !== 'draft') throw new Error(draft.type)
   return draft.body
 }
@@ -85,13 +85,13 @@ checks('an electorate must match placement, allowing for joins and departures', 
   }))
   const slot = refSlot(refId(want, sha256))
   const all = holders(slot, members, 40)
-  const placed = (electorate: PeerId[]) => isPlaced({ ...drafted([]), electorate }, members, sha256)
-  assert.ok(placed(all.slice(0, 3)))
-  assert.ok(placed([...all.slice(1, 3), liars[0] as PeerId]), 'a member that is new to us')
-  assert.not(placed(liars))
-  assert.not(placed([all[0] as PeerId, ...liars.slice(1)]))
-  assert.not(placed(all.slice(30, 33)))
-  assert.not(placed(all.slice(0, 1)), 'fewer than there could be')
+  const member = (electorate: PeerId[]) => hasExpectedVoters({ ...drafted([]), electorate }, members, sha256)
+  assert.ok(member(all.slice(0, 3)))
+  assert.ok(member([...all.slice(1, 3), liars[0] as PeerId]), 'a member that is new to us')
+  assert.not(member(liars))
+  assert.not(member([all[0] as PeerId, ...liars.slice(1)]))
+  assert.not(member(all.slice(30, 33)))
+  assert.not(member(all.slice(0, 1)), 'fewer than there could be')
 })
 
 checks.run()

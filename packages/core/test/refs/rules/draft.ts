@@ -6,7 +6,7 @@ import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/e
 import { ids, NETWORK, OWNER, record, voted } from '../../support/refs.ts'
 
 const drafts = suite('drafts of refs')
-const facts = { network: NETWORK, replicas: 3, electorate: () => ids('d', 'e', 'f') }
+const metadata = { network: NETWORK, replicas: 3, electorate: () => ids('d', 'e', 'f') }
 const first = record([])
 const second = record([first])
 const rival = record([first], { root: Uint8Array.of(9) })
@@ -18,7 +18,11 @@ function entryOf(...known: KnownRef[]) {
 }
 
 function drafted(known: KnownRef[], more: Partial<RefWant> = {}): Draft {
-  return draftRef(entryOf(...known), { owner: OWNER, name: 'photos', root: Uint8Array.of(5), ...more }, facts)
+  return draftRef(
+    entryOf(...known),
+    { owner: OWNER, name: 'photos', root: Uint8Array.of(5), ...more },
+    metadata
+  )
 }
 
 function bodyOf(draft: Draft) {

@@ -52,12 +52,12 @@ entries('receipts from any source accumulate, and merging is idempotent', () => 
 entries('receipts of non-voters do not displace those of voters', () => {
   const entry = emptyEntry(first.id)
   const strangers = Array.from({ length: 64 }, (_, n) => `stranger-${n}`)
-  const hear = (...voters: string[]) => {
-    const told = writeEntry(entryOf(voted(first, ...voters)))
-    mergeEntry(entry, readEntry(told, NETWORK, cryptoOf('a')))
+  const receive = (...voters: string[]) => {
+    const reported = writeEntry(entryOf(voted(first, ...voters)))
+    mergeEntry(entry, readEntry(reported, NETWORK, cryptoOf('a')))
   }
-  hear(...strangers)
-  hear('a', 'b')
+  receive(...strangers)
+  receive('a', 'b')
   const again = emptyEntry(first.id)
   mergeEntry(again, readEntry(writeEntry(entry), NETWORK, cryptoOf('a')))
   assert.equal([...(again.best?.receipts.keys() ?? [])], ids('a', 'b'))

@@ -19,13 +19,13 @@ const from = record([record([])], { metadata: [{ key: 'size', value: '1' }] })
 const lineage = [{ key: `${LINEAGE_PREFIX}name`, value: 'photos' }]
 const body = promotedBody({ owner: SELF, name: 'photos', self: SELF, from, lineage })
 const promoted = signRef(body, cryptoOf(SELF))
-const facts = { network: NETWORK, replicas: 3, electorate: () => ids('d', 'e', 'f') }
+const metadata = { network: NETWORK, replicas: 3, electorate: () => ids('d', 'e', 'f') }
 
 function next(more: object = {}) {
   const entry = emptyEntry(promoted.id)
   mergeEntry(entry, [voted(promoted, SELF)])
   const want = { owner: SELF, name: 'photos', root: Uint8Array.of(5), ...more }
-  const draft = draftRef(entry, want, facts)
+  const draft = draftRef(entry, want, metadata)
   if (draft.type !== 'draft') throw new Error(draft.type)
   return draft.body
 }

@@ -5,8 +5,8 @@ import { BOOTS_MAX, newBallot } from '../../../src/refs/rules/ballot.ts'
 import {
   includesMark,
   type Mark,
-  noteBoot,
   RUNS_MAX,
+  recordBoot,
   withMark
 } from '../../../src/refs/rules/rollback-detection.ts'
 
@@ -36,22 +36,23 @@ detection('a mark from before a full history is no sign of a rollback', () => {
 detection('the highest boot counter is stored, the previous one returned, and the oldest evicted', () => {
   const ballot = newBallot()
   let start = 0
-  const note = (peer: string, boot: number) => noteBoot(ballot, peer as PeerId, { boot, start: `${++start}` })
-  assert.is(note('b', 3), 0)
-  assert.is(note('b', 2), 3)
-  assert.is(note('b', 4), 3)
-  for (let i = 0; i < BOOTS_MAX; i++) note(`p${i}`, 1)
-  assert.equal([ballot.boots.size, ballot.asked.size], [BOOTS_MAX, BOOTS_MAX])
+  const record = (peer: string, boot: number) =>
+    recordBoot(ballot, peer as PeerId, { boot, start: `${++start}` })
+  assert.is(record('b', 3), 0)
+  assert.is(record('b', 2), 3)
+  assert.is(record('b', 4), 3)
+  for (let i = 0; i < BOOTS_MAX; i++) record(`p${i}`, 1)
+  assert.equal([ballot.boots.size, ballot.bootReplies.size], [BOOTS_MAX, BOOTS_MAX])
   assert.not(ballot.boots.has('b' as PeerId))
 })
 
 detection('a repeated question gets the same answer; another start with the same counter does not', () => {
   const ballot = newBallot()
-  const note = (boot: number, start: string) => noteBoot(ballot, 'b' as PeerId, { boot, start })
-  assert.is(note(3, 'one'), 0)
-  assert.is(note(3, 'one'), 0, 'its first question is no other life of it')
-  assert.is(note(3, 'put back'), 3)
-  assert.is(note(3, 'put back'), 3)
+  const record = (boot: number, start: string) => recordBoot(ballot, 'b' as PeerId, { boot, start })
+  assert.is(record(3, 'one'), 0)
+  assert.is(record(3, 'one'), 0, 'its first question is no other life of it')
+  assert.is(record(3, 'put back'), 3)
+  assert.is(record(3, 'put back'), 3)
 })
 
 detection.run()

@@ -15,7 +15,7 @@ import { ids, record, voted } from '../../support/refs.ts'
 const primary = suite('updates')
 const first = record([])
 const allLive = () => true
-const noneLives = () => false
+const noneOnline = () => false
 
 function update(...voters: string[]) {
   const one = newUpdate({ request: 1, early: false }, { record: first, receipts: new Map() }, [], 0)
@@ -56,12 +56,12 @@ primary('after a vote for a rival, online voters are awaited briefly', () => {
   one.refusals.set('b' as PeerId, 'rival')
   assert.is(outcomeOf(one, SPLIT_MS - 1, allLive), undefined)
   assert.is(outcomeOf(one, SPLIT_MS, allLive)?.type, 'refused')
-  assert.is(outcomeOf(one, 0, noneLives)?.type, 'refused')
-  assert.is(outcomeOf(update('a'), SPLIT_MS, noneLives), undefined, 'nobody refused it')
+  assert.is(outcomeOf(one, 0, noneOnline)?.type, 'refused')
+  assert.is(outcomeOf(update('a'), SPLIT_MS, noneOnline), undefined, 'nobody refused it')
 })
 
 primary('a timeout names the silent voters', () => {
-  const outcome = outcomeOf(update('a'), PROPOSE_TIMEOUT_MS, noneLives)
+  const outcome = outcomeOf(update('a'), PROPOSE_TIMEOUT_MS, noneOnline)
   assert.equal(outcome?.type === 'too-few' && outcome.silent, ids('b', 'c'))
 })
 

@@ -1,8 +1,8 @@
-import { decode, encode, hasSigned, type LivingMember, livingCodec, signFacts } from '@cairn/core'
+import { decode, encode, hasSigned, type OnlineMember, signedMemberCodec, signMetadata } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { unsignedCodec } from '../../src/membership/member.ts'
-import { alive, sealOf } from '../support/scene.ts'
+import { alive, sealOf } from '../support/membership-harness.ts'
 
 const crypto = {
   sign: (bytes: Uint8Array) => sealOf('a', bytes),
@@ -13,20 +13,20 @@ const crypto = {
 const signed = suite('signed facts')
 
 signed('an old node forwards the signature as an address', () => {
-  const own = signFacts({ ...alive('a', 3), zone: 'attic' }, crypto)
-  const seenByOld: LivingMember = decode(unsignedCodec, encode(livingCodec, own))
+  const own = signMetadata({ ...alive('a', 3), zone: 'attic' }, crypto)
+  const seenByOld: OnlineMember = decode(unsignedCodec, encode(signedMemberCodec, own))
   assert.is(seenByOld.signature, undefined)
   assert.equal(seenByOld.addresses.slice(0, -1), own.addresses, 'the real addresses come first')
-  const told = decode(livingCodec, encode(unsignedCodec, seenByOld))
-  assert.equal(told, own)
-  assert.ok(hasSigned(told, crypto))
+  const reported = decode(signedMemberCodec, encode(unsignedCodec, seenByOld))
+  assert.equal(reported, own)
+  assert.ok(hasSigned(reported, crypto))
 })
 
 signed('a signature covers metadata, incarnation and state, and stays valid after death', () => {
-  const own = signFacts({ ...alive('a', 3), state: 'leaving' }, crypto)
+  const own = signMetadata({ ...alive('a', 3), state: 'leaving' }, crypto)
   assert.ok(hasSigned(own, crypto))
   assert.ok(hasSigned({ ...own, state: 'dead' }, crypto))
-  const forged: Partial<LivingMember>[] = [
+  const forged: Partial<OnlineMember>[] = [
     { state: 'alive' },
     { incarnation: 4 },
     { capacity: 2 },

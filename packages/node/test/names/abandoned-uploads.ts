@@ -12,9 +12,9 @@ import { scoped } from '../support/scope.ts'
 const UPLOAD = '1'.padStart(32, '0')
 const config = { collectGraceMs: 600_000, collectIntervalMs: 200, uploadIdleMs: 4_000 }
 
-const givenUp = suite('abandoned put')
+const abandoned = suite('abandoned put')
 
-givenUp(
+abandoned(
   'a resumed put either retains all its blocks or fails',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: false, replicas: 1 }, config }))
@@ -38,4 +38,4 @@ givenUp(
   })
 )
 
-givenUp.run()
+abandoned.run()

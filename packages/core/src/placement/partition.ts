@@ -16,12 +16,12 @@ export const replicasCodec: Codec<number> = {
 }
 
 /** (slot, N) as one number. */
-export type Place = number
+export type Partition = number
 
-export function placeOf({ slot, replicas }: { slot: number; replicas: number }): Place {
+export function partitionOf({ slot, replicas }: { slot: number; replicas: number }): Partition {
   return replicas * SLOTS + slot
 }
 
-export function fromPlace(place: Place): { slot: number; replicas: number } {
-  return { slot: place % SLOTS, replicas: Math.floor(place / SLOTS) }
+export function fromPartition(partition: Partition): { slot: number; replicas: number } {
+  return { slot: partition % SLOTS, replicas: Math.floor(partition / SLOTS) }
 }

@@ -9,7 +9,7 @@ import { temporary } from '../support/home.ts'
 
 const MiB = 1024 * 1024
 
-const room = suite('a disk filled by other programs')
+const capacity = suite('a disk filled by other programs')
 
 /** Fills the disk completely. */
 async function fill(path: string): Promise<void> {
@@ -45,7 +45,7 @@ async function onDisk(work: (disk: string) => Promise<void>): Promise<void> {
   }
 }
 
-room('refuses puts with a clear error, but allows stop, start, read and remove', () =>
+capacity('refuses puts with a clear error, but allows stop, start, read and remove', () =>
   onDisk(async (disk) => {
     let node = await atStart(disk)
     try {
@@ -70,4 +70,4 @@ room('refuses puts with a clear error, but allows stop, start, read and remove',
   })
 )
 
-room.run()
+capacity.run()

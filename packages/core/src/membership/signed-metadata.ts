@@ -10,20 +10,20 @@ import { encode } from '../base/codec.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
-import { type LivingMember, type Member, type SettledMember, unsignedCodec } from './member.ts'
+import { type Member, type OnlineMember, type SettledMember, unsignedCodec } from './member.ts'
 import { type Membership, probeSoon } from './state.ts'
 
 const DOMAIN = toUtf8('cairn/facts/1\n')
 
 /** The bytes that a member signs for its metadata. */
-export function factsStatement(member: LivingMember): Uint8Array {
+export function metadataStatement(member: OnlineMember): Uint8Array {
   return concat([DOMAIN, encode(unsignedCodec, member)])
 }
 
 /** Signs the local member's record. */
-export function signFacts(member: Member, { sign }: Pick<Crypto, 'sign'>): LivingMember {
-  const { signature: _, ...facts } = member as LivingMember
-  return { ...facts, signature: sign(factsStatement(facts)) }
+export function signMetadata(member: Member, { sign }: Pick<Crypto, 'sign'>): OnlineMember {
+  const { signature: _, ...metadata } = member as OnlineMember
+  return { ...metadata, signature: sign(metadataStatement(metadata)) }
 }
 
 /** Whether to accept a member record received from a peer. */
@@ -50,7 +50,7 @@ export function hasSigned(member: SettledMember, { verify }: Pick<Crypto, 'verif
   const { id, state, signature } = member
   if (signature === undefined) return false
   const signed = state === 'alive' || state === 'leaving' ? [state] : (['alive', 'leaving'] as const)
-  return signed.some((one) => verify(id, factsStatement({ ...member, state: one }), signature))
+  return signed.some((one) => verify(id, metadataStatement({ ...member, state: one }), signature))
 }
 
 /** Rate-limits signature checks, about 100 us each. A sender over the limit is ignored for this second. */

@@ -5,30 +5,30 @@ import {
   configure,
   createMembership,
   deadline,
-  type Facts,
   type Gossip,
-  type LivingMember,
   type Member,
+  type MemberMetadata,
   type Membership,
   type MembershipAction,
   type MembershipEvent,
   type MembershipOptions,
+  type OnlineMember,
   type PeerId,
   seeded,
-  signFacts,
+  signMetadata,
   step
 } from '@cairn/core'
 
 export const peer = (name: string) => name as PeerId
 export const NO_DIGEST = { a: 0, b: 0 }
 
-export function factsOf(name: string): Facts {
+export function metadataOf(name: string): MemberMetadata {
   const none = { zone: undefined, name: undefined, http: undefined }
   return { addresses: [`/dns/${name}`], capacity: 1, full: false, version: '1', ...none }
 }
 
-export function alive(name: string, incarnation = 0): LivingMember {
-  return { id: peer(name), incarnation, state: 'alive', ...factsOf(name) }
+export function alive(name: string, incarnation = 0): OnlineMember {
+  return { id: peer(name), incarnation, state: 'alive', ...metadataOf(name) }
 }
 
 /** A fake signature of the real length, distinct for each signer and statement. */
@@ -36,37 +36,37 @@ export function sealOf(name: string, bytes: Uint8Array): Uint8Array {
   return Uint8Array.from(createHash('sha512').update(`${name}\n`).update(bytes).digest())
 }
 
-export interface Scene {
+export interface Context {
   state: Membership
   nowMs: number
   /** Applies an event at the current time and returns its actions. */
   on(event: MembershipEvent): MembershipAction[]
-  hear(from: string, message: Gossip): MembershipAction[]
+  receive(from: string, message: Gossip): MembershipAction[]
   /** Ticks until `untilMs` and returns all actions. */
   runTo(untilMs: number): MembershipAction[]
   member(name: string): Member | undefined
 }
 
 /** A member, `me` by default, that knows and is connected to `others`. */
-export function scene(
+export function context(
   others: string[] = [],
   config: Partial<Config> = {},
   name = 'me',
   among: Pick<MembershipOptions, 'isPublic' | 'isVouched'> = {}
-): Scene {
+): Context {
   const id = peer(name)
   const crypto = {
     sign: (bytes: Uint8Array) => sealOf(id, bytes),
     verify: (by: PeerId, bytes: Uint8Array, signature: Uint8Array) =>
       sealOf(by, bytes).join() === signature.join()
   }
-  const options = { id, facts: factsOf(name), incarnation: 0, random: seeded(1), crypto, ...among }
+  const options = { id, facts: metadataOf(name), incarnation: 0, random: seeded(1), crypto, ...among }
   const state = createMembership({ ...options, config: configure(config) }, 0)
-  const self: Scene = {
+  const self: Context = {
     state,
     nowMs: 0,
     on: (event) => step(state, event, self.nowMs),
-    hear: (from, message) => self.on({ type: 'message', from: peer(from), message }),
+    receive: (from, message) => self.on({ type: 'message', from: peer(from), message }),
     runTo(untilMs) {
       const actions: MembershipAction[] = []
       while (deadline(state) <= untilMs) {
@@ -79,9 +79,9 @@ export function scene(
     member: (of) => state.table.known.get(peer(of))?.member
   }
   for (const other of others) {
-    const member = signFacts(alive(other), { sign: (bytes) => sealOf(other, bytes) })
-    const said = among.isPublic === true ? member : alive(other)
-    self.hear(other, { type: 'news', rumours: [{ type: 'facts', member: said }] })
+    const member = signMetadata(alive(other), { sign: (bytes) => sealOf(other, bytes) })
+    const statement = among.isPublic === true ? member : alive(other)
+    self.receive(other, { type: 'news', rumours: [{ type: 'metadata', member: statement }] })
     self.on({ type: 'connected', peer: peer(other) })
   }
   return self
@@ -96,9 +96,9 @@ export function sent<T extends Gossip['type']>(actions: MembershipAction[], type
 }
 
 /** Answers every ping in `actions` from members in `from`. */
-export function answer(self: Scene, actions: MembershipAction[], from: string[]): MembershipAction[] {
+export function answer(self: Context, actions: MembershipAction[], from: string[]): MembershipAction[] {
   const answers = sent(actions, 'ping').filter(({ to }) => from.includes(to))
   return answers.flatMap(({ to, message: { seq } }) =>
-    self.hear(to, { type: 'ack', seq, digest: NO_DIGEST, rumours: [] })
+    self.receive(to, { type: 'ack', seq, digest: NO_DIGEST, rumours: [] })
   )
 }
