@@ -216,7 +216,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     reports: some(
       fc.record({
         by: peerId,
-        runId: incarnation,
+        incarnation,
         number: varint,
         vouchers: fc.uint8Array({ maxLength: 128 }),
         signature: bytes(64)

@@ -20,7 +20,7 @@ function coreOf(): Core {
   // Disable probing, so that no member dies before the judgement.
   const config = { probeIntervalMs: 1e6, suspicionMinMs: 2e6 }
   const core = createCore(
-    { id: peer(0), life: 'a', facts: metadata, incarnation: 0, config, random: seeded(1), crypto },
+    { id: peer(0), life: '0a'.repeat(8), facts: metadata, incarnation: 0, config, random: seeded(1), crypto },
     0
   )
   for (const n of [1, 2]) {
