@@ -1,7 +1,7 @@
 // limit: 180 s
 /** Deletions within a name are one step, and can be restored whole. */
 import { randomBytes } from 'node:crypto'
-import { readdir, readFile } from 'node:fs/promises'
+import { chmod, readdir, readFile, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'
 import type { CairnNode } from '@cairn/node'
@@ -154,6 +154,34 @@ trash("a token for one name reaches no other name's trash, and purges nothing", 
       (await node.client.trash.list()).map((one) => one.id),
       [id]
     )
+  })
+)
+
+trash('files have their modes and times after a deletion and its undo', () =>
+  inScope(async ({ folder, cairn, put }) => {
+    const modes = { 'a.txt': 0o600, 'sub/big': 0o755 }
+    for (const [path, mode] of Object.entries(modes)) {
+      await chmod(join(folder, 'tree', path), mode)
+      await utimes(join(folder, 'tree', path), 1e9, 1e9)
+    }
+    await put(join(folder, 'tree'), '--name', 'm', '--preserve')
+    assert.match((await cairn('rm', 'm/sub')).stderr, 'folders of m no longer have their modes')
+    await cairn('trash', 'restore', 'm')
+    assert.is((await cairn('get', 'm', '-o', join(folder, 'out'))).exit, 0)
+    for (const [path, mode] of Object.entries(modes)) {
+      const found = await stat(join(folder, 'out', path))
+      assert.equal([found.mode & 0o777, found.mtimeMs], [mode, 1e12], path)
+    }
+  })
+)
+
+trash('a purge names the command that frees what the earlier state retains', () =>
+  inScope(async ({ folder, cairn, put }) => {
+    await put(join(folder, 'tree'), '--name', 'm')
+    await cairn('rm', 'm/sub')
+    assert.match((await cairn('trash', 'purge', 'm')).stderr, 'cairn ref set m m --keep 0')
+    assert.is((await cairn('ref', 'set', 'm', 'm', '--keep', '0')).exit, 0)
+    assert.is((await cairn('ls', 'm/sub')).exit, 4)
   })
 )
 

@@ -6,7 +6,7 @@ import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
 import { checkNotLost, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
-import { leftOut, pathsOf } from '../bucket/paths.ts'
+import { leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
 import type { OnUnreadable } from '../bucket/range.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { type Block, bytesAt, CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'
@@ -25,6 +25,8 @@ export const TREE_ENTRIES_MAX = 10_000_000
 const DAG_DEPTH_MAX = 4 * NESTING_MAX + FILE_DEPTH_MAX
 /** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be yielded twice. */
 const LEAVES_REMEMBERED_MAX = 500_000
+/** Objects of a bucket whose root nodes are read at once, so that each does not cost a round trip. */
+const OBJECTS_AHEAD = 32
 
 export interface WalkOptions {
   readAhead?: number
@@ -153,17 +155,32 @@ interface FolderWalk {
 async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
   const { cid, folder, path: at, getBlock, onLeftOut, onUnreadable } = walk
   yield { type: 'directory', path: at, cid }
-  for await (const entry of pathsOf(objectsBelow(walk), onLeftOut)) {
-    const path = [...at, ...entry.path]
-    if (entry.type === 'object') {
-      const found = await entryOfObject(path, entry.object, getBlock).catch(onUnreadable && unreadableOnly)
-      if (CairnError.is(found)) onUnreadable?.({ path: path.join('/') }, found)
-      else yield found
-    } else {
-      const prefix = `${folder.prefix}${entry.path.join('/')}/`
-      yield { type: 'directory', path, cid: cidOfFolder({ ...folder, prefix }) }
+  const pending: Promise<WalkEntry | undefined>[] = []
+  async function* drainTo(length: number): AsyncGenerator<WalkEntry, void> {
+    while (pending.length > length) {
+      const entry = await pending.shift()
+      if (entry !== undefined) yield entry
     }
   }
+  const resolve = async (entry: PathEntry): Promise<WalkEntry | undefined> => {
+    const path = [...at, ...entry.path]
+    if (entry.type === 'directory') {
+      const prefix = `${folder.prefix}${entry.path.join('/')}/`
+      return { type: 'directory', path, cid: cidOfFolder({ ...folder, prefix }) }
+    }
+    const found = await entryOfObject(path, entry.object, getBlock).catch(onUnreadable && unreadableOnly)
+    if (!CairnError.is(found)) return found
+    onUnreadable?.({ path: path.join('/') }, found)
+    return undefined
+  }
+  for await (const entry of pathsOf(objectsBelow(walk), onLeftOut)) {
+    const resolved = resolve(entry)
+    resolved.catch(() => {}) // reported when it is awaited, in order
+    pending.push(resolved)
+    // Only entries that read a block gain from waiting.
+    yield* drainTo(entry.type === 'object' && hasRootNode(entry.object) ? OBJECTS_AHEAD : 0)
+  }
+  yield* drainTo(0)
 }
 
 async function* objectsBelow({ folder, path, getBlock, onUnreadable }: FolderWalk) {
@@ -181,10 +198,16 @@ async function entryOfObject(
   getBlock: GetBlock
 ): Promise<WalkEntry> {
   const { cid, size, type } = checkNotLost(object)
-  const node = type === SYMLINK_TYPE ? readNode(cid, await getBlock(cid)) : undefined
-  return node?.type === 'symlink'
-    ? { type: 'symlink', path, cid, target: node.target }
-    : { type: 'file', path, cid, size }
+  const node = hasRootNode(object) ? readNode(cid, await bytesAt(cid, getBlock)) : undefined
+  const walked = { path, cid, ...(node?.attributes === undefined ? {} : { attributes: node.attributes }) }
+  return type === SYMLINK_TYPE && node?.type === 'symlink'
+    ? { type: 'symlink', ...walked, target: node.target }
+    : { type: 'file', ...walked, size }
+}
+
+/** A file's mode and time, and a symlink's target, are in its root node. A single leaf has none. */
+function hasRootNode({ cid }: StoredObject): boolean {
+  return cid.code !== CODECS.raw
 }
 
 function tooMany(cid: CID, entriesMax: number): CairnError {

@@ -1,14 +1,16 @@
 /** `cairn rm NAME/PATH`: move files and folders of one name to the trash, as one step. */
 import type { Bucket, Client, Meant } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, isUnreadable } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import { momentText, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTICE } from '../output/refs.ts'
+import { retainedNotice } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'
 
 export type ResolvedName = Meant & { ref: NonNullable<Meant['ref']> }
 
 export interface ExistingPath {
   ref: ResolvedName['ref']
+  root: CID
   /** An object's key, or a folder's prefix. */
   path: string
   /** The key is in a lost range, so there is nothing to put in the trash. */
@@ -23,7 +25,7 @@ export interface TrashFlags {
 /** @param what the argument as typed @throws CairnError NOT_FOUND, BAD_REQUEST */
 export async function existingPath(
   client: Client,
-  { what, ref, path, key: typed }: { what: string } & ResolvedName,
+  { what, ref, root, path, key: typed }: { what: string } & ResolvedName,
   signal: AbortSignal
 ): Promise<ExistingPath> {
   const called = what
@@ -44,11 +46,11 @@ export async function existingPath(
   for (const key of new Set([typed ?? path.join('/'), path.join('/')])) {
     // Some S3 clients store an empty folder marker. It is removed with the folder's contents.
     const found = key.endsWith('/') ? undefined : await bucket.info(key, { signal }).catch(orLost)
-    if (found !== undefined && found !== 'lost') return { ref, path: key }
+    if (found !== undefined && found !== 'lost') return { ref, root, path: key }
     const folder = key.endsWith('/') ? key : `${key}/`
     const hasFolder = await hasObjects(bucket, folder, signal).catch(orLost)
-    if (found === 'lost' && hasFolder !== true) return { ref, path: key, isLost: true }
-    if (hasFolder !== false) return { ref, path: folder }
+    if (found === 'lost' && hasFolder !== true) return { ref, root, path: key, isLost: true }
+    if (hasFolder !== false) return { ref, root, path: folder }
   }
   throw new CairnError('NOT_FOUND', `${safe(ref.name)} does not contain ${safe(path.join('/'))}`, {
     hint: `list its contents: cairn ls ${operand(ref.name)}`
@@ -72,7 +74,9 @@ export async function removeObjects(
   all: readonly ExistingPath[],
   { lifetime, permanent = false }: TrashFlags
 ): Promise<void> {
-  const { name, hiddenAs = name } = (all[0] as ExistingPath).ref
+  const { ref, root } = all[0] as ExistingPath
+  const { name, hiddenAs = name } = ref
+  const hadFolderModes = await hasAttributes(client, root, signal)
   const paths = all.map(({ path }) => path)
   for (const { path, isLost } of all) if (isLost) await client.bucket(hiddenAs).rm(path, { signal })
   const onProgress = (files: number) => out.live.show(() => `removing: ${plural(files, 'file')}`)
@@ -88,9 +92,21 @@ export async function removeObjects(
     { removed, name, objects, trash },
     () => `removed from ${safe(name)}: ${safe(removed)}  ${plural(objects, 'file')}`
   )
-  if (entry === undefined) return out.info(`Earlier states and versions keep their data.\n${GC_DELAY_NOTICE}`)
+  if (hadFolderModes)
+    out.warn(`the folders of ${safe(name)} no longer have their modes and times; its files do`)
+  if (entry === undefined) return out.info(retainedNotice(name))
   out.info(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
   out.info(`To undo: cairn trash restore ${entry.id}    To free the space: cairn trash purge ${entry.id}`)
+}
+
+/** Whether a tree was stored with modes and times. An edit makes it a bucket, whose folders have none. */
+async function hasAttributes(client: Client, root: CID, signal: AbortSignal): Promise<boolean> {
+  try {
+    for await (const { attributes } of client.walk(root, { signal })) return attributes !== undefined
+  } catch (error) {
+    if (!isUnreadable(error)) throw error // a damaged name must stay removable
+  }
+  return false
 }
 
 /** The name was just read, so a node that finds no such bucket looks among the network's own names. */

@@ -64,11 +64,11 @@ async function remove(session: Session, args: string[], command: Command): Promi
 async function removeNameOrPin(client: Client, removal: Removal): Promise<void> {
   const { what, resolved, flags } = removal
   const { out, signal } = removal.session
-  const exitCode = await removeResolved(client, removal)
-  const name = exitCode.name === undefined ? '' : `${safe(exitCode.name)}  `
-  out.result(exitCode, () => `no longer kept: ${name}${exitCode.removed}`)
+  const removed = await removeResolved(client, removal)
+  const name = removed.name === undefined ? '' : `${safe(removed.name)}  `
+  out.result(removed, () => `no longer kept: ${name}${removed.removed}`)
   const states = resolved.ref === undefined ? [] : await statesOf(client, resolved.ref.name, signal)
-  if (exitCode.name === resolved.ref?.name && states.length > 0) {
+  if (removed.name === resolved.ref?.name && states.length > 0) {
     const still = `still kept of its backups: ${plural(states.length, 'state')}`
     out.info(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
   }
@@ -86,11 +86,17 @@ function isPart(resolved: Meant, { title, all = false }: RemovalFlags): resolved
 /** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */
 async function isPinned(
   client: Client,
-  { root, path }: Meant,
+  { root, path, ref }: ResolvedName,
   pins: readonly Pin[],
   signal: AbortSignal
 ): Promise<boolean> {
-  const cid = await client.locate([root, ...path].join('/'), { signal }).catch((error) => {
+  const cid = await client.locate([root, ...path].join('/'), { signal }).catch(async (error) => {
+    if (CairnError.is(error, 'BAD_REQUEST') && (await client.isEncrypted(root, { signal }))) {
+      const message = `nothing was removed: ${safe(ref.name)} is an encrypted folder and cannot be edited`
+      throw new CairnError('BAD_REQUEST', message, {
+        hint: `delete the path in your local copy, then run: cairn put DIR --name ${quoted(ref.name)}`
+      })
+    }
     if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is not a path, such as a//b
     if (CairnError.is(error, 'DATA_LOST')) return undefined
     throw error

@@ -4,7 +4,7 @@ import type { Client, TrashEntry } from '@cairn/client'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, momentText, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTICE } from '../output/refs.ts'
+import { retainedNotice } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
@@ -113,7 +113,8 @@ async function purge(session: Session, which: string | undefined, command: Comma
   const client = await session.client()
   const listed = await client.trash.list({ signal })
   const entries = which === undefined ? listed : select(listed, which)
-  if (entries.length === 0) return out.info('The trash has nothing.')
+  const [first] = entries
+  if (first === undefined) return out.info('The trash has nothing.')
   if (entries.length > 1 && !yes) {
     const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0)
     await confirm(session, `${count(entries.length)} entries (${size(bytes)}) will be deleted for good.`)
@@ -123,5 +124,5 @@ async function purge(session: Session, which: string | undefined, command: Comma
     const text = () => `purged ${id} of ${safe(name)}: ${plural(objects, 'file')}, ${size(bytes)}`
     out.result({ purged: id, name, objects, bytes }, text)
   }
-  out.info(`Earlier states and versions keep their data.\n${GC_DELAY_NOTICE}`)
+  out.info(retainedNotice(entries.every((entry) => isOf(entry, first.name)) ? first.name : undefined))
 }

@@ -42,3 +42,10 @@ export function replacedText(name: string, { bytes, sequence, pin, reason, forei
     `  To undo: ${back}    To free the space: ${away}`
   ].join('\n')
 }
+
+/** Printed after files of a name were deleted for good. */
+export function retainedNotice(name: string | undefined): string {
+  const target = name === undefined ? 'NAME' : operand(name)
+  const drop = `cairn ref set ${target} ${target} --keep 0`
+  return `Earlier states and versions keep their data. To drop the earlier states: ${drop}\n${GC_DELAY_NOTICE}`
+}
