@@ -144,18 +144,18 @@ function limitBody(req: IncomingMessage): void {
 
 async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
-  const options = guardedRequestOf(req)
-  if (options.origin !== undefined) {
+  const guarded = guardedRequestOf(req)
+  if (guarded.origin !== undefined) {
     // Also for an origin that is then refused, or its page would see no reason and keep retrying.
-    setCorsHeaders(res, options.origin)
+    setCorsHeaders(res, guarded.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
-  parts.guard.checkOrigin(options)
+  parts.guard.checkOrigin(guarded)
   const url = URL.parse(req.url ?? '/', 'http://node')
   const match = matchRoute(req.method ?? 'GET', url?.pathname ?? '')
   if ('methods' in match) return noRoute(req, res, match.methods)
   if (match.route.body !== 'file') limitBody(req)
-  const holder = parts.guard.right(options, match)
+  const holder = parts.guard.right(guarded, match)
   const request = { req, res, params: match.params, query: (url as URL).searchParams }
   if (match.route.name === 'hint' && wantsPage(req)) return sendPage(request)
   if (match.route.kind === 'json') return json(parts, match.route, { ...request, holder })

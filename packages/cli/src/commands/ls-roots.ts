@@ -104,7 +104,7 @@ function meaning(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) =>
 const isSame = ({ root }: Kept, _: number, [first]: readonly Kept[]): boolean =>
   `${root}` === `${first?.root}`
 
-export function keptText(kept: readonly Kept[], capacity: number | undefined): string {
+export function keptText(kept: readonly Kept[], terminalWidth: number | undefined): string {
   const sorted = kept
     .filter(({ name }) => name !== KEYS_BUCKET)
     .sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''))
@@ -121,7 +121,7 @@ export function keptText(kept: readonly Kept[], capacity: number | undefined): s
   const columns = ['NAME', '>SIZE', '>COPIES', '>SINCE', '>KEPT FOR', 'CID']
   // If a name is missing or ambiguous, the CID stays however narrow the terminal is.
   return fitted(columns, rows, {
-    room: capacity,
+    room: terminalWidth,
     spare: isNamed ? ['CID', '>COPIES'] : ['>COPIES', '>SINCE']
   })
 }

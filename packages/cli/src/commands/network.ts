@@ -96,11 +96,11 @@ async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: 
   const [{ network }, { bytes }, peers] = await Promise.all([client.node(), client.status(), client.peers()])
   const alive = peers.filter(({ state }) => state === 'alive')
   const more = replicas - network.replicas
-  const available = alive.reduce((sum, { capacity }) => sum + capacity, 0)
+  const totalCapacity = alive.reduce((sum, { capacity }) => sum + capacity, 0)
   const lines = [
     `${plural(replicas, 'copy', 'copies')} of every block instead of ${network.replicas}.`,
     more >= 0
-      ? `This uses about ${size(more * bytes)} more, of a total capacity of ${size(available)}.`
+      ? `This uses about ${size(more * bytes)} more, of a total capacity of ${size(totalCapacity)}.`
       : `This frees about ${size(-more * bytes)}, and ${lossText(replicas)}.`
   ]
   if (alive.length < replicas) {

@@ -38,8 +38,8 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
   }
   const [{ createNode }, { serveNode }] = await Promise.all([import('@cairn/node'), import('@cairn/gateway')])
   try {
-    const available = capacity === undefined ? {} : { capacity }
-    const node = await createNode({ home, create: { open: false }, mdns: false, ...available })
+    const capacityOption = capacity === undefined ? {} : { capacity }
+    const node = await createNode({ home, create: { open: false }, mdns: false, ...capacityOption })
     try {
       const served = await serveNode(node, { port: 0, onStop: () => {} })
       try {

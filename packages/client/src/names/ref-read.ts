@@ -204,9 +204,9 @@ export async function receiptsOf(
 
 async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
   const record = await recordOf(json.record, whose)
-  const reply = (json.receipts ?? []) as Json[]
+  const receiptsJson = (json.receipts ?? []) as Json[]
   const receipts = await receiptsOf(
-    reply.map((one) => one.receipt),
+    receiptsJson.map((one) => one.receipt),
     record,
     whose.network
   )
@@ -214,7 +214,7 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
     Promise.all(((value ?? []) as Json[]).map(async (one) => refOf(await recordOf(one.record, whose), one)))
   return {
     ...refOf(record, json),
-    receipts: receipts.map((vote) => receiptInfo(vote, reply)),
+    receipts: receipts.map((vote) => receiptInfo(vote, receiptsJson)),
     rivals: await others(json.rivals),
     forks: await others(json.forks)
   }

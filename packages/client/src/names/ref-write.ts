@@ -276,8 +276,8 @@ async function toOutcome(
 ): Promise<UpdateOutcome | { type: 'failed'; reason: string }> {
   switch (json.type) {
     case 'acknowledged': {
-      const reply = json.receipts as Json[]
-      const hexes = reply.map((one) => one.receipt)
+      const receiptsJson = json.receipts as Json[]
+      const hexes = receiptsJson.map((one) => one.receipt)
       return { type: 'acknowledged', record, receipts: await receiptsOf(hexes, record, network) }
     }
     case 'refused':

@@ -59,7 +59,7 @@ export async function* digestedBlocks(
   const digester = createDigester(computed)
   const record = names.length === 0 ? undefined : openRecord(named)
   let pending: Promise<Digests> = Promise.resolve({})
-  let reported: Promise<void> = Promise.resolve()
+  let lastReport: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
   const report = async (before: Promise<void>, { file, path, promised }: PendingDigests) => {
     await before
@@ -81,8 +81,8 @@ export async function* digestedBlocks(
       ...options,
       onFile(path, file) {
         if (path.length === 0) root = 'file'
-        reported = report(reported, { path, file, promised: pending })
-        reported.catch(() => {}) // awaited at the end
+        lastReport = report(lastReport, { path, file, promised: pending })
+        lastReport.catch(() => {}) // awaited at the end
       }
     }
   )
@@ -92,7 +92,7 @@ export async function* digestedBlocks(
       yield next.value
       if (record !== undefined) yield* record.ready()
     }
-    await reported
+    await lastReport
     expected?.end(root)
     const kept = record === undefined ? undefined : yield* record.end()
     return {

@@ -81,8 +81,8 @@ async function metadataOf(
   }: Pick<RefSetOptions, 'metadata'> & { amend: RefToPoint['amend']; writer: string | undefined },
   root: UploadRoot
 ): Promise<Record<string, string>> {
-  const input = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
-  const merged = { ...input, ...putMetadataOf(root, Object.keys(input), writer) }
+  const inherited = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
+  const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), writer) }
   return (
     (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined })) ?? merged
   )

@@ -28,9 +28,9 @@ export function sharedIn(
   holders: Holders,
   { self, peer, group }: { self: PeerId; peer: PeerId; group: number }
 ): SlotSummary[] {
-  const partitions = held.byGroup[group] as SlotSummary[]
-  held.partitionsRead += partitions.length
-  return partitions.filter(({ slot, replicas }) => {
+  const groupSummaries = held.byGroup[group] as SlotSummary[]
+  held.partitionsRead += groupSummaries.length
+  return groupSummaries.filter(({ slot, replicas }) => {
     const acting = actingHolders(holders, slot, replicas)
     return acting.includes(self) && acting.includes(peer)
   })

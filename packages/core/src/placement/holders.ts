@@ -89,17 +89,17 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
   const { id, full } = member
   const before = standing.get(id)
   const online = isOnline(member.state) && member.state !== 'leaving'
-  const located = seatOf(holders, member)
-  if (located === undefined) {
+  const seated = seatOf(holders, member)
+  if (seated === undefined) {
     addNewcomer(holders, member, online)
     return
   }
-  const capacity = holders.seating === undefined ? member.capacity : located.weight * WEIGHT_QUANTUM_BYTES
+  const capacity = holders.seating === undefined ? member.capacity : seated.weight * WEIGHT_QUANTUM_BYTES
   if (holders.newcomers.has(id)) holders.newcomers.remove(id)
   if (online) {
     const version = placement.version
-    if (placement.has(id)) placement.update(located)
-    else placement.add(located)
+    if (placement.has(id)) placement.update(seated)
+    else placement.add(seated)
     standing.set(id, { online, full, vacantAtMs: undefined, capacity })
     if (before?.online !== true) recordReturn(holders.circuitBreaker, id, onlineCapacity(holders))
     if (before?.online && before.full === full && placement.version === version) return

@@ -220,10 +220,10 @@ function nameRoutes(node: CairnNode) {
       await changeNamed(node, request.params.name ?? '', parseObjectChange(await request.json(), Date.now()))
       return {}
     },
-    'change-encrypted-object': async (options) => {
-      const name = options.params.name ?? ''
+    'change-encrypted-object': async (call) => {
+      const name = call.params.name ?? ''
       checkOpen(name)
-      const { request } = check(OBJECT_SCHEMAS.encrypted, await options.json())
+      const { request } = check(OBJECT_SCHEMAS.encrypted, await call.json())
       await node.buckets.changeEncrypted(fromRefName(name), Buffer.from(request, 'base64url'))
       return {}
     },

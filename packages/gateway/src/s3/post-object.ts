@@ -154,8 +154,8 @@ function sendResult(request: S3Request, fields: Fields): void {
     sendEmpty(request, status === '200' ? 200 : 204)
     return
   }
-  const attributes = Object.entries({ Location: location, Bucket: bucket, Key: key, ETag: etag })
-  const { xml } = element('PostResponse', ...attributes.map(([name, value]) => element(name, value)))
+  const responseFields = Object.entries({ Location: location, Bucket: bucket, Key: key, ETag: etag })
+  const { xml } = element('PostResponse', ...responseFields.map(([name, value]) => element(name, value)))
   const body = Buffer.from(XML_DECLARATION + xml)
   res.writeHead(201, { 'content-type': 'application/xml', 'content-length': body.length }).end(body)
 }

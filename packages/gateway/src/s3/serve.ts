@@ -177,15 +177,15 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
   const received: S3Request = { ...unsigned, s3: { ...s3, buckets }, signed, operation }
-  const options = operation.signedInBody ? received : await admitOptimistically(received)
+  const admitted = operation.signedInBody ? received : await admitOptimistically(received)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
-    await sandboxResponse(options)
+    await sandboxResponse(admitted)
   }
-  if (operation.name !== 'UploadPartCopy') return operation.run(options)
+  if (operation.name !== 'UploadPartCopy') return operation.run(admitted)
   const leave = await copies.acquire(1, signal)
   try {
-    await operation.run(options)
+    await operation.run(admitted)
   } finally {
     leave()
   }
@@ -235,13 +235,13 @@ function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): v
   // Without `100 Continue` the client sends no body, and its next request would be read as the body.
   if (req.headers.expect !== undefined) res.setHeader('connection', 'close')
   const details = Object.entries(error.details).map(([name, value]) => element(name, value))
-  const options = [
+  const resourceFields = [
     element('Resource', req.url ?? ''),
     element('RequestId', `${res.getHeader(REQUEST_ID)}`),
     element('HostId', 'cairn')
   ]
   const fields = [element('Code', error.code), element('Message', error.message)]
-  const body = Buffer.from(errorDocument(...fields, ...details, ...options))
+  const body = Buffer.from(errorDocument(...fields, ...details, ...resourceFields))
   // Without a length, some clients wait for the connection to close, even after a HEAD.
   res.writeHead(error.status, { 'content-type': 'application/xml', 'content-length': body.length })
   res.end(req.method === 'HEAD' ? undefined : body)

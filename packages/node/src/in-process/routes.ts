@@ -190,11 +190,11 @@ const ROUTES: Readonly<Record<string, Answer>> = {
     upload(node, request).keep((request.body.cids as string[]).map(parseCid), putOptions(request)),
   'POST uploads/:/finish': (node, request) => {
     const { root, digests, ...details } = request.body as { root: string; digests?: string }
-    const attributes = details as { bytes: number; blocks: number; name?: string }
+    const pinDetails = details as { bytes: number; blocks: number; name?: string }
     const record = digests === undefined ? {} : { digests: parseCid(digests) }
     const { replicas } = putOptions(request)
     return upload(node, request).finish(parseCid(root), {
-      ...attributes,
+      ...pinDetails,
       ...record,
       ...omitUndefined({ replicas })
     })

@@ -24,7 +24,7 @@ export function createRenewals<T extends Renewal>(
   { nowMs, nameOf }: { nowMs: () => number; nameOf: (peer: PeerId) => string }
 ): (request: T) => Promise<void> {
   const semaphore = createSemaphore(AT_ONCE_MAX)
-  const request = new Set<string>()
+  const inProgress = new Set<string>()
   const failed = new Set<string>()
   let quietMs = QUIET_MS
   let logAtMs = Number.NEGATIVE_INFINITY
@@ -40,8 +40,8 @@ export function createRenewals<T extends Renewal>(
   }
   return async (one) => {
     const key = `${one.owner} ${one.name}`
-    if (request.has(key) || request.size >= WAITING_MAX) return
-    request.add(key)
+    if (inProgress.has(key) || inProgress.size >= WAITING_MAX) return
+    inProgress.add(key)
     await semaphore.take(1)
     try {
       const result = await renew(one)
@@ -53,7 +53,7 @@ export function createRenewals<T extends Renewal>(
       report(refFailure(one.name, named, () => 'another root').message)
     } finally {
       semaphore.give(1)
-      request.delete(key)
+      inProgress.delete(key)
     }
   }
 }

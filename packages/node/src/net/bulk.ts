@@ -160,7 +160,7 @@ async function all(
   const leave = ({ target }: Event): void => stop.abort((target as AbortSignal).reason)
   const parts: Promise<void>[] = []
   let failure: unknown
-  const record = (cause: unknown): void => {
+  const recordFailure = (cause: unknown): void => {
     failure ??= cause
     stop.abort(cause)
   }
@@ -169,7 +169,7 @@ async function all(
     ender?.addEventListener('abort', leave)
   }
   try {
-    await run((part) => parts.push(part.catch(record)), stop.signal).catch(record)
+    await run((part) => parts.push(part.catch(recordFailure)), stop.signal).catch(recordFailure)
     await Promise.all(parts)
   } finally {
     for (const ender of enders) ender?.removeEventListener('abort', leave)

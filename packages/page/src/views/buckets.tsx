@@ -62,7 +62,7 @@ function Bucket({ name }: { name: string }) {
   const { run, status } = useAction(loaded.reload)
   const settings = loaded.value?.settings
   const save = (change: SettingsChange): void => void run(() => api('POST', `${path}/settings`, change))
-  const attributes = [
+  const details = [
     ...(usage ? [`${sized(usage.bytes)} in ${counted(usage.objects, 'object')}`] : []),
     ...(usage?.noncurrentObjects ? [`${sized(usage.noncurrentBytes)} in old versions`] : []),
     ...settingsSummary(settings ?? {})
@@ -70,7 +70,7 @@ function Bucket({ name }: { name: string }) {
   return (
     <details class="bucket">
       <summary>
-        <strong>{printable(name)}</strong> <span class="soft small">{attributes.join(' · ')}</span>
+        <strong>{printable(name)}</strong> <span class="soft small">{details.join(' · ')}</span>
       </summary>
       {loaded.failure || failure}
       {settings && <SettingsEditor bucket={name} settings={settings} save={save} />}

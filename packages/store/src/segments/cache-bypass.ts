@@ -50,9 +50,9 @@ export class CacheBypass {
   }
 
   #wasRead({ segment, offset }: Position): boolean {
-    const position = `${segment} ${offset}`
-    const wasRead = this.#lately.peek(position) !== undefined
-    this.#lately.set(position, true)
+    const positionKey = `${segment} ${offset}`
+    const wasRead = this.#lately.peek(positionKey) !== undefined
+    this.#lately.set(positionKey, true)
     return wasRead
   }
 }
