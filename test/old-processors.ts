@@ -10,11 +10,11 @@ import { ROOT } from './structure/tree.ts'
 const BLOCKS = 20
 const BLOCK_BYTES = 300_000
 const PROGRAM = `
-  import { hashAside } from './packages/blocks/src/hashing/block-hash.ts'
+  import { hashOffThread } from './packages/blocks/src/hashing/block-hash.ts'
   import { enableV8Tuning } from './packages/blocks/src/memory/v8-opt-in.ts'
   enableV8Tuning()
   const blocks = Array.from({ length: ${BLOCKS} }, (_, i) => Buffer.alloc(${BLOCK_BYTES}, i))
-  console.log(String(await Promise.all(blocks.map((bytes) => hashAside('sha256', bytes)))))`
+  console.log(String(await Promise.all(blocks.map((bytes) => hashOffThread('sha256', bytes)))))`
 
 const old = suite('old CPUs')
 

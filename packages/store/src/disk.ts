@@ -88,7 +88,7 @@ export class DiskStore implements Volume {
   readonly #directory: string
   readonly #files: Files
   readonly #catalog: Catalog
-  readonly #room: FreeSpace
+  readonly #freeSpace: FreeSpace
   readonly #totals: Totals
   readonly #segments: Map<number, SegmentRow>
   readonly #changes = new SlotChanges({ sweep: true })
@@ -109,7 +109,7 @@ export class DiskStore implements Volume {
     this.#directory = options.directory
     this.#files = files
     this.#catalog = catalog
-    this.#room = freeSpace
+    this.#freeSpace = freeSpace
     this.#totals = totals
     this.#segments = segments
     this.#nowMs = options.nowMs ?? Date.now
@@ -158,25 +158,25 @@ export class DiskStore implements Volume {
 
   async start({ orphans, losses }: Recovered): Promise<void> {
     await this.#measure()
-    await this.#room.ballast(performance.now())
-    this.#room.opening = true
+    await this.#freeSpace.ballast(performance.now())
+    this.#freeSpace.opening = true
     await this.#background.mend(losses)
     if (losses.length > 0) await this.#measure()
     if (orphans) await deleteOrphans(this.#catalog, this.#writer)
-    this.#room.opening = false
+    this.#freeSpace.opening = false
     this.#background.start()
   }
 
   async #measure(): Promise<void> {
     let bytes = 0
     for (const size of (await this.#files.list()).values()) bytes += size
-    this.#room.segments = bytes
-    this.#room.indexMeasured(await this.#catalog.diskBytes())
+    this.#freeSpace.segments = bytes
+    this.#freeSpace.indexMeasured(await this.#catalog.diskBytes())
   }
 
   /** Releases the ballast for other writers on a full disk. Later writes recreate it. */
   async releaseBallast(): Promise<void> {
-    await this.#room.release(this.#directory)
+    await this.#freeSpace.release(this.#directory)
   }
 
   async put(entries: readonly Entry[], absent?: Set<BlockKey>): Promise<void> {
@@ -354,9 +354,9 @@ export class DiskStore implements Volume {
   }
 
   usage(): Usage {
-    const { used, capacity, full } = this.#room
+    const { used, capacity, full } = this.#freeSpace
     const { stuck, readOnly } = this.#writer
-    const disk = this.#room.diskFull && !readOnly ? { diskFull: true as const } : {}
+    const disk = this.#freeSpace.diskFull && !readOnly ? { diskFull: true as const } : {}
     return {
       ...this.#totals,
       ...disk,

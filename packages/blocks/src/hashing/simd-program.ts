@@ -69,7 +69,7 @@ const store = (from: Code, at: number, value: Code): Code => [
 ]
 const right = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xad)]
 const left = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xab)]
-const turned = (of: number, bits: number): Code => [...right(of, bits), ...left(of, 32 - bits), ...OR]
+const rotated = (of: number, bits: number): Code => [...right(of, bits), ...left(of, 32 - bits), ...OR]
 const sum = (first: Code, ...others: Code[]): Code => [...first, ...others.flatMap((one) => [...one, ...ADD])]
 
 /** Runs the body with the local at 0, at `step`, and so on while it is below `until`. */
@@ -79,8 +79,8 @@ const loop = (local: number, step: number, until: Code, body: Code): Code => [
 ]
 
 /** The large sigmas end with a third rotation, the small ones with a shift. */
-const sigma = (of: number, [x, y, z]: readonly [number, number, number], last = turned): Code => [
-  ...[...turned(of, x), ...turned(of, y), ...XOR],
+const sigma = (of: number, [x, y, z]: readonly [number, number, number], last = rotated): Code => [
+  ...[...rotated(of, x), ...rotated(of, y), ...XOR],
   ...[...last(of, z), ...XOR]
 ]
 

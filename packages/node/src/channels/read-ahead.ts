@@ -74,7 +74,7 @@ export class ReadAhead {
     }
     if (part === piece.length) return true
     const rest = piece.subarray(part)
-    this.#keep(isReused ? Buffer.from(rest) : rest)
+    this.#enqueue(isReused ? Buffer.from(rest) : rest)
     return isReused
   }
 
@@ -89,7 +89,7 @@ export class ReadAhead {
     this.#clear()
   }
 
-  #keep(piece: Uint8Array): void {
+  #enqueue(piece: Uint8Array): void {
     this.#pieces.push(piece)
     this.#held += piece.length
     if (this.#held < READ_AHEAD_BYTES_MAX || this.#isPaused) return
@@ -133,10 +133,10 @@ export class ReadAhead {
 
   /** Uses one timer per channel rather than per read. */
   #arm(ms: number): void {
-    this.#watch ??= setTimeout(() => this.#look(), ms).unref()
+    this.#watch ??= setTimeout(() => this.#checkPending(), ms).unref()
   }
 
-  #look(): void {
+  #checkPending(): void {
     this.#watch = undefined
     // let the event loop deliver bytes buffered by the kernel first
     setImmediate(() => {

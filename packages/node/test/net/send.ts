@@ -31,7 +31,10 @@ reports(
       report(ONE, { ...BAD })
     }
     assert.is(lines.length, 2)
-    assert.match(lines[0] as string, /encoded: 1, the last of type "ask-scrub" \(expected 16 digits, got 9\)/)
+    assert.match(
+      lines[0] as string,
+      /encoded: 1, the last of type "scrub-request" \(expected 16 digits, got 9\)/
+    )
     assert.match(lines[1] as string, /encoded: 3,/)
     assert.is(sent.length, 2)
   }

@@ -26,7 +26,7 @@ export function Stones({ copies, wanted }: { copies: number; wanted: number }) {
         key={i}
         class={i < solid ? 'solid' : 'missing'}
         d={stone(x, top, width, height)}
-        {...turned(x, top, width, tilt)}
+        {...rotated(x, top, width, tilt)}
       />
     )
   })
@@ -50,6 +50,6 @@ function stone(x: number, y: number, width: number, height: number): string {
   )
 }
 
-function turned(x: number, y: number, width: number, degrees: number): { transform: string } {
+function rotated(x: number, y: number, width: number, degrees: number): { transform: string } {
   return { transform: `rotate(${degrees} ${x + width / 2} ${y})` }
 }

@@ -7,7 +7,7 @@ const DIGEST_BYTES = 32
 /** Odd mixing constants from MurmurHash3 and xxHash. */
 const [C1, C2, C3, C4] = [0x85ebca6b, 0xc2b2ae35, 0x9e3779b1, 0x27d4eb2f]
 
-function turned(value: number, by: number): number {
+function rotated(value: number, by: number): number {
   return (value << by) | (value >>> (32 - by))
 }
 
@@ -33,10 +33,10 @@ export function hash256(bytes: Uint8Array): Uint8Array {
   let [a, b, c, d] = [bytes.length ^ C1, C2, C3, C4]
   for (let at = 0; at < bytes.length; at += 4) {
     const word = wordAt(bytes, at)
-    a = (turned(Math.imul(a ^ word, C1), 15) + b) | 0
-    b = (turned(Math.imul(b ^ word, C2), 13) + c) | 0
-    c = (turned(Math.imul(c ^ word, C3), 17) + d) | 0
-    d = (turned(Math.imul(d ^ word, C4), 19) + a) | 0
+    a = (rotated(Math.imul(a ^ word, C1), 15) + b) | 0
+    b = (rotated(Math.imul(b ^ word, C2), 13) + c) | 0
+    c = (rotated(Math.imul(c ^ word, C3), 17) + d) | 0
+    d = (rotated(Math.imul(d ^ word, C4), 19) + a) | 0
   }
   const digest = new Uint8Array(DIGEST_BYTES)
   for (let at = 0; at < DIGEST_BYTES; at += 4) {
@@ -56,7 +56,7 @@ export function hash256(bytes: Uint8Array): Uint8Array {
 export function folded(hash: number, bytes: Uint8Array): number {
   let next = Math.imul(hash ^ bytes.length, FNV_PRIME)
   for (let at = 0; at < bytes.length; at += 4) {
-    next = Math.imul(turned(next, 13) ^ wordAt(bytes, at), FNV_PRIME)
+    next = Math.imul(rotated(next, 13) ^ wordAt(bytes, at), FNV_PRIME)
   }
   return next >>> 0
 }

@@ -76,7 +76,7 @@ export class SlotChanges {
 
   /** Marks the slot as changed for this N. */
   mark(slot: number, replicas: number): void {
-    this.#note(slot, replicas)
+    this.#recordChange(slot, replicas)
     this.#contents.forget(slot)
   }
 
@@ -95,12 +95,12 @@ export class SlotChanges {
     const slot = slotOf(key)
     const isCounted = before !== undefined && after === undefined && this.#collected(slot, before)
     if (!isCounted) {
-      for (const one of [before, after]) if (one !== undefined) this.#note(slot, one.replicas)
+      for (const one of [before, after]) if (one !== undefined) this.#recordChange(slot, one.replicas)
     }
     this.#contents.set(slot, key, after)
   }
 
-  #note(slot: number, replicas: number): void {
+  #recordChange(slot: number, replicas: number): void {
     this.#markBits(slot, bit(replicas))
     this.#blocks.delete(slot)
     this.#unsaved.delete(slot)
@@ -242,7 +242,7 @@ export class SlotChanges {
       if (learns) this.#learn(read)
       return saved
     } finally {
-      this.#readEnded()
+      this.#readUnclaimed()
     }
   }
 
@@ -253,7 +253,7 @@ export class SlotChanges {
     }
   }
 
-  #readEnded(): void {
+  #readUnclaimed(): void {
     if (--this.#reads === 0) this.#changedWhileReading.clear()
   }
 
@@ -305,7 +305,7 @@ export class SlotChanges {
       this.#ahead = [...slots.keys()]
     } finally {
       this.#reading = undefined
-      this.#readEnded()
+      this.#readUnclaimed()
     }
   }
 

@@ -32,7 +32,7 @@ export class Disks {
   readonly #context: DisksContext
   readonly #mover: Mover
   readonly #timer: NodeJS.Timeout
-  #turn: Promise<unknown> = Promise.resolve()
+  #tail: Promise<unknown> = Promise.resolve()
   #isLooking = false
   #isClosed = false
 
@@ -92,7 +92,7 @@ export class Disks {
    * @throws CairnError BAD_CONFIG, DISK_FAILED
    */
   add(spec: DiskSpec): Promise<DiskStatus> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const context = this.#context
       const { set, node } = context
       await this.#checkMounts()
@@ -132,7 +132,7 @@ export class Disks {
    * @throws CairnError NOT_FOUND, BAD_CONFIG, FULL
    */
   drain(path: string, { force = false }: { force?: boolean | undefined } = {}): Promise<DiskStatus> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const { set, onChange } = this.#context
       await this.#checkMounts()
       const disk = await findDisk(set, path)
@@ -197,7 +197,7 @@ export class Disks {
     const { set } = this.#context
     this.#isLooking = true
     try {
-      await this.#inTurn(async () => {
+      await this.#serialize(async () => {
         await this.#checkMounts()
         for (const disk of set.disks) await this.#revive(disk)
       })
@@ -242,12 +242,12 @@ export class Disks {
     return this.#mover.wake({ isUrgent: true })
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(() => {
+  #serialize<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#tail.then(() => {
       if (!this.#isClosed) return work()
       throw new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'start it again' })
     })
-    this.#turn = done.catch(() => undefined) // the caller handles the failure
+    this.#tail = done.catch(() => undefined) // the caller handles the failure
     return done
   }
 
@@ -300,7 +300,7 @@ export class Disks {
     const { set } = this.#context
     this.#isClosed = true
     clearInterval(this.#timer)
-    await Promise.all([this.#turn, this.#mover.stop()])
+    await Promise.all([this.#tail, this.#mover.stop()])
     await set.gate.settled()
     // A hung store stays open, and so keeps its lock until the process exits.
     const closing = set.disks.map(({ store, closed, watchdog }) =>

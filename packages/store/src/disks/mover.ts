@@ -22,7 +22,7 @@ export class Mover {
   readonly stuck = new Set<Disk>()
   readonly #set: DiskSet
   readonly #onDrained: (disk: Disk) => void
-  #turn: Promise<unknown> = Promise.resolve()
+  #tail: Promise<unknown> = Promise.resolve()
   #running: Promise<void> | undefined
   #source: Disk | undefined
   #notBeforeMs = 0
@@ -53,19 +53,19 @@ export class Mover {
   async stop(): Promise<void> {
     this.#isStopped = true
     await this.#running
-    await this.#inTurn(async () => this.#settle())
+    await this.#serialize(async () => this.#settle())
   }
 
   /** Runs `work` between two moves. */
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work)
-    this.#turn = done.catch(() => undefined) // the caller handles the failure
+  #serialize<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#tail.then(work)
+    this.#tail = done.catch(() => undefined) // the caller handles the failure
     return done
   }
 
   /** Moves some of these slots to the disk with the most free space. False if no disk has any. */
   spill(from: Disk, slots: readonly number[]): Promise<boolean> {
-    return this.#inTurn(async () => {
+    return this.#serialize(async () => {
       const set = this.#set
       const own = [...new Set(slots)].filter((slot) => set.ownerOf(slot) === from).sort((a, b) => a - b)
       if (own.length === 0) return true
@@ -113,7 +113,7 @@ export class Mover {
       this.#isWoken = false
       try {
         if (this.#hasWork()) await this.#pass()
-        await this.#inTurn(async () => this.#settle())
+        await this.#serialize(async () => this.#settle())
         await this.#set.save()
       } catch (cause) {
         this.#set.report('cannot move blocks between disks', cause)
@@ -209,7 +209,7 @@ export class Mover {
         if (this.#isStopped) return false
         const first = slot
         const { bytes, end } = await this.#set.call(disk, (store) => store.occupancy(first))
-        await this.#inTurn(async () => {
+        await this.#serialize(async () => {
           const choose = chooser()
           const wanted = new Map<number, Disk>()
           for (let total = 0; slot < end && total < MOVE_BYTES; slot++) {

@@ -42,9 +42,9 @@ export interface ScrubOptions {
 
 export class Background {
   readonly #context: BackgroundContext
-  readonly #compactPace: RateLimiter
-  readonly #scrubPace: RateLimiter
-  readonly #watchPace = new RateLimiter(() => Number.POSITIVE_INFINITY)
+  readonly #compactLimiter: RateLimiter
+  readonly #scrubLimiter: RateLimiter
+  readonly #watchLimiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
   readonly #watch: SegmentMonitor
   readonly #loops: Promise<void>[] = []
   readonly #now = new Set<RateLimiter>()
@@ -59,18 +59,20 @@ export class Background {
   constructor(context: BackgroundContext) {
     this.#context = context
     this.#watch = new SegmentMonitor(context)
-    this.#compactPace = new RateLimiter(() =>
+    this.#compactLimiter = new RateLimiter(() =>
       this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
     )
-    this.#scrubPace = new RateLimiter(() => scrubBytesPerSecond(context.freeSpace.segments, this.#isIdle()))
+    this.#scrubLimiter = new RateLimiter(() =>
+      scrubBytesPerSecond(context.freeSpace.segments, this.#isIdle())
+    )
   }
 
   start(): void {
     this.#loops.push(
-      this.#loop(this.#compactPace, () => this.#compact()),
-      this.#loop(this.#scrubPace, () => this.#scrub()),
-      this.#loop(this.#watchPace, async () => {
-        await this.#look()
+      this.#loop(this.#compactLimiter, () => this.#compact()),
+      this.#loop(this.#scrubLimiter, () => this.#scrub()),
+      this.#loop(this.#watchLimiter, async () => {
+        await this.#checkSegments()
         return this.#watch.everyMs
       })
     )
@@ -82,7 +84,7 @@ export class Background {
   }
 
   /** Checks the segment files against the index. Resolves with the affected blocks. */
-  async #look(): Promise<Salvaged> {
+  async #checkSegments(): Promise<Salvaged> {
     return this.#count(await this.#exclusive(() => this.#watch.check()))
   }
 
@@ -93,13 +95,13 @@ export class Background {
 
   /** Wakes the compactor, after a deletion or a write rejected with FULL. */
   wake(): void {
-    this.#compactPace.wake()
+    this.#compactLimiter.wake()
   }
 
   async stop(): Promise<void> {
-    this.#compactPace.stop()
-    this.#scrubPace.stop()
-    this.#watchPace.stop()
+    this.#compactLimiter.stop()
+    this.#scrubLimiter.stop()
+    this.#watchLimiter.stop()
     this.#watch.stop()
     for (const limiter of this.#now) limiter.stop()
     await Promise.all(this.#loops)
@@ -140,7 +142,7 @@ export class Background {
     const stop = (): void => limiter.stop()
     const aim = { report, limiter, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
     signal?.throwIfAborted()
-    const { lost, saved } = await this.#look()
+    const { lost, saved } = await this.#checkSegments()
     if (this.#watch.gone !== undefined) throw this.#watch.gone
     await verifyTables(this.#context.catalog.directory)
     signal?.addEventListener('abort', stop)
@@ -166,10 +168,10 @@ export class Background {
   /** Compacts until no segment is worth it. */
   async compactNow(): Promise<void> {
     this.#hurried++
-    this.#compactPace.wake()
+    this.#compactLimiter.wake()
     try {
       await this.#exclusive(async () => {
-        while (await compactOne({ ...this.#context, limiter: this.#compactPace }));
+        while (await compactOne({ ...this.#context, limiter: this.#compactLimiter }));
       })
     } finally {
       this.#hurried--
@@ -204,7 +206,7 @@ export class Background {
     const { writer } = this.#context
     await writer.check()
     if (writer.fenced || writer.stuck) return COMPACT_IDLE_MS
-    const did = await this.#exclusive(() => compactOne({ ...this.#context, limiter: this.#compactPace }))
+    const did = await this.#exclusive(() => compactOne({ ...this.#context, limiter: this.#compactLimiter }))
     return did ? 0 : COMPACT_IDLE_MS
   }
 
@@ -220,7 +222,7 @@ export class Background {
     if (segment === undefined || writer.fenced) return SCRUB_IDLE_MS
     const kept = await catalog.scrubbed()
     const from = kept?.segment === segment ? kept.offset : ALIGN_BYTES
-    const aim = { report: this.#report, limiter: this.#scrubPace, nowMs }
+    const aim = { report: this.#report, limiter: this.#scrubLimiter, nowMs }
     await scrubSegment(this.#context, { segment, offset: from }, aim)
     this.#lost += this.#report.lost.splice(0).length
     await catalog.setScrubbed({ segment: 0, offset: 0 })

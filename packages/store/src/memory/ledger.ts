@@ -49,7 +49,7 @@ export class Ledger {
   /** The tombstones of collected blocks. */
   readonly #collected = new Map<BlockKey, readonly HeldClaim[]>()
   /** When each tombstone was first seen. */
-  readonly #endedMs = new Map<BlockKey, ReadonlyMap<string, number>>()
+  readonly #tombstonedMs = new Map<BlockKey, ReadonlyMap<string, number>>()
   readonly #changes = new SlotChanges({ sweep: false })
   readonly #nowMs: () => number
   blocks = 0
@@ -118,19 +118,19 @@ export class Ledger {
     const since = this.#dated(key, claims, tombstoneAgeMs)
     this.remove(key)
     this.#collected.set(key, claims)
-    this.#endedMs.set(key, since)
+    this.#tombstonedMs.set(key, since)
   }
 
   #dated(key: BlockKey, claims: readonly HeldClaim[], tombstoneAgeMs: number): Map<string, number> {
-    const known = this.#endedMs.get(key)
+    const known = this.#tombstonedMs.get(key)
     const sinceMs = this.#nowMs() - tombstoneAgeMs
     const tombstones = claims.filter(({ live }) => !live)
     return new Map(tombstones.map(({ claimant }) => [claimant, known?.get(claimant) ?? sinceMs]))
   }
 
-  #endedForMs(key: BlockKey, claims: readonly Pick<HeldClaim, 'claimant'>[]): number {
+  #tombstoneAgeMs(key: BlockKey, claims: readonly Pick<HeldClaim, 'claimant'>[]): number {
     const nowMs = this.#nowMs()
-    const known = this.#endedMs.get(key)
+    const known = this.#tombstonedMs.get(key)
     return Math.min(...claims.map(({ claimant }) => nowMs - (known?.get(claimant) ?? nowMs)))
   }
 
@@ -140,9 +140,9 @@ export class Ledger {
     for (const key of [...this.#slots.values()].flatMap((held) => [...held.keys()])) {
       const { claims, replicas, size } = this.stat(key) as BlockStat
       if (!claims.some(({ live }) => live)) continue
-      const old = claims.filter((claim) => !claim.live && this.#endedForMs(key, [claim]) >= afterMs)
+      const old = claims.filter((claim) => !claim.live && this.#tombstoneAgeMs(key, [claim]) >= afterMs)
       if (old.length < SPENT_LEAST) continue
-      spent.push({ key, replicas, size, claims: old, forMs: this.#endedForMs(key, old) })
+      spent.push({ key, replicas, size, claims: old, forMs: this.#tombstoneAgeMs(key, old) })
     }
     return spent
   }
@@ -156,7 +156,7 @@ export class Ledger {
       for (const [key, claims] of this.#collected) {
         if (slotOf(key) < fromSlot) continue
         const copy = { key, replicas: replicasOf(claims), size: 0, claims: sharedClaims(claims) }
-        blocks.push({ ...copy, forMs: this.#endedForMs(key, claims) })
+        blocks.push({ ...copy, forMs: this.#tombstoneAgeMs(key, claims) })
       }
       return { blocks, spent, next: undefined }
     }
@@ -164,7 +164,7 @@ export class Ledger {
     for (const slot of slots) {
       const all = this.list(slot, { limit: Number.POSITIVE_INFINITY })
       for (const copy of all.filter(({ key }) => isUnclaimed(this.claims(key)))) {
-        blocks.push({ ...copy, forMs: this.#endedForMs(copy.key, copy.claims) })
+        blocks.push({ ...copy, forMs: this.#tombstoneAgeMs(copy.key, copy.claims) })
       }
     }
     return { blocks, spent, slots, next, version }
@@ -179,7 +179,7 @@ export class Ledger {
     const since = this.#dated(key, claims, tombstoneAgeMs)
     this.remove(key)
     this.#collected.delete(key)
-    if (since.size > 0) this.#endedMs.set(key, since)
+    if (since.size > 0) this.#tombstonedMs.set(key, since)
     const slot = slotOf(key)
     const keys = this.#slots.get(slot) ?? new Map<BlockKey, Held>()
     this.#slots.set(slot, keys.set(key, { size, claims }))
@@ -190,7 +190,7 @@ export class Ledger {
 
   remove(key: BlockKey): void {
     this.#collected.delete(key)
-    this.#endedMs.delete(key)
+    this.#tombstonedMs.delete(key)
     const held = this.stat(key)
     if (held === undefined) return
     this.#slots.get(slotOf(key))?.delete(key)

@@ -62,7 +62,7 @@ export class FreeSpace {
   /** Bytes of the released ballast that tombstones may use. The rest is for operations that free space. */
   #forEnds = 0
   /** Deletes are borrowing from the compaction reserve, so their tombstones may too. */
-  #isLending = false
+  #isUsingReserve = false
   /** While the store opens, its few writes are admitted even if the capacity was lowered. */
   opening = false
 
@@ -115,8 +115,8 @@ export class FreeSpace {
   /** Whether `bytes` more may be written. */
   admits(bytes: number, purpose: Purpose): boolean {
     if (purpose === 'free') return this.opening || this.used + bytes <= this.capacity
-    if (purpose === 'delete') this.#isLending = true
-    else if (this.free > 0) this.#isLending = false
+    if (purpose === 'delete') this.#isUsingReserve = true
+    else if (this.free > 0) this.#isUsingReserve = false
     if (purpose === 'end') return this.#admitsEnd(bytes, 0)
     if (purpose === 'delete') return this.#admitsEnd(bytes, this.capacity * ENDS)
     const admitted = bytes <= this.free
@@ -127,7 +127,7 @@ export class FreeSpace {
 
   /** @param reserved bytes that must remain for tombstones */
   #admitsEnd(bytes: number, reserved: number): boolean {
-    const borrowed = this.#isLending || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
+    const borrowed = this.#isUsingReserve || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
     if (this.#ballast > 0) return bytes + reserved <= this.#unreserved + borrowed
     if (bytes + Math.min(reserved, this.#ballastBytes / 4) > this.#forEnds) return false
     this.#forEnds -= bytes

@@ -129,7 +129,6 @@ function bodyOf(
   const { before, follows, sequence } = line
   const replicas = want.replicas ?? before?.replicas ?? context.replicas
   const root = want.root === 'same' ? before?.root : want.root
-  const keep = want.keep ?? before?.keep ?? 1
   const metadata = metadataAfter(before?.metadata ?? [], {
     metadata: want.metadata,
     share: want.share === true || want.recover === true
@@ -148,7 +147,7 @@ function bodyOf(
     lifetimeMs: want.lifetimeMs ?? before?.lifetimeMs ?? 0,
     electorate: alone === undefined ? context.electorate(replicas) : [alone],
     voters: [],
-    keep,
+    keep: want.keep ?? before?.keep ?? 1,
     history: historyOf(before, follows),
     metadata
   }
