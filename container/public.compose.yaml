@@ -3,7 +3,7 @@
 #   NETWORK=net.example.org    the name by which others join the network
 #   CAPACITY=100GB             the disk space that it offers (optional)
 # Exactly one server runs `docker compose up -d founder`, and all others `docker compose up -d member`.
-# docs/how-to/testnet.md has the steps in order.
+# docs/how-to/public-networks.md has the steps in order.
 name: cairn
 
 x-node: &node

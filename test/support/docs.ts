@@ -157,7 +157,7 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
 }
 
 /** Pages with a test file of their own, so that each file stays within its time limit. */
-export const DURABILITY_PAGES = ['safety', 'removing', 'checksums', 'mirrors'].map(
+export const DURABILITY_PAGES = ['safety', 'deletion', 'checksums', 'mirrors'].map(
   (name) => `docs/how-to/${name}.md`
 )
 

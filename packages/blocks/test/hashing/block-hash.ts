@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hashOffThread } from '../../src/hashing/block-hash.ts'
 
-const hashing = suite('hashAside')
+const hashing = suite('block hashing')
 
 hashing('concurrent blocks of any length get the right digests', async () => {
   const all = Array.from({ length: 60 }, (_, i) => randomBytes(1 + i * 17_001))

@@ -14,13 +14,13 @@ function flagsSet(optIn: boolean, version = process.versions.v8): string {
     const set = v8.setFlagsFromString
     v8.setFlagsFromString = (flags) => (console.log(flags), set(flags))
     syncBuiltinESMExports()
-    const { enableV8Tuning, noteGarbage, setYoung } = await import(${source('index.ts')})
-    const { createLanes, hashAside, paged } = await import(${source('hashing.ts')})
+    const { enableV8Tuning, recordGarbage, setYoung } = await import(${source('index.ts')})
+    const { createLanes, hashOffThread, paged } = await import(${source('hashing.ts')})
     if (${optIn}) enableV8Tuning()
     if (${optIn}) setYoung(2 ** 20)
-    noteGarbage(2 ** 26)
+    recordGarbage(2 ** 26)
     createLanes(4)
-    await hashAside('sha256', paged(2 ** 20))`
+    await hashOffThread('sha256', paged(2 ** 20))`
   const args = [...process.execArgv, '--input-type=module', '--eval', program]
   return execFileSync(process.execPath, args, { encoding: 'utf8' })
 }

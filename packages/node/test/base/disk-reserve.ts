@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { forgetReserve, registerReserve, withDiskReserve } from '../../src/base/disk-reserve.ts'
 
-const capacity = suite('withRoom')
+const capacity = suite('disk reserve')
 
 const HOME = '/some/home'
 const failure = (code: string): Error => Object.assign(new Error(code), { code, syscall: 'write' })

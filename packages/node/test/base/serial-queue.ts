@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { serialQueue, serialQueueByKey } from '../../src/base/serial-queue.ts'
 
-const rounds = suite('inTurn')
+const serial = suite('serial queue')
 
-rounds('tasks run one at a time, and a failure does not block the queue', async () => {
+serial('tasks run one at a time, and a failure does not block the queue', async () => {
   const serial = serialQueue()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
@@ -21,7 +21,7 @@ rounds('tasks run one at a time, and a failure does not block the queue', async 
   assert.equal(seen, ['both were called', 'first', 'second'])
 })
 
-rounds('keyed tasks wait only for tasks with the same key', async () => {
+serial('keyed tasks wait only for tasks with the same key', async () => {
   const serial = serialQueueByKey()
   const seen: string[] = []
   const { promise: gate, resolve: open } = Promise.withResolvers<void>()
@@ -38,4 +38,4 @@ rounds('keyed tasks wait only for tasks with the same key', async () => {
   assert.equal(seen, ['b', 'a, first', 'a, second'])
 })
 
-rounds.run()
+serial.run()

@@ -9,7 +9,7 @@ import { CAPACITY_BYTES, inScratch, withStore } from '../scratch.ts'
 const TOMBSTONE = { ...sampleClaim('01'), sequence: 2, live: false }
 const MANY = Array.from({ length: 3_000 }, (_, seed) => sampleBlock(seed, 16))
 
-const tombstoned = suite('endedPage')
+const tombstoned = suite('tombstone listing')
 
 tombstoned('paging lists each unclaimed or collected block once', () =>
   inScratch((directory) =>
