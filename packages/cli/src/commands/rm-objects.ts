@@ -1,7 +1,6 @@
 /** `cairn rm NAME/PATH`: move files and folders of one name to the trash, as one step. */
 import type { Bucket, Client, Meant } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
 import { momentText, operand, plural, safe, size } from '../output/format.ts'
 import { retainedNotice } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'
@@ -10,7 +9,7 @@ export type ResolvedName = Meant & { ref: NonNullable<Meant['ref']> }
 
 export interface ExistingPath {
   ref: ResolvedName['ref']
-  root: CID
+  root: Meant['root']
   /** An object's key, or a folder's prefix. */
   path: string
   /** The key is in a lost range, so there is nothing to put in the trash. */
@@ -100,7 +99,7 @@ export async function removeObjects(
 }
 
 /** Whether a tree was stored with modes and times. An edit makes it a bucket, whose folders have none. */
-async function hasAttributes(client: Client, root: CID, signal: AbortSignal): Promise<boolean> {
+async function hasAttributes(client: Client, root: Meant['root'], signal: AbortSignal): Promise<boolean> {
   try {
     for await (const { attributes } of client.walk(root, { signal })) return attributes !== undefined
   } catch (error) {

@@ -47,5 +47,5 @@ export function replacedText(name: string, { bytes, sequence, pin, reason, forei
 export function retainedNotice(name: string | undefined): string {
   const target = name === undefined ? 'NAME' : operand(name)
   const drop = `cairn ref set ${target} ${target} --keep 0`
-  return `Earlier states and versions keep their data. To drop the earlier states: ${drop}\n${GC_DELAY_NOTICE}`
+  return `Earlier states and versions keep their data. To drop the states: ${drop}\n${GC_DELAY_NOTICE}`
 }

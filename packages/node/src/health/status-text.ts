@@ -48,28 +48,28 @@ export function reasonOf(
   shell: StatusTextDeps,
   { verdict, wanted, fewer, short, silent }: ReasonInput
 ): string {
-  const inPlacement = membersInPlacement(shell)
+  const eligible = membersInPlacement(shell)
   const quiet = quietText(shell, silent)
   const blocks = counted(short, 'block')
-  if (inPlacement.length < wanted) {
+  if (eligible.length < wanted) {
     const newcomers = newcomersOf(shell)
     const need = wanted === 1 ? '1 copy needs 1 node' : `${wanted} copies need ${wanted} nodes`
-    const [is, has] = inPlacement.length === 1 ? ['is', 'has'] : ['are', 'have']
+    const [is, has] = eligible.length === 1 ? ['is', 'has'] : ['are', 'have']
     const wait =
       newcomers.length === 0
-        ? `${need}, and ${inPlacement.length} ${is} online: ${blocks} to copy once a node joins or comes back`
-        : `${need} with a seat, and ${inPlacement.length} ${has} one: ${blocks} to copy once a new node ` +
+        ? `${need}, and ${eligible.length} ${is} online: ${blocks} to copy once a node joins or comes back`
+        : `${need} with a seat, and ${eligible.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell)}${quiet}`
   }
   if (verdict === 'healthy') {
-    const zones = zonesText(inPlacement, wanted)
+    const zones = zonesText(eligible, wanted)
     return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${quiet}`
   }
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
   const able = takersIn(shell.core.holders).length
   if (able < wanted) {
-    const unable = `${inPlacement.length - able} of ${inPlacement.length} nodes are full or have no writable disk`
+    const unable = `${eligible.length - able} of ${eligible.length} nodes are full or have no writable disk`
     return `${blocks} to copy once there is free space: ${unable}${quiet}`
   }
   const braked = repairPausedFor(shell.core)
