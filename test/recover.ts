@@ -95,7 +95,8 @@ recovery(
     const rows = done.stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
     const damageOf = (name: string): Damage => rows.find((row) => row.name === name)?.damage
     for (const name of ['photos', 'plain', 'secret']) assert.ok(damageOf(name).blocks > 0, name)
-    assert.equal((await client.status()).nameProblems, [])
+    const { verdict, nameProblems = [] } = await client.status()
+    assert.equal([verdict, ...new Set(nameProblems.map(({ problem }) => problem))], ['lost', 'lost'])
     assert.is((await run('recover', '--yes')).exit, 0, 'no loss is new')
 
     const s3 = await s3ClientOf(survivor, await client.s3Keys.add())

@@ -77,17 +77,17 @@ export interface Safety {
   repairing: { blocks: number; bytes: number }
   /** Estimated seconds until every block is fully replicated, if known. */
   etaSeconds?: number | undefined
-  /** Names and buckets that need attention, at most 400. With any, the verdict is `at-risk` or `lost`. */
+  /** Names and buckets that need attention, at most 800. With any, the verdict is `at-risk` or `lost`. */
   nameProblems?: NameProblem[] | undefined
 }
 
-/** A name or bucket that has no quorum, or an unresolved fork. */
+/** A name or bucket that has no quorum or an unresolved fork, or a name or pin that has lost data. */
 export interface NameProblem {
   owner: PeerId
   name: string
   /** The name as users know it, such as `the S3 keys` for the hidden bucket that stores them. */
   title: string
-  problem: 'no-quorum' | 'fork'
+  problem: 'no-quorum' | 'fork' | 'lost'
   voters: number
   /** Names of the voters that are offline. */
   offline: string[]

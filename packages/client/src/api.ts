@@ -255,11 +255,12 @@ export interface Client extends AdminCalls, AdmissionCalls {
   /**
    * Finds the lost blocks of a name, and makes the rest usable again. Lost objects of a bucket then fail with
    * DATA_LOST. `gone` are the ids of offline nodes that are lost for good. With `discardRanges`, the keys of
-   * lost ranges are absent from now on. @throws UNREACHABLE if another offline node may have the blocks
+   * lost ranges are absent from now on. With `accept`, the status no longer reports the loss.
+   * @throws UNREACHABLE if another offline node may have the blocks
    */
   salvage(
     ref: Pick<Ref, 'name' | 'owner' | 'hiddenAs'>,
-    options?: Signalled & { gone?: readonly string[]; discardRanges?: boolean }
+    options?: Signalled & { gone?: readonly string[]; discardRanges?: boolean; accept?: boolean }
   ): Promise<Damage>
   /** Scrubs the first node's disk now. @throws BUSY if a scrub is already running */
   scrub(options?: Signalled & { onProgress?: (progress: ScrubProgress) => void }): Promise<ScrubResult>

@@ -88,7 +88,7 @@ const CALLS: Calls<Client> = {
     get: [1, { ...REF, latest: true }],
     set: [2, REF_SET],
     rm: [1, REF_SET],
-    list: [0, { ...REF, all: true, name: true, metadataKey: true }],
+    list: [0, { ...REF, all: true, pins: true, name: true, metadataKey: true }],
     watch: [1, REF]
   },
   trash: {
@@ -144,7 +144,7 @@ const CALLS: Calls<Client> = {
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },
   prove: [1, WATCHED],
-  salvage: [1, { ...SIGNAL, gone: true, discardRanges: true }],
+  salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],
   scrub: [0, WATCHED],
   scrubNetwork: [0, WATCHED],
   usage: [0, SIGNAL],

@@ -141,6 +141,7 @@ export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export {
   BACKUP_REPORT,
+  BACKUP_SETTINGS,
   type BackupReport,
   backupReportOf,
   encodeBackupReport,
@@ -152,12 +153,14 @@ export {
   checkRestrictedUpdate,
   guardRefUpdate,
   isMarked,
+  PLAIN_MARK,
   RULES_MARK,
   type RulesMark,
   withBucketMarks,
   writtenByNodesOnly
 } from './refs/rules/bucket-guard.ts'
 export {
+  DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   digestRoots,
   type Holding,

@@ -269,8 +269,8 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
   return {
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
-      const all = listedNodes(shell)
       const report = await safety.assess(lost(without), foretell)
+      const all = listedNodes(shell) // after the survey, during which a node may have been declared dead
       const local = {
         alive: all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
         members: all.length,

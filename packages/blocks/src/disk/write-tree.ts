@@ -309,6 +309,10 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   try {
     const end = await fill(job, path, file, cid)
     await onDisk(path, () => file.truncate(end))
+  } catch (error) {
+    // A lost file cannot be resumed.
+    if (CairnError.is(error, 'DATA_LOST')) await onDisk(path, () => unlink(diskPath(part)))
+    throw error
   } finally {
     await onDisk(path, () => file.close())
   }

@@ -14,9 +14,16 @@ import type { Session } from '../session/session.ts'
 import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../trees/backup-record.ts'
 import { allBackups, type BackupState, latestState, statesOf } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
+import { lostRootTest } from '../trees/losses.ts'
 import { misdatedText } from './backup-prune.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
+
+const resultOf = ({ lost, incomplete }: { lost: boolean; incomplete: boolean }) =>
+  lost ? 'DATA LOST' : incomplete ? 'INCOMPLETE' : undefined
+
+const lostText = (name: string): string =>
+  `${safe(name)} has lost data. Run the backup again, and remove the damaged states with cairn rm STATE`
 
 /** The settings of a backup, and what its last run left out or warned of. */
 async function detailsOf(home: string, name: string, states: readonly BackupState[], ref: Ref | undefined) {
@@ -49,6 +56,7 @@ export async function listBackups(session: Session): Promise<void> {
   const refs = Map.groupBy(await client.refs.list({ signal }), ({ name }) => name)
   const stored = await allBackups(client, signal)
   const [schedules, runs] = [await readRecords(home, 'schedule'), await readRecords(home, 'runs')]
+  const isLost = await lostRootTest(client, signal)
   const backups = []
   for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {
     const states = stored.get(name) ?? []
@@ -65,7 +73,9 @@ export async function listBackups(session: Session): Promise<void> {
     }
     const details = await detailsOf(home, name, states, current ?? refs.get(name)?.[0])
     const summary = { states: states.length, bytes: latest?.bytes, lastSuccessMs, latest: latest?.name }
-    backups.push({ name, ...summary, schedule: plan, ...details })
+    const lost = latest !== undefined && (await isLost(latest.root))
+    if (lost) details.warnings.push(lostText(name))
+    backups.push({ name, ...summary, schedule: plan, ...details, lost })
   }
   await out.list(
     backups,
@@ -76,7 +86,7 @@ export async function listBackups(session: Session): Promise<void> {
       one.bytes === undefined ? '-' : size(one.bytes),
       one.lastSuccessMs === undefined
         ? 'never'
-        : `${one.incomplete ? 'INCOMPLETE, ' : ''}${ago(one.lastSuccessMs)}`,
+        : [resultOf(one), ago(one.lastSuccessMs)].filter(Boolean).join(', '),
       schedule === undefined
         ? '-'
         : `every ${duration(schedule.everyMs)}${schedule.overdue ? ', OVERDUE' : ''}`
@@ -93,20 +103,17 @@ export async function listStates(session: Session, name: string): Promise<number
   const { home, out, signal } = session
   const client = await session.client()
   const [states, ref] = await Promise.all([statesOf(client, name, signal), backupRef(client, name, signal)])
-  const rows = states.map((state) => ({ ...state, incomplete: isIncomplete(state.root, ref?.metadata) }))
-  const titles = [
-    'STATE',
-    '>SINCE',
-    '>SIZE',
-    ...(rows.some(({ incomplete }) => incomplete) ? ['RESULT'] : [])
-  ]
+  const isLost = await lostRootTest(client, signal)
+  const rows = []
+  for (const state of states)
+    rows.push({
+      ...state,
+      incomplete: isIncomplete(state.root, ref?.metadata),
+      lost: await isLost(state.root)
+    })
+  const titles = ['STATE', '>SINCE', '>SIZE', ...(rows.some(resultOf) ? ['RESULT'] : [])]
   await out.list(rows, titles, (state) => {
-    const cells = [
-      safe(state.name),
-      ago(state.createdMs),
-      size(state.bytes),
-      state.incomplete ? 'INCOMPLETE' : '-'
-    ]
+    const cells = [safe(state.name), ago(state.createdMs), size(state.bytes), resultOf(state) ?? '-']
     return cells.slice(0, titles.length)
   })
   const latest = latestState(states, Date.now()) ?? states[0]
@@ -115,6 +122,7 @@ export async function listStates(session: Session, name: string): Promise<number
     return EXIT.notFound
   }
   const details = await detailsOf(home, name, states, ref)
+  if (rows.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   printDetails(session, name, details)
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
   out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${latest.name}/FILE`)}`)

@@ -4,7 +4,7 @@
  */
 import { walkPath } from '@cairn/blocks/fs'
 import type { Ref } from '@cairn/client'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError, DAMAGED_MARK, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { readRecord, writeRecord } from '../local/backup-schedule.ts'
 import {
@@ -121,14 +121,17 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const latest = latestState(states, Date.now())
   const skipped = selection.skipped()
   let added: BackupState | undefined
+  const pinAs = (title: string) =>
+    client.pins.add(root, { name: title, hide: ref?.hiddenAs !== undefined, replicas: result.wanted, signal })
   if (latest?.root.equals(root) === true) {
+    // The state must claim the lost blocks that this run has stored again.
+    if (ref?.metadata[DAMAGED_MARK] !== undefined) await pinAs(latest.name)
     if (out.json) out.result({ latest: latest.name, skipped }, () => '')
     out.info(`nothing has changed since ${safe(latest.name)}`)
   } else {
     const atMs = nextStateMs(states, Date.now())
     const title = titleAt(name, atMs)
-    const hide = ref?.hiddenAs !== undefined
-    const pin = await client.pins.add(root, { name: title, hide, replicas: result.wanted, signal })
+    const pin = await pinAs(title)
     out.result({ title, root, skipped }, () => `${safe(title)}  ${root}`)
     added = { ...pin, name: title, atMs }
     states.unshift(added)

@@ -30,7 +30,7 @@ export async function writeContent(session: Session, text: string, range?: ByteR
   const { signal } = session
   const { client, what } = await resolveSource(session, text)
   const { cid } = await find(what, client, signal)
-  const getBlock = withRoot(cid, blocksOf(client, signal))
+  const getBlock = withRoot(cid, blocksOf(client, signal, what))
   const { type, size = 0 } = await stat(cid, getBlock)
   if (type !== 'file') {
     const typed = operand(what)

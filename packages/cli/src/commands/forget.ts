@@ -23,6 +23,7 @@ async function forget(session: Session, text: string): Promise<void> {
   const member = nodeToForget(text, await client.peers())
   await client.forget(member.id)
   session.out.result({ id: member.id, name: member.name, forgotten: true }, () => safe(member.name ?? text))
+  session.out.info('The node was removed from the list. It reappears if it comes back online.')
 }
 
 /** A replacement often has the name of the node that it replaces. Only the offline one can be meant. */

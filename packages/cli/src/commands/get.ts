@@ -81,7 +81,7 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
       hint: 'omit it: every block is verified anyway'
     })
   }
-  const getBlock = withRoot(cid, blocksOf(client, signal))
+  const getBlock = withRoot(cid, blocksOf(client, signal, what))
   const { dagSize, type } = await stat(cid, getBlock)
   const target = await targetOf(output, called ?? name, type)
   const metadata = metadataRestore(target, flags)

@@ -33,7 +33,7 @@ async function ls(session: Session, text: string | undefined): Promise<void> {
   if (text === undefined) return listKept(session)
   const { out, signal } = session
   const { client, what } = await resolveSource(session, text)
-  const getBlock = blocksOf(client, signal)
+  const getBlock = blocksOf(client, signal, what)
   const { cid, root, name } = await find(what, client, signal)
   const leftOut: string[] = []
   const details = {

@@ -2,13 +2,16 @@
  * `cairn recover` and `cairn ref recover`: forced reconfiguration of names that have lost their quorum for
  * good, and the search for the data that was lost with it. A name that fails does not stop the others.
  */
-import type { Client, Damage, Ref } from '@cairn/client'
-import { CairnError, DIRECTORY_NAME, fromRefName, isTrashName, KEYS_BUCKET } from '@cairn/core'
+import { stat } from '@cairn/blocks'
+import { type Client, type Damage, type Ref, rootsKept } from '@cairn/client'
+import { CairnError, DIRECTORY_NAME, fromRefName, isTrashName, isUnreadable, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
-import { damageText, dataLost, hasLosses } from '../output/damage.ts'
+import { damageText, dataLost, hasLosses, lostTopText } from '../output/damage.ts'
 import { plural, quoted, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { statesOf } from '../trees/backup-states.ts'
+import { blocksOf, find } from '../trees/dag.ts'
 
 const LABELS = new Map([
   [KEYS_BUCKET, '(S3 keys)'],
@@ -18,12 +21,15 @@ const LABELS = new Map([
 interface RecoverFlags {
   yes?: boolean
   discardLostRanges?: boolean
+  acceptLosses?: boolean
 }
 
 export const DISCARD_FLAG = [
   '--discard-lost-ranges',
   'treat the keys in lost key ranges as deleted, so that listings work again'
 ] as const
+
+export const ACCEPT_FLAG = ['--accept-losses', 'stop reporting the listed losses in cairn status'] as const
 
 export function addRecover(root: Command, program: Program): void {
   root
@@ -37,17 +43,26 @@ export function addRecover(root: Command, program: Program): void {
     )
     .option('--yes', 'the offline voters are lost for good')
     .option(...DISCARD_FLAG)
+    .option(...ACCEPT_FLAG)
     .action(act(program, recover))
+}
+
+function flagsOf(command: Command) {
+  const { yes = false, discardLostRanges = false, acceptLosses = false } = command.opts<RecoverFlags>()
+  return { yes, discardRanges: discardLostRanges, accept: acceptLosses }
 }
 
 /** The result for one name. */
 interface Row {
   name: string
+  /** The label of a pin. */
+  label?: string | undefined
   readonly owner: string
   readonly sequence: number
   /** Names of the voters that are offline. */
   readonly offline: readonly string[]
   recovered: boolean
+  readonly root: Ref['root']
   damage?: Damage
   error?: CairnError
 }
@@ -61,7 +76,7 @@ interface Recovery extends Pick<Session, 'out' | 'signal'> {
 }
 
 async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
-  const { yes = false, discardLostRanges = false } = command.opts<RecoverFlags>()
+  const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
   const [owners, online] = [await client.refs.owners(signal), await onlineNodes(client)]
   const job: Recovery = { out, signal, client, owners, online, rows: new Map() }
@@ -72,14 +87,16 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const ours = lost.filter(({ owner }) => owners.includes(owner))
   if (yes) {
     await recoverAll(job, ours)
-    await salvageAll(job, discardLostRanges)
+    await salvageAll(job, options)
   } else for (const ref of ours) rowOf(job, ref)
   const rows = [...job.rows.values()]
   // The first client has no keys, so that it never needs a quorum to rule out an encrypted form of a name.
-  const readable = rows.length === 0 ? [] : await (await session.client()).refs.list({ all: true, signal })
+  const reader = rows.length === 0 ? client : await session.client()
+  const readable = rows.length === 0 ? [] : await reader.refs.list({ all: true, signal })
   const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
   for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
-  await printRows(job, rows)
+  if (rows.some(({ damage, error }) => damage ?? error)) await labelPins({ ...job, client: reader }, rows)
+  await printRows({ ...job, client: reader }, rows)
   if (yes) return conclude(job, rows)
   if (rows.length === 0) return out.info('Nothing to recover. To search for lost blocks, add --yes.')
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
@@ -97,13 +114,14 @@ const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: Readonly
   electorate.filter(({ peer }) => !online.has(peer))
 
 const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
-const titleOf = ({ name }: Row): string => LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
+const titleOf = ({ name, label }: Row): string =>
+  label ?? LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
 const labelOf = (row: Row): string => safe(titleOf(row))
 
 function rowOf({ rows, online }: Recovery, ref: Ref): Row {
-  const { name, owner, sequence } = ref
+  const { name, owner, sequence, root } = ref
   const offline = offlineVoters(ref, online).map((voter) => voter.name)
-  const row = rows.get(idOf(ref)) ?? { name, owner, sequence, offline, recovered: false }
+  const row = rows.get(idOf(ref)) ?? { name, owner, sequence, root, offline, recovered: false }
   rows.set(idOf(ref), row)
   return row
 }
@@ -162,28 +180,71 @@ async function recoverAll(job: Recovery, first: readonly Ref[]): Promise<void> {
 }
 
 /** A name can lose blocks and still have its quorum, so all are checked. */
-async function salvageAll(job: Recovery, discardRanges: boolean): Promise<void> {
+async function salvageAll(job: Recovery, options: Parameters<Client['salvage']>[1]): Promise<void> {
   const { client, out, owners, rows, signal } = job
-  const refs = (await client.refs.list({ all: true, signal })).filter(({ owner }) => owners.includes(owner))
+  const refs = (await client.refs.list({ all: true, pins: true, signal })).filter(({ owner }) =>
+    owners.includes(owner)
+  )
   for (const [i, ref] of refs.entries()) {
     if (rows.get(idOf(ref))?.error !== undefined) continue
     out.live.show(() => `searching for lost blocks: name ${i + 1} of ${refs.length}`)
     await attempt(job, ref, async () => {
-      const damage = await client.salvage(ref, { discardRanges, signal })
+      const damage = await client.salvage(ref, { ...options, signal })
       if (hasLosses(damage)) rowOf(job, ref).damage = damage
     })
   }
 }
 
-async function printRows({ out }: Recovery, rows: readonly Row[]): Promise<void> {
-  await out.list(rows, ['NAME', '>SEQ', 'OFFLINE VOTERS'], (row) => [
-    labelOf(row),
-    String(row.sequence),
-    safe(row.offline.join(', '))
-  ])
+/** A pin's ref is named by its CID, but users know its label. */
+async function labelPins({ client, signal }: Recovery, rows: readonly Row[]): Promise<void> {
+  const labels = new Map<string, string | undefined>()
+  for await (const { root, name } of client.pins.list({ signal })) labels.set(`${root.toV1()}`, name)
+  for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
+}
+
+/** Says so if nothing can be restored, and names an earlier state. */
+async function reportOf(job: Pick<Recovery, 'client' | 'signal'>, row: Row, damage: Damage): Promise<string> {
+  const { client, signal } = job
+  const name = titleOf(row)
+  const isTopLost = async (where: string): Promise<boolean> => {
+    try {
+      await stat((await find(where, client, signal)).cid, blocksOf(client, signal))
+      return false
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      return isUnreadable(error) // without the key, for example, it cannot be told
+    }
+  }
+  // A bucket has a new root by now.
+  if (damage.ranges.length > 0 || !(await isTopLost(`${row.root}`))) return damageText(name, damage)
+  if (name !== row.name) return lostTopText(name) // a pin has no earlier states
+  const [ref] = await client.refs.list({ name, signal })
+  const retained = new Set(ref ? rootsKept(ref).map(String) : [])
+  const history = (ref?.history ?? []).filter((past) => retained.has(`${past.root}`))
+  const earlier = [
+    ...(await statesOf(client, name, signal)),
+    ...history.map((past) => ({ ...past, name: `${name}@${past.sequence}` }))
+  ]
+  for (const state of earlier) if (!(await isTopLost(`${state.root}`))) return lostTopText(name, state.name)
+  return lostTopText(name)
+}
+
+async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
+  const { out } = job
+  // A name that has only lost data is left out of the table of voters.
+  const listed = rows.filter((row) => out.json || row.recovered || row.damage === undefined)
+  if (listed.length > 0 || rows.length === 0)
+    await out.list(listed, ['NAME', '>SEQ', 'OFFLINE VOTERS'], (row) => [
+      labelOf(row),
+      String(row.sequence),
+      safe(row.offline.join(', '))
+    ])
   for (const row of rows) {
     const { damage, error } = row
-    if (damage !== undefined && !out.json) out.result({}, () => damageText(titleOf(row), damage))
+    if (damage !== undefined && !out.json) {
+      const text = await reportOf(job, row, damage)
+      out.result({}, () => text)
+    }
     if (error !== undefined) out.warn(`${labelOf(row)}: ${safe(error.message)}`)
   }
 }
@@ -216,7 +277,7 @@ export async function recoverRef(
   name: string,
   command: Command
 ): Promise<void> {
-  const { yes = false, discardLostRanges: discardRanges = false } = command.opts<RecoverFlags>()
+  const { yes, ...options } = flagsOf(command)
   if (!yes) {
     throw new CairnError(
       'BAD_REQUEST',
@@ -232,7 +293,7 @@ export async function recoverRef(
   let damage: Damage | undefined
   try {
     const gone = offlineVoters(before, await onlineNodes(client)).map(({ peer }) => peer)
-    const checked = await client.salvage(found, { gone, discardRanges, signal })
+    const checked = await client.salvage(found, { ...options, gone, signal })
     if (hasLosses(checked)) damage = checked
   } catch (error) {
     // A restricted token may recover its name, and a node of version 0.2.0 lacks the route.

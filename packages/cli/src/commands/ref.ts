@@ -9,7 +9,7 @@ import { parseCount, parseName, parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
-import { DISCARD_FLAG, recoverRef } from './recover.ts'
+import { ACCEPT_FLAG, DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
 
 export function addRef(root: Command, program: Program): void {
@@ -67,6 +67,7 @@ export function addRef(root: Command, program: Program): void {
     )
     .option('--yes', 'accept the risk of a fork')
     .option(...DISCARD_FLAG)
+    .option(...ACCEPT_FLAG)
     .action(act(program, recoverRef))
   ref
     .command('resolve')

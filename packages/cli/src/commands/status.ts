@@ -65,7 +65,7 @@ function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
   return [parts.join('  '), `  ${safe(reason)}`, ...nameProblemLines(safety)].join('\n')
 }
 
-/** One indented line for each name or bucket without a quorum or with a fork. */
+/** One indented line for each name or bucket without a quorum, with a fork or with lost data. */
 export function nameProblemLines({ nameProblems = [] }: Safety): string[] {
   return nameProblems.map(({ message }) => `  ! ${safe(message)}`)
 }

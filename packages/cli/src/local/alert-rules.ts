@@ -74,10 +74,17 @@ function troublesIn(
 ): Trouble[] {
   const { verdict, reason, usage } = status
   const found: Trouble[] = []
-  if (verdict === 'lost') found.push({ about: 'data lost', lastsMs: 0, text: `data is lost: ${reason}` })
   const { nameProblems = [], byCopies = [] } = status
+  const linesOf = (problem: string) =>
+    nameProblems.flatMap((one) => (one.problem === problem ? [one.message] : []))
+  if (verdict === 'lost')
+    found.push({
+      about: 'data lost',
+      lastsMs: 0,
+      text: [`data is lost: ${reason}`, ...linesOf('lost')].join('\n')
+    })
   for (const problem of ['no-quorum', 'fork'] as const) {
-    const lines = nameProblems.flatMap((one) => (one.problem === problem ? [one.message] : []))
+    const lines = linesOf(problem)
     if (lines.length > 0)
       found.push({ about: `names ${problem}`, lastsMs: NAMES_LAST_MS, text: lines.join('\n') })
   }

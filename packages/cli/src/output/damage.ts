@@ -19,9 +19,15 @@ export function damageText(name: string, { blocks, objects, objectCount, ranges,
     lines.push(
       `earlier states, metadata or encrypted files are affected; check with: cairn get ${operand(name)}`
     )
-  return [`${safe(name)}: ${plural(blocks, 'block')} lost`, ...lines.map((line) => `  ${safe(line)}`)].join(
-    '\n'
-  )
+  const amount = objectCount > 0 ? plural(objectCount, 'entry', 'entries') : plural(blocks, 'block')
+  return [`${safe(name)}: ${amount} lost`, ...lines.map((line) => `  ${safe(line)}`)].join('\n')
+}
+
+/** @param earlier the newest earlier state whose top folder can be read */
+export function lostTopText(name: string, earlier?: string): string {
+  const text = `${safe(name)}: the top folder or file is lost, so nothing can be restored`
+  if (earlier === undefined) return text
+  return `${text}\n  to restore the newest earlier state that is left: cairn get ${safe(operand(earlier))}`
 }
 
 export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 0 || objectCount > 0
@@ -33,7 +39,7 @@ export function dataLost(names: readonly string[], damages: readonly Damage[]): 
     'DATA_LOST',
     `data was lost in ${names.join(', ')}; everything else can be used again`,
     {
-      hint: `put the lost objects again, or delete them${hasRanges ? discard : ''}`
+      hint: `store the lost data again, delete it, or add --accept-losses${hasRanges ? discard : ''}`
     }
   )
 }

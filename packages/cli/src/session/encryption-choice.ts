@@ -2,7 +2,8 @@
  * Encryption choice for a write. Precedence: the flag, the current state of the name, `cairn.toml`, then the
  * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
  */
-import { CairnError } from '@cairn/core'
+import { HIDDEN_PREFIX } from '@cairn/blocks'
+import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { needSecret, readSecret } from './secret.ts'
@@ -52,6 +53,11 @@ async function isNameEncrypted(
   } catch (error) {
     if (!CairnError.is(error, 'NO_PROVIDER')) throw error
     if (flag) return undefined // content that is lost must not prevent a new put
+    const ref = await client.refs.get(name, { signal: session.signal })
+    // A backup's settings are encrypted exactly if its files are.
+    const settings = ref.metadata[`${BACKUP_SETTINGS}0`]
+    if (ref.hiddenAs !== undefined || settings?.startsWith(HIDDEN_PREFIX)) return true
+    if (settings !== undefined && backupReportOf(ref) !== undefined) return undefined
     throw new CairnError('NO_PROVIDER', `cannot tell whether ${safe(name)} is encrypted: ${error.message}`, {
       cause: error,
       hint: 'add --encrypt or --no-encrypt'

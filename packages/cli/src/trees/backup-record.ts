@@ -5,7 +5,7 @@
  */
 import { cidOf, HIDDEN_PREFIX, openLabel, sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
-import { BACKUP_REPORT, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
+import { BACKUP_REPORT, BACKUP_SETTINGS, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
 import type { BackupRun, BackupSettings, Skipped } from '../local/backup-settings.ts'
 
 type Metadata = Ref['metadata']
@@ -13,7 +13,6 @@ type Root = NonNullable<Ref['root']>
 
 const VERSION = 1
 const INCOMPLETE = 'backup.incomplete'
-const PART = 'backup.'
 /** The length limit of a metadata value, and the most values that the settings may take. */
 const VALUE_CHARS_MAX = 512
 const PARTS_MAX = 8
@@ -45,7 +44,7 @@ export async function readBackupRecord(
   metadata: Metadata | undefined,
   secret: Uint8Array | undefined
 ): Promise<BackupRecord> {
-  let text = Array.from({ length: PARTS_MAX }, (_, i) => metadata?.[PART + i] ?? '').join('')
+  let text = Array.from({ length: PARTS_MAX }, (_, i) => metadata?.[BACKUP_SETTINGS + i] ?? '').join('')
   if (text === '') return { settings: {} }
   if (secret !== undefined && text.startsWith(HIDDEN_PREFIX)) text = await openLabel(secret, NO_ROOT, text)
   try {
@@ -95,7 +94,9 @@ export async function withBackupRecord(
   const settings = { ...(retention && { retention }), ...before.settings, ...changes }
   const earlier = (previous?.[INCOMPLETE]?.split(' ') ?? []).filter((one) => one !== suffixOf(root))
   const incomplete = [...(unread.count > 0 ? [suffixOf(root)] : []), ...earlier].slice(0, INCOMPLETE_MAX)
-  const others = Object.entries(metadata).filter(([key]) => key !== BACKUP_REPORT && !key.startsWith(PART))
+  const others = Object.entries(metadata).filter(
+    ([key]) => key !== BACKUP_REPORT && !key.startsWith(BACKUP_SETTINGS)
+  )
   const report = encodeBackupReport(root, { atMs, unread: unread.count, hidden: hidden.count, allowShrink })
   const entries = [...others, [BACKUP_REPORT, report]]
   if (incomplete.length > 0) entries.push([INCOMPLETE, incomplete.join(' ')])
@@ -106,7 +107,7 @@ export async function withBackupRecord(
   for (const record of [{ settings, paths }, { settings }, { settings: shortest }]) {
     const parts = await encodeParts(record, encrypt ? secret : undefined)
     if (parts.length <= partsMax)
-      return Object.fromEntries([...entries, ...parts.map((part, i) => [PART + i, part])])
+      return Object.fromEntries([...entries, ...parts.map((part, i) => [BACKUP_SETTINGS + i, part])])
   }
   return Object.fromEntries(entries.slice(0, METADATA_MAX))
 }

@@ -7,6 +7,7 @@ import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { findState } from './backup-states.ts'
 import { findPastBucket, type PastBucket } from './bucket-history.ts'
+import { asDataLost } from './losses.ts'
 import { timeSpellingError } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>
@@ -21,7 +22,11 @@ export interface Found {
 }
 
 /** Resolves `CID/path`, `NAME/path` or `NAME@DATE/path`. @throws CairnError BAD_CID, NOT_FOUND */
-export async function find(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
+export function find(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
+  return locate(typed, client, signal).catch(asDataLost(typed, client, signal))
+}
+
+async function locate(typed: string, client: Client, signal: AbortSignal): Promise<Found> {
   const backup = await findState(typed, client, signal)
   const text = backup === undefined ? typed : backup.state.name + backup.path
   const where = backup === undefined ? typed : `${backup.state.root}${backup.path}`
@@ -89,6 +94,8 @@ export function withRoot(cid: Cid, getBlock: GetBlock): GetBlock {
   }
 }
 
-export function blocksOf(client: Client, signal: AbortSignal): GetBlock {
-  return (cid) => client.getBlock(cid, { signal, decrypt: true })
+/** @param typed the name that is read, so that its lost blocks fail with DATA_LOST */
+export function blocksOf(client: Client, signal: AbortSignal, typed?: string): GetBlock {
+  const onError = typed === undefined ? undefined : asDataLost(typed, client, signal)
+  return (cid) => client.getBlock(cid, { signal, decrypt: true }).catch(onError)
 }

@@ -29,6 +29,8 @@ export interface Scope {
   cairn(...args: string[]): Promise<Exit>
   /** Runs `cairn put` and returns the printed CID. */
   put(...args: string[]): Promise<string>
+  /** Restarts the node, which replaces `node` and `url`. */
+  restart(whileStopped: (home: string) => Promise<void>): Promise<void>
 }
 
 /** @param token the node's API token */
@@ -56,38 +58,42 @@ export async function inScope(
   create: NonNullable<Parameters<typeof createNode>[0]['create']> = { open: false, replicas: 1 }
 ): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'cairn-checks-'))
+  const capacity = 512 * 1024 * 1024
+  const stops: (() => Promise<unknown>)[] = []
+  const stop = async () => {
+    for (const one of stops.splice(0).reverse()) await one()
+  }
   try {
     for (const [path, content] of Object.entries(FILES)) {
       await mkdir(dirname(join(folder, 'tree', path)), { recursive: true })
       await writeFile(join(folder, 'tree', path), content)
     }
     const home = join(folder, 'home')
-    const node = await createNode({
-      home,
-      capacity: 512 * 1024 * 1024,
-      create,
-      local: true,
-      listen: ['/ip4/127.0.0.1/tcp/0'],
-      secrets: secretsOf(home)
-    })
-    try {
+    const start = async () => {
+      const listen = ['/ip4/127.0.0.1/tcp/0']
+      const node = await createNode({ home, capacity, create, local: true, listen, secrets: secretsOf(home) })
+      stops.push(() => node.stop())
       const server = await serveNode(node, { onStop: () => {} })
-      try {
-        const call = (...args: string[]) =>
-          inProcess([...args, '--home', home, '--node', server.url], node.token)
-        const put = async (...args: string[]) => {
-          const { exit, stdout, stderr } = await call('put', '-Q', ...args)
-          assert.is(exit, 0, stderr)
-          return stdout.trim()
-        }
-        await use({ folder, cairn: call, put, node, url: server.url })
-      } finally {
-        await server.close()
-      }
-    } finally {
-      await node.stop()
+      stops.push(() => server.close())
+      return { node, url: server.url }
     }
+    const scope: Scope = {
+      ...(await start()),
+      folder,
+      cairn: (...args) => inProcess([...args, '--home', home, '--node', scope.url], scope.node.token),
+      async put(...args) {
+        const { exit, stdout, stderr } = await scope.cairn('put', '-Q', ...args)
+        assert.is(exit, 0, stderr)
+        return stdout.trim()
+      },
+      async restart(whileStopped) {
+        await stop()
+        await whileStopped(home)
+        Object.assign(scope, await start())
+      }
+    }
+    await use(scope)
   } finally {
-    await rm(folder, { recursive: true, force: true })
+    await stop().finally(() => rm(folder, { recursive: true, force: true }))
   }
 }

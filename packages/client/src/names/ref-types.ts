@@ -113,8 +113,13 @@ export interface Refs {
     options?: RefSetOptions
   ): Promise<RefWithReceipts & { replaced?: Replaced }>
   rm(name: string, options?: RefSetOptions): Promise<RefWithReceipts>
-  /** The names of the default owners or, with `all`, of every owner. `metadataKey` selects those with it. */
-  list(options?: RefOptions & { all?: boolean; name?: string; metadataKey?: string }): List<Ref>
+  /**
+   * The names of the default owners or, with `all`, of every owner. `metadataKey` selects those with it.
+   * `pins` adds the refs that store pins.
+   */
+  list(
+    options?: RefOptions & { all?: boolean; pins?: boolean; name?: string; metadataKey?: string }
+  ): List<Ref>
   /** Yields the current state and then each change, until aborted. */
   watch(name: string, options?: RefOptions): AsyncGenerator<RefState, void>
   /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. */

@@ -53,7 +53,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
     },
     creator: async (signal) =>
       key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
-    list: ({ all = false, name, metadataKey, owner: requestedOwner, signal } = {}) =>
+    list: ({ all = false, pins = false, name, metadataKey, owner: requestedOwner, signal } = {}) =>
       listOfAll(async () => {
         const named = name === undefined ? {} : { name: toRefName(name) }
         const whose = requestedOwner ?? (all ? undefined : key?.id)
@@ -63,7 +63,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
           signal
         )
         const own = all || whose !== undefined ? undefined : await ownersByName(context, signal)
-        return refs.filter((ref) => ref.metadata.pin !== '1' && own?.includes(ref.owner) !== false)
+        return refs.filter((ref) => (pins || ref.metadata.pin !== '1') && own?.includes(ref.owner) !== false)
       }),
     ...readingBy(get),
     owners: async (signal) => (key === undefined ? ownersByName(context, signal) : [key.id]),

@@ -11,7 +11,11 @@ export const SALVAGE_SCHEMAS = {
     name: z.string().describe('as its record stores it'),
     owner: peer.exactOptional(),
     gone: z.array(peer).exactOptional().describe('offline nodes that are lost for good'),
-    discardRanges: z.boolean().exactOptional().describe('treat the keys of lost ranges as absent from now on')
+    discardRanges: z
+      .boolean()
+      .exactOptional()
+      .describe('treat the keys of lost ranges as absent from now on'),
+    accept: z.boolean().exactOptional().describe('the status no longer reports the loss')
   }),
   damage: z.object({
     blocks: z.int(),

@@ -125,7 +125,7 @@ const safety = {
         owner: peer,
         name: text,
         title: text,
-        problem: z.enum(['no-quorum', 'fork']),
+        problem: z.enum(['no-quorum', 'fork', 'lost']),
         voters: number,
         offline: z.array(text),
         command: text,

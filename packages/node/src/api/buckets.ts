@@ -145,6 +145,8 @@ export interface SalvageOptions {
   gone?: readonly PeerId[] | undefined
   /** Accepts the loss of a bucket's key ranges: their keys are then absent, and listings work again. */
   discardRanges?: boolean | undefined
+  /** The status no longer reports the loss, until a call without this option. */
+  accept?: boolean | undefined
   signal?: AbortSignal | undefined
 }
 

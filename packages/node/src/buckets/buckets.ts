@@ -102,7 +102,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
       const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(allObeyRules()))
-      return await committer.create(toRefName(typed), empty)
+      return await committer.create(toRefName(typed), empty, !encrypt)
     },
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.

@@ -33,6 +33,7 @@ import {
   type Edit,
   leaderView,
   omitUndefined,
+  PLAIN_MARK,
   type PreparedCommit,
   withEdit
 } from '@cairn/core'
@@ -54,7 +55,11 @@ export interface Committer {
   /** Resolves once committed. @throws the refusal of the rules, NOT_FOUND, TOO_FEW_REPLICAS, BUSY */
   change(name: string, changes: Request): Promise<Applied>
   /** Returns false if the bucket exists. @param empty builds its first tree */
-  create(name: string, empty: () => Promise<{ root: CID; blocks: readonly Block[] }>): Promise<boolean>
+  create(
+    name: string,
+    empty: () => Promise<{ root: CID; blocks: readonly Block[] }>,
+    isPlain: boolean
+  ): Promise<boolean>
   /** @param refusal why this version may not be deleted, if so */
   remove(name: string, refusal: (tree: BucketTree) => Promise<CairnError | undefined>): Promise<void>
   /** Installs a tree that a client built. @throws REF_STALE only if that did not and will not happen */
@@ -104,10 +109,15 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       checkChanges(changes)
       return omitUndefined({ versioning: await runTask(leader.write(name, changes)) })
     },
-    create(name, build) {
+    create(name, build, isPlain) {
       const empty = () =>
         io(build().then(({ root, blocks }) => ({ root, nodes: blocks, edit: { timeMs: Date.now() } })))
-      return runTask(commitCreation(ports, name, { empty, metadata: newMetadata() }))
+      return runTask(
+        commitCreation(ports, name, {
+          empty,
+          metadata: { ...newMetadata(), ...(isPlain && { [PLAIN_MARK]: '1' }) }
+        })
+      )
     },
     remove: (name, refusal) =>
       runTask(commitRemoval(ports, name, (ref) => io(parts.trees.open(ref).then(refusal)))),

@@ -28,12 +28,16 @@ import {
   CairnError,
   COUNTED_MARK,
   claimantOf,
+  DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   DEDUP_KEY,
   fromRefName,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
+  PIN_MARK,
+  PLAIN_MARK,
+  RULES_MARK,
   refId
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -42,6 +46,7 @@ import { claimedNodes } from '../blocks/claimed-nodes.ts'
 import { createFiles, type FilesDeps } from '../files/files.ts'
 import { createLossScan, type LossScan } from '../names/loss-scan.ts'
 import { pinOf } from '../names/pin-record.ts'
+import { setPinRef } from '../names/pins.ts'
 import { rootsOfView } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
@@ -74,7 +79,11 @@ export async function salvage(
     await job.scan.add(rootsOfView(ref))
     return await salvageRef(job, { ...ref, root: ref.root })
   }
-  const read = () => shell.refs.get({ owner, name }, { latest: true })
+  const read = async () => {
+    const known = await shell.refs.get({ owner, name })
+    // A pin is read without a quorum.
+    return known && pinOf(known) ? known : await shell.refs.get({ owner, name }, { latest: true })
+  }
   const losses = await retryConflicts(read, attempt).catch((cause: unknown) => {
     if (!isSwapConflict(cause)) throw cause
     const message = `the losses of ${fromRefName(name)} were not recorded: other updates kept intervening`
@@ -89,21 +98,25 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Losses> {
   const { shell, scan } = job
   const isMarked = DAMAGED_MARK in found.metadata
   if (scan.count() === 0 && !isMarked) return noLosses()
-  // A pin never changes, and other keys' names cannot be signed here.
-  const isWritable = found.owner === shell.claimer.id && pinOf(found) === undefined
-  const ref = isWritable && !isMarked ? await setMark(job, found, '1') : found
-  job.isNew ||= ref !== found
+  // A pin's root never changes, and other keys' names cannot be signed here.
+  const isOwn = found.owner === shell.claimer.id
+  const mark = job.accept ? DAMAGE_ACCEPTED : '1'
+  const ref = isOwn && found.metadata[DAMAGED_MARK] !== mark ? await setMark(job, found, mark) : found
+  job.isNew ||= isOwn && !isMarked
   const { losses, after = ref } = (await isBucket(job, ref))
-    ? await rebuildBucket(job, ref, isWritable)
+    ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined)
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
-  if (isWritable && scan.count() <= job.rebuilt && losses.objectCount === 0)
-    await setMark(job, after, undefined)
+  if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMark(job, after, undefined)
   return losses
 }
 
 async function setMark({ shell }: Job, ref: BucketRef, mark: string | undefined): Promise<BucketRef> {
   const metadata = withMarks(ref.metadata, { [DAMAGED_MARK]: mark })
   const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
+  if (pinOf(ref) !== undefined) {
+    await setPinRef(shell, ref.name, { ...update, anew: true })
+    return { ...ref, metadata }
+  }
   return { ...(await shell.refs.set(ref.name, update, shell.claimer)), root: ref.root }
 }
 
@@ -113,6 +126,7 @@ async function isBucket(
 ): Promise<boolean> {
   if (root.code !== CODECS['dag-pb']) return false
   if (!scan.isLost(root)) return readNode(root, await shell.reads.get(root)).type === 'bucket'
+  if (PIN_MARK in metadata) return false // a pin has a date of creation too
   return (BUCKET_CREATED in metadata || DEDUP_KEY in metadata) && !metadata.put?.startsWith(`${root} `)
 }
 
@@ -207,14 +221,24 @@ async function openRemains(job: Job, ref: BucketRef) {
   const top = scan.isLost(ref.root)
     ? ((await remains.rootBefore(ref.root)) ?? (await remains.orphans())[0])
     : ref.root
-  const wasEncrypted = COUNTED_MARK in ref.metadata || shell.network.genesis !== undefined
-  const secret =
-    top === undefined
-      ? wasEncrypted
-        ? (secrets[0] ?? noKey(ref.name))
-        : undefined
-      : (await open(top)).secret
+  const secret = top === undefined ? secretWithoutIndex(shell, ref, secrets) : (await open(top)).secret
   return { remains, secret, usesHistory: () => usesHistory }
+}
+
+/** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it cannot be told */
+function secretWithoutIndex(
+  shell: SalvageDeps,
+  { name, metadata }: BucketRef,
+  secrets: readonly Uint8Array[]
+) {
+  if (COUNTED_MARK in metadata || shell.network.genesis !== undefined) return secrets[0] ?? noKey(name)
+  // Rules need counters, which mark an encrypted bucket. A put may have replaced a plain tree.
+  const isPlain = RULES_MARK in metadata || (PLAIN_MARK in metadata && metadata.put === undefined)
+  if (isPlain || name === KEYS_BUCKET) return undefined
+  const message = `all of ${fromRefName(name)} is lost; it may have been encrypted, so it is not rebuilt`
+  throw new CairnError('DATA_LOST', message, {
+    hint: 'remove the bucket, and create it again'
+  })
 }
 
 /** Searched once. Those of the S3 keys are left alone, because they could bring back a revoked key. */

@@ -14,9 +14,9 @@ import { readIfExists, writeAtomically } from '../base/files.ts'
 
 const MARKER_FILE = 'possible-loss'
 /** How long `status` waits for a walk, ms. After that it reports the previous result. */
-const WAIT_MS = 3_000
+export const WAIT_MS = 3_000
 /** A walk is followed by a pause of this many times its duration. */
-const PAUSE_FACTOR = 9
+export const PAUSE_FACTOR = 9
 const TITLES_SHOWN_MAX = 5
 
 export interface LossCheckDeps {

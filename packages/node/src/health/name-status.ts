@@ -43,7 +43,7 @@ type NameStatusDeps = Pick<
 
 const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
-const PROBLEMS_MAX = 400
+export const PROBLEMS_MAX = 400
 /** Names in the one-line summary. */
 const SUMMARY_NAMES_MAX = 3
 
@@ -171,5 +171,9 @@ export function summaryOf(problems: readonly NameProblem[]): string {
     const more = titles.length > SUMMARY_NAMES_MAX ? ` and ${titles.length - SUMMARY_NAMES_MAX} more` : ''
     return titles.length === 0 ? [] : [`${lead} ${titles.slice(0, SUMMARY_NAMES_MAX).join(', ')}${more}`]
   }
-  return [...part('no-quorum', 'no quorum for'), ...part('fork', 'unresolved fork in')].join('; ')
+  return [
+    ...part('lost', 'lost blocks in'),
+    ...part('no-quorum', 'no quorum for'),
+    ...part('fork', 'unresolved fork in')
+  ].join('; ')
 }

@@ -7,7 +7,7 @@ import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
 import { titleOf } from './name-status.ts'
-import { type StatusDeps, safetyOfDag } from './status.ts'
+import { countLost, type StatusDeps } from './status.ts'
 
 export function lossCheckOf(
   shell: StatusDeps & Pick<Shell, 'refs'>,
@@ -25,7 +25,7 @@ export function lossCheckOf(
         ...pinned.map(({ name, root }) => ({ title: name ?? `${root}`, root }))
       ]
     },
-    countLost: async (root) => (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
+    countLost: (root) => countLost(shell, root)
   })
 }
 

@@ -11,6 +11,7 @@ import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import type { CoreAnswer, Shell } from '../shell/shell.ts'
+import { createDamageReporter } from './damaged-names.ts'
 import { offlineNodes } from './forget.ts'
 import type { LossCheck } from './loss-check.ts'
 import { nameProblems, summaryOf } from './name-status.ts'
@@ -49,7 +50,11 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): SafetyReporter {
+export function createSafetyReporter(
+  shell: StatusDeps & Pick<Shell, 'refs'>,
+  losses: LossCheck
+): SafetyReporter {
+  const damagedNames = createDamageReporter(shell, (root) => countLost(shell, root))
   const forecasts = createForecasts(shell, async () => {
     const { tally, silent } = await survey(shell)
     return tally.short.length === 0 && silent.length === 0
@@ -57,14 +62,18 @@ export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): Safe
   const compared = surveysOf(shell)
   return {
     async assess(without, foretell = true) {
-      const [present, names] = await Promise.all([compared(), nameProblems(shell, without)])
+      const [present, names, damaged] = await Promise.all([
+        compared(),
+        nameProblems(shell, without),
+        without === undefined ? damagedNames() : []
+      ])
       const counted = without === undefined ? present : await survey(shell, without)
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
       const surveyed = safetyFromSurvey(shell, answer, without)
       const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
-      const report = withNames(withCatchUp(shell, blocks), names.problems)
+      const report = withNames(withCatchUp(shell, blocks), [...names.problems, ...damaged])
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return report
       if (etaMs > 0 && foretell) forecasts.made(etaMs, report.repairing)
@@ -97,8 +106,10 @@ function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
 /** Unavailable names count as `at-risk`, because programs that read the verdict know only its four values. */
 function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   if (problems.length === 0) return { ...blocks, nameProblems: [] }
-  const verdict = blocks.verdict === 'lost' ? 'lost' : 'at-risk'
-  return { ...blocks, verdict, reason: `${summaryOf(problems)}; ${blocks.reason}`, nameProblems: problems }
+  const hasLosses = problems.some(({ problem }) => problem === 'lost')
+  const verdict = hasLosses || blocks.verdict === 'lost' ? 'lost' : 'at-risk'
+  const reason = `${summaryOf(problems)}; ${hasLosses ? 'otherwise, ' : ''}${blocks.reason}`
+  return { ...blocks, verdict, reason, nameProblems: problems }
 }
 
 type Surveyed = CoreAnswer & { type: 'surveyed' }
@@ -252,6 +263,11 @@ export async function safetyOfDag(
   }
   await count()
   return dagStatus(shell, root, counted, request)
+}
+
+/** The number of blocks below a root that no online node has. */
+export async function countLost(shell: StatusDeps, root: CID): Promise<number> {
+  return (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
 }
 
 interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {

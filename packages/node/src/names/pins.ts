@@ -10,8 +10,10 @@ import {
   changeByPut,
   claimsAnew,
   claimsWith,
+  DAMAGED_MARK,
   hasPastClaims,
   isReplacedVersion,
+  omitUndefined,
   refId,
   sameClaims
 } from '@cairn/core'
@@ -144,7 +146,7 @@ async function markSiblings(shell: PinsDeps, first: RefRecordView): Promise<void
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
-  await setRef(shell, name, { ...options, metadata, ifSequence: sequence })
+  await setPinRef(shell, name, { ...options, metadata, ifSequence: sequence })
 }
 
 async function set(
@@ -152,19 +154,20 @@ async function set(
   name: string,
   { next, now }: { next: Next; now: RefRecordView | undefined }
 ): Promise<void> {
-  await setRef(shell, name, { ...requestOf(next, now), anew: true })
+  await setPinRef(shell, name, { ...requestOf(next, now), anew: true })
 }
 
 function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
   const { root, replicas, lifetimeMs } = pin
   const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
-  const metadata = { ...metadataOf(pin, digests), ...claims, ...more }
+  const damage = omitUndefined({ [DAMAGED_MARK]: now?.root && now.metadata[DAMAGED_MARK] })
+  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage }
   return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
 }
 
 /** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
-async function setRef(
-  shell: PinsDeps,
+export async function setPinRef(
+  shell: Pick<PinsDeps, 'refs' | 'claimer'>,
   name: string,
   { ifSequence, ...options }: RefRequest,
   onProgress?: OnWork
@@ -215,7 +218,9 @@ async function add(state: State, pin: Pin): Promise<Pin> {
     const replicas = Math.max(pin.replicas, before?.replicas ?? 1)
     const createdMs = before?.createdMs ?? pin.createdMs
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
-    const how = changeByPut(now, { replicas, digests })
+    // The claims of lost blocks were lost with them.
+    const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
+    const how = isDamaged ? 'anew' : changeByPut(now, { replicas, digests })
     if (adopted === undefined && how === 'same') {
       // Content that is already claimed does not need the upload's claims.
       if (before?.name === short(pin.name)) return merged
@@ -283,7 +288,7 @@ async function remove(
   const known = await find('of')
   const resolved = known.length > 0 ? known : await find('all')
   if (resolved.length === 0) throw noPin(root, states[0].shell.claimer.shared)
-  for (const { name, shell } of resolved) await setRef(shell, name, { root: undefined }, onProgress)
+  for (const { name, shell } of resolved) await setPinRef(shell, name, { root: undefined }, onProgress)
 }
 
 /** @throws CairnError BAD_REQUEST if there are several labels and none is given */

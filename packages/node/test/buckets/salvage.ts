@@ -123,4 +123,38 @@ salvage(
   })
 )
 
+salvage(
+  'a pin without a quorum is marked, and a node that joins later reports its loss',
+  scoped(async (use) => {
+    const net = use(await openNodes(3, { config }))
+    const blocks: Block[] = []
+    for await (const block of treeBlocks(SITE)) blocks.push(block)
+    const root = blocks.at(-1)?.cid as CID
+    await net.at(0).upload('1'.repeat(32)).put(blocks)
+    await net.at(0).pin(root, { name: 'site' })
+    const gone = [net.at(1).id, net.at(2).id]
+    await lose(net, [root], [0, 1, 2])
+    await Promise.all([net.at(1).stop(), net.at(2).stop()])
+    for (const id of gone)
+      await eventually(
+        async () =>
+          net
+            .at(0)
+            .forget(id)
+            .then(
+              () => true,
+              () => false
+            ),
+        'it is forgotten'
+      )
+    assert.equal((await net.at(0).buckets.salvage(`${root}`)).objects, [{ key: '.' }])
+    const added = await net.add()
+    const lostTitles = async () =>
+      (await added.status()).nameProblems?.flatMap(({ problem, title }) => (problem === 'lost' ? title : []))
+    await eventually(async () => `${await lostTitles()}` === 'site', 'the loss is reported')
+    await added.unpin(root)
+    await eventually(async () => `${await lostTitles()}` === '', 'the report ends')
+  })
+)
+
 salvage.run()

@@ -4,6 +4,8 @@
  */
 
 export const BACKUP_REPORT = 'backup'
+/** Prefix of the numbered metadata keys that hold a backup's settings. */
+export const BACKUP_SETTINGS = 'backup.'
 const VERSION = 1
 
 export interface BackupReport {

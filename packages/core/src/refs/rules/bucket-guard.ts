@@ -13,6 +13,8 @@ export const RULES_MARK = 'bucket.rules'
 export type RulesMark = 'quota' | 'versioning' | 'lock'
 /** Metadata key of an encrypted bucket with usage counters, which a commit built by a client would skip. */
 export const COUNTED_MARK = 'bucket.counted'
+/** Metadata key of a bucket that was created unencrypted. It tells so when all its blocks are lost. */
+export const PLAIN_MARK = 'bucket.plain'
 
 /** Metadata key with the epoch and sequence of the last checked record. Older nodes only copy it. */
 const CHECKED_MARK = 'bucket.checked'

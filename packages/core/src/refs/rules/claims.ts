@@ -16,6 +16,8 @@ export const LOGGED_ROOTS_MAX = 65_536
 
 /** Metadata key of a name that was found to have lost blocks. */
 export const DAMAGED_MARK = 'damaged'
+/** The value of that key once the user has accepted the loss. */
+export const DAMAGE_ACCEPTED = 'accepted'
 
 export function isDamaged({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
   return metadata.some(({ key }) => key === DAMAGED_MARK)
