@@ -41,6 +41,7 @@ export async function tour(cairn: Cairn, options: { url: string; token: string }
   await names(client)
   await keys(recorded(client.bucket('plain'), 'bucket', uncalled), false)
   await keys(client.bucket('encrypted'), true)
+  await undo(client)
   await encryption(cairn, client, options)
   await access(client)
   await health(client)
@@ -137,6 +138,20 @@ async function keys(bucket: Bucket, encrypt: boolean): Promise<void> {
   }
   await bucket.rm('a/1')
   same(await bucket.info('a/1'), undefined)
+}
+
+async function undo(client: Client): Promise<void> {
+  const bucket = client.bucket('plain')
+  await bucket.setQuota({})
+  await bucket.put('b/1', 'one')
+  same((await client.trash.move('plain', [{ path: 'b/', to: 'c/' }])).objects, 1)
+  const { entry } = await client.trash.delete('plain', ['c/'])
+  same(await bucket.info('c/1'), undefined)
+  same(entry && (await client.trash.restore(entry)).restored, 1)
+  same(await (await bucket.get('c/1'))?.text(), 'one')
+  for (const { id } of await client.trash.list()) await client.trash.purge(id)
+  same(await client.trash.list(), [])
+  same((await client.salvage(await client.refs.get('plain'))).objects, [])
 }
 
 async function encryption(
