@@ -157,7 +157,10 @@ safety(
     await uploadOn(net.at(0)).finish(kept.cid, { blocks: 1, bytes: 10_000 })
     assert.match((await net.at(1).statusOf(kept.cid)).reason, 'every block has 3 copies')
     await net.at(2).unpin(kept.cid)
-    assert.match((await net.at(1).statusOf(kept.cid)).reason, 'it was removed, and will be collected')
+    // A removal returns once a quorum has the tombstone, and status may ask the remaining holder.
+    const isRemoved = async () =>
+      (await net.at(1).statusOf(kept.cid)).reason.includes('it was removed, and will be collected')
+    await eventually(isRemoved, 'status reports the removal')
 
     await net.at(2).stop()
     const mayHave = async () =>
