@@ -219,23 +219,20 @@ retains(
       await net.at(i).upload(id).end()
       return blocks
     }
-    const dead = (i: number, count: number) =>
-      eventually(
-        async () =>
-          net
-            .at(i)
-            .peers()
-            .filter(({ state }) => state === 'dead').length === count,
-        'dead'
-      )
+    // A node that stops within a second of a join does not remember that peer, so the dead are not counted.
+    const online = (i: number) =>
+      net
+        .at(i)
+        .peers()
+        .filter(({ state }) => state !== 'dead')
     await move(0, 10)
     await eventually(async () => (await copiesIn(net)) === 15, 'five blocks on each node')
     await net.at(0).stop()
-    await dead(1, 1)
+    await eventually(async () => online(1).length === 2, 'the first node is dead')
     const forked = await move(1, 11, 3) // no upload protects the shared blocks
     await net.stopAll()
     await net.restart(0, { config: release })
-    await dead(0, 2)
+    await eventually(async () => online(0).length === 1, 'the first node is alone')
     await set(0, { root: 'same', recover: true })
     const [other] = blocksOf(1) as [Block]
     const id = nextUpload()
