@@ -118,8 +118,10 @@ async function stay(sandbox: Sandbox, machine: string, command: string): Promise
     }
   })
   const finished = one.exited.then((exit) => assert.unreachable(`it ended with ${exit}: ${one.printed()}`))
+  // The S3 address follows the rest of the banner in a write of its own.
+  const ready = / --s3(?: |$)/.test(command) ? /^ *S3 +http/m : /is up/
   const up = new Promise<void>((resolve) => {
-    one.child.stdout.on('data', () => one.printed().includes('is up') && resolve())
+    one.child.stdout.on('data', () => ready.test(one.printed()) && resolve())
   })
   await Promise.race([up, finished])
   finished.catch(() => {})
