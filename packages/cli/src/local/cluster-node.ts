@@ -98,6 +98,8 @@ const S3_PORT = 7_480
 interface Ports {
   http: number
   s3: number
+  /** Gives up the remembered port for other nodes, which learn the new one when this node joins. */
+  isPeerPortTaken?: boolean
 }
 
 type StartOptions = ClusterOptions & { nodes?: number }
@@ -117,16 +119,16 @@ export async function startNode(
     http: await freePort((options.port ?? HTTP_PORT) + k - 1),
     s3: hasS3 ? await freePort((options.s3Port ?? S3_PORT) + k - 1) : 0
   }
-  for (let ports = usual; ; ) {
+  for (let ports: Ports = usual; ; ) {
     try {
       return await startAt(ports, { k, home, invite }, { ...options, s3: hasS3 })
     } catch (error) {
-      // Another process, such as a second cluster, may take the port after it was probed.
-      const isTaken = ports === usual && CairnError.is(error, 'PORT_IN_USE')
+      // Another process, such as a second cluster, may take a port after it was probed or remembered.
+      const isTaken = ports.isPeerPortTaken !== true && CairnError.is(error, 'PORT_IN_USE')
       // When many start at once, the running nodes may be too busy to admit another.
       const isLate = CairnError.is(error, 'UNREACHABLE') && performance.now() < untilMs
       if (options.signal?.aborted === true || !(isTaken || isLate)) throw error
-      if (isTaken) ports = { http: 0, s3: 0 }
+      if (isTaken) ports = { http: 0, s3: 0, isPeerPortTaken: ports !== usual }
     }
   }
 }
@@ -165,6 +167,7 @@ function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess
   const { replicas, repairDelayMs, whilePid } = options
   const { CAIRN_JOIN: _join, CAIRN_HOME: _home, ...env } = process.env
   const flags = ['--home', home, '--json', '--port', String(ports.http)]
+  if (ports.isPeerPortTaken === true) flags.push('--listen', '127.0.0.1:0')
   if (invite === undefined && replicas !== undefined) flags.push('--replicas', String(replicas))
   if (repairDelayMs !== undefined) flags.push('--repair-delay', `${repairDelayMs}ms`)
   flags.push(...(options.s3 === true ? ['--s3', '--s3-port', String(ports.s3)] : ['--no-s3']))

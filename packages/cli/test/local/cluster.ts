@@ -1,6 +1,8 @@
 // limit: 600 s
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { lstat, mkdir, readFile, readlink, symlink, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -173,16 +175,23 @@ cluster('with fewer nodes than N a put is stored, warns, and exits with 6', asyn
   })
 })
 
-cluster('a stopped cluster restarts with its data; --wipe deletes it', async () => {
+cluster('a stopped cluster restarts with its data, also if a port was taken; --wipe deletes it', async () => {
   await withCluster(3, async (run, nodes, home) => {
     const cid = ok(
       await run('put', '-Q', '-q', new URL('../../package.json', import.meta.url).pathname)
     ).stdout.trim()
     ok(await run('cluster', 'start', '3', '-d'), 1)
+    const running = await readFile(join(home, 'cluster', 'n2', 'running.json'), 'utf8')
     assert.is(ok(await run('cluster', 'stop')).stdout, 'stopped 3 nodes\n')
-    for (const { pid } of nodes) assert.not.ok(isAlive(pid))
-    ok(await run('cat', cid), 3)
-    ok(await run('cluster', 'start', '3', '-d'))
+    const squatter = createServer((socket) => socket.destroy())
+    try {
+      await once(squatter.listen(Number(/\/tcp\/(\d+)/.exec(running)?.[1]), '127.0.0.1'), 'listening')
+      for (const { pid } of nodes) assert.not.ok(isAlive(pid))
+      ok(await run('cat', cid), 3)
+      ok(await run('cluster', 'start', '3', '-d'))
+    } finally {
+      squatter.close()
+    }
     assert.match(ok(await run('cat', cid)).stdout, '"@cairn/cli"')
     ok(await run('cluster', 'stop'))
     assert.match(ok(await run('cluster', 'stop', '--wipe')).stderr, 'deleted the data of an earlier cluster')
