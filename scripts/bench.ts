@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
+import { isolated } from './bench/network.ts'
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
@@ -15,15 +16,19 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
+const COMPARISONS = ['compare', 's3']
+
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')
 const [name = '', ...args] = overall ? ['compare', ...input] : input
 if (Object.hasOwn(BENCHMARKS, name)) {
   const script = fileURLToPath(new URL(`bench/${name}.ts`, import.meta.url))
-  const child = spawn(process.execPath, [...process.execArgv, script, ...args], { stdio: 'inherit' })
+  const command = [process.execPath, ...process.execArgv, script, ...args]
+  const [program = '', ...operands] = COMPARISONS.includes(name) ? isolated(command) : command
+  const child = spawn(program, operands, { stdio: 'inherit' })
   const [code] = await once(child, 'exit')
   process.exitCode = code ?? 1
 } else {
-  for (const [known, tokens] of Object.entries(BENCHMARKS)) console.error(`${known.padEnd(12)} ${tokens}`)
+  for (const [known, summary] of Object.entries(BENCHMARKS)) console.error(`${known.padEnd(12)} ${summary}`)
   process.exitCode = 2
 }

@@ -7,6 +7,7 @@ import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDaemons, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
+import { isIsolated } from './network.ts'
 import { pageOf, type Results, type Sample, withHeadline } from './report.ts'
 import { send } from './s3-client.ts'
 import { cairn } from './systems/cairn.ts'
@@ -21,17 +22,19 @@ interface Contender extends Pick<Sample, 'system' | 'through'> {
 }
 
 const SYSTEMS = [cairn, garage, minio, seaweedfs, kubo]
-const WARM_UP = { mib: 8, files: 50 }
+/** The discarded first round runs each small-object workload this many times as long, to warm the JIT compiler. */
+const WARM_UP_FACTOR = 3
 
 const flags = flagsOf({
   rounds: 3,
-  seconds: 1,
+  seconds: 4,
   mib: 128,
   files: 1_000,
   only: undefined,
   json: false,
   docs: false
 })
+if (flags.docs && !isIsolated) throw new Error('the published figures need a network namespace; see above')
 const chosen = flags.only?.toLowerCase().split(',')
 const cores = `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}`
 const machine = `${cores}, Node.js ${process.versions.node}`
@@ -43,12 +46,8 @@ const daemons = createDaemons(scratch)
 try {
   const contenders = await startAll()
   for (let i = 0; i <= rounds; i++) {
-    const round = {
-      ...flags,
-      ...(i === 0 ? WARM_UP : {}),
-      scratch,
-      idle: i === 0 ? async () => {} : daemons.idle
-    }
+    const warmUp = { seconds: seconds * WARM_UP_FACTOR, idle: async () => {} }
+    const round = { ...flags, scratch, idle: daemons.idle, ...(i === 0 ? warmUp : {}) }
     for (const { system, through, measure } of contenders) {
       console.error(`${i === 0 ? 'warm-up' : `round ${i} of ${rounds}`}: ${system}, ${through}`)
       for await (const figure of measure(round))

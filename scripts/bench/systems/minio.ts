@@ -2,11 +2,9 @@
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
 import { freePorts, run, until } from '../daemons.ts'
+import { MINIO_ADDRESS } from '../network.ts'
 import { send } from '../s3-client.ts'
 import type { System } from '../system.ts'
-
-/** In a container, MinIO refuses to form a cluster on a loopback address. */
-const ADDRESS = process.env.BENCH_MINIO_ADDRESS ?? '127.0.0.1'
 
 export const minio: System = {
   name: 'MinIO',
@@ -15,7 +13,7 @@ export const minio: System = {
     'tolerated loss instead of two. Shards are synced.',
   version: async () => /\d{4}-\d\d-\d\d/.exec(await run('minio', ['--version']))?.[0] ?? '',
   async startS3(directory, daemons) {
-    const hosts = (await freePorts(3)).map((port) => `${ADDRESS}:${port}`)
+    const hosts = (await freePorts(3)).map((port) => `${MINIO_ADDRESS}:${port}`)
     const drives = hosts.map((host, i) => `http://${host}${join(directory, `${i}`)}`)
     const endpoint = { url: `http://${hosts[0]}`, id: 'bench', secret: randomUUID() }
     const env = {
