@@ -1,12 +1,13 @@
 /** A node on several real file systems, which are unmounted, filled, added and drained while it serves. */
 // limit: 300 s
 // beside others
-import { mkdir, readdir, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Client } from '@cairn/client'
 import { createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { CAPACITY_MIN, FreeSpace } from '../packages/store/src/segments/free-space.ts'
 import { makeTree, putTree, readAll } from './support/data.ts'
 import { canMount, ownMounts, run } from './support/disk.ts'
 import { eventually } from './support/eventually.ts'
@@ -45,7 +46,11 @@ async function play(world: World): Promise<void> {
       flags: ['--disk', `${a}:40MiB`, '--disk', b]
     })
     const client = clientOf([node])
-    const disk = (...args: string[]) => cairn(['disk', ...args, '--home', node.home, '--json'])
+    const stateAfter = async (...args: string[]) => {
+      const { exit, stdout } = await cairn(['disk', ...args, '--home', node.home, '--json'])
+      assert.is(exit, 0, stdout)
+      return lastJson(stdout).state
+    }
     const put = async (seed: number) => {
       const tree = await makeTree(join(world.folder, `tree${seed}`), { mebibytes: 2, small: 30, seed })
       const stored = await putTree(client, tree)
@@ -74,11 +79,11 @@ async function play(world: World): Promise<void> {
     await settled(client, 'full ok', peer.stored().blocks)
     assert.is((await client.status()).usage.full, false)
 
-    assert.is(lastJson((await disk('add', `${c}:40MiB`)).stdout).state, 'ok')
+    assert.is(await stateAfter('add', `${c}:40MiB`), 'ok')
     await client.disks.drain(a)
     await kill([node])
     node = await world.restart(node, {})
-    assert.is(lastJson((await disk('drain', a)).stdout).state, 'drained')
+    assert.is(await stateAfter('drain', a), 'drained')
     await settled(client, 'drained ok ok', peer.stored().blocks)
     await peer.stop()
     assert.is(await readAll(client, first.cid), first.size)
@@ -105,6 +110,21 @@ several(
       await kill(world.nodes())
       // One of them is not mounted if the test failed halfway.
       run('sh', '-c', 'umount --lazy "$@" || true', 'sh', ...mounted)
+    }
+  })
+)
+
+several(
+  'a ballast that cannot fit is not begun, because it would take the last space from the index',
+  withNodes(async ({ folder }) => {
+    if (!canMount()) return console.log('SKIPPED: mounting file systems needs root')
+    run('mount', '-t', 'tmpfs', '-o', 'size=256k', 'tmpfs', folder)
+    try {
+      await utimes(folder, 0, 0)
+      assert.is(await new FreeSpace(folder, CAPACITY_MIN).ballast(0), false)
+      assert.is((await stat(folder)).mtimeMs, 0)
+    } finally {
+      run('umount', folder)
     }
   })
 )

@@ -8,6 +8,8 @@ import type { ClassicLevel } from 'classic-level'
 import { storeError } from '../segments/disk-errors.ts'
 
 const load = createRequire(import.meta.url)
+/** Error codes of reads while the index is reopened, which also closes its iterators. */
+const CLOSED = ['LEVEL_DATABASE_NOT_OPEN', 'LEVEL_ITERATOR_NOT_OPEN']
 
 /** @throws CairnError DISK_FAILED if the native module is missing */
 export function levelDb(): typeof ClassicLevel {
@@ -29,7 +31,7 @@ export async function reading<T>(work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code === 'LEVEL_DATABASE_NOT_OPEN') {
+    if (CLOSED.includes((cause as NodeJS.ErrnoException).code ?? '')) {
       throw new CairnError('BUSY', 'the index is being reopened', {
         cause,
         hint: 'try again in a moment'

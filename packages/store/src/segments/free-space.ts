@@ -3,8 +3,8 @@
  * compact. Ballast files guarantee that space even if the file system fills up before the store does.
  */
 import { randomFillSync } from 'node:crypto'
-import { mkdir, open, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, open, rm, statfs, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { CairnError, sized } from '@cairn/core'
 import { isErrno } from './disk-errors.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -168,10 +168,11 @@ export class FreeSpace {
   async #writeBallast(): Promise<boolean> {
     const part = Buffer.alloc(this.#ballastBytes / BALLAST_FILES)
     try {
+      await rm(this.#ballastPath, { recursive: true, force: true })
+      // A futile attempt would fill the file system for a moment, and make the index's writes fail.
+      if (await lacksSpace(dirname(this.#ballastPath), this.#ballastBytes)) return false
       // Not recursive: that would recreate the store's directory in an empty mount point.
-      await mkdir(this.#ballastPath).catch((cause) => {
-        if (!isErrno(cause, 'EEXIST')) throw cause
-      })
+      await mkdir(this.#ballastPath)
       // Fresh random bytes per file, because some file systems compress or deduplicate.
       for (const path of this.#ballastPaths()) await writeFile(path, randomFillSync(part), { flush: true })
       return true
@@ -191,6 +192,12 @@ export class FreeSpace {
     await syncDirectory(directory)
     return true
   }
+}
+
+/** False for a file system that reports no size, as some FUSE ones do. Root may use the reserved blocks. */
+async function lacksSpace(directory: string, bytes: number): Promise<boolean> {
+  const { blocks, bfree, bavail, bsize } = await statfs(directory)
+  return blocks > 0 && (process.getuid?.() === 0 ? bfree : bavail) * bsize < bytes
 }
 
 /** Whether a ballast file has its full size and bytes that do not compress. */

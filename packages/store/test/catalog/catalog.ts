@@ -33,6 +33,18 @@ async function withCatalog(work: (catalog: Catalog) => Promise<void>): Promise<v
   })
 }
 
+catalogs('a scan that meets a reopening fails with BUSY, and does not count as damage', () =>
+  withCatalog(async (catalog) => {
+    const keys = Array.from({ length: 600 }, (_, i) => `12200005${i.toString(16).padStart(60, '0')}`)
+    await catalog.apply(batch(keys), false)
+    const scan = async (): Promise<void> => {
+      for await (const [key] of catalog.slot(5)) if (key === keys[0]) await catalog.reopen()
+    }
+    const error = await scan().catch((cause: unknown) => cause)
+    assert.ok(CairnError.is(error, 'BUSY'), `${error}`)
+  })
+)
+
 catalogs('rows, segments and state reflect the last applied change', () =>
   withCatalog(async (catalog) => {
     const keys = [sampleBlock(1).key, sampleBlock(2).key]
