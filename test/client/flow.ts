@@ -97,7 +97,7 @@ flow(
     const abort = new AbortController()
     let taken = 0
     function* endless() {
-      for (; ; taken++) yield randomBytes(MIB, taken)
+      for (;;) yield randomBytes(MIB, taken++)
     }
     const put = at.client.put(endless(), { ...BARE, signal: abort.signal })
     const failed = Promise.resolve(put).catch((error: unknown) => error)
@@ -109,7 +109,7 @@ flow(
     const before = taken
     await at.client.put('another', BARE)
     assert.is(taken, before, 'nothing more is read')
-    // Only blocks that one node had received before the abort may still be copied to the other.
+    // At most the chunks that were read before the abort, and the second put.
     const { blocks } = (await at.net.at(1).status()).usage
     assert.ok(blocks <= taken + 1, `${blocks} blocks of ${taken} MiB have arrived`)
   })
