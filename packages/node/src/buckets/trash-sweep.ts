@@ -27,12 +27,14 @@ export function startTrashSweeps(deps: TrashSweepDeps, during: Shell['during']):
   const timer = setTimeout(sweep, SWEEP_MS).unref()
 }
 
-/** An entry that fails waits for the next sweep. */
+/** An entry that fails waits for the next sweep. @throws CairnError if the list or the time is unknown */
 export async function sweepTrash(deps: TrashSweepDeps): Promise<void> {
   const { entries, log } = deps
-  for (const entry of await entries.list()) {
+  const all = await entries.list()
+  if (all.length === 0) return
+  const time = await deps.agreedTime()
+  for (const entry of all) {
     deps.usable()
-    const time = await deps.agreedTime()
     const verdict = trashVerdict(entry, time, deps.hasTrustedPeers())
     if (verdict === 'retain') continue
     const size = `${counted(entry.objects, 'file')}, ${sized(entry.bytes)}`
