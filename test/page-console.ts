@@ -61,7 +61,7 @@ for (const [screen, size] of Object.entries(SCREENS)) {
         await page.getByText('Trash: empty').waitFor()
         await link(page, 'docs').click()
 
-        await page.getByText('Earlier versions', { exact: true }).click()
+        await page.getByText('Earlier states', { exact: true }).click()
         await review(page, `${screen}-versions`)
         const restore = `Restore ${await page.locator('.versions a').last().textContent()}`
         assert.match(await answer(page, restore, false), 'Later changes are undone')

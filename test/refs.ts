@@ -120,7 +120,7 @@ async function ownKey(one: Node, two: Node, cid: string): Promise<void> {
   assert.is((await cairn([...at.slice(0, 2), 'key', 'new', 'mine'])).exit, 1, 'never in the place of another')
   const whose = await cairn([...at, 'ref', 'set', 'site', 'tree/new'])
   assert.is(whose.exit, 4)
-  assert.match(whose.stderr, `there is no ref tree of this key`)
+  assert.match(whose.stderr, `there is no name tree of this key`)
   assert.match(whose.stderr, `${one.id}/tree`)
   const set = await cairn([...at, '--json', 'ref', 'set', 'site', cid])
   assert.is(set.exit, 0, set.stderr)

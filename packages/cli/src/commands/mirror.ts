@@ -20,7 +20,7 @@ export function addMirror(root: Command, program: Program): void {
     .summary('keep a full, up-to-date copy of a name on this node')
     .description(
       'Copy every block of a name to this node, in addition to its normal replicas, and follow updates. ' +
-        'The mirror serves reads, and keeps each version until the next is complete. ' +
+        'The mirror serves reads, and keeps each state until the next is complete. ' +
         'With --auto, nodes mirror the name only while it is read heavily, as many as the load needs, ' +
         'and drop their copies afterwards.'
     )
@@ -42,7 +42,7 @@ export function addMirror(root: Command, program: Program): void {
     .argument('<NAME|OWNER/NAME>')
     .summary('turn a mirror into an independent name')
     .description(
-      "Turn the mirror's last complete version into an independent name owned by this node (or by --key). " +
+      "Turn the mirror's last complete state into an independent name owned by this node (or by --key). " +
         'This works while every other node is offline. This node is the only voter until you run ' +
         'cairn ref share. Known updates that the mirror lacks are listed, and the mirror ends. ' +
         'With --network new, the data is copied to a new data directory with its own network id, secret ' +

@@ -68,7 +68,7 @@ export function resultText({ blocks, bytes, damaged, refetched, besides }: Scrub
 
 /** A table of each node's results, then the total. */
 function networkText({ members, ...sum }: NetworkScrub): string {
-  const columns = ['MEMBER', 'STATE', '>BLOCKS', '>READ', '>DAMAGED', '>REPLACED']
+  const columns = ['NODE', 'STATE', '>BLOCKS', '>READ', '>DAMAGED', '>REPLACED']
   const rows = members.map(({ name, state, blocks, bytes, damaged, refetched }) => {
     return [safe(name), state, count(blocks), size(bytes), count(damaged), count(refetched)]
   })

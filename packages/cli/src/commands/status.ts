@@ -86,7 +86,7 @@ function networkText(out: Output, seen: NodeStatus): string {
   const used = `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
   return [
     safetyText(out, seen),
-    `  members  ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
+    `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,

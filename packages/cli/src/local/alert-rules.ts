@@ -137,5 +137,5 @@ function overText(subject: string, who: string | undefined, { status, peers }: N
   if (subject === 'disk') return `the disk has free space again: ${size(status.usage.diskBytes)} are used`
   const isBack = peers.some(({ id, state }) => subject === `member ${id}` && state === 'alive')
   const alive = plural(peers.filter(({ state }) => state === 'alive').length, 'member')
-  return `${who} ${isBack ? 'is back' : 'is no longer a member'}; ${alive} alive`
+  return `${who} ${isBack ? 'is back' : 'is no longer in the network'}; ${alive} alive`
 }

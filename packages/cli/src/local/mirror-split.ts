@@ -32,7 +32,7 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
   await refuseUsed(home)
   const { whole, name } = plan.mirror
   if (whole === undefined) {
-    throw new CairnError('NOT_FOUND', `the mirror of ${name} has no complete version yet`, {
+    throw new CairnError('NOT_FOUND', `the mirror of ${name} has no complete state yet`, {
       hint: 'check its progress with cairn mirror ls'
     })
   }

@@ -268,7 +268,7 @@ async function noRef(
   const reply =
     node === undefined || node === owner ? '' : `; under the key of the node it would be ${node}/${name}`
   const typed = fromRefName(name)
-  const why = isOwn ? `there is no ref ${typed} of this key` : `nothing is called ${typed}`
+  const why = isOwn ? `there is no name ${typed} of this key` : `nothing is called ${typed}`
   return new CairnError('NOT_FOUND', why, {
     hint: `cairn ls lists the stored content and its names${reply}`
   })

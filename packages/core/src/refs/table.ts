@@ -207,7 +207,7 @@ export function holdRef(table: RefTable, id: string, isStored: boolean): HeldRef
     return held
   }
   if (table.stored.size >= REFS_MAX && id !== table.directoryId)
-    throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} refs`)
+    throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} names`)
   table.read.delete(id)
   held.stored = true
   table.stored.set(id, held)

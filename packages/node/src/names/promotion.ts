@@ -52,7 +52,7 @@ export async function promote(
     ])
     const { complete } = mirror
     if (complete === undefined) {
-      throw new CairnError('NOT_FOUND', `the mirror of ${mirror.ref.name} has no complete version yet`, {
+      throw new CairnError('NOT_FOUND', `the mirror of ${mirror.ref.name} has no complete state yet`, {
         hint: 'cairn mirror ls shows its progress'
       })
     }
@@ -94,7 +94,7 @@ async function steady(mirror: Mirror): Promise<void> {
   const untilMs = monotonicMs() + STEADY_MS
   while (mirror.phase === 'keeping' || mirror.phase === 'freeing') {
     if (monotonicMs() > untilMs) {
-      throw new CairnError('BUSY', 'the mirror is still releasing an earlier version', {
+      throw new CairnError('BUSY', 'the mirror is still releasing an earlier state', {
         hint: 'try again in a minute'
       })
     }

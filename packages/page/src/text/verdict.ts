@@ -39,7 +39,7 @@ export function summarize(status: StatusFields): HealthSummary {
     .sort()
     .reverse()
   if (problem !== undefined && status.verdict !== 'lost') {
-    const title = problem === 'fork' ? 'Conflicting versions need a decision' : 'Some data is unavailable'
+    const title = problem === 'fork' ? 'Conflicting updates need a decision' : 'Some data is unavailable'
     return { ...details, tone: 'bad', title, why: sentence(status.reason) }
   }
   if (status.blocks === 0 && status.verdict === 'healthy') return { ...details, ...emptyText(status) }

@@ -1,4 +1,4 @@
-/** Retained earlier versions of a name, and the dialog that removes a name or pin. */
+/** Retained earlier states of a name, and the dialog that removes a name or pin. */
 
 import { rootsKept } from '@cairn/client'
 import { fromRefName, isMarked, lastEdit, sized } from '@cairn/core'
@@ -41,7 +41,7 @@ function pastOf(named: Named): Version[] {
   const edited = lastEdit(ref).sequence
   const recorded = ref.history.flatMap(({ sequence, root }) => {
     if (root === undefined || sequence >= edited || !kept.has(`${root}`) || pinned.has(`${root}`)) return []
-    return [{ root, title: `${name}@${sequence}`, text: `Version ${sequence}` }]
+    return [{ root, title: `${name}@${sequence}`, text: `State ${sequence}` }]
   })
   return [
     ...recorded,
@@ -73,7 +73,7 @@ export function Versions({ at }: { at: Route }) {
   }
   return (
     <details class="versions">
-      <summary>Earlier versions</summary>
+      <summary>Earlier states</summary>
       <ol class="entries">
         {past.map((version) => {
           const { root, title, text, bytes } = version
@@ -103,7 +103,7 @@ export function Versions({ at }: { at: Route }) {
           To restore this bucket's objects, use cairn get {printable(named.name)}@TIME or an S3 client.
         </p>
       )}
-      {past.length === 0 && <p class="soft small">No earlier versions are stored.</p>}
+      {past.length === 0 && <p class="soft small">No earlier states are stored.</p>}
     </details>
   )
 }
@@ -136,7 +136,7 @@ export function Remove({ at, onDone }: { at: Route; onDone: () => void }) {
         <p>It is removed from all nodes. Data that other names also use stays.</p>
         {pastOf(named).some(({ isPinned }) => isPinned) && (
           <p>
-            Its earlier versions stay and keep using space. They appear as separate rows, where you can remove
+            Its earlier states stay and keep using space. They appear as separate rows, where you can remove
             them.
           </p>
         )}

@@ -26,7 +26,7 @@ story('added, changed and removed names are logged', () => {
   ]
   assert.equal(
     nameLines(before, now, 1).map(({ text }) => text),
-    ['photos has a new version.', 'films was added.', 'notes was removed.']
+    ['photos was updated.', 'films was added.', 'notes was removed.']
   )
 })
 

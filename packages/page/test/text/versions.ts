@@ -4,7 +4,7 @@ import { ownFiles } from '../../src/text/versions.ts'
 
 const past = suite('past')
 
-past('earlier versions are hidden only while their name exists', () => {
+past('earlier states are hidden only while their name exists', () => {
   const ref = {}
   const pins = ['photos@7', 'photos@2026-01-31T120000', 'me@home', 'films@2'].map((name) => ({
     name,

@@ -139,9 +139,13 @@ export function sealRef(
 ): RefRecord {
   const signed = encode(signedRecord, { body: { version: VERSION, ...value }, signature })
   if (signed.length > REF_BYTES_MAX) {
-    throw new CairnError('TOO_LARGE', `the ref has ${signed.length} bytes; the limit is ${REF_BYTES_MAX}`, {
-      hint: 'keep less metadata or history'
-    })
+    throw new CairnError(
+      'TOO_LARGE',
+      `the record has ${signed.length} bytes; the limit is ${REF_BYTES_MAX}`,
+      {
+        hint: 'keep less metadata or history'
+      }
+    )
   }
   return { ...value, id: refId(value, sha256), hash: toHex(sha256(signed)), bytes: signed }
 }
