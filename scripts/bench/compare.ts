@@ -22,7 +22,7 @@ interface Contender extends Pick<Sample, 'system' | 'through'> {
 }
 
 const SYSTEMS = [cairn, garage, minio, seaweedfs, kubo]
-/** The discarded first round runs each small-object workload this many times as long, to warm the JIT compiler. */
+/** The discarded first round runs small-object workloads this much longer, to warm the JIT compiler. */
 const WARM_UP_FACTOR = 3
 
 const flags = flagsOf({

@@ -1,7 +1,7 @@
 /**
- * A network namespace for the comparisons, in which loopback acknowledges every TCP segment at once. Otherwise
- * a server that leaves Nagle's algorithm on waits 40 ms for a delayed acknowledgement in each small exchange,
- * which says nothing about its storage.
+ * A network namespace for the comparisons, in which loopback acknowledges every TCP segment at once.
+ * Otherwise a server that leaves Nagle's algorithm on waits 40 ms for a delayed acknowledgement in each small
+ * exchange, which says nothing about its storage.
  */
 import { spawnSync } from 'node:child_process'
 
@@ -22,7 +22,7 @@ const SETUP = [
 export const isIsolated = process.env.BENCH_ISOLATED === '1'
 export const MINIO_ADDRESS = isIsolated ? SECOND_ADDRESS : '127.0.0.1'
 
-/** The command that runs `command` in the namespace. If the system allows none, warns and returns `command`. */
+/** Wraps a command so that it runs in the namespace. If the system allows none, it only warns. */
 export function isolated(command: readonly string[]): readonly string[] {
   const flags = ['--map-root-user', '--net', 'sh', '-c', SETUP, 'sh']
   if (spawnSync('unshare', [...flags, 'true']).status === 0) return ['unshare', ...flags, ...command]

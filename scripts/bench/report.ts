@@ -47,7 +47,8 @@ function tableOf(results: Results, through: Sample['through'], ranges: boolean):
 export function withHeadline(readme: string, results: Results): string {
   if (!HEADLINE.test(readme)) throw new Error('the README has no `<!-- benchmark: begin -->` and `end` lines')
   const caption =
-    `S3 on three nodes, warm servers, medians of ${results.rounds} rounds on one machine (${results.machine}). ` +
+    `S3 on three nodes, warm servers, medians of ${results.rounds} rounds on one machine ` +
+    `(${results.machine}). ` +
     'Garage and SeaweedFS do not sync by default; Cairn and MinIO do. ' +
     '[Method and ranges](docs/benchmarks.md).'
   return readme.replace(HEADLINE, `$1${tableOf(results, 's3', false)}\n\n${caption}\n$2`)
