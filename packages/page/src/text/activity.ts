@@ -64,9 +64,7 @@ export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: n
   const came = now.flatMap(({ key, name, root }): Activity[] => {
     const was = roots.get(key)
     if (was === `${root}`) return []
-    return [
-      { atMs, tone: 'plain', text: `${name} ${was === undefined ? 'was added' : 'has a new version'}.` }
-    ]
+    return [{ atMs, tone: 'plain', text: `${name} ${was === undefined ? 'was added' : 'was updated'}.` }]
   })
   const gone = before.filter(({ key }) => !keys.has(key))
   return [
