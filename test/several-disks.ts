@@ -1,13 +1,12 @@
 /** A node on several real file systems, which are unmounted, filled, added and drained while it serves. */
 // limit: 300 s
 // beside others
-import { mkdir, readdir, stat, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Client } from '@cairn/client'
 import { createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CAPACITY_MIN, FreeSpace } from '../packages/store/src/segments/free-space.ts'
 import { makeTree, putTree, readAll } from './support/data.ts'
 import { canMount, ownMounts, run } from './support/disk.ts'
 import { eventually } from './support/eventually.ts'
@@ -48,7 +47,7 @@ async function play(world: World): Promise<void> {
     const client = clientOf([node])
     const stateAfter = async (...args: string[]) => {
       const { exit, stdout } = await cairn(['disk', ...args, '--home', node.home, '--json'])
-      assert.is(exit, 0, stdout)
+      if (exit !== 0) assert.unreachable(stdout + (await cairn(['disk', 'ls', '--home', node.home])).stdout)
       return lastJson(stdout).state
     }
     const put = async (seed: number) => {
@@ -110,21 +109,6 @@ several(
       await kill(world.nodes())
       // One of them is not mounted if the test failed halfway.
       run('sh', '-c', 'umount --lazy "$@" || true', 'sh', ...mounted)
-    }
-  })
-)
-
-several(
-  'a ballast that cannot fit is not begun, because it would take the last space from the index',
-  withNodes(async ({ folder }) => {
-    if (!canMount()) return console.log('SKIPPED: mounting file systems needs root')
-    run('mount', '-t', 'tmpfs', '-o', 'size=256k', 'tmpfs', folder)
-    try {
-      await utimes(folder, 0, 0)
-      assert.is(await new FreeSpace(folder, CAPACITY_MIN).ballast(0), false)
-      assert.is((await stat(folder)).mtimeMs, 0)
-    } finally {
-      run('umount', folder)
     }
   })
 )

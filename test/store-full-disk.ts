@@ -6,7 +6,16 @@
  * is lost.
  */
 import { execFile, execFileSync, spawnSync } from 'node:child_process'
-import { closeSync, mkdirSync, openSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  closeSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync
+} from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -130,6 +139,31 @@ function mayMount(): boolean {
 }
 
 if (mayMount()) {
+  capacity('begins no write that would take the last space, which a restart after a crash needs', () =>
+    onTmpfs('size=8m', async (mount) => {
+      const directory = join(mount, 'store')
+      const store = await openStore({ directory, capacity: CAPACITY_BYTES })
+      try {
+        const { taken } = await fill(store, 1)
+        const dead = taken.filter((_, i) => i % 3 === 0)
+        await store.delete(dead.map((seed) => sampleBlock(seed, BLOCK_BYTES).key))
+        const isRefused = () => store.compactNow().catch((error) => CairnError.is(error, 'FULL'))
+        assert.is(await isRefused(), true, 'the live blocks need more space than the ballast had')
+        const segments = readdirSync(directory).filter((name) => name.endsWith('.car'))
+        const paths = [directory, ...segments.map((name) => join(directory, name))]
+        for (const path of paths) utimesSync(path, 0, 0)
+        assert.is(await isRefused(), true)
+        assert.equal((await fill(store, 1_000)).taken, [])
+        assert.equal(
+          paths.filter((path) => statSync(path).mtimeMs > 0),
+          []
+        )
+      } finally {
+        await store.close()
+      }
+    })
+  )
+
   capacity('is FULL when out of space, and recovers when space is freed', () =>
     onTmpfs('size=24m', async (mount) => {
       const other = join(mount, 'other')

@@ -281,6 +281,8 @@ export class Writer {
     const { offset } = this.#position
     const isFull = offset > ALIGN_BYTES && offset + group.bytes > freeSpace.segmentBytesMax
     if (isFull || !(await this.#isThere())) await this.#roll()
+    if (freeSpace.diskFull && !(await files.watchdog.watch(freeSpace.fitsWithoutBallast(group.bytes))))
+      throw diskFullError()
     if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
     if (this.#refusal.fence !== undefined) throw this.#refusal.fence
     const at = { ...this.#position }

@@ -134,6 +134,15 @@ export class FreeSpace {
     return true
   }
 
+  /**
+   * Whether an append fits on a full file system. A large one must leave space to open the store, because a
+   * crash may interrupt it, and no ballast is left to release then.
+   */
+  async fitsWithoutBallast(bytes: number): Promise<boolean> {
+    const headroom = this.#ballastBytes / BALLAST_FILES
+    return !(await lacksSpace(dirname(this.#ballastPath), bytes > headroom ? bytes + headroom : bytes))
+  }
+
   /** The index has grown by this many bytes. Returns whether it should be measured again. */
   indexGrew(bytes: number): boolean {
     this.#unmeasured += bytes
