@@ -35,6 +35,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/in-process/routes.ts',
     'node/names/pins.ts'
   ],
+  'the age of a file that can be built again': ['node/names/reference-indexes.ts'],
   'times and ages that are shown to people': [
     'cli/commands/backup-list.ts',
     'cli/commands/ls-roots.ts',

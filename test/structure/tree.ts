@@ -27,6 +27,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   core: [
     'base',
     'claims',
+    'collector',
     'membership',
     'placement',
     'seats',

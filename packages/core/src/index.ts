@@ -85,6 +85,17 @@ export { TRASH_LIFETIME_MS, TRASH_LIFETIME_MS_MAX, trashVerdict } from './bucket
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export * from './claims/receipt.ts'
+export { type CollectorPorts, collectTrees, type TreeCollection } from './collector/collector.ts'
+export { RAW_CODEC } from './collector/ids.ts'
+export { createMemoryIndex, type MemoryIndex } from './collector/memory-index.ts'
+export {
+  type BlockLink,
+  type ClaimedBlocks,
+  type CollectorLimits,
+  DamagedIndexError,
+  type IndexRow,
+  type ReferenceIndex
+} from './collector/ports.ts'
 export {
   coreDeadline,
   coreStep,
@@ -134,6 +145,7 @@ export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { canVote, catchingUp } from './refs/eligibility.ts'
 export { allNodesSupport, type Feature, withFeatures, withoutFeatures } from './refs/features.ts'
+export { isRefCollector } from './refs/gc.ts'
 export { mayInline } from './refs/inline-support.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export { quorumCount } from './refs/quorum-count.ts'

@@ -16,7 +16,7 @@ import { onlineSlotCarriers, type RefTable } from './table.ts'
 
 /** Interval between scans for claims to end, ms. */
 const SCAN_MS = 2_000
-/** Refs collected concurrently. Each needs a walk of the blocks that its roots share. A guess. */
+/** Refs collected concurrently. Each may take 40 MB of memory. */
 const UNDER_WAY_MAX = 2
 /** Retry delay after a failure caused by offline nodes, ms. A guess. */
 const RETRY_MS = 60_000
@@ -118,13 +118,13 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): Upke
     const { best } = entry
     if (best === undefined) continue
     const { record } = best
-    if (entry.forks.length > 0 && isOurs(state, table, context, record))
+    if (entry.forks.length > 0 && isRefCollector(state, table, context, record))
       actions.push(...claimForks(state, record, entry, nowMs))
     const expires = record.lifetimeMs > 0 && record.root !== undefined
     if (!expires && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
     const seen = seenOf(state, id, record, nowMs)
     if (record.root === undefined && nowMs < seen.sinceMs + REMOVED_MS) continue
-    if (seen.busy || nowMs < seen.againAtMs || !isOurs(state, table, context, record)) continue
+    if (seen.busy || nowMs < seen.againAtMs || !isRefCollector(state, table, context, record)) continue
     if (seen.done === 'no' && underWay < UNDER_WAY_MAX) {
       underWay++
       seen.busy = true
@@ -166,7 +166,13 @@ function seenOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): S
   return seen
 }
 
-function isOurs({ shared }: RefGc, table: RefTable, { holders }: Context, record: RefRecord): boolean {
+/** Whether this node is the one that releases what a name no longer retains. */
+export function isRefCollector(
+  { shared }: RefGc,
+  table: RefTable,
+  { holders }: Pick<Context, 'holders'>,
+  record: RefRecord
+): boolean {
   if (shared === undefined) return record.owner === table.self
   return onlineSlotCarriers(table, holders, record.id)[0] === table.self
 }
@@ -238,20 +244,14 @@ export interface Tidied {
   expired: boolean
   /** Whether it failed and must be retried. */
   failed: boolean
-  /** With `failed`: it was only throttled, so the next scan may try again. */
-  throttled?: boolean
 }
 
-export function onTidied(
-  state: RefGc,
-  { id, hash, expired, failed, throttled = false }: Tidied,
-  nowMs: number
-): void {
+export function onTidied(state: RefGc, { id, hash, expired, failed }: Tidied, nowMs: number): void {
   const seen = state.seen.get(id)
   if (seen === undefined) return
   seen.busy = false
   if (seen.hash !== hash) return
-  if (failed) seen.againAtMs = throttled ? nowMs : nowMs + RETRY_MS
+  if (failed) seen.againAtMs = nowMs + RETRY_MS
   else seen.done = expired ? 'expired' : 'kept'
 }
 

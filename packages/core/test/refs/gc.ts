@@ -73,8 +73,6 @@ suiteOfUpkeep('the first online holder collects a record once, and retries only 
   onTidied(first.state, { ...done, failed: true }, 4_000)
   assert.equal(reported(tick(world, first, 6_000)), [])
   assert.equal(reported(tick(world, first, 66_000)), ['tidy'])
-  onTidied(first.state, { ...done, failed: true, throttled: true }, 66_000)
-  assert.equal(reported(tick(world, first, 68_000)), ['tidy'], 'a throttled one is retried by the next scan')
   onTidied(first.state, { ...done, failed: false }, 68_000)
   assert.equal(reported(tick(world, first, 200_000)), [])
   become(world.holders, Number(first.id.slice(5)), { state: 'dead' })

@@ -29,8 +29,6 @@ export interface ClaimLog {
   persist(id: string, logged: readonly LoggedRoot[]): Promise<void>
   /** Appends in memory, and writes in batches. */
   add(id: string, logged: readonly LoggedRoot[]): Promise<void>
-  /** Whether so many roots were appended that the oldest will soon be dropped. */
-  isFilling(id: string): boolean
   /** Names with a log from an earlier run. */
   names(): Promise<string[]>
 }
@@ -77,7 +75,6 @@ export function openClaimLog(directory: string): ClaimLog {
       unwritten.delete(id)
       appended.set(id, count)
     },
-    isFilling: (id) => 2 * (appended.get(id) ?? 0) > LOGGED_ROOTS_MAX,
     names: async () => [...(await written())]
   }
 }

@@ -20,6 +20,16 @@ import type { TombstoneWriter } from './tombstones.ts'
 import { claimTrees, putter, type RefClaimsDeps } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
 
+/** Checks of one record that wait for another node to collect it: two minutes of scans. */
+const DELEGATED_CHECKS = 6
+
+interface CheckOptions {
+  /** Further roots to release, newest first. */
+  readonly past?: readonly Uint8Array[]
+  /** False if another node releases the roots in the record's history. */
+  readonly isCollector?: boolean
+}
+
 export interface RefClaims {
   /**
    * Resolves once every block that the record keeps is claimed. If only the added blocks are left, `inline`
@@ -39,11 +49,8 @@ export interface RefClaims {
   claimed(): Promise<string[]>
   /**
    * Ends the local claims on blocks that the committed record and its forks do not retain.
-   * @param past further roots to release, so that they share the walk of what is retained
    */
-  check(best: RefRecord, forks: readonly RefRecord[], past?: readonly Uint8Array[]): Promise<void>
-  /** Whether `check` cannot wait, because the log of claimed roots is filling up. */
-  isUrgent(id: string): boolean
+  check(best: RefRecord, forks: readonly RefRecord[], options?: CheckOptions): Promise<void>
   /** Ids of the refs with local claims that `check` may still have to end. */
   due(): Promise<string[]>
 }
@@ -55,6 +62,8 @@ export function createRefClaims(
 ): RefClaims {
   const claimLog = openClaimLog(join(home, 'refs'))
   const due = new Set<string>()
+  /** How often the latest record of each due ref has been checked. */
+  const checks = new Map<string, { hash: string; count: number }>()
   let opened = false
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
@@ -108,20 +117,22 @@ export function createRefClaims(
       return holding === undefined ? 0 : await claimTrees(shell(), holding)
     },
     claimed: claimLog.names,
-    isUrgent: claimLog.isFilling,
-    async check(best, forks, past = []) {
-      const { id } = best
+    async check(best, forks, { past = [], isCollector = true } = {}) {
+      const { id, hash } = best
+      const last = checks.get(id)
+      const count = last?.hash === hash ? last.count + 1 : 1
+      checks.set(id, { hash, count })
+      const delegates = !isCollector && count <= DELEGATED_CHECKS
       const logged = await serial(id, () => claimLog.of(id))
-      const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, logged)
-      // Newest first, because the root of a bucket often contains the roots before it.
-      const roots = [...past, ...ends.roots.toReversed()]
+      const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, logged, delegates)
+      const roots = [...ends.roots, ...past.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
       if (roots.length > 0) await end({ ...ends, roots })
       await serial(id, async () => {
         const now = await claimLog.of(id)
         const over = new Set(logged.filter((one) => !left.includes(one)).map(logKeyOf))
         const rest = now.filter((one) => !over.has(logKeyOf(one)))
-        if (isOver && now.length === logged.length) due.delete(id)
+        if (isOver && now.length === logged.length) for (const ids of [due, checks]) ids.delete(id)
         if (rest.length < now.length) await claimLog.persist(id, rest)
       })
     },

@@ -1,5 +1,14 @@
 /** Garbage collection of refs. Blocks are released only for a final record. */
-import { CairnError, counted, fromRefName, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
+import {
+  bestRef,
+  CairnError,
+  counted,
+  fromRefName,
+  isFinal,
+  isRefCollector,
+  type RefEntry,
+  type RefRecord
+} from '@cairn/core'
 import { readLatest } from './ref-reads.ts'
 import { type ActionOf, ask, type State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
@@ -22,9 +31,6 @@ async function finalRecord(state: State, record: RefRecord): Promise<RefRecord |
 export async function tidy(state: State, { id, record, expired }: ActionOf<'collect-ref'>): Promise<void> {
   const { shell } = state
   const event = { type: 'ref-collected', id, hash: record.hash, expired } as const
-  const isGone = record.root === undefined || expired
-  // The core retries it.
-  if (!isGone && !isDue(state, id)) return shell().dispatch({ ...event, failed: true, throttled: true })
   try {
     const final = await finalRecord(state, record)
     const applies = final !== undefined && (!expired || final.hash === record.hash)
@@ -57,18 +63,32 @@ export async function claimKnownForks({ shell, claims }: State): Promise<void> {
   }
 }
 
-function isDue({ ending, claims }: State, id: string): boolean {
-  return ending.isDue(id) || claims.isUrgent(id)
+function isCollectorOf({ shell }: State, record: RefRecord): boolean {
+  const { refs, holders } = shell().core
+  return isRefCollector(refs.upkeep, refs.table, { holders }, record)
 }
 
-/** Ends local claims of failed and superseded proposals. */
+/** Ends local claims of failed and superseded proposals. @throws the first failure, after all other refs */
 export async function checkClaims(state: State): Promise<void> {
-  const { claims } = state
-  for (const id of (await claims.due()).filter((one) => isDue(state, one))) {
+  const failures: unknown[] = []
+  for (const id of await state.claims.due()) {
     const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
+    if (best === undefined) continue
     const forked = forks.map(({ record }) => record)
-    if (best !== undefined) await claims.check(best.record, forked)
+    await state.claims
+      .check(best.record, forked, { isCollector: isCollectorOf(state, best.record) })
+      .catch((error: unknown) => failures.push(error))
   }
+  if (failures.length > 0) throw failures[0]
+}
+
+/** Deletes the reference counts of names that were removed, or that another node collects. */
+export function pruneIndexes(state: State): Promise<void> {
+  return state.indexes.prune((id) => {
+    const best = bestRef(state.shell().core.refs, id)
+    if (best !== undefined && best.root === undefined) return 'removed'
+    return best !== undefined && isCollectorOf(state, best) ? 'here' : 'elsewhere'
+  })
 }
 
 /** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */

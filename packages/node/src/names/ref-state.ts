@@ -5,6 +5,7 @@ import type { RefFiles } from '../home/ref-files.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
 import type { RefClaims } from './ref-claims.ts'
+import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 
 export type RefsDeps = Pick<
@@ -47,6 +48,7 @@ export interface State {
   shell(): RefsDeps
   files: RefFiles
   ending: TombstoneWriter
+  indexes: ReferenceIndexes
   claims: RefClaims
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>

@@ -166,7 +166,7 @@ export async function release(
     ?.entry.forks.map((fork) => fork.record)
   for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
     if (record.root === undefined || expired) await ending.end(one, onProgress)
-    else await claims.check(record, forks ?? [], one.roots)
+    else await claims.check(record, forks ?? [], { past: one.roots })
   }
 }
 

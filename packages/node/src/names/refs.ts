@@ -12,11 +12,12 @@ import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, claimForks, claimKnownForks, finalEntry, tidy } from './ref-gc.ts'
+import { checkClaims, claimForks, claimKnownForks, finalEntry, pruneIndexes, tidy } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type RefsDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
+import { openReferenceIndexes } from './reference-indexes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -30,12 +31,14 @@ const BEHIND_TEXT =
   'them from a majority of the other nodes'
 
 export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
-  const ending = createTombstoneWriter(shell, home)
+  const indexes = openReferenceIndexes(shell, home)
+  const ending = createTombstoneWriter(shell, indexes)
   const claims = createRefClaims(shell, home, ending.end)
   const state: State = {
     shell,
     files,
     ending,
+    indexes,
     claims,
     waiting: new Map(),
     nextRequest: 1,
@@ -100,6 +103,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       clearInterval(timer)
       for (const { id, bytes } of unkeptRefs(shell().core.refs)) files.persistSoon(id, bytes)
       background(state, files.close())
+      background(state, indexes.close())
       for (const { reject } of state.waiting.values()) reject(error)
       state.waiting.clear()
     }
@@ -166,4 +170,5 @@ function scan(state: State): void {
     state.checking = undefined
   })
   background(state, state.checking)
+  background(state, pruneIndexes(state))
 }

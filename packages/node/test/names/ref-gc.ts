@@ -27,7 +27,7 @@ function nodeWith(local: RefEntry, latest: RefEntry | undefined) {
   const seen = { released: [] as unknown[], failed: [] as unknown[] }
   const waiting: State['waiting'] = new Map()
   const shell = {
-    core: { refs: { table: { stored: new Map([[ID, { entry: local }]]) } } },
+    core: { refs: { upkeep: {}, table: { stored: new Map([[ID, { entry: local }]]) } } },
     crypto: { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer') },
     usable() {},
     dispatch(event: { type: string; request: number; latest?: boolean; failed?: boolean }) {
@@ -38,7 +38,7 @@ function nodeWith(local: RefEntry, latest: RefEntry | undefined) {
       else request?.resolve({ entry, quorum: true, begun: [] } as unknown as RefAction)
     }
   }
-  const ending = { isDue: () => true, end: async (claims: unknown) => void seen.released.push(claims) }
+  const ending = { end: async (claims: unknown) => void seen.released.push(claims) }
   const claims = { due: async () => [ID], check: async (by: RefRecord) => void seen.released.push(by.hash) }
   return { seen, state: { shell: () => shell, ending, claims, waiting, nextRequest: 1 } as unknown as State }
 }

@@ -11,6 +11,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { openReferenceIndexes } from '../../src/names/reference-indexes.ts'
 import { createTombstoneWriter } from '../../src/names/tombstones.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { fileOf } from '../support/file.ts'
@@ -35,7 +36,7 @@ function shellOf(
     { ...attributes, id: ME, full: false, version: '0', incarnation: 0, state: 'alive' },
     0
   )
-  const refs = { roster: { nodes: new Map([[ME, {}]]) } }
+  const refs = { roster: { nodes: new Map([[ME, {}]]) }, table: { stored: new Map(), read: new Map() } }
   const sha256 = () => new Uint8Array(32)
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
   return {
@@ -48,6 +49,8 @@ function shellOf(
       }
     },
     store: {
+      heads: async (keys: readonly BlockKey[]) =>
+        keys.map((key) => (key === keyOf(NEVER_STORED) ? undefined : { key })),
       known: async (key: BlockKey) =>
         key === keyOf(NEVER_STORED)
           ? undefined
@@ -55,6 +58,13 @@ function shellOf(
     },
     uploads: { claim: async (_: string, keys: readonly BlockKey[]) => claim(keys) }
   } as unknown as Shell
+}
+
+function writerOf(shell: Shell, home: string) {
+  return createTombstoneWriter(
+    () => shell,
+    openReferenceIndexes(() => shell, home)
+  )
 }
 
 ending('collection resumes after offline holders interrupted its first batch', async () => {
@@ -68,7 +78,7 @@ ending('collection resumes after offline holders interrupted its first batch', a
       for (const key of isAway ? keys.slice(-1) : keys) finished.add(key)
       if (isAway) throw new CairnError('TOO_FEW_REPLICAS', 'holders are away')
     }
-    const { end } = createTombstoneWriter(() => shellOf(blocks, claim, finished), home.path)
+    const { end } = writerOf(shellOf(blocks, claim, finished), home.path)
     const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
     const claims = { ...options, roots: [root.bytes], except: [] }
     assert.ok(CairnError.is(await end(claims).catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
@@ -95,7 +105,7 @@ ending('children end before their parents, and directories of files end in slot 
     const shell = shellOf(blocks, (keys) => batches.push(keys), new Set())
     const root = (blocks.at(-1) as Block).cid
     const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-    await createTombstoneWriter(() => shell, home.path).end({ ...options, roots: [root.bytes], except: [] })
+    await writerOf(shell, home.path).end({ ...options, roots: [root.bytes], except: [] })
     const order = batches.flat()
     assert.equal([order.length, batches.at(-1)], [blocks.length, [keyOf(root)]])
     for (const { cid, bytes } of blocks) {
@@ -127,7 +137,7 @@ ending('many small trees share their batches, and an unreadable one holds none o
       const batches: (readonly BlockKey[])[] = []
       const shell = shellOf(stored, (keys) => batches.push(keys), new Set())
       const options = { kind: 'ref', id: REF, sequence: 1, live: false, replicas: 1 } as const
-      const failed = await createTombstoneWriter(() => shell, home.path)
+      const failed = await writerOf(shell, home.path)
         .end({ ...options, roots: requested, except: roots.slice(-1) })
         .catch((error: CairnError) => error.code)
       return { sizes: batches.map(({ length }) => length), failed }

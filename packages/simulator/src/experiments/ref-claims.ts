@@ -1,21 +1,30 @@
 /**
- * Garbage collection experiment for refs: the core's claim plans run in virtual time while writers race and
- * nodes fail. Each root stands for a tree that shares some blocks with others. Each block has one register
- * per claimant, as on a holder that gets every claim at once. Claims are made and ended in batches, so a
- * crash leaves the rest undone.
+ * Garbage collection experiment for refs: the core's claim plans and its collector run in virtual time while
+ * writers race and nodes fail. Each root stands for a tree that shares subtrees with others. Each block has
+ * one register per claimant, as on a holder that gets every claim at once, and is deleted once all have
+ * ended. Claims are made and ended in batches, so a crash leaves the rest undone.
  */
 import {
   adoptedUploads,
+  type BlockLink,
   bestRef,
+  CairnError,
+  type ClaimedBlocks,
   claimSequence,
+  collectTrees,
+  createMemoryIndex,
   enqueue,
   keptTrees,
   type LoggedRoot,
   type NameClaimer,
   outranks,
   pick,
+  type ReferenceIndex,
   type RefRecord,
   refId,
+  startTask,
+  suspend,
+  type Task,
   type TreeClaims,
   toGiveUp,
   toHex,
@@ -27,12 +36,17 @@ import { readRefAt } from '../cluster/refs.ts'
 import { later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { feed, peerOf, runTo } from '../engine/simulation.ts'
+import { addNode, type BlockGraph, leafOf, linksIn, markBlocks } from './block-graph.ts'
 import { OF_WRITERS, type RefChaos } from './ref-chaos.ts'
 
 /** Maximum duration of a tree walk, and of one batch of claims, ms. */
 const WALK_MS = 2_000
 const BATCH_MS = 500
 const BATCHES = 4
+/** Maximum duration of one I/O of the collector, ms. */
+const IO_MS = 100
+/** So small that a collection of these small trees takes several batches. */
+const LIMITS = { readNodes: 4, bufferEntries: 16, windowBlocks: 16, batchBlocks: 8 }
 /** Interval between checks for claims of abandoned updates, ms, as in the real node. */
 const CHECK_MS = 20_000
 
@@ -49,12 +63,23 @@ export interface RefLedger {
   readonly logged: (readonly LoggedRoot[])[]
   /** The number of tombstones written. */
   tombstones: number
+  readonly graph: BlockGraph
+  /** Each node's reference counts, and the boot of the node in which a collection is using them. */
+  readonly indexes: Map<number, { readonly index: ReferenceIndex; busyBoot: number | undefined }>
 }
 
-/** The blocks of a root. Some recur under other roots, which is the hard case. */
-export function treeOf(root: Uint8Array): string[] {
+/** Adds the tree of a root to a graph. Its subtrees recur under other roots, which is the hard case. */
+function addTree(graph: BlockGraph, root: Uint8Array): BlockLink {
   const n = (root[2] ?? 0) + 256 * (root[3] ?? 0)
-  return [`own ${n}`, `pair ${n >> 1}`, `seven ${n % 7}`, `five ${n % 5}`, 'all']
+  const node = (leaf: string, ...children: BlockLink[]) => addNode(graph, [leafOf(leaf), ...children])
+  const five = (k: number) => node(`five ${k % 5}`, leafOf('all'))
+  return node(`own ${n}`, node(`pair ${n >> 1}`, five(n >> 1)), node(`seven ${n % 7}`), five(n))
+}
+
+/** The blocks of a root, itself first. */
+export function treeOf(root: Uint8Array): string[] {
+  const graph: BlockGraph = new Map()
+  return [...markBlocks(graph, [addTree(graph, root)])]
 }
 
 const treesOf = (roots: readonly Uint8Array[]): Set<string> => new Set(roots.flatMap(treeOf))
@@ -67,7 +92,13 @@ export const claimerAt = (node: number): NameClaimer => {
 /** Makes every member write the claims that the core plans. */
 export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   const { cluster } = chaos
-  const ledger: RefLedger = { blocks: new Map(), logged: cluster.nodes.map(() => []), tombstones: 0 }
+  const ledger: RefLedger = {
+    blocks: new Map(),
+    logged: cluster.nodes.map(() => []),
+    tombstones: 0,
+    graph: new Map(),
+    indexes: new Map()
+  }
   const { onRef } = cluster.refs
   cluster.refs.onHold = (node, record, propose) => {
     const { refs } = cluster.cores[node] as (typeof cluster.cores)[0]
@@ -77,7 +108,7 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
     if (bug !== 'forgets-claim-log') ledger.logged[node] = holding.logged
     const past = record.history.flatMap(({ root }) => root ?? [])
     const except = bug === 'takes-old-for-claimed' ? [...holding.except, ...past] : holding.except
-    claim(chaos, ledger, node, { claims: { ...holding, except }, done: propose })
+    claim(chaos, ledger, node, { claims: { ...holding, except }, done: () => propose() })
   }
   cluster.refs.onRef = (node, action) => {
     onRef(node, action)
@@ -91,8 +122,8 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
     if (action.type !== 'collect-ref') return
     const { record, expired, id } = action
     const ends = toLetGo(claimerAt(node), record, expired).map((claims) => planted(claims, bug))
-    claimAll(chaos, ledger, node, ends, () => {
-      feed(cluster, node, { type: 'ref-collected', id, hash: record.hash, expired, failed: false })
+    claimAll(chaos, ledger, node, ends, (failed) => {
+      feed(cluster, node, { type: 'ref-collected', id, hash: record.hash, expired, failed })
     })
   }
   const check = (): void => {
@@ -116,12 +147,13 @@ function giveUp(chaos: RefChaos, ledger: RefLedger, node: number): void {
   readRefAt(chaos.cluster, node, { id, latest: false }, ({ best, forks }) => {
     if (best === undefined) return
     const entry = { best: best.record, forks: forks.map(({ record }) => record) }
-    const { ends, left } = toGiveUp(claimerAt(node), entry, ledger.logged[node] ?? [])
+    const delegates = pick(chaos.random, 2) === 0
+    const { ends, left } = toGiveUp(claimerAt(node), entry, ledger.logged[node] ?? [], delegates)
     const over = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
-    const done = (): void => {
-      ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !over.includes(one))
+    const done = (failed: boolean): void => {
+      if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !over.includes(one))
     }
-    if (over.length > 0) claim(chaos, ledger, node, { claims: ends, done })
+    if (over.length > 0) collect(chaos, ledger, node, { claims: ends, done })
   })
 }
 
@@ -131,18 +163,63 @@ export function claimAll(
   ledger: RefLedger,
   node: number,
   [first, ...rest]: readonly TreeClaims[],
-  done: () => void
+  done: (failed: boolean) => void
 ): void {
-  if (first === undefined) done()
-  else claim(chaos, ledger, node, { claims: first, done: () => claimAll(chaos, ledger, node, rest, done) })
+  const next = (failed: boolean) => (failed ? done(true) : claimAll(chaos, ledger, node, rest, done))
+  if (first === undefined) done(false)
+  else (first.live ? claim : collect)(chaos, ledger, node, { claims: first, done: next })
 }
 
-/** Writes claims or tombstones in several batches. If the member dies, the rest is left undone. */
+interface ClaimJob {
+  readonly claims: TreeClaims
+  done(failed: boolean): void
+}
+
+/** Runs the collector. If the member dies, the rest is left undone, and its index is as last written. */
+function collect({ cluster, random }: RefChaos, ledger: RefLedger, node: number, job: ClaimJob): void {
+  const { claims } = job
+  const { graph } = ledger
+  const [released, retained] = [claims.roots, claims.except].map((roots) =>
+    roots.map((root) => addTree(graph, root))
+  ) as [BlockLink[], BlockLink[]]
+  const io = <T>(perform: () => T): Task<T> =>
+    suspend((resolve) => later(cluster, node, pick(random, IO_MS), () => resolve(perform())))
+  const isDeleted = (key: string) => ledger.blocks.has(key) && !isClaimed(ledger, key)
+  const read = (link: BlockLink) =>
+    isDeleted(link.key) ? new CairnError('NO_PROVIDER', 'not found') : linksIn(graph, link)
+  const isTombstoned = (key: string) => ledger.blocks.get(key)?.get(claimantOf(claims))?.live === false
+  const blocks: ClaimedBlocks = {
+    links: (links) => io(() => links.map(read)),
+    areTombstoned: (keys) => io(() => keys.map(isTombstoned)),
+    isLost: ({ key }) => io(() => isDeleted(key)),
+    tombstone: (keys) => io(() => write(ledger, keys, claims))
+  }
+  // A real node would wait for its other collection.
+  const boot = cluster.nodes[node]?.boot
+  const stored = ledger.indexes.get(node)
+  const own = stored && stored.busyBoot !== boot ? stored : { index: createMemoryIndex(), busyBoot: boot }
+  own.busyBoot = boot
+  if (stored === undefined) ledger.indexes.set(node, own)
+  const finish = (failed: boolean): void => {
+    own.busyBoot = undefined
+    job.done(failed)
+  }
+  startTask(
+    collectTrees({ released, retained, isDamaged: false }, { blocks, index: own.index, limits: LIMITS }),
+    () => finish(false),
+    (error) => {
+      if (!CairnError.is(error)) throw error
+      finish(true)
+    }
+  )
+}
+
+/** Writes claims in several batches. If the member dies, the rest is left undone. */
 function claim(
   { cluster, random }: RefChaos,
   ledger: RefLedger,
   node: number,
-  { claims, done }: { claims: TreeClaims; done: () => void }
+  { claims, done }: ClaimJob
 ): void {
   const except = treesOf(claims.except)
   const blocks = [...treesOf(claims.roots)].filter((block) => !except.has(block))
@@ -152,17 +229,22 @@ function claim(
     waitMs += pick(random, BATCH_MS)
     later(cluster, node, waitMs, () => write(ledger, blocks.slice(at, at + size), claims))
   }
-  later(cluster, node, waitMs, done)
+  later(cluster, node, waitMs, () => done(false))
 }
 
-function write(ledger: RefLedger, blocks: readonly string[], { kind, id, sequence, live }: TreeClaims): void {
+function claimantOf({ kind, id }: TreeClaims): string {
+  return `${kind} ${id}`
+}
+
+function write(ledger: RefLedger, blocks: readonly string[], claims: TreeClaims): void {
+  const { sequence, live } = claims
   if (!live) ledger.tombstones += blocks.length
   for (const block of blocks) {
     const registers = ledger.blocks.get(block) ?? new Map()
     ledger.blocks.set(block, registers)
-    const known = registers.get(`${kind} ${id}`)
+    const known = registers.get(claimantOf(claims))
     const next = { sequence, live }
-    if (known === undefined || outranks(next, known)) registers.set(`${kind} ${id}`, next)
+    if (known === undefined || outranks(next, known)) registers.set(claimantOf(claims), next)
   }
 }
 

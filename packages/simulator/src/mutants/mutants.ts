@@ -11,6 +11,7 @@ import { leases } from '../experiments/leases.ts'
 import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
 import { BUCKET_EXPERIMENTS, BUCKET_MUTANTS } from './bucket-mutants.ts'
+import { COLLECTOR_EXPERIMENTS, COLLECTOR_MUTANTS } from './collector-mutants.ts'
 import { RECOVERY_EXPERIMENTS, RECOVERY_MUTANTS } from './recovery-mutants.ts'
 
 export interface Mutant {
@@ -31,6 +32,7 @@ export interface Mutant {
 /** Each runs one seed and returns the violation, if any. */
 export const EXPERIMENTS = {
   ...BUCKET_EXPERIMENTS,
+  ...COLLECTOR_EXPERIMENTS,
   ...RECOVERY_EXPERIMENTS,
   slander: byzantineGossip,
   leases,
@@ -48,6 +50,7 @@ const SHELL = 'simulator/src/cluster/bulk.ts'
 
 export const MUTANTS: readonly Mutant[] = [
   ...BUCKET_MUTANTS,
+  ...COLLECTOR_MUTANTS,
   ...RECOVERY_MUTANTS,
   {
     name: 'an expelled node stays on the roster',

@@ -12,6 +12,7 @@ const PLAYED = [
   'a commit is reported before it is final',
   'a batch that deduplication has forgotten counts as new',
   'a full cluster refuses deletes',
+  'a node that is referenced again is collapsed',
   'a commit waits for every holder that gossip calls alive',
   'a name has only N voters'
 ]

@@ -154,18 +154,25 @@ export function toHoldForks(
 /**
  * The roots that this node claimed and the committed record does not retain. `left` stays in the log.
  * `isOver`: no pending proposal or fork needs another check.
+ * @param delegates whether to leave the roots in the record's history to the name's collector for now. Once
+ * it has ended them, this node needs no reference counts of its own to see that.
  */
 export function toGiveUp(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
-  logged: readonly LoggedRoot[]
+  logged: readonly LoggedRoot[],
+  delegates = false
 ): { ends: TreeClaims; left: readonly LoggedRoot[]; isOver: boolean } {
   // A fork's roots are retained until it is resolved.
   const kept = [best, ...forks].flatMap((record) => keptTrees(record, by))
   const now = claimSequence(best)
-  const left = logged.filter(({ root, sequence }) => sequence > now || isIn(kept, root))
-  const roots = logged.filter((one) => !left.includes(one)).map(({ root }) => root)
-  const isOver = forks.length === 0 && left.every(({ sequence }) => sequence <= now)
+  const past = delegates && by.shared && kept.length > 0 ? toLetGo(by, best, false) : []
+  const delegated = past.flatMap(({ roots }) => roots)
+  const isPending = ({ root, sequence }: LoggedRoot) => sequence > now || isIn(delegated, root)
+  const left = logged.filter((one) => isPending(one) || isIn(kept, one.root))
+  const remaining = new Set(left)
+  const roots = logged.filter((one) => !remaining.has(one)).map(({ root }) => root)
+  const isOver = forks.length === 0 && !left.some(isPending)
   return { ends: { ...endOf(best), roots, except: kept }, left, isOver }
 }
 

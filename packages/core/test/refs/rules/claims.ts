@@ -65,6 +65,18 @@ claims('claims of a lost proposal end; those of a pending proposal or a fork sta
   assert.is(toGiveUp(by, { best, forks: [] }, logged).isOver, true)
 })
 
+claims('a proposer leaves the roots in the history to the collector, if that can end its claims', () => {
+  const best = after(after(first, 2), 3)
+  const logged = [1, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
+  const plan = (claimer: typeof by, record: RefRecord) => {
+    const { ends, isOver } = toGiveUp(claimer, { best: record, forks: [] }, logged, true)
+    return [hex(ends.roots), isOver]
+  }
+  assert.equal(plan(by, best), ['05', false])
+  assert.equal(plan({ ...by, shared: false }, best), ['01 05', true])
+  assert.equal(plan(by, after(best, undefined)), ['01 05', true], 'a removed name needs no reference counts')
+})
+
 claims('a pin keeps the claims of its uploads until it is removed or replaces them', () => {
   const pin = record([], { root: root(1), ...metadata({ uploads: FIRST, past: SECOND }) })
   assert.is(toHold(by, pin, undefined, []), undefined, 'the upload has claimed all of it')

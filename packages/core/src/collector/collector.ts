@@ -1,0 +1,61 @@
+/** The collector: ends a claimant's claims on released trees, except on the blocks that it still retains. */
+import type { Task } from '../base/task.ts'
+import {
+  type BlockLink,
+  type ClaimedBlocks,
+  COLLECTOR_LIMITS,
+  type CollectorLimits,
+  DamagedIndexError,
+  type ReferenceIndex,
+  slices
+} from './ports.ts'
+import { countReferences, referenced } from './reference-counts.ts'
+import { type Sweeping, sweep } from './sweep.ts'
+
+export interface TreeCollection {
+  /** Oldest first, because the root of a bucket often links to the root before it. */
+  readonly released: readonly BlockLink[]
+  readonly retained: readonly BlockLink[]
+  /** Whether the name is marked as damaged. Only then may the retained trees lack blocks. */
+  readonly isDamaged: boolean
+}
+
+export interface CollectorPorts extends Pick<Sweeping, 'onProgress'> {
+  readonly blocks: ClaimedBlocks
+  /** For this collection alone while it runs. It is not touched if nothing is retained. */
+  readonly index: ReferenceIndex
+  readonly limits?: CollectorLimits
+}
+
+/** @throws CairnError while blocks or their holders are offline. Any node can then repeat the collection. */
+export function* collectTrees(collection: TreeCollection, ports: CollectorPorts): Task<void> {
+  try {
+    yield* countAndSweep(collection, ports)
+  } catch (error) {
+    if (!(error instanceof DamagedIndexError)) throw error
+    yield* ports.index.reset(error.message)
+    yield* countAndSweep(collection, ports)
+  }
+}
+
+function* countAndSweep(
+  { released, retained, isDamaged }: TreeCollection,
+  { blocks, index, limits = COLLECTOR_LIMITS, onProgress }: CollectorPorts
+): Task<void> {
+  // The tombstone of a root means that its tree is finished.
+  const roots: BlockLink[] = []
+  for (const some of slices(released, limits.readNodes)) {
+    const areFinished = yield* blocks.areTombstoned(some.map(({ key }) => key))
+    roots.push(...some.filter((_, i) => !areFinished[i]))
+  }
+  if (roots.length === 0) return
+  if (retained.length > 0) yield* countReferences(index, retained, { blocks, limits, isDamaged })
+  yield* sweep(roots, {
+    blocks,
+    limits,
+    onProgress,
+    *referenced(ids) {
+      return retained.length > 0 ? yield* referenced(index, ids) : new Set()
+    }
+  })
+}

@@ -1,0 +1,135 @@
+import { createHash } from 'node:crypto'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import {
+  type BlockKey,
+  type BlockLink,
+  CairnError,
+  type ClaimedBlocks,
+  type CollectorLimits,
+  collectTrees,
+  createMemoryIndex,
+  type MemoryIndex,
+  RAW_CODEC,
+  type ReferenceIndex,
+  type Task
+} from '../../src/index.ts'
+
+const SMALL: CollectorLimits = { readNodes: 4, bufferEntries: 200, windowBlocks: 100, batchBlocks: 1_000 }
+
+// biome-ignore lint/correctness/useYield: a task that never waits
+function* now<T>(value: T): Task<T> {
+  return value
+}
+
+/** Trees in memory, and a collector for them that counts its work. */
+function createStore() {
+  const graph = new Map<BlockKey, readonly BlockLink[] | CairnError>()
+  const leaf = (text: string): BlockLink => {
+    return { key: `1220${createHash('sha256').update(text).digest('hex')}` as BlockKey, codec: RAW_CODEC }
+  }
+  const node = (links: readonly BlockLink[]): BlockLink => {
+    const { key } = leaf(`node ${links.map((link) => link.key)}`)
+    graph.set(key, links)
+    return { key, codec: 0x70 }
+  }
+  const tree = (links: readonly BlockLink[], fanOut = 100): BlockLink => {
+    if (links.length <= fanOut) return node(links)
+    const count = Math.ceil(links.length / fanOut)
+    return tree(
+      Array.from({ length: count }, (_, i) => node(links.slice(i * fanOut, (i + 1) * fanOut))),
+      fanOut
+    )
+  }
+  const memory = createMemoryIndex()
+  const collect = (released: BlockLink[], retained: BlockLink[], limits?: CollectorLimits) => {
+    const work = { blocksRead: 0, rowsWritten: 0, largestBatch: 0, tombstones: [] as BlockKey[][] }
+    const blocks: ClaimedBlocks = {
+      links(nodes) {
+        work.blocksRead += nodes.length
+        return now(nodes.map(({ key }) => graph.get(key) ?? []))
+      },
+      areTombstoned: (keys) => now(keys.map(() => false)),
+      isLost: () => now(false),
+      tombstone: (keys) => now(void work.tombstones.push([...keys]))
+    }
+    const write: MemoryIndex['write'] = (rows) => {
+      work.rowsWritten += rows.size
+      work.largestBatch = Math.max(work.largestBatch, rows.size)
+      return memory.write(rows)
+    }
+    const index: ReferenceIndex = { ...memory, write }
+    const ports = { blocks, index, ...(limits && { limits }) }
+    assert.ok(collectTrees({ released, retained, isDamaged: false }, ports).next().done)
+    return work
+  }
+  const leaves = (count: number) => Array.from({ length: count }, (_, i) => leaf(`${i}`))
+  return { graph, leaf, leaves, node, tree, memory, collect }
+}
+
+const collector = suite('collector')
+
+collector('freeing one leaf costs the same in a tree of ten times the size', () => {
+  const [small, large] = [1_000, 10_000].map((count) => {
+    const { leaf, leaves, tree, collect } = createStore()
+    const before = tree(leaves(count))
+    collect([leaf('earlier')], [before])
+    const { blocksRead, rowsWritten, tombstones } = collect(
+      [before],
+      [tree(leaves(count).with(7, leaf('new')))]
+    )
+    assert.equal(tombstones[0], [leaf('7').key])
+    return { blocksRead, rowsWritten, tombstones: tombstones.flat().length }
+  })
+  assert.equal(small, { blocksRead: 4, rowsWritten: 15, tombstones: 3 })
+  assert.equal(large, small)
+})
+
+collector('the limits bound each batch, however large the trees are', () => {
+  const { leaves, tree, collect } = createStore()
+  const all = leaves(4_000)
+  const { largestBatch, tombstones } = collect([tree(all, 10)], [tree(all.slice(0, 2_000), 10)], SMALL)
+  assert.ok(largestBatch <= SMALL.bufferEntries + 100, `${largestBatch} rows`)
+  assert.ok(tombstones.every(({ length }) => length <= SMALL.windowBlocks + 10))
+  const freed = new Set(tombstones.flat())
+  assert.equal(
+    all.map(({ key }) => freed.has(key)),
+    all.map((_, i) => i >= 2_000)
+  )
+})
+
+collector('a subtree that spans several windows is not walked once per link', () => {
+  const { leaf, leaves, node, tree, collect } = createStore()
+  let root = tree(leaves(1_000), 10)
+  for (let i = 0; i < 8; i++) root = node([node([leaf(`a${i}`), root]), tree(leaves(150), 10), node([root])])
+  const { blocksRead } = collect([root], [], SMALL)
+  assert.ok(blocksRead < 400, `${blocksRead}`)
+})
+
+collector('the deepest DAG that can be claimed is swept, and a deeper one does not block that', () => {
+  const { leaf, node, collect } = createStore()
+  const chain = (depth: number) =>
+    Array.from({ length: depth }).reduce<BlockLink>((link) => node([link]), leaf(`${depth}`))
+  assert.is(collect([chain(1_088)], []).tombstones.flat().length, 1_089)
+  assert.equal(collect([chain(20_000)], []).tombstones.at(-1), [chain(20_000).key])
+})
+
+collector('a malformed node is swept if it is released, and stops the collection if it is retained', () => {
+  const { graph, leaf, node, collect } = createStore()
+  const malformed = node([leaf('a')])
+  graph.set(malformed.key, new CairnError('BAD_DAG', 'malformed'))
+  assert.equal(collect([malformed], []).tombstones, [[malformed.key]])
+  assert.throws(() => collect([leaf('a')], [malformed]), /malformed/)
+})
+
+collector('a count that would become negative makes it rebuild the index', () => {
+  const { leaf, node, memory, collect } = createStore()
+  const [shared, other] = [leaf('shared'), leaf('other')]
+  const [first, second] = [node([shared, other]), node([shared])]
+  collect([leaf('earlier')], [first])
+  memory.write(new Map([[other.key.slice(4, 36), undefined]])).next()
+  const { tombstones, blocksRead } = collect([first], [second])
+  assert.equal({ tombstones, blocksRead }, { tombstones: [[other.key], [first.key]], blocksRead: 3 })
+})
+
+collector.run()
