@@ -16,9 +16,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/backup-schedule.ts',
     'client/names/put-metadata.ts',
     'client/upload/bucket.ts',
-    'gateway/routes/console.ts',
     'gateway/routes/files.ts',
-    'gateway/routes/json-routes.ts',
     'gateway/s3/access-keys.ts',
     'gateway/web/serve.ts',
     'gateway/web/zip.ts',
@@ -32,8 +30,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/health/repair-forecasts.ts',
     'node/home/gatekeeper.ts',
     'node/home/genesis.ts',
-    'node/in-process/routes.ts',
-    'node/names/pins.ts'
+    'node/names/pins.ts',
+    'node/routes/buckets.ts'
   ],
   'the age of a file that can be built again': ['node/names/reference-indexes.ts'],
   'times and ages that are shown to people': [
@@ -59,6 +57,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/local/self-signed.ts',
     'client/upload/share.ts',
     'gateway/http/bearer-token.ts',
+    'gateway/routes/credentials.ts',
     'gateway/serve.ts',
     'node/home/access.ts'
   ],

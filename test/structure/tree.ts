@@ -68,6 +68,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'health',
     'names',
     'buckets',
+    'routes',
     'in-process'
   ],
   gateway: ['http', 's3', 'web', 'routes'],

@@ -1,10 +1,10 @@
 /** HTTP servers of a node: the API, S3 and the file gateway. */
 
+export { API_VERSION, type Route } from '@cairn/node/routes'
 export type { Listening, ListenOptions } from './http/listen.ts'
 export type { TlsCertificate } from './http/tls.ts'
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
-export { API_VERSION } from './routes/json-routes.ts'
-export { ROUTES, type Route } from './routes/table.ts'
+export { ROUTES } from './routes/table.ts'
 export {
   type AccessKey,
   createKeyRing,

@@ -4,11 +4,11 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { parseCid } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
+import { matchRoute, originOf } from '@cairn/node/routes'
 import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
-import { isWildcard, LOOPBACK, originOf, schemeOf } from './http/host.ts'
+import { isWildcard, LOOPBACK, schemeOf } from './http/host.ts'
 import {
   answerMalformedRequests,
   createHttpServer,
@@ -17,20 +17,18 @@ import {
   type ListenOptions,
   listen
 } from './http/listen.ts'
-import { SMALL_BODY_BYTES_MAX } from './http/schemas.ts'
+import { createReadiness } from './http/readiness.ts'
 import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
-import type { Principal } from './http/token-scopes.ts'
-import { type Bulk, createBulk } from './routes/bulk.ts'
-import { changeNamedFile, putFiles } from './routes/files.ts'
+import { createBulk } from './routes/bulk.ts'
 import { createGuard, type Guard, type GuardedRequest } from './routes/guard.ts'
 import { recordHistory } from './routes/history.ts'
-import { type JsonAnswers, jsonAnswers } from './routes/json-routes.ts'
-import { createMetrics, METRICS_TYPE, type Metrics } from './routes/metrics.ts'
-import { createNdjsonRoutes, type NdjsonRoutes } from './routes/ndjson-routes.ts'
-import { type ContentLinks, createContentLinks } from './routes/signed-links.ts'
-import { type JsonRoute, matchRoute, type StreamRoute } from './routes/table.ts'
+import { createMetrics } from './routes/metrics.ts'
+import type { ApiServer, ServerContext } from './routes/route.ts'
+import { createContentLinks } from './routes/signed-links.ts'
+import { DEFINITIONS } from './routes/table.ts'
 import { sendPage, wantsPage } from './routes/web-ui.ts'
+import { keyRingOf } from './s3/access-keys.ts'
 import { requestTotalsOf } from './s3/request-records.ts'
 
 /** Timeout of a whole request, ms: 64 MiB at 1 Mbit/s. A stalled body ends much sooner (STALL_MS). */
@@ -67,20 +65,6 @@ export interface Serving extends Listening {
   held(): { sending: number; answering: number }
 }
 
-interface Parts {
-  node: CairnNode
-  guard: Guard
-  bulk: Bulk
-  lines: NdjsonRoutes
-  metrics: Metrics
-  json: JsonAnswers
-  links: ContentLinks
-  patience: HeartbeatTiming
-  onBug: (error: unknown) => void
-}
-
-type Request = Parameters<Bulk['send']>[0]
-
 /** Serves a node over HTTP until closed. @throws PORT_IN_USE */
 export async function serveNode(node: CairnNode, options: ServeOptions): Promise<Serving> {
   const { host = '127.0.0.1', port = 0, origins = [], hosts = [], onStop } = options
@@ -88,27 +72,24 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const own = inBrackets(host)
   const { freeReads = LOOPBACK.includes(own) } = options
   const guardOptions = { node, freeReads, origins: origins.map(originOf), hosts: [...hosts, own] }
-  const { patience = HEARTBEAT_TIMING } = options
   const nowMs = (): number => performance.now()
-  const signIns = createSignIns(nowMs)
-  const doors = { signIns, links: createContentLinks(node, { nowMs, epochMs: Date.now }) }
+  const guard = createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs)
   let requests = 0
-  const history = recordHistory(node, () =>
-    requestTotalsOf(node).reduce((sum, s3) => sum + s3.requests, requests)
-  )
-  const parts: Parts = {
-    node,
-    guard: createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs),
-    bulk: createBulk(node, { heartbeat: patience, onBug }),
-    lines: createNdjsonRoutes(node, { onStop, onBug }),
+  const api: ApiServer = {
+    routes: DEFINITIONS,
+    bulk: createBulk(nowMs),
+    history: recordHistory(node, () => requestTotalsOf(node).reduce((sum, s3) => sum + s3.requests, requests)),
+    keyRing: keyRingOf(node),
+    links: createContentLinks(node, { nowMs, epochMs: Date.now }),
     metrics: createMetrics(node),
-    json: jsonAnswers(node, doors, history),
-    links: doors.links,
-    patience,
-    onBug
+    readiness: createReadiness(node),
+    signIns: createSignIns(nowMs),
+    heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug },
+    eventStreams: 0,
+    onStop
   }
   const server = createHttpServer({
-    answer: (req, res) => dispatch(parts, req, res),
+    answer: (req, res) => dispatch(guard, { node, server: api, req, res }),
     refuse: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
@@ -123,11 +104,11 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   return {
     url,
     localUrl,
-    signIn: () => url + pathToSignIn(signIns),
-    held: parts.bulk.held,
+    signIn: () => url + pathToSignIn(api.signIns),
+    held: () => ({ sending: api.bulk.uploadMemory.used(), answering: api.bulk.downloadMemory.used }),
     async close() {
-      parts.metrics.close()
-      history.close()
+      api.metrics.close()
+      api.history.close()
       await close()
     }
   }
@@ -142,7 +123,8 @@ function limitBody(req: IncomingMessage): void {
   req.once('close', () => clearTimeout(timer))
 }
 
-async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
+async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
+  const { server, req, res } = context
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
   const guarded = guardedRequestOf(req)
   if (guarded.origin !== undefined) {
@@ -150,88 +132,20 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     setCorsHeaders(res, guarded.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
-  parts.guard.checkOrigin(guarded)
+  guard.checkOrigin(guarded)
   const url = URL.parse(req.url ?? '/', 'http://node')
-  const match = matchRoute(req.method ?? 'GET', url?.pathname ?? '')
+  const match = matchRoute(DEFINITIONS, req.method ?? 'GET', url?.pathname ?? '')
   if ('methods' in match) return noRoute(req, res, match.methods)
-  if (match.route.body !== 'file') limitBody(req)
-  const holder = parts.guard.right(guarded, match)
-  const request = { req, res, params: match.params, query: (url as URL).searchParams }
-  if (match.route.name === 'hint' && wantsPage(req)) return sendPage(request)
-  if (match.route.kind === 'json') return json(parts, match.route, { ...request, holder })
-  return stream(parts, match.route, request)
-}
-
-function json(
-  { json, patience, onBug }: Parts,
-  { name }: JsonRoute,
-  { req, res, params, query, holder }: Request & { holder: Principal | undefined }
-): Promise<void> {
-  const request = {
-    params,
-    query,
-    holder,
-    json: (bytesMax = SMALL_BODY_BYTES_MAX) => readJson(req, bytesMax)
+  const { route, params } = match
+  if (route.body !== 'file') limitBody(req)
+  const principal = guard.right(guarded, match)
+  if (route.name === 'hint' && wantsPage(req)) return sendPage(context)
+  const request = { params, query: (url as URL).searchParams, readJson: (max: number) => readJson(req, max) }
+  if (route.kind === 'stream') await route.run(request, context)
+  else {
+    const options = { ...server.heartbeat, lines: acceptsNdjson(req) }
+    await sendWithHeartbeat(res, (work) => route.run(request, { ...context, principal, work }), options)
   }
-  return sendWithHeartbeat(res, (work) => json[name]({ ...request, ...work }), {
-    heartbeat: patience,
-    lines: acceptsNdjson(req),
-    onBug
-  })
-}
-
-function stream(
-  { node, bulk, lines, links, metrics, patience, onBug }: Parts,
-  route: StreamRoute,
-  request: Request
-): Promise<void> | void {
-  switch (route.name) {
-    case 'page':
-      return sendPage(request, request.params.file)
-    case 'docs':
-      return sendDocs(request.res, node.version)
-    case 'content':
-      return links.send(request)
-    case 'metrics':
-      return sendMetrics(request.res, metrics)
-    case 'put-files':
-      return putFiles(node, request, { heartbeat: patience, onBug })
-    case 'put-file':
-    case 'remove-file':
-      return changeNamedFile(node, request, { heartbeat: patience, onBug })
-    case 'send':
-      return bulk.send(request)
-    case 'blocks':
-      return bulk.blocks(request)
-    case 'events':
-      return lines.events(request.res, request.query)
-    case 'prove':
-      return lines.prove(request.res, parseCid(request.params.cid ?? ''))
-    case 'scrub':
-      return lines.scrub(request.res, request.query)
-    case 'leave':
-      return lines.leave(request.res, request.query)
-    case 'stop':
-      return lines.stop(request.res)
-  }
-}
-
-async function sendMetrics(res: ServerResponse, metrics: Metrics): Promise<void> {
-  const body = Buffer.from(await metrics.text())
-  res.writeHead(200, { 'content-type': METRICS_TYPE, 'content-length': body.length })
-  res.end(body)
-}
-
-/** Loaded on demand, like /openapi.json. */
-async function sendDocs(res: ServerResponse, version: string): Promise<void> {
-  const [{ describeApi }, { PAGE_POLICY, pageOf }] = await Promise.all([
-    import('./routes/openapi.ts'),
-    import('./routes/openapi-html.ts')
-  ])
-  const body = Buffer.from(pageOf(describeApi(version)))
-  res.setHeader('content-security-policy', PAGE_POLICY)
-  res.writeHead(200, { 'content-type': 'text/html; charset=utf-8', 'content-length': body.length })
-  res.end(body)
 }
 
 function guardedRequestOf(req: IncomingMessage): GuardedRequest {

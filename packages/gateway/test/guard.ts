@@ -3,7 +3,7 @@
 import { connect } from 'node:net'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROUTES, type Route } from '../src/routes/table.ts'
+import { ROUTES, type Route } from '../src/index.ts'
 import {
   ask,
   CID_TEXT,
@@ -79,7 +79,7 @@ guard('only these routes answer without the token, and none of them changes anyt
   ].map((path) => `GET ${path}`)
   // These two need a code or a link, which only an authorized client gets.
   const byLink = ['POST /v1/sign-in', 'POST /v1/content/:cid', 'GET /v1/content/:key/*path']
-  assert.equal(open, [...reads, ...byLink, 'GET /v1/events', 'POST /v1/blocks'])
+  assert.equal(open.sort(), [...reads, ...byLink, 'GET /v1/events', 'POST /v1/blocks'].sort())
 })
 
 guard('every route refuses every invalid request and accepts a valid one', async () => {

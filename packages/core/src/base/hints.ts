@@ -27,6 +27,8 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   [`cairn refuse --undo ${ARG}`, "client.refused.rm(['$1'])"],
   ['cairn store rebuild', 'rebuildHome(home)'],
   ['cairn s3 keys ls', 'client.s3Keys.list()'],
+  ['cairn token ls', 'client.tokens.list()'],
+  ['cairn origin ls', 'client.origins.list()'],
   ['cairn key export NAME', 'exportKey(seed)'],
   ['cairn key phrase', 'phraseOf(secret)'],
   ['cairn key recover', 'secretOf(phrase)'],

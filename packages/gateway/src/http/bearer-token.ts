@@ -2,7 +2,7 @@
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { CairnError, createLru } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'
-import type { Principal } from './token-scopes.ts'
+import type { Principal } from '@cairn/node/routes'
 
 /** Burst and refill rate of failed attempts per address. A guess, far above what typos cause. */
 const FAILURES_MAX = 30

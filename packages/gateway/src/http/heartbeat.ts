@@ -35,11 +35,15 @@ export interface Work {
   onProgress: (progress: object) => void
 }
 
-export interface HeartbeatOptions<T = object> {
+/** The options that all responses of a server share. */
+export interface HeartbeatSettings {
   heartbeat: HeartbeatTiming
+  onBug: (error: unknown) => void
+}
+
+export interface HeartbeatOptions<T = object> extends HeartbeatSettings {
   /** Whether the client accepts NDJSON. */
   lines: boolean
-  onBug: (error: unknown) => void
   /** The response waits for this, because a client that is still sending does not read. */
   after?: Promise<unknown>
   /** The keep-alive line. A heartbeat by default. */

@@ -5,7 +5,6 @@
 import type { IncomingMessage } from 'node:http'
 import { isIP } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { CairnError } from '@cairn/core'
 
 /** Host names that always mean this machine. Any other name could have been rebound to it. */
 export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
@@ -33,21 +32,4 @@ export function reachableAddress(host: string): string {
 
 export function schemeOf({ socket }: IncomingMessage): 'http' | 'https' {
   return 'encrypted' in socket ? 'https' : 'http'
-}
-
-/**
- * Normalizes an origin as browsers send it: `https://App.example/` becomes `https://app.example`. `null` is
- * the origin of local files and of any sandboxed frame.
- * @throws CairnError BAD_REQUEST
- */
-export function originOf(text: string): string {
-  const written = text.trim()
-  const url = URL.parse(written)
-  if (written === 'null') return written
-  if (url !== null && /^https?:$/.test(url.protocol)) return url.origin
-  const [hint, what] =
-    written === '*'
-      ? ['it would let every website read the data of this node; list the allowed origins instead', '"*"']
-      : ['use a form such as https://app.example or http://localhost:5173', JSON.stringify(text)]
-  throw new CairnError('BAD_REQUEST', `${what} is not a valid origin`, { hint })
 }

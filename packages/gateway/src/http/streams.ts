@@ -18,6 +18,8 @@ const STALL_BYTES = 256 * 1024
 /** A client is slow once a write has blocked this long, ms. Also the interval of `onSlow`. A guess. */
 const SLOW_MS = 500
 
+export const CONTENT_TYPES = { json: 'application/json', car: 'application/vnd.ipld.car' } as const
+
 const NOTHING = new Uint8Array(0)
 
 /** Security headers of every API response: no rendering as a page, no framing, no type sniffing. */

@@ -1,19 +1,14 @@
 /** Authorization of API tokens by scope. */
 import { CairnError } from '@cairn/core'
-import type { AccessToken, Right } from '@cairn/node'
-
-/** An authenticated token and its scopes. Only the node's own token has `all`. */
-export type Principal = Partial<Omit<AccessToken, 'may'>> & { may: readonly (Right | 'all')[] }
-
-/** The scope that a route requires: any token, `read`, `put`, or that of the name that it changes. */
-export type Need = 'any' | 'read' | 'put' | 'name'
+import type { Right } from '@cairn/node'
+import type { Principal, Scope } from '@cairn/node/routes'
 
 /**
  * @param needs any one suffices; if empty, only the node's own token is allowed
  * @param name the name being changed; if absent, any name scope suffices
  * @throws CairnError FORBIDDEN
  */
-export function checkRight({ may }: Principal, needs: readonly Need[], name?: string): void {
+export function checkRight({ may }: Principal, needs: readonly Scope[], name?: string): void {
   const opens = (right: Right | 'all'): boolean => {
     if (right === 'all') return true
     return needs.some((need) => {

@@ -1,22 +1,19 @@
 /** Block download route: streams the requested blocks as a CAR, with read-ahead in bounded memory. */
 
-import { type Block, carLength, carOf } from '@cairn/blocks'
-import { NOT_WANTED } from '@cairn/core'
-import type { Semaphore } from '@cairn/node'
-import { blockBuffers, type CairnNode } from '@cairn/node'
+import { type Block, carLength, carOf, parseCid } from '@cairn/blocks'
+import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
+import { blockBuffers, type CairnNode, type Semaphore } from '@cairn/node'
+import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
+import * as z from 'zod'
 import type { TransferSlot } from '../http/admission.ts'
-import {
-  BLOCKS_BODY_BYTES_MAX,
-  type Blocks,
-  isVerifiedByReader,
-  parseBlocksRequest
-} from '../http/schemas.ts'
-import { disconnectSignal, flushed, readJson, write } from '../http/streams.ts'
+import { CONTENT_TYPES, disconnectSignal, flushed, readJson, write } from '../http/streams.ts'
 import { COMING_BYTES } from '../http/upload-memory.ts'
-import type { BulkRequest } from './table.ts'
-import { CONTENT_TYPES } from './table.ts'
+import { type ServerContext, streamRoute } from './route.ts'
 
+/** Limit on the CIDs of a request, and so on the blocks of its response. */
+const CIDS_MAX = 256
+const BODY_BYTES_MAX = CIDS_MAX * CID_CHARS_MAX + 1_024
 /** Read-ahead limit, in blocks. */
 const AHEAD_BLOCKS = 64
 /**
@@ -25,16 +22,51 @@ const AHEAD_BLOCKS = 64
  */
 const LOOKUP_BYTES_MIN = 64 * 1024
 
-/** `POST /v1/blocks`: the blocks in the order asked. */
-export async function answer(
-  node: CairnNode,
-  { req, res, query }: BulkRequest,
-  { answering, permit }: { answering: Semaphore; permit: TransferSlot }
-): Promise<void> {
+const BODY = z.strictObject({
+  cids: z.array(CID_TEXT).min(1).max(CIDS_MAX),
+  /** The name that retains the blocks, as `OWNER/NAME`, so that its mirrors are tried too. */
+  ref: z
+    .string()
+    .regex(/^12D3[1-9A-HJ-NP-Za-km-z]{48}\/[^/]+$/)
+    .max(52 + 1 + REF_NAME_BYTES_MAX)
+    .exactOptional()
+})
+
+// A read in spite of its method: the list of CIDs does not fit a URL.
+export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
+  summary: 'Returns blocks as a CAR, in the order requested.',
+  access: 'read',
+  query: z.object({
+    verify: z
+      .enum(['node', 'reader'])
+      .optional()
+      .describe('reader: local blocks are sent unverified; repeat without it if one is corrupt')
+  }),
+  body: BODY,
+  response: { contentType: CONTENT_TYPES.car },
+  run(request) {
+    // Readers are identified by their connection, which usually stays open across retries.
+    const { remoteAddress, remotePort } = request.req.socket
+    return request.server.bulk.admit(`${remoteAddress} ${remotePort}`, request, (permit) =>
+      sendBlocks(request, permit, request.query.verify === 'reader')
+    )
+  }
+})
+
+type Blocks = ReturnType<typeof parseBody>
+
+function parseBody(body: unknown) {
+  const { cids, ref } = check(BODY, body)
+  const [owner, name] = ref?.split('/') ?? []
+  const isNamed = owner !== undefined && name !== undefined && isRefName(name)
+  return { cids: cids.map(parseCid), ref: isNamed ? { owner: owner as PeerId, name } : undefined }
+}
+
+async function sendBlocks({ node, server, req, res }: ServerContext, permit: TransferSlot, asItIs: boolean) {
   const signal = disconnectSignal(res)
-  const asItIs = isVerifiedByReader(query)
+  const answering = server.bulk.downloadMemory
   permit.awaitClient()
-  const request = parseBlocksRequest(await readJson(req, BLOCKS_BODY_BYTES_MAX))
+  const request = parseBody(await readJson(req, BODY_BYTES_MAX))
   permit.resume()
   signal.throwIfAborted() // a listener handles later aborts
   const { blocks, stepBack } = ahead(node, request, { answering, signal, asItIs })

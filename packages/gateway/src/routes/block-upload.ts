@@ -2,20 +2,14 @@
 
 import { type Block, keyOf, readCar } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
-import {
-  blockBuffers,
-  type CairnNode,
-  type Outcome,
-  type PutBlock,
-  type PutOptions,
-  verifySoon
-} from '@cairn/node'
+import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon } from '@cairn/node'
+import { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import type { TransferSlot } from '../http/admission.ts'
-import { parsePutQuery, parseUploadId } from '../http/schemas.ts'
+import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
 import { COPIED, readBody, tooLarge } from '../http/streams.ts'
-import type { MemoryLease, UploadMemory } from '../http/upload-memory.ts'
-import type { BulkRequest } from './table.ts'
+import type { MemoryLease } from '../http/upload-memory.ts'
+import { type ServerContext, streamRoute } from './route.ts'
 
 /** Body size limit of one upload, including the CAR header and CIDs. */
 const CAR_BYTES_MAX = 64 * 1024 * 1024
@@ -26,21 +20,34 @@ const GROUP_BLOCKS = 4_096
 /** Limit on under-replicated blocks that are listed, as in `Outcome`. */
 const SHORT_MAX = 100
 
-/** `POST /v1/uploads/:id/blocks`: each block is checked against its CID as it comes in. */
-export async function receive(
-  node: CairnNode,
-  { req, params, query }: BulkRequest,
-  { sending, permit, signal }: { sending: UploadMemory; permit: TransferSlot; signal: AbortSignal }
+export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/blocks', {
+  summary: 'Uploads blocks. The client chooses the upload id: 32 hexadecimal digits.',
+  scopes: ['put', 'name'],
+  query: PUT_QUERY,
+  body: 'car',
+  response: outcome,
+  run(request) {
+    const { server, req, res, params, query } = request
+    return server.bulk.admit(params.id, request, (permit) => {
+      const store = ({ signal }: Work) => receive(request, permit, { ...putOptionsIn(query), signal })
+      return sendWithHeartbeat(res, store, { ...server.heartbeat, lines: acceptsNdjson(req), after: bodyReceived(req) })
+    })
+  }
+})
+
+async function receive(
+  { node, server, req, params }: ServerContext & { params: { id: string } },
+  permit: TransferSlot,
+  options: PutOptions & { signal: AbortSignal }
 ): Promise<Outcome> {
-  const upload = node.upload(parseUploadId(params.id))
-  const options: PutOptions = { ...parsePutQuery(query), signal }
+  const upload = node.upload(uploadIdIn(params))
   const bytesMax = CAR_BYTES_MAX + CAR_SLACK_BYTES
   const declared = Number(req.headers['content-length'] ?? bytesMax)
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
   const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), permit), bytesMax))
-  const memory = await sending.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), signal)
+  const memory = await server.bulk.uploadMemory.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), options.signal)
   permit.holdsMemory()
   try {
     const outcomes: Outcome[] = []

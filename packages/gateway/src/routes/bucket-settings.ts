@@ -1,11 +1,10 @@
 /** Routes that read and change a bucket's settings as JSON. Values are validated as they are for S3. */
-import { CairnError, fromRefName } from '@cairn/core'
-import type { NodeBuckets } from '@cairn/node'
+import { CairnError } from '@cairn/core'
+import { bucketIn, QUOTA } from '@cairn/node/routes'
 import * as z from 'zod'
-import { check } from '../http/schemas.ts'
 import { S3Error } from '../s3/errors.ts'
 import { changeSettings } from '../s3/settings-change.ts'
-import { checkOpen } from '../web/names.ts'
+import { jsonRoute } from './route.ts'
 
 /** Size limit of a change, bytes. It may be indented, and the stored settings are not. */
 const BODY_BYTES_MAX = 64 * 1024
@@ -23,7 +22,7 @@ const FIELDS = {
       .refine(({ days, years }) => (days === undefined) !== (years === undefined), 'give days or years')
       .exactOptional()
   }),
-  quota: z.strictObject({ bytes: count, objects: count }),
+  quota: QUOTA,
   cors: z.array(
     z.strictObject({
       id: z.string().exactOptional(),
@@ -69,43 +68,28 @@ type Removable<Shape> = {
     : never
 }
 const removable = Object.entries(FIELDS).map(([name, field]) => [name, field.nullable().exactOptional()])
+const response = z.object({ settings: z.object(FIELDS).partial() })
 
-export const SETTINGS_SCHEMAS = {
-  settings: z.object(FIELDS).partial(),
-  usage: z.object({
-    objects: z.int(),
-    bytes: z.int(),
-    noncurrentObjects: z.int(),
-    noncurrentBytes: z.int(),
-    uploadBytes: z.int().describe('the parts of unfinished multipart uploads'),
-    quota: FIELDS.quota
+export const BUCKET_SETTINGS_ROUTES = [
+  jsonRoute('bucket-settings', 'GET /v1/buckets/:name/settings', {
+    summary: 'The settings of a bucket. An absent field means that the feature is off.',
+    response,
+    run: async ({ node, params }) => ({
+      settings: await (await node.buckets.snapshot(bucketIn(params))).settings()
+    })
   }),
-  change: z.strictObject(Object.fromEntries(removable) as Removable<typeof FIELDS>)
-}
-
-interface SettingsRequest {
-  params: Record<string, string>
-  json(bytesMax: number): Promise<unknown>
-}
-
-export function bucketSettingsRoutes(buckets: NodeBuckets) {
-  const bucketIn = ({ params: { name = '' } }: SettingsRequest): string => {
-    checkOpen(name)
-    return fromRefName(name)
-  }
-  return {
-    'bucket-settings': async (request: SettingsRequest) => ({
-      settings: await (await buckets.snapshot(bucketIn(request))).settings()
-    }),
-    'bucket-usage': (request: SettingsRequest) => buckets.usage(bucketIn(request)),
-    'change-bucket-settings': async (request: SettingsRequest) => {
-      const change = check(SETTINGS_SCHEMAS.change, await request.json(BODY_BYTES_MAX))
+  jsonRoute('change-bucket-settings', 'POST /v1/buckets/:name/settings', {
+    summary: 'Replaces the given settings of a bucket, atomically. Null removes one.',
+    body: z.strictObject(Object.fromEntries(removable) as Removable<typeof FIELDS>),
+    bodyBytesMax: BODY_BYTES_MAX,
+    response,
+    async run({ node, params, body }) {
       try {
-        return { settings: await changeSettings(buckets, bucketIn(request), change) }
+        return { settings: await changeSettings(node.buckets, bucketIn(params), body) }
       } catch (error) {
         if (!(error instanceof S3Error)) throw error
         throw new CairnError('BAD_REQUEST', error.message, { hint: 'no setting was changed' })
       }
     }
-  }
-}
+  })
+]

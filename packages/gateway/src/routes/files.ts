@@ -1,69 +1,77 @@
-/** Whole-file upload routes, for programs that do not build blocks themselves. */
+/** Routes that upload complete files, for programs that do not build blocks themselves. */
+import type { IncomingMessage } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
-import {
-  acceptsNdjson,
-  bodyReceived,
-  type HeartbeatOptions,
-  sendWithHeartbeat,
-  type Work
-} from '../http/heartbeat.ts'
-import { queryOf, SCHEMAS } from '../http/schemas.ts'
+import { cid, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
+import * as z from 'zod'
+import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
 import { parseAddress } from '../web/address.ts'
-import type { BulkRequest } from './table.ts'
+import { type ServerContext, streamRoute } from './route.ts'
 
-interface Kept {
-  name: string | undefined
-  file: StoredFile
-}
+/** `name` labels the pin, if the form gives no file name. */
+const QUERY = PUT_QUERY.pick({ replicas: true, ack: true }).extend({ name: PIN_LABEL })
 
-/** `POST /v1/files`: stores all files, then pins each. */
-export function putFiles(
-  node: CairnNode,
-  request: BulkRequest,
-  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
-): Promise<void> {
-  const { req, res } = request
-  const options = { ...late, lines: acceptsNdjson(req), after: bodyReceived(req) }
-  return sendWithHeartbeat(res, (work) => storeFiles(node, request, work), options)
-}
+export const FILE_ROUTES = [
+  streamRoute('put-files', 'POST /v1/files', {
+    summary:
+      'Stores and pins the body, or each file of a form. If one fails, the error says how many were ' +
+      'stored. Sending the form again creates no duplicates.',
+    scopes: ['put'],
+    query: QUERY,
+    body: 'files',
+    response: z.object({ files: z.array(z.object({ name: text.optional(), cid, size: number })) }),
+    run({ node, server, req, res, query }) {
+      const options = { ...server.heartbeat, lines: acceptsNdjson(req), after: bodyReceived(req) }
+      return sendWithHeartbeat(res, (work) => storeFiles(node, req, query, work), options)
+    }
+  }),
+  streamRoute('put-file', 'PUT /name/:name/*path', {
+    summary: 'Puts a file under a name.',
+    scopes: ['name'],
+    body: 'file',
+    response: z.object({ name: text, key: text, cid, size: number, etag: text }),
+    run: changeNamedFile
+  }),
+  streamRoute('remove-file', 'DELETE /name/:name/*path', {
+    summary: 'Removes a file from under a name.',
+    scopes: ['name'],
+    response: 'no-content',
+    run: changeNamedFile
+  })
+]
 
-async function storeFiles(node: CairnNode, { req, query }: BulkRequest, work: Work): Promise<object> {
-  const { signal } = work
-  const { name: usual, ...options } = queryOf(SCHEMAS.putFiles, query)
+/** Stores all files, then pins each. */
+async function storeFiles(node: CairnNode, req: IncomingMessage, query: z.output<typeof QUERY>, work: Work) {
+  const { name: defaultName, ...options } = query
   const { filesIn } = await import('../web/multipart-form.ts') // loaded on demand, for a faster start
-  const kept: Kept[] = []
+  const stored: { name: string | undefined; file: StoredFile }[] = []
   try {
-    for await (const { name = usual, bytes } of filesIn(req))
-      kept.push({ name, file: await node.files.put(bytes, { ...options, signal }) })
-    if (kept.length === 0)
+    for await (const { name = defaultName, bytes } of filesIn(req))
+      stored.push({ name, file: await node.files.put(bytes, { ...options, signal: work.signal }) })
+    if (stored.length === 0)
       throw new CairnError('BAD_REQUEST', 'the form holds no file', { hint: 'as in curl -F file=@photo.jpg' })
-    for (const [before, { name, file }] of kept.entries()) {
+    for (const [pinned, { name, file }] of stored.entries()) {
       await node
         .pin(file.cid, omitUndefined({ name, replicas: options.replicas }), work)
-        .catch((cause: unknown) => Promise.reject(partialUploadError(cause, before, kept.length)))
+        .catch((cause: unknown) => Promise.reject(partialUploadError(cause, pinned, stored.length)))
     }
-    return { files: kept.map(({ name, file: { cid, size } }) => ({ name, cid, size })) }
+    return { files: stored.map(({ name, file }) => ({ name, cid: file.cid, size: file.size })) }
   } finally {
-    await Promise.all(kept.map(({ file }) => file.release()))
+    await Promise.all(stored.map(({ file }) => file.release()))
   }
 }
 
 /** Earlier pins of the form are not rolled back, because other callers may rely on them by now. */
-function partialUploadError(cause: unknown, before: number, all: number): unknown {
-  if (before === 0 || !CairnError.is(cause)) return cause
+function partialUploadError(cause: unknown, pinned: number, total: number): unknown {
+  if (pinned === 0 || !CairnError.is(cause)) return cause
   const { code, message, shellHint: hint } = cause
-  return new CairnError(code, `${message}; files kept: ${before} of ${all}`, omitUndefined({ cause, hint }))
+  return new CairnError(code, `${message}; files kept: ${pinned} of ${total}`, omitUndefined({ cause, hint }))
 }
 
-/** `PUT` and `DELETE` of `/name/NAME/path`, as in the file gateway. */
-export async function changeNamedFile(
-  node: CairnNode,
-  { req, res }: BulkRequest,
-  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
-): Promise<void> {
+/** As in the file gateway. */
+async function changeNamedFile({ node, server, req, res }: ServerContext): Promise<void> {
   const address = parseAddress(req.url ?? '')
   if (address === undefined) return
   const { changeFile } = await import('../web/put.ts')
-  await changeFile(node, address, { req, res, nowMs: Date.now(), late })
+  await changeFile(node, address, { req, res, nowMs: Date.now(), late: server.heartbeat })
 }

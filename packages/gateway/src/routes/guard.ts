@@ -5,10 +5,11 @@
  */
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
+import type { Match, Principal, Route } from '@cairn/node/routes'
 import { createTokenCheck } from '../http/bearer-token.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
-import { checkRight, type Principal } from '../http/token-scopes.ts'
-import { CONTENT_TYPES, type Match, type Route } from './table.ts'
+import { CONTENT_TYPES } from '../http/streams.ts'
+import { checkRight } from '../http/token-scopes.ts'
 
 /** Types that a cross-site form or `fetch` can send without asking first (Fetch standard, 2.2.2). */
 const FORM_TYPES = ['application/x-www-form-urlencoded', 'multipart/form-data', 'text/plain']

@@ -1,8 +1,8 @@
-/** OpenAPI 3.1 description, generated from the route table and the schemas. */
+/** OpenAPI 3.1 description, generated from the route definitions. */
+import type { Route, RouteDoc } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_TYPE } from '../http/heartbeat.ts'
-import { ROUTE_DOCS, type RouteDoc } from './route-docs.ts'
-import { CONTENT_TYPES, ROUTES, type Route } from './table.ts'
+import { CONTENT_TYPES } from '../http/streams.ts'
 
 /** JSON schema of every error. */
 const ERROR = z
@@ -17,6 +17,7 @@ const ERROR = z
   })
   .meta({ id: 'Error' })
 
+type DocumentedRoute = Route & { doc: RouteDoc }
 type Json = Record<string, unknown>
 /** Named schemas, each listed once. */
 type Named = Record<string, Json>
@@ -38,11 +39,11 @@ export interface Description {
   components: { securitySchemes: Json; schemas: Named }
 }
 
-export function describeApi(version: string): Description {
+export function describeApi(routes: readonly DocumentedRoute[], version: string): Description {
   const schemas: Named = {}
   const failure = { [CONTENT_TYPES.json]: { schema: schemaOf(ERROR, schemas) } }
   const paths: Description['paths'] = {}
-  for (const route of ROUTES) {
+  for (const route of routes) {
     const path = route.path.replace(/[:*](\w+)/g, '{$1}')
     paths[path] = { ...paths[path], [route.method.toLowerCase()]: operationOf(route, { schemas, failure }) }
   }
@@ -57,14 +58,14 @@ export function describeApi(version: string): Description {
   }
 }
 
-function operationOf(route: Route, { schemas, failure }: { schemas: Named; failure: Content }): Operation {
-  const { description, answer, query } = ROUTE_DOCS[route.name]
-  const content = contentOf(answer, schemas)
+function operationOf(route: DocumentedRoute, { schemas, failure }: { schemas: Named; failure: Content }): Operation {
+  const { summary, query, body, response = z.object({}) } = route.doc
+  const content = contentOf(response, schemas)
   return {
     operationId: route.name,
-    summary: description,
+    summary,
     parameters: [...pathParameters(route), ...queryParameters(query, schemas)],
-    ...(route.body === 'none' ? {} : { requestBody: { required: true, content: bodyOf(route, schemas) } }),
+    ...(body === undefined ? {} : { requestBody: { required: true, content: bodyOf(body, schemas) } }),
     ...(route.access === 'open' ? {} : { security: securityOf(route) }),
     responses: {
       [content === undefined ? '204' : '200']: {
@@ -109,19 +110,17 @@ function queryParameters(query: z.ZodObject | undefined, schemas: Named): Operat
   })
 }
 
-function bodyOf({ name, body }: Route, schemas: Named): Content {
-  const { body: schema } = ROUTE_DOCS[name]
-  if (body === 'json')
-    return { [CONTENT_TYPES.json]: schema === undefined ? {} : { schema: schemaOf(schema, schemas) } }
+function bodyOf(body: NonNullable<RouteDoc['body']>, schemas: Named): Content {
+  if (typeof body === 'object') return { [CONTENT_TYPES.json]: { schema: schemaOf(body, schemas) } }
   if (body === 'car') return { [CONTENT_TYPES.car]: {} }
-  return { 'application/octet-stream': {}, ...(name === 'put-files' ? { 'multipart/form-data': {} } : {}) }
+  return { 'application/octet-stream': {}, ...(body === 'files' ? { 'multipart/form-data': {} } : {}) }
 }
 
-function contentOf(answer: RouteDoc['answer'], schemas: Named): Content | undefined {
-  if (answer === 'nothing') return undefined
-  if ('type' in answer) return { [answer.type]: {} }
-  if ('lines' in answer) return { [LINES_TYPE]: { schema: schemaOf(answer.lines, schemas) } }
-  return { [CONTENT_TYPES.json]: { schema: schemaOf(answer.json, schemas) } }
+function contentOf(response: NonNullable<RouteDoc['response']>, schemas: Named): Content | undefined {
+  if (response === 'no-content') return undefined
+  if ('contentType' in response) return { [response.contentType]: {} }
+  if ('lines' in response) return { [LINES_TYPE]: { schema: schemaOf(response.lines, schemas) } }
+  return { [CONTENT_TYPES.json]: { schema: schemaOf(response, schemas) } }
 }
 
 /** Named schemas are added to `schemas` and referenced. */

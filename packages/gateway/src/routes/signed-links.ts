@@ -9,9 +9,7 @@ import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
-import * as z from 'zod'
 import { disconnectSignal } from '../http/streams.ts'
-
 import { parseAddress } from '../web/address.ts'
 import { createAdmission } from '../web/admission.ts'
 import { negotiateFormat } from '../web/formats.ts'
@@ -19,7 +17,6 @@ import { HttpError } from '../web/http-error.ts'
 import { wantsPage } from './web-ui.ts'
 
 const DEFAULT_LIFETIME_MS = 7 * 86_400_000
-const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
 /** Content security policy: HTML and SVG files render, but cannot run scripts or make requests. */
 const POLICY =
   "default-src 'none'; img-src 'self' data:; media-src 'self'; style-src 'unsafe-inline'; sandbox"
@@ -29,27 +26,6 @@ const IV_BYTES = 12
 const TAG_BYTES = 16
 /** CIDv1 in base32, CIDv0, and a block key in hex. */
 const CID_PATTERN = /\b(b[a-z2-7]{50,}|Qm\w{44}|[0-9a-f]{64,})\b/g
-
-export const LINK_QUERY = z.object({
-  path: z
-    .string()
-    .max(4_096)
-    .optional()
-    .describe('file or folder below the CID; the link opens nothing else'),
-  lifetimeMs: z.coerce
-    .number()
-    .int()
-    .min(1)
-    .max(LINK_LIFETIME_MS_MAX)
-    .optional()
-    .describe('default: one week'),
-  title: z
-    .string()
-    .min(1)
-    .max(1_024)
-    .optional()
-    .describe('lists the link under this title, and makes it revocable')
-})
 
 interface Grant {
   cid: string

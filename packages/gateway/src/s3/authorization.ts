@@ -10,7 +10,8 @@ import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
 import { isPublic } from './public-access.ts'
 import type { S3Request } from './request.ts'
-import { isHidden, settingsOf } from './shared-snapshot.ts'
+import { isHidden } from '@cairn/node/routes'
+import { settingsOf } from './shared-snapshot.ts'
 import { ANONYMOUS, headerText } from './signature-v4.ts'
 
 /** The owner of every bucket and object. */

@@ -11,7 +11,7 @@ import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
 import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
-import { isHidden } from './shared-snapshot.ts'
+import { isHidden } from '@cairn/node/routes'
 import { BUCKET_TAGS_MAX, readTagList, type Tags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 

@@ -2,9 +2,10 @@
  * One snapshot of the bucket per request. CORS, authorization, the choice of encryption and a read all use
  * it, so together they cost one quorum read, and access is decided on the very object that is served.
  */
-import { type BucketSettings, HIDDEN_PREFIX } from '@cairn/blocks'
-import { CairnError, toRefName } from '@cairn/core'
+import type { BucketSettings } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
 import { type Buckets, createSemaphore, type OpenBucket } from '@cairn/node'
+import { isHidden } from '@cairn/node/routes'
 import { S3Error } from './errors.ts'
 import type { S3Request } from './request.ts'
 
@@ -64,10 +65,4 @@ export async function unsignedSettings(request: UnsignedRequest): Promise<Bucket
   } finally {
     release()
   }
-}
-
-/** Internal names, and those that track encrypted uploads, are hidden from S3 clients. */
-export function isHidden(bucket: string): boolean {
-  const name = toRefName(bucket)
-  return name.startsWith('.cairn') || name.startsWith(HIDDEN_PREFIX)
 }

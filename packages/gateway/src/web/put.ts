@@ -1,19 +1,19 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, fromRefName } from '@cairn/core'
+import { bucketIn, changeObject } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
 import {
   acceptsNdjson,
   bodyReceived,
-  type HeartbeatOptions,
+  type HeartbeatSettings,
   sendWithHeartbeat,
   type Work
 } from '../http/heartbeat.ts'
 import { COPIED, readBody, sendJson } from '../http/streams.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
-import { changeNamed } from './names.ts'
 import type { Site } from './request.ts'
 
 type Writable = Pick<Site, 'files' | 'buckets' | 'network'>
@@ -22,7 +22,7 @@ export interface Change {
   req: IncomingMessage
   res: ServerResponse
   nowMs: number
-  late: Pick<HeartbeatOptions, 'heartbeat' | 'onBug'>
+  late: HeartbeatSettings
 }
 
 export async function changeFile(site: Writable, address: Address, change: Change): Promise<void> {
@@ -31,7 +31,7 @@ export async function changeFile(site: Writable, address: Address, change: Chang
   const options = { ...late, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
-      await changeNamed(site, destination.name, { key: destination.key, ...conditionOf(req.headers) })
+      await changeObject(site.buckets, bucketIn(destination), { key: destination.key, ...conditionOf(req.headers) })
       return {}
     }
     return sendWithHeartbeat(res, remove, { ...options, send: sendNothing })
@@ -88,7 +88,7 @@ async function putFile(
     const etag = Buffer.from(file.md5).toString('hex')
     const type = typeFor(req.headers['content-type'], key)
     const object = { cid, size, etag, modifiedMs: nowMs, ...(type === undefined ? {} : { type }) }
-    await changeNamed(site, name, { key, object, ...condition })
+    await changeObject(site.buckets, bucketIn({ name }), { key, object, ...condition })
     return { name: fromRefName(name), key, cid, size, etag }
   } finally {
     await file.release()

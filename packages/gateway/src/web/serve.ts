@@ -5,10 +5,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
+import { originOf, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
-import { hostName, isAddress, LOOPBACK, originOf } from '../http/host.ts'
+import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import {
   answerMalformedRequests,
   createHttpServer,
@@ -19,7 +20,7 @@ import {
 } from '../http/listen.ts'
 import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
-import { checkRight, type Principal } from '../http/token-scopes.ts'
+import { checkRight } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
 import { type Admission, createAdmission } from './admission.ts'
 import { negotiateFormat } from './formats.ts'

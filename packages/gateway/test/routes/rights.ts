@@ -2,7 +2,7 @@ import { cidOf } from '@cairn/blocks'
 import type { Right } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROUTES, type Route } from '../../src/routes/table.ts'
+import { ROUTES, type Route } from '../../src/index.ts'
 import { type ServeOptions, serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
 

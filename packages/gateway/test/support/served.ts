@@ -3,7 +3,7 @@ import { request } from 'node:http'
 import { type Block, cidOf } from '@cairn/blocks'
 import { concat } from '@cairn/core'
 import * as assert from 'uvu/assert'
-import type { Route } from '../../src/routes/table.ts'
+import type { Route } from '../../src/index.ts'
 import { type ServeOptions, serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from './lone.ts'
 

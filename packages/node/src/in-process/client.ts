@@ -4,14 +4,14 @@ import type { Client } from '@cairn/client'
 import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/parts'
 import type { PeerId } from '@cairn/core'
 import type { CairnNode, NodeEvent } from '../api/node.ts'
-import { inProcessRoutes } from './routes.ts'
 
 export function inProcessClient(
   node: Omit<CairnNode, 'client'>,
   secrets: readonly Uint8Array[] = []
 ): Client {
   const at: NodeAt = { url: node.name, token: undefined, avoidUntilMs: 0, hasAnswered: true }
-  const json: Nodes['anyJson'] = (call) => inProcessRoutes(node, call)
+  // Loaded on demand, so that a node whose client is never used does not build the schemas.
+  const json: Nodes['anyJson'] = async (call) => (await import('./routes.ts')).dispatch(node, call)
   const notServed = () => Promise.reject(new RangeError('an in-process node does not send HTTP bodies'))
   const nodes: Nodes = {
     all: [at],

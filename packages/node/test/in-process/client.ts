@@ -56,6 +56,18 @@ inside('a name that is a CID is refused, because unnamed data is retained under 
   })
 )
 
+inside('requests are validated as they are over HTTP', () =>
+  withNode(async ({ client }) => {
+    const reserved = await client
+      .bucket('.cairn-other')
+      .create()
+      .catch((error: unknown) => error)
+    assert.ok(CairnError.is(reserved, 'FORBIDDEN'), String(reserved))
+    const invite = await client.invite({ lifetimeMs: 1.5 }).catch((error: unknown) => error)
+    assert.match(String(invite), /lifetimeMs: .*int/)
+  })
+)
+
 inside('one changed file among many does not count as a replacement, but different files do', () =>
   withNode(async ({ client }) => {
     const files = (from: number) =>

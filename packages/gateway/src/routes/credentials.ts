@@ -1,0 +1,98 @@
+/** Routes of the credentials that replace a token: S3 access keys, sign-in codes and links. */
+import { parseCid } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import { flag, number, text } from '@cairn/node/routes'
+import * as z from 'zod'
+import { pathToSignIn } from '../http/sign-in-codes.ts'
+import { jsonRoute, streamRoute } from './route.ts'
+
+const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
+
+const s3Key = z.object({
+  id: text,
+  secret: text,
+  createdMs: number,
+  readOnly: flag,
+  noDelete: flag.optional(),
+  prefix: text.optional(),
+  buckets: z.array(text).optional()
+})
+
+export const CREDENTIAL_ROUTES = [
+  jsonRoute('s3-keys', 'GET /v1/s3/keys', {
+    summary: 'Lists the S3 access keys.',
+    response: z.object({ keys: z.array(s3Key) }),
+    run: async ({ server }) => ({ keys: await server.keyRing.list() })
+  }),
+  jsonRoute('add-s3-key', 'POST /v1/s3/keys', {
+    summary: 'Creates or imports an S3 access key.',
+    body: z.strictObject({
+      buckets: z.array(text.min(1).max(255)).min(1).max(100).exactOptional(),
+      readOnly: flag.exactOptional(),
+      noDelete: flag.exactOptional().describe('adds objects, but neither deletes nor overwrites them'),
+      prefix: text.max(1_024).exactOptional().describe('reaches only the keys that begin with this'),
+      id: text.max(1_024).exactOptional().describe('with secret, imports an existing key'),
+      secret: text.max(1_024).exactOptional(),
+      private: flag.exactOptional().describe('opens encrypted buckets; works only on nodes with the encryption key'),
+      makePrivate: text.max(128).exactOptional().describe('id of a key to make private, instead of creating one')
+    }),
+    response: s3Key,
+    run: ({ server, body: { makePrivate, ...options } }) =>
+      makePrivate === undefined ? server.keyRing.add(options) : server.keyRing.makePrivate(makePrivate)
+  }),
+  jsonRoute('remove-s3-key', 'DELETE /v1/s3/keys/:id', {
+    summary: 'Revokes an S3 access key.',
+    async run({ server, params: { id } }) {
+      if (await server.keyRing.remove(id)) return
+      throw new CairnError('NOT_FOUND', `there is no S3 key ${id}`, { hint: 'cairn s3 keys ls lists them' })
+    }
+  }),
+  jsonRoute('add-sign-in', 'POST /v1/sign-ins', {
+    summary: 'Creates a single-use sign-in link for the web UI, valid for an hour.',
+    response: z.object({ path: text }),
+    run: ({ server }) => ({ path: pathToSignIn(server.signIns) })
+  }),
+  jsonRoute('sign-in', 'POST /v1/sign-in', {
+    summary: 'Exchanges a sign-in code for the token.',
+    access: 'open',
+    body: z.strictObject({ code: text.max(64) }),
+    response: z.object({ token: text }),
+    run({ node, server, body }) {
+      server.signIns.use(body.code)
+      return { token: node.token }
+    }
+  }),
+  jsonRoute('link-content', 'POST /v1/content/:cid', {
+    summary: 'Creates an expiring link that opens one file or folder without a token.',
+    access: 'read',
+    query: z.object({
+      path: text.max(4_096).exactOptional().describe('file or folder below the CID; the link opens nothing else'),
+      lifetimeMs: z.coerce.number().int().min(1).max(LINK_LIFETIME_MS_MAX).exactOptional().describe('default: one week'),
+      title: text.min(1).max(1_024).exactOptional().describe('lists the link under this title, and makes it revocable')
+    }),
+    response: z.object({ path: text, untilMs: number }),
+    run: ({ server, params, query }) => server.links.add(parseCid(params.cid), query)
+  }),
+  streamRoute('content', 'GET /v1/content/:key/*path', {
+    summary: 'Opens a link: a file as it is, a folder as a zip.',
+    access: 'open',
+    query: z.object({
+      filename: text.optional().describe('file name for the download'),
+      // Other values are ignored, as in the file gateway.
+      download: text.optional().meta({ enum: ['true'], description: 'download instead of displaying' })
+    }),
+    response: { contentType: 'application/octet-stream' },
+    run: (request) => request.server.links.send(request)
+  }),
+  jsonRoute('links', 'GET /v1/links', {
+    summary: 'Lists the revocable links that have not expired.',
+    response: z.object({
+      links: z.array(z.object({ id: text, title: text, path: text, createdMs: number, untilMs: number }))
+    }),
+    run: ({ node }) => ({ links: node.links.list(Date.now()) })
+  }),
+  jsonRoute('remove-link', 'DELETE /v1/links/:id', {
+    summary: 'Revokes a link.',
+    run: ({ node, params }) => node.links.remove(params.id)
+  })
+]

@@ -1,0 +1,40 @@
+/** Definitions of the routes that need the HTTP server. The others are in `@cairn/node/routes`. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { CairnNode } from '@cairn/node'
+import { type NodeContext, type Route, type RouteDoc, routeBuilder } from '@cairn/node/routes'
+import type { HeartbeatSettings } from '../http/heartbeat.ts'
+import type { Readiness } from '../http/readiness.ts'
+import type { SignIns } from '../http/sign-in-codes.ts'
+import type { KeyRing } from '../s3/access-keys.ts'
+import type { Bulk } from './bulk.ts'
+import type { History } from './history.ts'
+import type { Metrics } from './metrics.ts'
+import type { ContentLinks } from './signed-links.ts'
+
+/** The state of one API server. */
+export interface ApiServer {
+  routes: readonly (Route & { doc: RouteDoc })[]
+  bulk: Bulk
+  history: History
+  keyRing: KeyRing
+  links: ContentLinks
+  metrics: Metrics
+  readiness: Readiness
+  signIns: SignIns
+  heartbeat: HeartbeatSettings
+  /** The number of open event streams. */
+  eventStreams: number
+  /** Called once the response to `stop` or `leave` has been sent. */
+  onStop(): void
+}
+
+export interface ServerContext {
+  node: CairnNode
+  server: ApiServer
+  req: IncomingMessage
+  res: ServerResponse
+}
+
+export const jsonRoute = routeBuilder<ServerContext & NodeContext>('json')
+/** For bulk bytes, where web streams cost too much, and for NDJSON. */
+export const streamRoute = routeBuilder<ServerContext, 'stream'>('stream')

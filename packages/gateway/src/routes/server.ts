@@ -1,0 +1,75 @@
+/** Routes about the server itself: the web UI, health checks, the API's description, and metrics. */
+import type { ServerResponse } from 'node:http'
+import { flag, number, text } from '@cairn/node/routes'
+import * as z from 'zod'
+import { METRICS_TYPE } from './metrics.ts'
+import { describeApi } from './openapi.ts'
+import { jsonRoute, streamRoute } from './route.ts'
+import { sendPage } from './web-ui.ts'
+
+export const SERVER_ROUTES = [
+  // A browser gets the web UI here instead.
+  jsonRoute('hint', 'GET /', {
+    summary: 'Identifies this server.',
+    access: 'open',
+    response: z.object({ cairn: text, name: text, api: text, docs: text, hint: text }),
+    run: ({ node }) => ({
+      cairn: node.version,
+      name: node.name,
+      api: '/v1/node',
+      docs: '/v1/docs',
+      hint: 'this is the HTTP API of a Cairn node; `cairn status` shows its health'
+    })
+  }),
+  streamRoute('page', 'GET /page/:file', {
+    summary: 'Assets of the web UI, which is served at /.',
+    access: 'open',
+    response: { contentType: 'text/html' },
+    run: (request) => sendPage(request, request.params.file)
+  }),
+  jsonRoute('healthz', 'GET /healthz', {
+    summary: 'Liveness check.',
+    access: 'open',
+    response: z.object({ ok: flag }),
+    run: () => ({ ok: true })
+  }),
+  jsonRoute('readyz', 'GET /readyz', {
+    summary: 'Readiness check: 503 while this node cannot reach a quorum.',
+    access: 'open',
+    response: z.object({ ok: flag }),
+    run: ({ server }) => server.readiness().then(() => ({ ok: true }))
+  }),
+  jsonRoute('openapi', 'GET /openapi.json', {
+    summary: 'This description as OpenAPI.',
+    access: 'open',
+    response: z.looseObject({}),
+    run: ({ node, server }) => describeApi(server.routes, node.version)
+  }),
+  streamRoute('docs', 'GET /v1/docs', {
+    summary: 'This description as HTML.',
+    access: 'open',
+    response: { contentType: 'text/html' },
+    async run({ node, server, res }) {
+      const { PAGE_POLICY, pageOf } = await import('./openapi-html.ts') // on demand, for a faster start
+      res.setHeader('content-security-policy', PAGE_POLICY)
+      sendText(res, 'text/html; charset=utf-8', pageOf(describeApi(server.routes, node.version)))
+    }
+  }),
+  streamRoute('metrics', 'GET /metrics', {
+    summary: 'Prometheus metrics.',
+    access: 'read',
+    response: { contentType: 'text/plain' },
+    run: async ({ server, res }) => sendText(res, METRICS_TYPE, await server.metrics.text())
+  }),
+  jsonRoute('history', 'GET /v1/history', {
+    summary: "Reports this node's disk usage and requests for each minute of the last day.",
+    access: 'read',
+    response: z.object({ samples: z.array(z.object({ agoMs: number, diskBytes: number, requests: number })) }),
+    run: ({ server }) => ({ samples: server.history.samples() })
+  })
+]
+
+function sendText(res: ServerResponse, contentType: string, body: string): void {
+  res.writeHead(200, { 'content-type': contentType, 'content-length': Buffer.byteLength(body) })
+  res.end(body)
+}

@@ -1,0 +1,33 @@
+/** The routes that need only a node, and the parts from which the gateway defines its own. */
+import { ACCESS_ROUTES } from './access.ts'
+import { BUCKET_ROUTES } from './buckets.ts'
+import { MIRROR_ROUTES } from './mirrors.ts'
+import { NAME_ROUTES } from './names.ts'
+import { NODE_ROUTES } from './node.ts'
+import { PEER_ROUTES } from './peers.ts'
+import { PIN_ROUTES } from './pins.ts'
+import { STATUS_ROUTES } from './status.ts'
+import { TRASH_ROUTES } from './trash.ts'
+import { UPLOAD_ROUTES } from './uploads.ts'
+
+export { originOf } from './access.ts'
+export * from './bucket-access.ts'
+export { QUOTA } from './buckets.ts'
+export * from './match.ts'
+export { API_VERSION } from './node.ts'
+export * from './route.ts'
+export * from './schemas.ts'
+export { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from './uploads.ts'
+
+export const SHARED_ROUTES = [
+  ...NODE_ROUTES,
+  ...STATUS_ROUTES,
+  ...PEER_ROUTES,
+  ...PIN_ROUTES,
+  ...UPLOAD_ROUTES,
+  ...NAME_ROUTES,
+  ...MIRROR_ROUTES,
+  ...BUCKET_ROUTES,
+  ...TRASH_ROUTES,
+  ...ACCESS_ROUTES
+]

@@ -1,0 +1,203 @@
+/** Routes of names, which the API calls refs. */
+import { parseCid } from '@cairn/blocks'
+import {
+  CairnError,
+  fromHex,
+  HISTORY_MAX,
+  isLikePeerId,
+  METADATA_MAX,
+  omitUndefined,
+  type PeerId,
+  REF_BYTES_MAX
+} from '@cairn/core'
+import * as z from 'zod'
+import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
+import { blocksIn } from '../blocks/small-car.ts'
+import { BODY_BYTES_MAX, type NodeContext, route } from './route.ts'
+import {
+  ACK,
+  atMs,
+  CID_TEXT,
+  COUNT,
+  cid,
+  flag,
+  hex,
+  number,
+  peer,
+  QUERY_TEXT,
+  REPLICAS,
+  shapeOf,
+  text
+} from './schemas.ts'
+import { outcome } from './uploads.ts'
+
+/** Limit on the CAR sent with a new name, in hexadecimal digits: twice what clients send, plus framing. */
+const CAR_CHARS_MAX = 256 * 1024
+
+const HEX = z.string().regex(/^([0-9a-f]{2})+$/)
+const DELTAS = QUERY_TEXT.describe('1: the caller reads buckets with deltas; otherwise they are folded first')
+const UPDATE = z.strictObject({
+  root: z.union([CID_TEXT, z.null()]),
+  replicas: REPLICAS,
+  lifetimeMs: COUNT.exactOptional(),
+  keep: z.int().min(0).max(HISTORY_MAX).exactOptional(),
+  metadata: z
+    .record(z.string().max(32), z.string().max(512))
+    .refine((all) => Object.keys(all).length <= METADATA_MAX, `at most ${METADATA_MAX} entries`)
+    .exactOptional(),
+  ifSequence: COUNT.exactOptional(),
+  ifRoot: CID_TEXT.exactOptional(),
+  settle: z.boolean().exactOptional(),
+  recover: z.boolean().exactOptional(),
+  share: z.boolean().exactOptional()
+})
+
+export const past = z.array(z.object({ sequence: number, root: cid.optional() }))
+const refRecord = shapeOf<RefRecordView>()(
+  z.object({
+    owner: peer,
+    name: text,
+    epoch: number,
+    sequence: number,
+    hash: hex,
+    predecessors: z.array(hex),
+    replicas: number,
+    lifetimeMs: number,
+    keep: number,
+    root: cid.optional(),
+    electorate: z.array(z.object({ peer, name: text })),
+    history: past,
+    metadata: z.record(text, text),
+    record: hex
+  }),
+  'RefRecord'
+)
+const receipts = z.array(z.object({ peer, name: text, timeMs: atMs, receipt: hex }))
+const refUpdate = shapeOf<RefUpdate>()(refRecord.extend({ receipts }), 'RefUpdate')
+export const ref = shapeOf<RefView>()(
+  refUpdate.extend({ rivals: z.array(refRecord), forks: z.array(refRecord), quorum: flag }),
+  'Ref'
+)
+const signedRecord = z.object({ record: hex, receipts: z.array(hex) })
+const draft = shapeOf<RefDraft>()(
+  z.discriminatedUnion('type', [
+    z.object({ type: z.literal('draft'), body: hex, chain: z.array(signedRecord) }),
+    z.object({ type: z.literal('finish'), record: hex }),
+    z.object({ type: z.literal('split'), rivals: z.array(hex) }),
+    z.object({ type: z.literal('moved'), best: signedRecord.optional() }),
+    z.object({ type: z.literal('absent') }),
+    z.object({ type: z.literal('unknown') })
+  ])
+)
+const proposed = shapeOf<RefOutcome>()(
+  z.discriminatedUnion('type', [
+    z.object({ type: z.literal('acknowledged'), receipts }),
+    z.object({ type: z.literal('refused') }),
+    z.object({ type: z.literal('too-few'), silent: z.array(text) }),
+    z.object({ type: z.literal('failed'), reason: text })
+  ])
+)
+
+export const NAME_ROUTES = [
+  route('refs', 'GET /v1/refs', {
+    summary: 'Lists all names.',
+    access: 'read',
+    query: z.object({
+      owner: QUERY_TEXT.describe('self, or the id of a key'),
+      name: QUERY_TEXT,
+      metadataKey: QUERY_TEXT.describe('only names with this metadata key'),
+      deltas: DELTAS
+    }),
+    response: z.object({ self: peer, refs: z.array(refRecord) }),
+    async run({ node, query: { owner, name, metadataKey, deltas } }) {
+      const all = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
+      const refs = all.filter(
+        (one) => one.name === (name ?? one.name) && (metadataKey === undefined || metadataKey in one.metadata)
+      )
+      return { self: node.id, refs: deltas === '1' ? refs : await foldedRefs(node, refs) }
+    }
+  }),
+  route('ref', 'GET /v1/refs/:owner/:name', {
+    summary: 'Reads a name. The response is empty if it does not exist.',
+    access: 'read',
+    scopes: ['read', 'name'],
+    query: z.object({ latest: QUERY_TEXT.describe('1: read from a quorum of the voters'), deltas: DELTAS }),
+    response: z.object({ ref: ref.optional() }),
+    async run({ node, params, query }) {
+      const found = await node.refs.get(refIn(params, node), { latest: query.latest === '1' })
+      return found && { ref: query.deltas === '1' ? found : await node.buckets.folded(found) }
+    }
+  }),
+  route('set-ref', 'POST /v1/refs/:owner/:name', {
+    summary: 'Points a name to a root; `same` leaves the root, null removes the name.',
+    scopes: ['name'],
+    body: UPDATE.extend({
+      car: HEX.max(CAR_CHARS_MAX)
+        .exactOptional()
+        .describe('for a new name: a CAR of all its blocks, in hexadecimal'),
+      ack: ACK.describe('the receipts to wait for')
+    }),
+    bodyBytesMax: CAR_CHARS_MAX + BODY_BYTES_MAX,
+    response: refUpdate.extend({
+      stored: outcome.optional().describe('result of storing the blocks sent with a new name')
+    }),
+    async run({ node, params, body: { car, ack, ...update }, principal, work }) {
+      const { owner, name } = refIn(params, node)
+      const blocks = car === undefined ? undefined : await blocksIn(fromHex(car))
+      const brought = blocks && { blocks, ...omitUndefined({ ack }) }
+      const restricted = principal?.may.includes('all') !== true
+      return node.refs.set(name, toRefRequest(update), owner, { ...work, brought, restricted })
+    }
+  }),
+  route('draft-ref', 'POST /v1/refs/:owner/:name/draft', {
+    summary: 'Drafts the next record of a name, for a client that signs with its own key.',
+    scopes: ['name'],
+    body: UPDATE,
+    response: draft,
+    run: ({ node, params, body }) => node.refs.draft({ ...toRefRequest(body), ...refIn(params, node) })
+  }),
+  route('propose-ref', 'POST /v1/refs/:owner/:name/propose', {
+    summary: 'Proposes a signed record to the voters.',
+    scopes: ['name'],
+    body: z.strictObject({ record: HEX.max(2 * REF_BYTES_MAX) }),
+    bodyBytesMax: 2 * REF_BYTES_MAX + 1_024,
+    response: proposed,
+    run: ({ node, params, body, work }) => node.refs.propose(fromHex(body.record), params.name, work)
+  })
+]
+
+/** @throws CairnError BAD_REQUEST */
+export function refIn({ owner, name }: { owner: string; name: string }, node: { id: PeerId }) {
+  return { owner: parseOwner(owner, node.id), name }
+}
+
+/** `self` is the node's own key. @throws CairnError BAD_REQUEST */
+export function parseOwner(owner: string, self: PeerId): PeerId {
+  if (owner === 'self') return self
+  if (isLikePeerId(owner)) return owner
+  throw new CairnError('BAD_REQUEST', 'not the id of an Ed25519 key', {
+    hint: 'use self for the key of the node, or an id such as 12D3KooW…'
+  })
+}
+
+function toRefRequest({ root, ifRoot, ...request }: z.output<typeof UPDATE>): RefRequest {
+  return {
+    ...request,
+    root: root === null ? undefined : root === 'same' ? 'same' : parseCid(root),
+    ...(ifRoot === undefined ? {} : { ifRoot: parseCid(ifRoot) })
+  }
+}
+
+/** A listing needs no quorum, so a bucket that cannot be folded now is listed with its delta. */
+async function foldedRefs({ buckets }: NodeContext['node'], refs: readonly RefRecordView[]) {
+  const folded: RefRecordView[] = []
+  for (const record of refs) {
+    try {
+      folded.push(await buckets.folded(record))
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      folded.push(record)
+    }
+  }
+  return folded
+}

@@ -1,0 +1,147 @@
+/** Routes about this node: its identity, its disks, and what it provides to other nodes. */
+import { parseCid } from '@cairn/blocks'
+import * as z from 'zod'
+import type { DiskStatus, LeaseRenewal, LendingStatus, Outlook } from '../api/index.ts'
+import { route } from './route.ts'
+import {
+  CID_TEXT,
+  CIDS,
+  CIDS_BODY_BYTES_MAX,
+  cid,
+  flag,
+  number,
+  PATH_BYTES_MAX,
+  peer,
+  shapeOf,
+  text,
+  usage
+} from './schemas.ts'
+
+/** The API's version; a client refuses another. */
+export const API_VERSION = 1
+
+const DISK_PATH = z.string().min(1).max(PATH_BYTES_MAX)
+
+export const disk = shapeOf<DiskStatus>()(
+  z.object({
+    path: text,
+    state: z.enum(['ok', 'full', 'read-only', 'draining', 'drained', 'missing', 'failed']),
+    blocks: number,
+    diskBytes: number,
+    capacity: number,
+    moving: flag,
+    problem: text.optional()
+  }),
+  'DiskStatus'
+)
+const lending = shapeOf<LendingStatus>()(
+  z.object({
+    ...{ diskBytes: number, capacity: number, sentInHour: number, sentInDay: number },
+    ...{ hourBytes: number.optional(), dayBytes: number.optional() }
+  }),
+  'Lending'
+)
+const renewedOwners = z.array(z.object({ id: peer, name: text, names: number, pins: number }))
+const leaseRenewal = shapeOf<LeaseRenewal>()(
+  z.object({
+    owners: renewedOwners,
+    failed: z.array(z.object({ owner: peer, name: text, reason: text })),
+    orphans: renewedOwners
+  }),
+  'LeaseRenewal'
+)
+const outlook = shapeOf<Outlook>()(
+  z.object({
+    ports: z.array(number),
+    told: z.array(text),
+    seen: z.array(
+      z.object({ by: peer, name: text.optional(), host: text.optional(), reached: z.array(number) })
+    ),
+    isPublic: flag,
+    clocks: z.array(z.object({ by: peer, name: text, aheadMs: z.number(), errorMs: number })).optional(),
+    openFiles: z.object({ limit: number, used: number }).optional(),
+    unresolved: z.array(text).optional()
+  }),
+  'Outlook'
+)
+
+export const NODE_ROUTES = [
+  // Every client requests this first, whatever its scopes, so it must not contact other nodes.
+  route('node', 'GET /v1/node', {
+    summary: 'Identity, version and disk usage of this node.',
+    access: 'read',
+    scopes: ['any'],
+    response: z.object({
+      ...{ id: peer, name: text, version: text, api: number, addresses: z.array(text), home: text },
+      network: z.object({
+        ...{ id: text, open: flag, replicas: number, owner: peer.optional() },
+        rules: z.record(z.string(), number).optional(),
+        siblings: z.array(peer).optional()
+      }),
+      usage
+    }),
+    run: ({ node }) => ({
+      id: node.id,
+      name: node.name,
+      version: node.version,
+      api: API_VERSION,
+      network: node.network,
+      addresses: node.addresses(),
+      home: node.home,
+      usage: node.stored()
+    })
+  }),
+  route('lending', 'GET /v1/lending', {
+    summary: 'Disk space and bandwidth provided to other nodes.',
+    access: 'read',
+    response: lending,
+    run: ({ node }) => node.lending()
+  }),
+  route('outlook', 'GET /v1/outlook', {
+    summary: 'Checks whether other nodes can reach this one.',
+    response: outlook,
+    run: ({ node }) => node.outlook()
+  }),
+  route('renew-leases', 'POST /v1/leases', {
+    summary:
+      "Renews the leases of the other nodes that have this node's encryption key, in a public network.",
+    body: z.strictObject({
+      keys: z.array(CID_TEXT).exactOptional(),
+      offlineOnly: z.boolean().exactOptional(),
+      adopt: CID_TEXT.exactOptional()
+    }),
+    response: leaseRenewal,
+    run: ({ node, body }) => node.renewLeases(body)
+  }),
+  route('refused', 'GET /v1/refused', {
+    summary: 'Lists the blocks that this node refuses to serve.',
+    response: z.object({ cids: z.array(cid) }),
+    run: ({ node }) => ({ cids: node.refused.list() })
+  }),
+  route('refuse', 'POST /v1/refused', {
+    summary: 'Stops serving these blocks; with `undo`, serves them again.',
+    body: CIDS.extend({ undo: z.boolean().exactOptional() }),
+    bodyBytesMax: CIDS_BODY_BYTES_MAX,
+    run: ({ node, body }) => node.refused[body.undo ? 'remove' : 'add'](body.cids.map(parseCid))
+  }),
+  route('disks', 'GET /v1/disks', {
+    summary: "Lists this node's disks.",
+    access: 'read',
+    response: z.object({ disks: z.array(disk) }),
+    run: ({ node }) => ({ disks: node.disks.list() })
+  }),
+  route('add-disk', 'POST /v1/disks', {
+    summary: "Adds a folder of the node's machine as a disk, or replaces a missing or failed disk.",
+    body: z.strictObject({ path: DISK_PATH, capacity: z.int().positive().exactOptional() }),
+    bodyBytesMax: 2 * PATH_BYTES_MAX,
+    response: disk,
+    run: ({ node, body }) => node.disks.add(body)
+  }),
+  route('drain-disk', 'POST /v1/disks/drain', {
+    summary: "Begins to move a disk's blocks to the others; with `force`, gives up a missing or failed disk.",
+    body: z.strictObject({ path: DISK_PATH, force: z.boolean().exactOptional() }),
+    bodyBytesMax: 2 * PATH_BYTES_MAX,
+    response: disk,
+    run: ({ node, body: { path, force } }) => node.disks.drain(path, { force })
+  })
+]

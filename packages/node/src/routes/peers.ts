@@ -1,0 +1,87 @@
+/** Routes about membership: the other nodes, invites and expulsion. */
+import type { PeerId } from '@cairn/core'
+import * as z from 'zod'
+import type { PeerInfo } from '../api/index.ts'
+import { route } from './route.ts'
+import { cid, faultKind, flag, memberState, number, peer, QUERY_TEXT, shapeOf, text } from './schemas.ts'
+
+const FORCE = z.object({
+  force: QUERY_TEXT.describe('if present, goes ahead although most nodes do not answer')
+})
+
+const peerInfo = shapeOf<PeerInfo>()(
+  z.object({
+    id: peer,
+    name: text.optional(),
+    state: memberState,
+    incarnation: number,
+    addresses: z.array(text),
+    capacity: number,
+    zone: text.optional(),
+    full: flag,
+    http: text.optional(),
+    version: text,
+    rttMs: number.optional(),
+    connected: flag,
+    self: flag,
+    goneMs: number.optional(),
+    audit: z
+      .object({
+        proven: number,
+        absent: number,
+        wrong: number,
+        silent: number,
+        secondsAgo: number.optional(),
+        fault: z.object({ kind: faultKind, cid, by: peer }).optional()
+      })
+      .optional(),
+    seat: z.object({ bytes: number, range: text, isElder: flag }).optional()
+  }),
+  'Peer'
+)
+const remainingNodes = z.array(z.object({ id: text, name: text, confirmed: flag }))
+
+export const PEER_ROUTES = [
+  route('peers', 'GET /v1/peers', {
+    summary: 'Lists the nodes.',
+    access: 'read',
+    response: z.object({ peers: z.array(peerInfo) }),
+    run: ({ node }) => ({ peers: node.peers() })
+  }),
+  route('forget-peer', 'DELETE /v1/peers/:id', {
+    summary: 'Removes a dead node from the list.',
+    run: ({ node, params }) => node.forget(params.id as PeerId)
+  }),
+  route('node-usage', 'GET /v1/nodes/usage', {
+    summary: 'Reports the disk usage of the online nodes.',
+    access: 'read',
+    response: z.object({
+      nodes: z.array(z.object({ id: text, diskBytes: number, capacity: number, full: flag, readOnly: flag }))
+    }),
+    run: async ({ node }) => ({ nodes: await node.nodeUsages() })
+  }),
+  route('invite', 'GET /v1/invite', {
+    summary: 'Returns an invite with which another node can join.',
+    response: z.object({ invite: text }),
+    run: ({ node }) => ({ invite: node.invite() })
+  }),
+  route('limited-invite', 'POST /v1/invites', {
+    summary: 'Returns an invite that expires, or admits one node only.',
+    body: z.strictObject({ lifetimeMs: z.int().positive().exactOptional(), once: flag.exactOptional() }),
+    response: z.object({ invite: text }),
+    run: ({ node, body }) => ({ invite: node.invite(body) })
+  }),
+  route('revoke-invites', 'DELETE /v1/invites', {
+    summary: 'Replaces the network secret, so that no earlier invite works.',
+    query: FORCE,
+    response: z.object({ nodes: remainingNodes }),
+    run: ({ node, query }) => node.revokeInvites({ force: 'force' in query })
+  }),
+  route('expel', 'POST /v1/expulsions', {
+    summary: 'Removes a node for good, and replaces the network secret.',
+    query: FORCE,
+    body: z.strictObject({ node: z.string().min(1).max(256) }),
+    response: z.object({ id: text, name: text, earlierMs: number.optional(), nodes: remainingNodes }),
+    run: ({ node, query, body }) => node.expel(body.node, { force: 'force' in query })
+  })
+]

@@ -1,0 +1,46 @@
+/** Routes of pins. */
+import { parseCid } from '@cairn/blocks'
+import * as z from 'zod'
+import type { Pin } from '../api/index.ts'
+import { route } from './route.ts'
+import { atMs, COUNT, cid, flag, number, PIN_LABEL, QUERY_TEXT, REPLICAS, shapeOf, text } from './schemas.ts'
+
+export const pin = shapeOf<Pin>()(
+  z.object({
+    root: cid,
+    upload: text,
+    name: text.optional(),
+    replicas: number,
+    blocks: number,
+    bytes: number,
+    digests: cid.optional(),
+    createdMs: atMs,
+    lifetimeMs: number.describe('0 means forever')
+  }),
+  'Pin'
+)
+
+export const PIN_ROUTES = [
+  route('pins', 'GET /v1/pins', {
+    summary: 'Lists pins. `all` is true if no other node has more.',
+    access: 'read',
+    response: z.object({ pins: z.array(pin), all: flag }),
+    run: async ({ node }) => ({ pins: await node.pins(), all: !node.network.open })
+  }),
+  route('pin', 'POST /v1/pins/:cid', {
+    summary: 'Pins stored content, or changes its pin.',
+    scopes: ['put'],
+    body: z.strictObject({ name: PIN_LABEL, replicas: REPLICAS, lifetimeMs: COUNT.exactOptional() }),
+    response: pin,
+    run: ({ node, params, body, work }) => node.pin(parseCid(params.cid), body, work)
+  }),
+  route('unpin', 'DELETE /v1/pins/:cid', {
+    summary: 'Removes a pin.',
+    query: z.object({
+      name: QUERY_TEXT.describe('label of the pin, if the CID has several'),
+      all: QUERY_TEXT.describe('if present, removes all pins of the CID')
+    }),
+    run: ({ node, params, query, work }) =>
+      node.unpin(parseCid(params.cid), { ...query, all: 'all' in query }, work)
+  })
+]

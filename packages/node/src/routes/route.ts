@@ -1,0 +1,162 @@
+/**
+ * Route definitions. One definition holds a route's path, access rule, schemas, summary and implementation.
+ * The HTTP server, its guard, the OpenAPI description and the in-process client all derive from it.
+ */
+import { CairnError } from '@cairn/core'
+import * as z from 'zod'
+import type { AccessToken, Right } from '../api/access.ts'
+import type { CairnNode } from '../api/node.ts'
+
+export const BODY_BYTES_MAX = 16 * 1024
+
+type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
+
+/** An authenticated token and its scopes. Only the node's own token has `all`. */
+export type Principal = Partial<Omit<AccessToken, 'may'>> & { may: readonly (Right | 'all')[] }
+
+/** A scope that a route accepts: any token, `read`, `put`, or that of the name in its path. */
+export type Scope = 'any' | 'read' | 'put' | 'name'
+
+/** A route, as the guard sees it. */
+export interface Route {
+  name: string
+  /** `json` responds with one JSON value, however long it takes. `stream` writes the response itself. */
+  kind: 'json' | 'stream'
+  method: Method
+  /** `:name` matches one segment, and a final `*name` all the remaining ones. */
+  path: string
+  /**
+   * `open` needs only a valid Host and Origin. `token` also needs a bearer token, and so does `read` if the
+   * API is reachable from other machines.
+   */
+  access: 'open' | 'read' | 'token'
+  /** The scopes of restricted tokens that grant access. Empty: only the node's own token. */
+  may: readonly Scope[]
+  /** `file`: any bytes, of any type. */
+  body: 'none' | 'json' | 'car' | 'file'
+}
+
+/** A route's part of the OpenAPI description. */
+export interface RouteDoc<Query = z.ZodObject, Body = z.ZodType> {
+  summary: string
+  query?: Query
+  /** The schema of a JSON body, or the kind of a raw one. `files` is a file or a multipart form. */
+  body?: Body | 'car' | 'file' | 'files'
+  /** JSON, by default `{}`; NDJSON, whose last line is this or an `error`; bytes of a type; or status 204. */
+  response?: z.ZodType | { lines: z.ZodType } | { contentType: string } | 'no-content'
+}
+
+/** A request that has matched a route, before validation. */
+export interface RawRequest {
+  params: Record<string, string>
+  query: URLSearchParams
+  /** @throws CairnError TOO_LARGE, BAD_REQUEST */
+  readJson(bytesMax: number): Promise<unknown>
+}
+
+export interface RouteDefinition<Context, Kind = 'json'> extends Route {
+  kind: Kind & Route['kind']
+  doc: RouteDoc
+  /** Validates the request and runs the route. @throws CairnError BAD_REQUEST, or what the route throws */
+  run(request: RawRequest, context: Context): Promise<object>
+}
+
+type ParamNames<Path> = Path extends `${infer Head}/${infer Tail}`
+  ? ParamNames<Head> | ParamNames<Tail>
+  : Path extends `${':' | '*'}${infer Name}`
+    ? Name
+    : never
+
+interface ValidRequest<Line, Query, Body> {
+  params: Record<ParamNames<Line>, string>
+  query: z.output<Query>
+  body: z.output<Body>
+}
+
+interface RouteSpec<Request, Query, Body> extends RouteDoc<Query, Body> {
+  /** `token` by default. */
+  access?: Route['access']
+  /** By default `read` for a route with that access, and otherwise only the node's own token. */
+  scopes?: readonly Scope[]
+  /** `BODY_BYTES_MAX` by default. */
+  bodyBytesMax?: number
+  run(request: Request): unknown
+}
+
+const DEFAULT_SCOPES = { open: ['any'], read: ['read'], token: [] } as const
+
+/** Defines a route by its name, its method and path, and the rest. A `stream` route reads its body itself. */
+export type RouteBuilder<Context, Kind> = <
+  Line extends `${Method} /${string}`,
+  Query extends z.ZodObject,
+  Body extends z.ZodType
+>(
+  name: string,
+  line: Line,
+  spec: RouteSpec<Context & ValidRequest<Line, Query, Kind extends 'json' ? Body : never>, Query, Body>
+) => RouteDefinition<Context, Kind>
+
+export function routeBuilder<Context, Kind extends Route['kind'] = 'json'>(
+  kind: Kind
+): RouteBuilder<Context, Kind> {
+  return (name, line, spec) => {
+    const [method, path] = line.split(' ') as [Method, string]
+    const { access = 'token', scopes = DEFAULT_SCOPES[access], bodyBytesMax = BODY_BYTES_MAX, ...rest } = spec
+    const { run, ...doc } = rest
+    const bodySchema = kind === 'json' && typeof doc.body === 'object' ? doc.body : undefined
+    return {
+      name,
+      kind,
+      method,
+      path,
+      access,
+      may: scopes,
+      body: bodyKindOf(doc),
+      doc,
+      async run({ params, query, readJson }, context) {
+        const request = {
+          params,
+          query: doc.query && parseQuery(doc.query, query),
+          body: bodySchema && check(bodySchema, await readJson(bodyBytesMax))
+        }
+        return (await run({ ...context, ...request } as Parameters<typeof run>[0])) ?? {}
+      }
+    }
+  }
+}
+
+function bodyKindOf({ body }: RouteDoc): Route['body'] {
+  if (typeof body === 'object') return 'json'
+  return body === 'files' ? 'file' : (body ?? 'none')
+}
+
+export interface NodeContext {
+  node: Omit<CairnNode, 'client'>
+  /** Absent if the route needed no token. */
+  principal: Principal | undefined
+  /** The signal is aborted when the client gives up. */
+  work: { signal?: AbortSignal; onProgress?: (progress: object) => void }
+}
+
+/** Defines a route that needs only the node. It is served both over HTTP and in-process. */
+export const route = routeBuilder<NodeContext>('json')
+
+/** @throws CairnError BAD_REQUEST */
+export function check<T>(schema: z.ZodType<T>, value: unknown): T {
+  const parsed = schema.safeParse(value)
+  if (parsed.success) return parsed.data
+  const issue = parsed.error.issues[0]
+  const where = issue?.path.join('.') || 'the request'
+  throw new CairnError('BAD_REQUEST', `${where}: ${issue?.message ?? 'not understood'}`, {
+    hint: 'see the HTTP API reference for this route'
+  })
+}
+
+/** A parameter that the schema declares as an array is repeatable. Of the others, the last value counts. */
+function parseQuery(schema: z.ZodObject, query: URLSearchParams): unknown {
+  const values: Record<string, unknown> = Object.fromEntries(query)
+  for (const [name, field] of Object.entries(schema.shape)) {
+    if (query.has(name) && field.unwrap?.() instanceof z.ZodArray) values[name] = query.getAll(name)
+  }
+  return check(schema, values)
+}

@@ -1,0 +1,90 @@
+/** Routes of an upload. Its blocks arrive as a stream, so each transport has its own route for them. */
+import { parseCid } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
+import * as z from 'zod'
+import type { Outcome, PutOptions } from '../api/index.ts'
+import { pin } from './pins.ts'
+import { route } from './route.ts'
+import {
+  ACK,
+  CID_TEXT,
+  CIDS,
+  CIDS_BODY_BYTES_MAX,
+  COUNT,
+  cid,
+  hex,
+  holder,
+  number,
+  PIN_LABEL,
+  QUERY_REPLICAS,
+  shapeOf,
+  text
+} from './schemas.ts'
+
+export const PUT_QUERY = z.strictObject({
+  replicas: QUERY_REPLICAS,
+  ack: ACK,
+  receipts: z.enum(['0', '1']).exactOptional()
+})
+
+export const outcome = shapeOf<Outcome>()(
+  z.object({
+    blocks: number,
+    bytes: number,
+    replicas: number.describe('lowest number of copies of any block'),
+    wanted: number,
+    needed: number,
+    holders: z.array(z.object(holder)),
+    short: z.array(z.object({ cid, replicas: number, reason: text })),
+    absent: z.array(cid).describe('blocks that must be sent'),
+    receipts: z.array(z.object({ receipt: hex, items: hex })).optional()
+  }),
+  'Outcome'
+)
+
+export const UPLOAD_ROUTES = [
+  route('keep', 'POST /v1/uploads/:id/keep', {
+    summary: 'Claims blocks that are already stored, and returns those that must be sent.',
+    scopes: ['put', 'name'],
+    query: PUT_QUERY,
+    body: CIDS,
+    bodyBytesMax: CIDS_BODY_BYTES_MAX,
+    response: outcome,
+    run: ({ node, params, query, body, work }) =>
+      node.upload(uploadIdIn(params)).keep(body.cids.map(parseCid), { ...putOptionsIn(query), ...work })
+  }),
+  route('finish', 'POST /v1/uploads/:id/finish', {
+    summary: 'Completes an upload and pins it.',
+    scopes: ['put'],
+    query: PUT_QUERY.pick({ replicas: true }),
+    body: z.strictObject({
+      root: CID_TEXT,
+      name: PIN_LABEL,
+      digests: CID_TEXT.exactOptional(),
+      bytes: COUNT,
+      blocks: COUNT
+    }),
+    response: pin,
+    run({ node, params, query, body: { root, digests, ...details } }) {
+      const parsed = digests === undefined ? {} : { digests: parseCid(digests) }
+      return node.upload(uploadIdIn(params)).finish(parseCid(root), { ...details, ...parsed, ...query })
+    }
+  }),
+  route('end', 'POST /v1/uploads/:id/end', {
+    summary: 'Ends an upload without pinning it.',
+    scopes: ['put', 'name'],
+    run: ({ node, params }) => node.upload(uploadIdIn(params)).end()
+  })
+]
+
+/** @throws CairnError BAD_REQUEST */
+export function uploadIdIn({ id }: { id: string }): string {
+  if (/^[0-9a-f]{32}$/.test(id)) return id
+  throw new CairnError('BAD_REQUEST', 'the upload id is not valid', {
+    hint: 'use 32 random hexadecimal digits'
+  })
+}
+
+export function putOptionsIn({ receipts, ...options }: z.output<typeof PUT_QUERY>): PutOptions {
+  return receipts === '1' ? { ...options, receipts: true } : options
+}
