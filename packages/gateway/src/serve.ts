@@ -77,10 +77,12 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   let requests = 0
   const api: ApiServer = {
     routes: DEFINITIONS,
-    bulk: createBulk(nowMs),
-    history: recordHistory(node, () => requestTotalsOf(node).reduce((sum, s3) => sum + s3.requests, requests)),
+    bulk: createBulk(),
+    history: recordHistory(node, () =>
+      requestTotalsOf(node).reduce((sum, s3) => sum + s3.requests, requests)
+    ),
     keyRing: keyRingOf(node),
-    links: createContentLinks(node, { nowMs, epochMs: Date.now }),
+    links: createContentLinks(node, Date.now),
     metrics: createMetrics(node),
     readiness: createReadiness(node),
     signIns: createSignIns(nowMs),

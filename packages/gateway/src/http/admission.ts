@@ -1,121 +1,117 @@
 /**
- * Admission control for block transfers. Beyond the limit a client gets BUSY with a retry time, and keeps its
- * position in the queue if it returns on time, so nobody starves. While others wait, an idle transfer is
- * evicted.
+ * Admission control for transfers: a weighted FIFO semaphore whose holders cannot block others by stalling.
+ * For each request that waits, the transfer whose client has been idle the longest is evicted.
  */
-import { CairnError } from '@cairn/core'
+import { createSemaphore, type Release, type SemaphoreOptions } from '@cairn/node'
 
-/** Limit on reserved queue positions. Further clients get BUSY without a reservation. */
-export const RESERVATIONS_MAX = 4_096
-/** Bounds of the retry time, ms. Retry-After has a resolution of one second. */
-const RETRY_MS_MIN = 1_000
-const RETRY_MS_MAX = 10_000
-/**
- * A client that retries this much too late loses its position, ms. A guess: a round trip on a busy machine.
- */
-const LATE_MS = 3_000
-/** Initial estimate of a transfer's duration, ms: a batch of 6 MiB at 20 MB/s. */
-const TRANSFER_MS = 300
-/** Idle time after which a transfer may be evicted, ms. Above a round trip and a retransmission. */
+/** Default idle time after which a transfer may be evicted, ms. Above a round trip and a retransmission. */
 export const IDLE_MS = 5_000
+/** Default queue limit. */
+const WAITING_MAX = 1_024
+/** Idle time is counted in polls of this many ms, so that a busy event loop makes no client look idle. */
+const POLL_MS = 100
 
-/** The slot of an admitted transfer. */
-export interface TransferSlot {
-  /** Marks the transfer as waiting for its client, until `resume`. */
-  awaitClient(): void
-  resume(): void
-  /** Marks the transfer as holding upload memory, for which others may wait. */
-  holdsMemory(): void
-  leave(): void
+export interface Transfer {
+  /** A number that changes when the client makes progress. Undefined unless the transfer waits for it. */
+  progress(): number | undefined
+  /** Must end the transfer, and so release its permit. */
+  evict(): void
+  /** Called repeatedly while others wait, so that the transfer can release a part of its permit. */
+  onContention?(): void
 }
 
-export interface TransferAdmission {
-  /**
-   * Takes a slot, or reserves a queue position. `who` identifies the upload or reader across retries. `lose`
-   * is called on eviction, and must end the transfer.
-   * @throws CairnError BUSY; `retryAfterMs` gives the retry time
-   */
-  enter(who: string, lose: (error: CairnError) => void): TransferSlot
-  /** Called while uploads wait for memory. Evicts the longest-idle transfer that holds some. */
-  dropIdle(): void
+export interface Clock {
+  nowMs(): number
+  /** Returns the function that stops the timer. */
+  every(ms: number, tick: () => void): () => void
 }
 
-interface Running {
-  /** Since when the transfer has waited for its client, ms. */
-  idleSinceMs: number
-  holdsMemory: boolean
-  lose: (error: CairnError) => void
-}
-
-const waits = new WeakMap<CairnError, number>()
-
-/** The retry time of a BUSY error, ms. */
-export function retryAfterMs(error: CairnError): number {
-  return waits.get(error) ?? RETRY_MS_MIN
-}
-
-export function createTransferAdmission(total: number, nowMs: () => number): TransferAdmission {
-  /** The expiry of each reserved position, in order of arrival. */
-  const line = new Map<string, number>()
-  const running = new Set<Running>()
-  let tookMs = TRANSFER_MS
-
-  /** The number of queued clients ahead of this one. */
-  const ahead = (who: string, now: number): number => {
-    let before = 0
-    for (const [each, untilMs] of line) {
-      if (untilMs < now) line.delete(each)
-      else if (each === who) return before
-      else before++
-    }
-    return before
+export const SYSTEM_CLOCK: Clock = {
+  nowMs: () => performance.now(),
+  every(ms, tick) {
+    const timer = setInterval(tick, ms).unref()
+    return () => clearInterval(timer)
   }
-  const dropOf = (some: readonly Running[]): void => {
-    const lastMs = nowMs() - IDLE_MS
-    const [first, ...rest] = some
-    if (first === undefined) return
-    const idlest = rest.reduce((a, b) => (b.idleSinceMs < a.idleSinceMs ? b : a), first)
-    if (idlest.idleSinceMs > lastMs) return
-    idlest.idleSinceMs = Number.POSITIVE_INFINITY
-    idlest.lose(
-      new CairnError('TIMEOUT', `the transfer was idle for ${IDLE_MS / 1_000} s while others waited`, {
-        hint: 'retry; acknowledged blocks need not be sent again'
-      })
+}
+
+export interface Admission {
+  /** Waits for a permit. @throws the signal's reason, or the refusal (BUSY) if the queue is full */
+  acquire(transfer: Transfer, signal: AbortSignal, amount?: number): Promise<Release>
+  /** Takes a permit only if more than `reserved` are free. Otherwise it evicts an idle transfer, if any. */
+  tryAcquire(transfer: Transfer, reserved: number): Release | undefined
+  used(): number
+}
+
+export function createAdmission(
+  capacity: number,
+  options: SemaphoreOptions & { idleMs?: number; clock?: Clock } = {}
+): Admission {
+  const { idleMs = IDLE_MS, clock = SYSTEM_CLOCK } = options
+  const permits = createSemaphore(capacity, { waitingMax: WAITING_MAX, ...options })
+  const running = new Map<Transfer, { progress: number | undefined; idleMs: number }>()
+  let stopPolling: (() => void) | undefined
+
+  const evictIdle = (count: number): void => {
+    const idle = [...running].filter(
+      ([transfer, seen]) => seen.idleMs >= idleMs && transfer.progress() === seen.progress
     )
+    for (const [transfer] of idle.sort(([, a], [, b]) => b.idleMs - a.idleMs).slice(0, count)) {
+      running.delete(transfer)
+      transfer.evict()
+    }
+  }
+  const poll = (): void => {
+    for (const [transfer, seen] of running) {
+      const progress = transfer.progress()
+      seen.idleMs = progress !== undefined && progress === seen.progress ? seen.idleMs + POLL_MS : 0
+      seen.progress = progress
+    }
+    if (permits.waiting > 0) for (const transfer of running.keys()) transfer.onContention?.()
+    evictIdle(permits.waiting)
+    if (running.size > 0) return
+    stopPolling?.()
+    stopPolling = undefined
+  }
+  const admit = (transfer: Transfer, release: Release): Release => {
+    running.set(transfer, { progress: undefined, idleMs: 0 })
+    stopPolling ??= clock.every(POLL_MS, poll)
+    return (part) => {
+      if (part === undefined) running.delete(transfer)
+      release(part)
+    }
   }
   return {
-    dropIdle: () => dropOf([...running].filter(({ holdsMemory }) => holdsMemory)),
-    enter(who, lose) {
-      const now = nowMs()
-      const before = ahead(who, now)
-      if (running.size + before < total) {
-        line.delete(who)
-        const one = { idleSinceMs: Number.POSITIVE_INFINITY, holdsMemory: false, lose }
-        running.add(one)
-        return {
-          awaitClient() {
-            one.idleSinceMs = nowMs()
-          },
-          resume() {
-            one.idleSinceMs = Number.POSITIVE_INFINITY
-          },
-          holdsMemory() {
-            one.holdsMemory = true
-          },
-          leave() {
-            if (running.delete(one)) tookMs += (nowMs() - now - tookMs) / 8
-          }
-        }
-      }
-      dropOf([...running])
-      const rounds = (running.size + before + 1 - total) / total
-      const waitMs = Math.min(Math.max(RETRY_MS_MIN, rounds * tookMs), RETRY_MS_MAX)
-      if (line.has(who) || line.size < RESERVATIONS_MAX) line.set(who, now + waitMs + LATE_MS)
-      const error = new CairnError('BUSY', `${total} transfers are in progress`, {
-        hint: `retry in ${Math.ceil(waitMs / 1_000)} s`
-      })
-      waits.set(error, waitMs)
-      throw error
+    acquire: async (transfer, signal, amount = 1) => admit(transfer, await permits.acquire(amount, signal)),
+    tryAcquire(transfer, reserved) {
+      const release = permits.free > reserved ? permits.tryAcquire(1) : undefined
+      if (release === undefined) evictIdle(1)
+      return release && admit(transfer, release)
+    },
+    used: () => permits.used
+  }
+}
+
+/** A transfer that reports itself when it waits for its client. */
+export interface TrackedTransfer extends Transfer {
+  awaitClient(): void
+  resume(): void
+}
+
+export function trackTransfer(evict: () => void): TrackedTransfer {
+  let waits = 0
+  let isWaiting = false
+  return {
+    progress: () => (isWaiting ? waits : undefined),
+    evict() {
+      isWaiting = false // it may hold another permit, and must be evicted only once
+      evict()
+    },
+    awaitClient() {
+      waits++
+      isWaiting = true
+    },
+    resume() {
+      isWaiting = false
     }
   }
 }

@@ -6,7 +6,7 @@ import { diskError } from '@cairn/blocks/fs'
 import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError, type ErrorCode } from '@cairn/core'
 import { toJson } from '@cairn/node'
-import { retryAfterMs } from './admission.ts'
+import { retryAfterMs } from './retry-queue.ts'
 
 /** A client that neither sends nor reads for this long is disconnected, ms. A guess. */
 export const STALL_MS = 30_000

@@ -6,9 +6,9 @@ import { blockBuffers, type CairnNode, type Semaphore } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
-import type { TransferSlot } from '../http/admission.ts'
+import type { TrackedTransfer } from '../http/admission.ts'
 import { CONTENT_TYPES, disconnectSignal, flushed, readJson, write } from '../http/streams.ts'
-import { COMING_BYTES } from '../http/upload-memory.ts'
+import { NEXT_BLOCK_BYTES } from '../http/upload-memory.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
 /** Limit on the CIDs of a request, and so on the blocks of its response. */
@@ -47,8 +47,8 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
   run(request) {
     // Readers are identified by their connection, which usually stays open across retries.
     const { remoteAddress, remotePort } = request.req.socket
-    return request.server.bulk.admit(`${remoteAddress} ${remotePort}`, request, (permit) =>
-      sendBlocks(request, permit, request.query.verify === 'reader')
+    return request.server.bulk.admit(`${remoteAddress} ${remotePort}`, request, (transfer) =>
+      sendBlocks(request, transfer, request.query.verify === 'reader')
     )
   }
 })
@@ -62,12 +62,16 @@ function parseBody(body: unknown) {
   return { cids: cids.map(parseCid), ref: isNamed ? { owner: owner as PeerId, name } : undefined }
 }
 
-async function sendBlocks({ node, server, req, res }: ServerContext, permit: TransferSlot, asItIs: boolean) {
+async function sendBlocks(
+  { node, server, req, res }: ServerContext,
+  transfer: TrackedTransfer,
+  asItIs: boolean
+) {
   const signal = disconnectSignal(res)
   const answering = server.bulk.downloadMemory
-  permit.awaitClient()
+  transfer.awaitClient()
   const request = parseBody(await readJson(req, BODY_BYTES_MAX))
-  permit.resume()
+  transfer.resume()
   signal.throwIfAborted() // a listener handles later aborts
   const { blocks, stepBack } = ahead(node, request, { answering, signal, asItIs })
   try {
@@ -78,9 +82,9 @@ async function sendBlocks({ node, server, req, res }: ServerContext, permit: Tra
     res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...known })
     const torn: { error?: unknown } = {}
     for await (const bytes of carOf([], untilError(first, blocks, torn))) {
-      permit.awaitClient()
+      transfer.awaitClient()
       await write(res, bytes, { signal, onTaken: () => blockBuffers.give(bytes), onSlow: stepBack })
-      permit.resume()
+      transfer.resume()
     }
     if ('error' in torn) {
       // Blocks before the missing one are still sent, so that the client can identify it.
@@ -128,7 +132,7 @@ function ahead(
     const gone = asking.signal
     const permit = taken.then(() => {
       waiting = 1
-      return answering.acquire(COMING_BYTES, gone).finally(() => {
+      return answering.acquire(NEXT_BLOCK_BYTES, gone).finally(() => {
         waiting = 0
       })
     })
@@ -136,7 +140,7 @@ function ahead(
     const fetched = permit.then(async (give) => {
       try {
         const bytes = await node.get(cid, { signal: gone, ref, lent: true, asItIs })
-        give(Math.max(0, COMING_BYTES - bytes.length))
+        give(Math.max(0, NEXT_BLOCK_BYTES - bytes.length))
         return { block: { cid, bytes }, give }
       } catch (error) {
         give()

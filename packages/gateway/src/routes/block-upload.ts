@@ -5,7 +5,7 @@ import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon } from '@cairn/node'
 import { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
-import type { TransferSlot } from '../http/admission.ts'
+import type { TrackedTransfer } from '../http/admission.ts'
 import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
 import { COPIED, readBody, tooLarge } from '../http/streams.ts'
 import type { MemoryLease } from '../http/upload-memory.ts'
@@ -28,16 +28,20 @@ export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/bloc
   response: outcome,
   run(request) {
     const { server, req, res, params, query } = request
-    return server.bulk.admit(params.id, request, (permit) => {
-      const store = ({ signal }: Work) => receive(request, permit, { ...putOptionsIn(query), signal })
-      return sendWithHeartbeat(res, store, { ...server.heartbeat, lines: acceptsNdjson(req), after: bodyReceived(req) })
+    return server.bulk.admit(params.id, request, (transfer) => {
+      const store = ({ signal }: Work) => receive(request, transfer, { ...putOptionsIn(query), signal })
+      return sendWithHeartbeat(res, store, {
+        ...server.heartbeat,
+        lines: acceptsNdjson(req),
+        after: bodyReceived(req)
+      })
     })
   }
 })
 
 async function receive(
   { node, server, req, params }: ServerContext & { params: { id: string } },
-  permit: TransferSlot,
+  transfer: TrackedTransfer,
   options: PutOptions & { signal: AbortSignal }
 ): Promise<Outcome> {
   const upload = node.upload(uploadIdIn(params))
@@ -46,15 +50,15 @@ async function receive(
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
-  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), permit), bytesMax))
-  const memory = await server.bulk.uploadMemory.take(Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX), options.signal)
-  permit.holdsMemory()
+  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), transfer), bytesMax))
+  const batchBytes = Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX)
+  const memory = await server.bulk.uploadMemory.reserve(transfer, options.signal, batchBytes)
   try {
     const outcomes: Outcome[] = []
     const { verify, all } = verdicts()
     const { blocks } = await readCar(body, { memory: blockBuffers.take, reused: true, verify })
     for await (const group of groups(blocks, memory)) {
-      memory.handOn()
+      memory.pause()
       await all()
       const onReleased = (): void => {
         for (const { bytes } of group) blockBuffers.give(bytes)
@@ -66,7 +70,7 @@ async function receive(
       throw new CairnError('BAD_REQUEST', 'the CAR holds no block', { hint: 'send at least one' })
     return outcomes.reduce(mergeOutcomes)
   } finally {
-    memory.leave()
+    memory.release()
   }
 }
 
@@ -86,15 +90,15 @@ async function awaitFirstBytes(body: AsyncGenerator<Uint8Array>): Promise<AsyncG
 /** The idle timeout runs only while waiting for data, not while processing it. */
 async function* withIdleTimeout(
   body: AsyncIterable<Uint8Array>,
-  permit: TransferSlot
+  transfer: TrackedTransfer
 ): AsyncGenerator<Uint8Array> {
-  permit.awaitClient()
+  transfer.awaitClient()
   for await (const part of body) {
-    permit.resume()
+    transfer.resume()
     yield part
-    permit.awaitClient()
+    transfer.awaitClient()
   }
-  permit.resume()
+  transfer.resume()
 }
 
 async function* limited(body: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
@@ -131,7 +135,7 @@ async function* groups(blocks: AsyncIterable<Block>, memory: MemoryLease): Async
   for await (const block of blocks) {
     group.push({ ...block, verified: true })
     bytes += block.bytes.length
-    const hasCapacity = memory.hold(block.bytes.length)
+    const hasCapacity = memory.add(block.bytes.length)
     if (hasCapacity && bytes < GROUP_BYTES && group.length < GROUP_BLOCKS) continue
     yield group
     group = []

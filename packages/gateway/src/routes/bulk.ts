@@ -1,7 +1,9 @@
 /** Limits of the block upload and download routes, on concurrent requests and on their total memory. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { CairnError } from '@cairn/core'
 import { createSemaphore, type Semaphore } from '@cairn/node'
-import { createTransferAdmission, type TransferSlot } from '../http/admission.ts'
+import { IDLE_MS, SYSTEM_CLOCK, type TrackedTransfer, trackTransfer } from '../http/admission.ts'
+import { createRetryQueue } from '../http/retry-queue.ts'
 import { sendError } from '../http/streams.ts'
 import { createUploadMemory, type UploadMemory } from '../http/upload-memory.ts'
 
@@ -19,28 +21,33 @@ export interface Bulk {
   admit(
     clientId: string,
     request: { req: IncomingMessage; res: ServerResponse },
-    transfer: (permit: TransferSlot) => Promise<void>
+    work: (transfer: TrackedTransfer) => Promise<void>
   ): Promise<void>
 }
 
-export function createBulk(nowMs: () => number): Bulk {
-  const admission = createTransferAdmission(BULK_MAX, nowMs)
+export function createBulk(): Bulk {
+  const enter = createRetryQueue(BULK_MAX, SYSTEM_CLOCK)
   return {
-    uploadMemory: createUploadMemory(SENDING_BYTES, nowMs, admission.dropIdle),
+    uploadMemory: createUploadMemory(SENDING_BYTES, SYSTEM_CLOCK),
     downloadMemory: createSemaphore(ANSWERING_BYTES),
-    async admit(clientId, { req, res }, transfer) {
-      const permit = admission.enter(clientId, (error) => {
-        const disconnect = (): void => void req.destroy(error)
-        if (res.headersSent) return disconnect()
-        res.setHeader('connection', 'close')
-        res.once('finish', disconnect) // the client gets the error first
-        sendError(res, error)
-      })
-      try {
-        await transfer(permit)
-      } finally {
-        permit.leave()
-      }
+    async admit(clientId, { req, res }, work) {
+      const transfer = trackTransfer(() => evict(req, res))
+      const release = enter(clientId, transfer)
+      await work(transfer).finally(release)
     }
   }
+}
+
+function evict(req: IncomingMessage, res: ServerResponse): void {
+  const error = new CairnError(
+    'TIMEOUT',
+    `the transfer was idle for ${IDLE_MS / 1_000} s while others waited`,
+    {
+      hint: 'retry; acknowledged blocks need not be sent again'
+    }
+  )
+  if (res.headersSent) return void req.destroy(error)
+  res.setHeader('connection', 'close')
+  res.once('finish', () => req.destroy(error)) // the client gets the error first
+  sendError(res, error)
 }

@@ -33,8 +33,13 @@ export const CREDENTIAL_ROUTES = [
       prefix: text.max(1_024).exactOptional().describe('reaches only the keys that begin with this'),
       id: text.max(1_024).exactOptional().describe('with secret, imports an existing key'),
       secret: text.max(1_024).exactOptional(),
-      private: flag.exactOptional().describe('opens encrypted buckets; works only on nodes with the encryption key'),
-      makePrivate: text.max(128).exactOptional().describe('id of a key to make private, instead of creating one')
+      private: flag
+        .exactOptional()
+        .describe('opens encrypted buckets; works only on nodes with the encryption key'),
+      makePrivate: text
+        .max(128)
+        .exactOptional()
+        .describe('id of a key to make private, instead of creating one')
     }),
     response: s3Key,
     run: ({ server, body: { makePrivate, ...options } }) =>
@@ -66,9 +71,22 @@ export const CREDENTIAL_ROUTES = [
     summary: 'Creates an expiring link that opens one file or folder without a token.',
     access: 'read',
     query: z.object({
-      path: text.max(4_096).exactOptional().describe('file or folder below the CID; the link opens nothing else'),
-      lifetimeMs: z.coerce.number().int().min(1).max(LINK_LIFETIME_MS_MAX).exactOptional().describe('default: one week'),
-      title: text.min(1).max(1_024).exactOptional().describe('lists the link under this title, and makes it revocable')
+      path: text
+        .max(4_096)
+        .exactOptional()
+        .describe('file or folder below the CID; the link opens nothing else'),
+      lifetimeMs: z.coerce
+        .number()
+        .int()
+        .min(1)
+        .max(LINK_LIFETIME_MS_MAX)
+        .exactOptional()
+        .describe('default: one week'),
+      title: text
+        .min(1)
+        .max(1_024)
+        .exactOptional()
+        .describe('lists the link under this title, and makes it revocable')
     }),
     response: z.object({ path: text, untilMs: number }),
     run: ({ server, params, query }) => server.links.add(parseCid(params.cid), query)

@@ -2,8 +2,27 @@
 import type { ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { type CairnNode, type NetworkScrub, type NodeEvent, type ProofResult, type ScrubResult, toJson } from '@cairn/node'
-import { atMs, cid, faultKind, flag, forecast, memberState, number, peer, QUERY_TEXT, shapeOf, text } from '@cairn/node/routes'
+import {
+  type CairnNode,
+  type NetworkScrub,
+  type NodeEvent,
+  type ProofResult,
+  type ScrubResult,
+  toJson
+} from '@cairn/node'
+import {
+  atMs,
+  cid,
+  faultKind,
+  flag,
+  forecast,
+  memberState,
+  number,
+  peer,
+  QUERY_TEXT,
+  shapeOf,
+  text
+} from '@cairn/node/routes'
 import * as z from 'zod'
 import { HEARTBEAT, LINES_AT_ONCE, LINES_TYPE, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
 import { disconnectSignal, sendJson, write } from '../http/streams.ts'

@@ -58,7 +58,10 @@ export function describeApi(routes: readonly DocumentedRoute[], version: string)
   }
 }
 
-function operationOf(route: DocumentedRoute, { schemas, failure }: { schemas: Named; failure: Content }): Operation {
+function operationOf(
+  route: DocumentedRoute,
+  { schemas, failure }: { schemas: Named; failure: Content }
+): Operation {
   const { summary, query, body, response = z.object({}) } = route.doc
   const content = contentOf(response, schemas)
   return {

@@ -64,7 +64,9 @@ export const SERVER_ROUTES = [
   jsonRoute('history', 'GET /v1/history', {
     summary: "Reports this node's disk usage and requests for each minute of the last day.",
     access: 'read',
-    response: z.object({ samples: z.array(z.object({ agoMs: number, diskBytes: number, requests: number })) }),
+    response: z.object({
+      samples: z.array(z.object({ agoMs: number, diskBytes: number, requests: number }))
+    }),
     run: ({ server }) => ({ samples: server.history.samples() })
   })
 ]

@@ -11,7 +11,7 @@ import type { CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { disconnectSignal } from '../http/streams.ts'
 import { parseAddress } from '../web/address.ts'
-import { createAdmission } from '../web/admission.ts'
+import { createLimiter } from '../web/admission.ts'
 import { negotiateFormat } from '../web/formats.ts'
 import { HttpError } from '../web/http-error.ts'
 import { wantsPage } from './web-ui.ts'
@@ -47,11 +47,8 @@ export interface ContentLinks {
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
 
-export function createContentLinks(
-  node: CairnNode,
-  { nowMs, epochMs }: { nowMs: () => number; epochMs: () => number }
-): ContentLinks {
-  const admit = createAdmission(nowMs)
+export function createContentLinks(node: CairnNode, epochMs: () => number): ContentLinks {
+  const admit = createLimiter()
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
     async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {

@@ -3,6 +3,7 @@
  * its action in the operation table, and asks again for whatever else it touches, such as a copy's source.
  */
 import type { IncomingHttpHeaders } from 'node:http'
+import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, checkAcl } from './acl-header.ts'
 import { ACTIONS, type Action, refusalOf } from './actions.ts'
 import { queryValue } from './address.ts'
@@ -10,7 +11,6 @@ import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
 import { isPublic } from './public-access.ts'
 import type { S3Request } from './request.ts'
-import { isHidden } from '@cairn/node/routes'
 import { settingsOf } from './shared-snapshot.ts'
 import { ANONYMOUS, headerText } from './signature-v4.ts'
 

@@ -31,7 +31,10 @@ export async function changeFile(site: Writable, address: Address, change: Chang
   const options = { ...late, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
-      await changeObject(site.buckets, bucketIn(destination), { key: destination.key, ...conditionOf(req.headers) })
+      await changeObject(site.buckets, bucketIn(destination), {
+        key: destination.key,
+        ...conditionOf(req.headers)
+      })
       return {}
     }
     return sendWithHeartbeat(res, remove, { ...options, send: sendNothing })

@@ -6,7 +6,7 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { SELF_LIMITED, sendBytes } from '../http/download.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
-import { createAdmission } from './admission.ts'
+import { createLimiter } from './admission.ts'
 import { carBytes, carTag, carType, parseCarRequest } from './car.ts'
 import { type Content, isUnchanged, sendContent, sendUnchanged } from './content.ts'
 import { disposition, needsContent, SNIFFED_BYTES, typeByName, typeOfContent } from './content-type.ts'
@@ -28,7 +28,7 @@ const A_WEEK = 'public, max-age=604800, stale-while-revalidate=2678400'
 /** Concurrent archives. A stalled one cannot release its read-ahead, which is about 25 MiB. */
 export const ARCHIVES_MAX = 8
 /** Archives queue apart from files, so that stalled ones delay only other archives. */
-const archiveAdmission = createAdmission(() => performance.now(), ARCHIVES_MAX)
+const limitArchives = createLimiter(ARCHIVES_MAX)
 
 export async function respond(request: FileRequest, found: Found): Promise<void> {
   const { format } = request.wanted
@@ -111,7 +111,7 @@ async function sendGenerated(
   if (isUnchanged(request, { etag })) return sendUnchanged(request, all)
   if (req.method !== 'HEAD') {
     res.emit(SELF_LIMITED)
-    return archiveAdmission(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
+    return limitArchives(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
   }
   res.writeHead(200, all)
   res.end()

@@ -22,7 +22,7 @@ import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
 import { checkRight } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
-import { type Admission, createAdmission } from './admission.ts'
+import { createLimiter, type Limiter } from './admission.ts'
 import { negotiateFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
 import { rootOf } from './names.ts'
@@ -57,9 +57,9 @@ interface Parts {
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
   checkToken: (request: Bearer) => Principal
-  readAdmission: Admission
+  limitReads: Limiter
   /** Separate from reads, so that stalled uploads delay no download. */
-  writeAdmission: Admission
+  limitWrites: Limiter
   late: Change['late']
 }
 
@@ -72,8 +72,8 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     hosts: new Set([...LOOPBACK, inBrackets(host), ...hosts].map((name) => name.toLowerCase())),
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
-    readAdmission: createAdmission(() => performance.now()),
-    writeAdmission: createAdmission(() => performance.now()),
+    limitReads: createLimiter(),
+    limitWrites: createLimiter(),
     late: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   const server = createHttpServer({
@@ -123,13 +123,13 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
     res.writeHead(204)
     res.end()
   } else if (method === 'GET' || method === 'HEAD')
-    await parts.readAdmission(res, signal, () => read(parts, address, { req, res, signal }))
+    await parts.limitReads(res, signal, () => read(parts, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
     const { authorization } = req.headers
     const holder = parts.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
     checkRight(holder, ['name'], address.root.name)
     const change = { req, res, nowMs: Date.now(), late: parts.late }
-    await parts.writeAdmission(res, signal, () => changeFile(parts.site, address, change))
+    await parts.limitWrites(res, signal, () => changeFile(parts.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })

@@ -1,117 +1,71 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import {
-  createTransferAdmission,
-  IDLE_MS,
-  RESERVATIONS_MAX,
-  retryAfterMs,
-  type TransferSlot
-} from '../../src/http/admission.ts'
+import { createAdmission, IDLE_MS, trackTransfer } from '../../src/http/admission.ts'
+import { manualClock } from '../support/manual-clock.ts'
 
-const positions = suite('admission')
+const admission = suite('admission')
 
-function script(total: number) {
-  const at = { ms: 0 }
-  const lost: string[] = []
-  const { enter, dropIdle } = createTransferAdmission(total, () => at.ms)
-  /** The slot, or the retry time in ms. */
-  const ask = (who: string): TransferSlot | number => {
-    try {
-      return enter(who, (error) => lost.push(`${who} ${error.code}`))
-    } catch (error) {
-      assert.ok(CairnError.is(error, 'BUSY'), String(error))
-      return retryAfterMs(error)
-    }
+function script(capacity: number) {
+  const clock = manualClock()
+  const { acquire } = createAdmission(capacity, { clock, waitingMax: 2 })
+  const evicted: string[] = []
+  const start = async (id: string, signal = new AbortController().signal) => {
+    const transfer = trackTransfer(() => {
+      evicted.push(id)
+      release()
+    })
+    const release = await acquire(transfer, signal)
+    return transfer
   }
-  const entered = (position: TransferSlot | number, what?: string): TransferSlot => {
-    assert.type(position, 'object', what)
-    return position as TransferSlot
-  }
-  const end = (position: TransferSlot | number): void => entered(position).leave()
-  return { at, ask, end, entered, lost, dropIdle }
+  return { clock, evicted, start }
 }
 
-positions('admits up to the limit, and a double release frees one slot', () => {
-  const { ask, end, entered } = script(2)
-  const [a] = [ask('a'), ask('a')]
-  assert.is(ask('b'), 1_000)
-  end(a)
-  end(a)
-  entered(ask('b'))
-  assert.type(ask('c'), 'number')
+admission('each waiting request evicts one transfer, the longest idle first', async () => {
+  const { clock, evicted, start } = script(3)
+  const [working, idle, idlest] = [await start('working'), await start('idle'), await start('idlest')]
+  idlest.awaitClient()
+  clock.advance(1_000)
+  idle.awaitClient()
+  working.awaitClient()
+  working.resume()
+  clock.advance(2 * IDLE_MS)
+  assert.equal(evicted, [], 'nobody waits')
+  const next = start('next')
+  clock.advance(1_000)
+  await next
+  assert.equal(evicted, ['idlest'])
+  void start('second')
+  void start('third')
+  clock.advance(2 * IDLE_MS)
+  assert.equal(evicted, ['idlest', 'idle'], 'the others do not wait for their clients')
 })
 
-positions('queued clients are admitted in order, whoever retries first', () => {
-  const { at, ask, end, entered } = script(1)
-  const running = ask('a')
-  assert.type(ask('b'), 'number')
-  assert.type(ask('c'), 'number')
-  end(running)
-  at.ms = 1_000
-  assert.type(ask('d'), 'number', 'one who comes now is behind')
-  assert.type(ask('c'), 'number', 'so is the second')
-  entered(ask('b'))
-})
-
-positions('a client that retries too late loses its position', () => {
-  const { at, ask, end, entered } = script(1)
-  const running = ask('a')
-  ask('b')
-  end(running)
-  at.ms = 4_001
-  entered(ask('c'))
-})
-
-positions('the retry time grows with the position, up to a limit', () => {
-  const { at, ask, end } = script(2)
-  for (let i = 0; i < 40; i++) {
-    const one = ask('a')
-    at.ms += 2_000
-    end(one)
+admission('a slow client that makes progress is not evicted', async () => {
+  const { clock, evicted, start } = script(1)
+  const slow = await start('slow')
+  void start('next')
+  for (let i = 0; i < 3; i++) {
+    slow.awaitClient()
+    clock.advance(IDLE_MS - 1)
   }
-  ask('a')
-  ask('a')
-  const reported = Array.from({ length: 20 }, (_, i) => ask(`${i}`) as number)
-  assert.ok(reported.every((ms, i) => i === 0 || ms >= (reported[i - 1] as number)))
-  assert.ok((reported[0] as number) < 2_000)
-  assert.is(reported.at(-1), 10_000)
+  assert.equal(evicted, [])
+  clock.advance(1_000)
+  assert.equal(evicted, ['slow'])
 })
 
-positions('while others wait, the longest-idle transfer is evicted', () => {
-  const { at, ask, end, entered, lost, dropIdle } = script(3)
-  const [busy, idle, idler] = ['busy', 'idle', 'idler'].map((who) => entered(ask(who))) as [
-    TransferSlot,
-    TransferSlot,
-    TransferSlot
-  ]
-  idler.awaitClient()
-  at.ms = 1_000
-  for (const position of [busy, idle]) position.awaitClient()
-  at.ms = IDLE_MS - 1
-  busy.resume()
-  assert.type(ask('next'), 'number')
-  assert.equal(lost, [], 'not yet')
-  at.ms = IDLE_MS + 1_000
-  assert.type(ask('next'), 'number', 'its place is free once its transfer has ended')
-  assert.equal(lost, ['idler TIMEOUT'])
-  end(idler)
-  entered(ask('next'))
-  dropIdle()
-  assert.equal(lost, ['idler TIMEOUT'], 'a reader has no room that an upload waits for')
-  idle.holdsMemory()
-  dropIdle()
-  dropIdle()
-  assert.equal(lost, ['idler TIMEOUT', 'idle TIMEOUT'], 'once each, and none that the node works for')
+admission('a full queue refuses, and an aborted request leaves the queue', async () => {
+  const { clock, start } = script(1)
+  const running = await start('running')
+  const abort = new AbortController()
+  const aborted = start('aborted', abort.signal).catch((reason: unknown) => reason)
+  const waiting = start('waiting')
+  assert.ok(CairnError.is(await start('refused').catch((error: unknown) => error), 'BUSY'))
+  abort.abort('gone')
+  assert.is(await aborted, 'gone')
+  running.awaitClient()
+  clock.advance(2 * IDLE_MS)
+  await waiting
 })
 
-positions('the queue is bounded, and a client outside it gets only a free slot', () => {
-  const { at, ask, end, entered } = script(1)
-  const running = ask('a')
-  for (let i = 0; i < RESERVATIONS_MAX + 10; i++) assert.type(ask(`b${i}`), 'number')
-  end(running)
-  at.ms = 20_000 // all are late
-  entered(ask('c'))
-})
-
-positions.run()
+admission.run()
