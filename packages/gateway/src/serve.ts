@@ -10,12 +10,12 @@ import { matchRoute, originOf } from '@cairn/node/routes'
 import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
 import { isWildcard, LOOPBACK, schemeOf } from './http/host.ts'
 import {
-  answerMalformedRequests,
   createHttpServer,
   inBrackets,
   type Listening,
   type ListenOptions,
-  listen
+  listen,
+  rejectMalformedRequests
 } from './http/listen.ts'
 import { createReadiness } from './http/readiness.ts'
 import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
@@ -91,12 +91,12 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     onStop
   }
   const server = createHttpServer({
-    answer: (req, res) => dispatch(guard, { node, server: api, req, res }),
-    refuse: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
+    respond: (req, res) => dispatch(guard, { node, server: api, req, res }),
+    respondWithError: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
   server.on('request', () => requests++)
-  answerMalformedRequests(server)
+  rejectMalformedRequests(server)
   const { url, localUrl, close } = await listen(server, {
     host,
     port,
@@ -140,7 +140,7 @@ async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   if ('methods' in match) return noRoute(req, res, match.methods)
   const { route, params } = match
   if (route.body !== 'file') limitBody(req)
-  const principal = guard.right(guarded, match)
+  const principal = guard.authorize(guarded, match)
   if (route.name === 'hint' && wantsPage(req)) return sendPage(context)
   const request = { params, query: (url as URL).searchParams, readJson: (max: number) => readJson(req, max) }
   if (route.kind === 'stream') await route.run(request, context)

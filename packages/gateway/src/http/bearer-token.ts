@@ -40,7 +40,7 @@ export function createTokenCheck(
       failures.add(address)
       throw new CairnError('UNAUTHORIZED', 'the token is not valid on this node', { hint })
     }
-    checkAge(found)
+    checkExpiry(found)
     return found
   }
 }
@@ -49,7 +49,7 @@ const hint =
   'send "authorization: Bearer TOKEN"; `cairn token add` creates one, and the full-access token is in ' +
   'the file `token` of the data directory'
 
-function checkAge({ id, expiresMs }: AccessToken): void {
+function checkExpiry({ id, expiresMs }: AccessToken): void {
   if (expiresMs === undefined || expiresMs > Date.now()) return
   const day = new Date(expiresMs).toISOString()
   throw new CairnError('UNAUTHORIZED', `the token ${id} expired at ${day}`, {

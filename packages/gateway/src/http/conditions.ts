@@ -19,17 +19,17 @@ export function evaluateRead(
   { etag, modifiedMs }: Version
 ): Verdict {
   const seconds = modifiedMs === undefined ? undefined : Math.floor(modifiedMs / 1_000)
-  const later = (name: string): boolean | undefined => {
+  const isModifiedSince = (name: string): boolean | undefined => {
     const ms = Date.parse(header(name) ?? '')
     return Number.isNaN(ms) || seconds === undefined ? undefined : seconds > ms / 1_000
   }
   const match = header('if-match')
   if (match !== undefined) {
-    if (!namesEtag(match, etag)) return 'failed'
-  } else if (later('if-unmodified-since') === true) return 'failed'
+    if (!matchesEtag(match, etag)) return 'failed'
+  } else if (isModifiedSince('if-unmodified-since') === true) return 'failed'
   const none = header('if-none-match')
-  if (none !== undefined) return namesEtag(none, etag) ? 'unchanged' : 'send'
-  return later('if-modified-since') === false ? 'unchanged' : 'send'
+  if (none !== undefined) return matchesEtag(none, etag) ? 'unchanged' : 'send'
+  return isModifiedSince('if-modified-since') === false ? 'unchanged' : 'send'
 }
 
 /** Whether If-Range, if present, matches this version. */
@@ -45,7 +45,7 @@ export function conditionOf({ 'if-match': match, 'if-none-match': none }: Incomi
 }
 
 /** Whether the header names this tag. */
-function namesEtag(header: string, etag: string): boolean {
+function matchesEtag(header: string, etag: string): boolean {
   return header.split(',').some((each) => each.trim() === '*' || plainEtag(each) === etag)
 }
 

@@ -27,7 +27,7 @@ export async function sendBytes(
     for (; next.done !== true; next = await bytes.next()) {
       const piece = next.value
       blockBuffers.share(piece) // the source reuses its buffer, which the socket may still need
-      await write(res, piece, { signal, onTaken: () => blockBuffers.give(piece) })
+      await write(res, piece, { signal, onFlushed: () => blockBuffers.give(piece) })
     }
     res.end()
   } finally {
@@ -105,10 +105,10 @@ async function sendBurst(
   for await (const piece of read()) {
     if (!res.headersSent) res.writeHead(status, headers)
     for (let at = 0; at < piece.length; ) {
-      const { bytes, onTaken } = socketPiece(res, piece, at)
+      const { bytes, onFlushed } = socketPiece(res, piece, at)
       at += bytes.length
       sent += bytes.length
-      const blocked = write(res, bytes, { signal, onTaken })
+      const blocked = write(res, bytes, { signal, onFlushed })
       if (!res.writableNeedDrain) await blocked
       else if (await stalls(blocked)) return { sent, blocked }
     }
@@ -117,10 +117,10 @@ async function sendBurst(
   return { sent }
 }
 
-/** Apart from `lend`, whose closures would keep the whole piece alive. */
+/** Apart from `socketPiece`, whose closures would keep the whole piece alive. */
 function copyOf(slice: Uint8Array): ReturnType<typeof socketPiece> {
   const bytes = Buffer.from(slice)
-  return { bytes, onTaken: () => freeNow(bytes) }
+  return { bytes, onFlushed: () => freeNow(bytes) }
 }
 
 /** The whole piece without a copy if `socketMemory` allows it, else a copy of its next slice. */
@@ -128,7 +128,7 @@ function socketPiece(
   res: ServerResponse,
   piece: Uint8Array,
   at: number
-): { bytes: Uint8Array; onTaken(): void } {
+): { bytes: Uint8Array; onFlushed(): void } {
   const release =
     at === 0 && piece.length > SLICE_BYTES && !res.destroyed && socketMemory.tryAcquire(piece.length)
   if (!release) return copyOf(piece.subarray(at, at + SLICE_BYTES))
@@ -137,7 +137,7 @@ function socketPiece(
   blockBuffers.share(piece)
   return {
     bytes: piece,
-    onTaken() {
+    onFlushed() {
       res.off('close', onClose)
       release()
       blockBuffers.give(piece)

@@ -29,7 +29,7 @@ export const HEARTBEAT_TIMING: HeartbeatTiming = { linesMs: 1_000, blanksMs: 50_
 /** For routes that always send NDJSON: the response begins at once. */
 export const LINES_AT_ONCE: HeartbeatTiming = { ...HEARTBEAT_TIMING, linesMs: 0 }
 
-export interface Work {
+export interface WorkContext {
   /** Aborted when the client disconnects. */
   signal: AbortSignal
   onProgress: (progress: object) => void
@@ -47,7 +47,7 @@ export interface HeartbeatOptions<T = object> extends HeartbeatSettings {
   /** The response waits for this, because a client that is still sending does not read. */
   after?: Promise<unknown>
   /** The keep-alive line. A heartbeat by default. */
-  sign?: string
+  heartbeatLine?: string
   /** Sends a result that is ready before the response has begun. JSON by default. */
   send?: (res: ServerResponse, value: T) => void
   /** Whether an early error is thrown to the caller instead of being sent. */
@@ -67,33 +67,33 @@ export function bodyReceived(req: IncomingMessage): Promise<void> {
 /** Runs the work and sends its result or its error. */
 export async function sendWithHeartbeat<T extends object>(
   res: ServerResponse,
-  work: (context: Work) => Promise<T> | T,
+  work: (context: WorkContext) => Promise<T> | T,
   {
     heartbeat,
     lines,
     onBug,
     after,
-    sign = lines ? HEARTBEAT : '\n',
+    heartbeatLine = lines ? HEARTBEAT : '\n',
     send = sendJson,
     throws = false
   }: HeartbeatOptions<T>
 ): Promise<void> {
   const signal = disconnectSignal(res)
-  let isOver = false
+  let isFinished = false
   let timer: NodeJS.Timeout | undefined
-  let signs: NodeJS.Timeout | undefined
+  let heartbeatTimer: NodeJS.Timeout | undefined
   const write = (text: string): void => {
     if (!signal.aborted) res.write(text)
   }
   const begin = (): void => {
     if (signal.aborted) return
     res.writeHead(200, { 'content-type': lines ? LINES_TYPE : 'application/json' })
-    write(sign)
-    signs = setInterval(write, heartbeat.signMs, sign)
+    write(heartbeatLine)
+    heartbeatTimer = setInterval(write, heartbeat.signMs, heartbeatLine)
   }
   const beginLater = (): void => {
     const waitMs = lines ? heartbeat.linesMs : heartbeat.blanksMs
-    if (isOver) return
+    if (isFinished) return
     if (waitMs === 0) begin()
     else timer = setTimeout(begin, waitMs)
   }
@@ -101,25 +101,25 @@ export async function sendWithHeartbeat<T extends object>(
   else void after.then(beginLater)
   let sentMs = Number.NEGATIVE_INFINITY
   const onProgress = (progress: object): void => {
-    if (!lines || signs === undefined || performance.now() - sentMs < PROGRESS_MS) return
+    if (!lines || heartbeatTimer === undefined || performance.now() - sentMs < PROGRESS_MS) return
     sentMs = performance.now()
     write(`${toJson(progress)}\n`)
   }
   try {
     const value = await work({ signal, onProgress })
-    if (signs === undefined) send(res, value)
+    if (heartbeatTimer === undefined) send(res, value)
     else res.end(lines ? `${toJson({ ...value, done: true })}\n` : toJson(value))
   } catch (cause) {
     // The client has disconnected, so there is nobody to report to.
     if (signal.aborted) return
-    if (throws && signs === undefined) throw cause
+    if (throws && heartbeatTimer === undefined) throw cause
     const error = toCairnError(cause, onBug)
-    if (lines && signs !== undefined) res.end(errorLine(error))
+    if (lines && heartbeatTimer !== undefined) res.end(errorLine(error))
     else sendError(res, error)
   } finally {
-    isOver = true
+    isFinished = true
     clearTimeout(timer)
-    clearInterval(signs)
+    clearInterval(heartbeatTimer)
   }
 }
 

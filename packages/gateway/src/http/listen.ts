@@ -11,8 +11,8 @@ import { isWildcard, LOOPBACK, reachableAddress } from './host.ts'
 import { createTlsAcceptor, type TlsCertificate } from './tls.ts'
 
 /** Timeout for request headers, ms. They fit in a packet or two; this stops slowloris clients. */
-const HEAD_MS = 10_000
-/** Interval of node:http's timeout check, ms. Its default of 30 s would defeat HEAD_MS. */
+const HEADERS_TIMEOUT_MS = 10_000
+/** Interval of node:http's timeout check, ms. Its default of 30 s would defeat HEADERS_TIMEOUT_MS. */
 const CHECK_MS = 2_000
 /** Connection limit. A guess: below the usual 4,096 file descriptors, leaving enough for the store. */
 const CONNECTIONS_MAX = 2_000
@@ -23,16 +23,16 @@ const CLOSE_MS = 2_000
 const LOOPBACK_ADDRESS = '127.0.0.1'
 
 export interface Responder {
-  answer(req: IncomingMessage, res: ServerResponse): Promise<void>
-  /** Sends the error that `answer` has thrown. */
-  refuse(cause: unknown, req: IncomingMessage, res: ServerResponse): void
+  respond(req: IncomingMessage, res: ServerResponse): Promise<void>
+  /** Sends the error that `respond` has thrown. */
+  respondWithError(cause: unknown, req: IncomingMessage, res: ServerResponse): void
   /** Keep-alive timeout, ms. */
   keepAliveMs: number
 }
 
-export function createHttpServer({ answer, refuse, keepAliveMs }: Responder): Server {
+export function createHttpServer({ respond, respondWithError, keepAliveMs }: Responder): Server {
   const options = {
-    headersTimeout: HEAD_MS,
+    headersTimeout: HEADERS_TIMEOUT_MS,
     requestTimeout: 0, // uploads may take any time; the body's reader detects stalls
     connectionsCheckingInterval: CHECK_MS,
     keepAliveTimeout: keepAliveMs,
@@ -42,9 +42,9 @@ export function createHttpServer({ answer, refuse, keepAliveMs }: Responder): Se
     // Readers and writers see a broken connection. Without a listener it would crash the process.
     res.on('error', () => {})
     try {
-      await answer(req, res)
+      await respond(req, res)
     } catch (cause) {
-      if (!res.destroyed) refuse(cause, req, res) // otherwise the client is gone
+      if (!res.destroyed) respondWithError(cause, req, res) // otherwise the client is gone
     } finally {
       drain(req)
     }
@@ -61,8 +61,8 @@ const DRAINED_BYTES_MAX = 64 * 1024 * 1024
 
 /** Discards the rest of a body. A client that is disconnected while sending never sees the response. */
 function drain(req: IncomingMessage): void {
-  const isOver = req.complete && req.readableLength === 0 // true of most requests, which have no body
-  if (isOver || req.readableEnded || req.destroyed) return
+  const isConsumed = req.complete && req.readableLength === 0 // true of most requests, which have no body
+  if (isConsumed || req.readableEnded || req.destroyed) return
   let left = DRAINED_BYTES_MAX
   req.on('data', (part: Uint8Array) => {
     left -= part.length
@@ -79,7 +79,7 @@ export interface ListenOptions {
   tls?: () => TlsCertificate
 }
 
-export interface Where extends Pick<ListenOptions, 'tls'> {
+export interface Endpoint extends Pick<ListenOptions, 'tls'> {
   host: string
   /** 0 takes a free port. */
   port: number
@@ -98,10 +98,10 @@ export interface Listening {
 }
 
 /** @throws PORT_IN_USE, BAD_CONFIG */
-export async function listen(server: Server, where: Where): Promise<Listening> {
-  const { host, tls, name } = where
+export async function listen(server: Server, endpoint: Endpoint): Promise<Listening> {
+  const { host, tls, name } = endpoint
   const close = acceptConnections(server, tls)
-  const port = await bind(server, where)
+  const port = await bind(server, endpoint)
   const listeners: NetServer[] = [server]
   const isShared = isWildcard(host) || LOOPBACK.includes(inBrackets(host))
   let local = isWildcard(host) ? LOOPBACK_ADDRESS : host
@@ -118,16 +118,17 @@ export async function listen(server: Server, where: Where): Promise<Listening> {
       if (!CairnError.is(error)) throw await close(listeners).then(() => error)
     }
   }
-  const shown = (LOOPBACK.includes(inBrackets(host)) ? undefined : name) ?? inBrackets(reachableAddress(host))
+  const publicHost =
+    (LOOPBACK.includes(inBrackets(host)) ? undefined : name) ?? inBrackets(reachableAddress(host))
   return {
-    url: tls ? `https://${shown}${port === 443 ? '' : `:${port}`}` : `http://${shown}:${port}`,
+    url: tls ? `https://${publicHost}${port === 443 ? '' : `:${port}`}` : `http://${publicHost}:${port}`,
     localUrl: `http://${inBrackets(local)}:${port}`,
     close: () => close(listeners)
   }
 }
 
 /** Resolves to the port. @throws PORT_IN_USE, BAD_CONFIG */
-async function bind(server: NetServer, { host, port, flag = '--port' }: Where): Promise<number> {
+async function bind(server: NetServer, { host, port, flag = '--port' }: Endpoint): Promise<number> {
   const { promise, resolve, reject } = Promise.withResolvers<void>()
   server.once('error', reject)
   server.listen({ host, port }, resolve)
@@ -162,7 +163,7 @@ export function inBrackets(host: string): string {
  * Responses to node:http's parse errors; any other one means "not HTTP". Under overload the headers of a
  * valid request can time out too, so that error is retryable.
  */
-const BROKEN: Readonly<Record<string, readonly [status: number, error: CairnError]>> = {
+const PARSE_ERRORS: Readonly<Record<string, readonly [status: number, error: CairnError]>> = {
   HPE_HEADER_OVERFLOW: [431, new CairnError('BAD_REQUEST', 'the headers are too long')],
   ERR_HTTP_REQUEST_TIMEOUT: [408, new CairnError('BUSY', 'the request headers did not arrive in time')]
 }
@@ -171,7 +172,7 @@ const NO_HTTP = new CairnError('BAD_REQUEST', 'this is not an HTTP request', {
 })
 
 /** Answers unparsable requests with the usual JSON error. */
-export function answerMalformedRequests(server: Server): void {
+export function rejectMalformedRequests(server: Server): void {
   const busy = new WeakSet<object>()
   server.on('request', ({ socket }, res: ServerResponse) => {
     busy.add(socket)
@@ -182,7 +183,7 @@ export function answerMalformedRequests(server: Server): void {
       socket.destroy()
       return
     }
-    const [status, error] = BROKEN[cause.code ?? ''] ?? [400, NO_HTTP]
+    const [status, error] = PARSE_ERRORS[cause.code ?? ''] ?? [400, NO_HTTP]
     const body = JSON.stringify({ error })
     const head = [
       `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
@@ -200,7 +201,7 @@ export function answerMalformedRequests(server: Server): void {
  */
 function acceptConnections(
   server: Server,
-  certificate: Where['tls']
+  certificate: Endpoint['tls']
 ): (listeners: readonly NetServer[]) => Promise<void> {
   // node:http's closeIdleConnections misses connections that have sent no request yet, and those that become
   // idle later.
@@ -214,7 +215,9 @@ function acceptConnections(
     socket.once('close', () => idle.delete(socket))
     serveHttp.call(server, socket)
   }
-  const accept = certificate ? createTlsAcceptor({ certificate, timeoutMs: HEAD_MS, serve }) : serve
+  const accept = certificate
+    ? createTlsAcceptor({ certificate, timeoutMs: HEADERS_TIMEOUT_MS, serve })
+    : serve
   server.off('connection', serveHttp).on('connection', (socket: Socket) => {
     all.add(socket)
     socket.once('close', () => all.delete(socket))
@@ -234,10 +237,10 @@ function acceptConnections(
     const closed = listeners.map((listener) => new Promise((resolve) => listener.close(resolve)))
     for (const socket of all) if (socket.bytesRead === 0) socket.destroy()
     for (const socket of idle) socket.destroy()
-    const cut = setTimeout(() => {
+    const graceTimer = setTimeout(() => {
       for (const socket of all) socket.destroy()
     }, CLOSE_MS)
     await Promise.all(closed)
-    clearTimeout(cut)
+    clearTimeout(graceTimer)
   }
 }

@@ -4,9 +4,9 @@ import { CairnError, KEYS_BUCKET } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 
 /** Time for a quorum to answer, ms. Below the 5 s that most probes wait. */
-const ANSWER_MS = 3_000
+const QUORUM_TIMEOUT_MS = 3_000
 /** A result is reused for this long, ms, because anybody may ask. */
-const REUSED_MS = 1_000
+const CACHE_MS = 1_000
 
 /** Resolves if the node is ready. @throws CairnError with the reason */
 export type Readiness = () => Promise<void>
@@ -22,14 +22,14 @@ export function createReadiness(
   let result: Promise<void> | undefined
   let untilMs = Number.POSITIVE_INFINITY
   const check = async (): Promise<void> => {
-    const over = new AbortController()
+    const timeout = new AbortController()
     const read = node.buckets.get(KEYS_BUCKET, 'ready').then(
       () => true,
       (error: unknown) => CairnError.is(error, 'NOT_FOUND')
     )
-    const hasQuorum = await Promise.race([read, wait(ANSWER_MS, false, { signal: over.signal })])
-    over.abort()
-    untilMs = nowMs() + REUSED_MS
+    const hasQuorum = await Promise.race([read, wait(QUORUM_TIMEOUT_MS, false, { signal: timeout.signal })])
+    timeout.abort()
+    untilMs = nowMs() + CACHE_MS
     const peers = node.peers().filter(({ state }) => state !== 'left')
     const online = peers.filter(({ state }) => state === 'alive').length
     if (hasQuorum || (online > 1 && 2 * online > peers.length)) return

@@ -10,13 +10,13 @@ export const STORED_HEADERS = [
 ] as const
 
 /** Whether it is printable ASCII, which is the same in every encoding. */
-export function isPlain(text: string): boolean {
+export function isPrintableAscii(text: string): boolean {
   return /^[ -~]*$/.test(text)
 }
 
 /** Makes text safe for a response header. An object stored through another interface may hold any text. */
 export function headerBytes(text: string, encoding: 'utf8' | 'latin1' = 'utf8'): string {
-  if (isPlain(text)) return text
+  if (isPrintableAscii(text)) return text
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what a header cannot have
   return Buffer.from(text.replace(/[\u0000-\u0008\u000a-\u001f\u007f]/g, ' '), encoding).toString('latin1')
 }

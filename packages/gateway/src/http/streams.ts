@@ -32,13 +32,13 @@ export const SAFE_HEADERS: Readonly<Record<string, string>> = {
 }
 
 /** Transient errors of the node's disk. Any other system error is a bug. */
-const OF_DISK: readonly ErrorCode[] = ['FULL', 'READ_ONLY', 'TOO_MANY_FILES']
+const DISK_ERRORS: readonly ErrorCode[] = ['FULL', 'READ_ONLY', 'TOO_MANY_FILES']
 
 /** Converts to a CairnError. An unexpected error goes to `onBug`, and the client gets no details. */
 export function toCairnError(error: unknown, onBug: (error: unknown) => void): CairnError {
   if (CairnError.is(error)) return error
-  const ofDisk = diskError(error, 'the node')
-  if (CairnError.is(ofDisk) && OF_DISK.includes(ofDisk.code)) return ofDisk
+  const diskFailure = diskError(error, 'the node')
+  if (CairnError.is(diskFailure) && DISK_ERRORS.includes(diskFailure.code)) return diskFailure
   onBug(error)
   return new CairnError('INTERNAL', 'internal error in the node', {
     cause: error,
@@ -72,7 +72,7 @@ export function sendError(res: ServerResponse, error: CairnError): void {
 export interface WriteOptions {
   signal: AbortSignal
   /** Called once the kernel has the bytes, so that their buffer can be reused. */
-  onTaken?: () => void
+  onFlushed?: () => void
   /** Called repeatedly while the write waits for a slow client. */
   onSlow?: () => void
 }
@@ -81,10 +81,10 @@ export interface WriteOptions {
 export async function write(
   res: ServerResponse,
   bytes: Uint8Array | string,
-  { signal, onTaken, onSlow }: WriteOptions
+  { signal, onFlushed, onSlow }: WriteOptions
 ): Promise<void> {
   signal.throwIfAborted()
-  if (res.write(bytes, (error) => error ?? onTaken?.())) return
+  if (res.write(bytes, (error) => error ?? onFlushed?.())) return
   const slow = onSlow && setInterval(onSlow, SLOW_MS)
   try {
     await awaitEvent(res, signal, (resolve) => {
@@ -109,7 +109,7 @@ export interface ReadOptions {
   /** Whether the consumer is done with a piece when it requests the next, so that its memory can be freed. */
   copied?: boolean
   /** The error when nothing comes for STALL_MS. A TIMEOUT by default. */
-  late?: Error
+  timeoutError?: Error
 }
 
 /** For a consumer that copies each piece before it requests the next. */
@@ -124,7 +124,7 @@ const AT_ONCE_BYTES_MAX = 64 * 1024
 /** The body's bytes. @throws TIMEOUT when nothing comes for STALL_MS */
 export async function* readBody(
   req: IncomingMessage,
-  { copied = false, late }: ReadOptions = {}
+  { copied = false, timeoutError }: ReadOptions = {}
 ): AsyncGenerator<Uint8Array> {
   if (req.complete && req.readableFlowing === null && req.readableLength <= AT_ONCE_BYTES_MAX) {
     const all: Uint8Array | null = req.read()
@@ -133,14 +133,14 @@ export async function* readBody(
     return
   }
   const sender = watchSender(STALL_MS, () => {
-    req.destroy(late ?? new CairnError('TIMEOUT', `nothing was sent for ${STALL_MS / 1_000} s`))
+    req.destroy(timeoutError ?? new CairnError('TIMEOUT', `nothing was sent for ${STALL_MS / 1_000} s`))
   })
   try {
     // `piecesOf` leaves the connection open when reading stops, so that the client still gets the error.
     for await (const chunk of piecesOf(req)) {
-      sender.gave()
+      sender.pause()
       yield chunk
-      sender.isDue()
+      sender.resume()
       if (copied) freeNow(chunk)
     }
   } finally {
@@ -157,22 +157,22 @@ const QUEUED_BYTES_MAX = 1024 * 1024
  */
 async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
   const pieces: Uint8Array[] = []
-  let [isOver, failure] = [false, undefined as Error | null | undefined]
+  let [isFinished, failure] = [false, undefined as Error | null | undefined]
   let [queued, consumed] = [0, 0]
   let wake = (): void => {}
-  const take = (piece: Uint8Array): void => {
+  const enqueue = (piece: Uint8Array): void => {
     pieces.push(piece)
     queued += piece.length
     // The queue grows with what was consumed, so a request that waits for admission holds little.
     if (queued >= Math.min(QUEUED_BYTES_MAX, consumed / 4)) req.pause()
     wake()
   }
-  const leave = finished(req, { writable: false }, (error) => {
-    isOver = true
+  const stopWatching = finished(req, { writable: false }, (error) => {
+    isFinished = true
     failure = error
     wake()
   })
-  req.on('data', take)
+  req.on('data', enqueue)
   try {
     for (;;) {
       const piece = pieces.shift()
@@ -181,7 +181,7 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
         consumed += piece.length
         yield piece
       } else if (failure) throw failure
-      else if (isOver) return
+      else if (isFinished) return
       else {
         req.resume()
         await new Promise<void>((resolve) => {
@@ -190,30 +190,30 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
       }
     }
   } finally {
-    leave()
-    req.off('data', take)
+    stopWatching()
+    req.off('data', enqueue)
     req.pause()
   }
 }
 
 /**
- * Calls `cut` when the sender has been silent for `limitMs`. Time spent processing a piece does not count,
- * because holders may be slow. One timer serves all pieces: resetting it costs as much as reading one.
+ * Calls `onTimeout` when the sender has been silent for `limitMs`. Time spent processing a piece does not
+ * count, because holders may be slow. One timer serves all pieces: a reset costs as much as a read.
  */
-export function watchSender(limitMs: number, cut: () => void) {
-  let dueSinceMs: number | undefined = performance.now()
+export function watchSender(limitMs: number, onTimeout: () => void) {
+  let waitingSinceMs: number | undefined = performance.now()
   const check = (): void => {
-    const leftMs = (dueSinceMs ?? performance.now()) + limitMs - performance.now()
+    const leftMs = (waitingSinceMs ?? performance.now()) + limitMs - performance.now()
     if (leftMs > 0) timer = setTimeout(check, leftMs)
-    else cut()
+    else onTimeout()
   }
   let timer = setTimeout(check, limitMs)
   return {
-    gave() {
-      dueSinceMs = undefined
+    pause() {
+      waitingSinceMs = undefined
     },
-    isDue() {
-      dueSinceMs = performance.now()
+    resume() {
+      waitingSinceMs = performance.now()
     },
     end: () => clearTimeout(timer)
   }
@@ -248,11 +248,11 @@ export function tooLarge(bytesMax: number): CairnError {
 
 /** A signal that is aborted if the connection closes before the response is complete. */
 export function disconnectSignal(res: ServerResponse): AbortSignal {
-  const gone = new AbortController()
+  const controller = new AbortController()
   res.once('close', () => {
-    if (!res.writableFinished) gone.abort(new CairnError('UNREACHABLE', 'the client has disconnected'))
+    if (!res.writableFinished) controller.abort(new CairnError('UNREACHABLE', 'the client has disconnected'))
   })
-  return gone.signal
+  return controller.signal
 }
 
 /**
@@ -268,15 +268,15 @@ function awaitEvent(
     const limitMs = STALL_MS * Math.max(1, res.writableLength / STALL_BYTES)
     const end = (settle: () => void): void => {
       clearTimeout(timer)
-      signal.removeEventListener('abort', leave)
+      signal.removeEventListener('abort', onAbort)
       unlisten()
       settle()
     }
-    const leave = (): void => end(() => reject(signal.reason))
+    const onAbort = (): void => end(() => reject(signal.reason))
     const timer = setTimeout(() => {
       end(() => reject(new CairnError('TIMEOUT', `the client read too slowly for ${limitMs / 1_000} s`)))
     }, limitMs)
-    signal.addEventListener('abort', leave)
+    signal.addEventListener('abort', onAbort)
     const unlisten = listen(() => end(resolve))
   })
 }

@@ -4,28 +4,28 @@ import type { Right } from '@cairn/node'
 import type { Principal, Scope } from '@cairn/node/routes'
 
 /**
- * @param needs any one suffices; if empty, only the node's own token is allowed
+ * @param accepted any one suffices; if empty, only the node's own token is allowed
  * @param name the name being changed; if absent, any name scope suffices
  * @throws CairnError FORBIDDEN
  */
-export function checkRight({ may }: Principal, needs: readonly Scope[], name?: string): void {
-  const opens = (right: Right | 'all'): boolean => {
-    if (right === 'all') return true
-    return needs.some((need) => {
-      if (need !== 'name') return need === 'any' || need === right
-      return name === undefined ? right.startsWith('name:') : right === `name:${name}`
+export function checkScope({ may }: Principal, accepted: readonly Scope[], name?: string): void {
+  const grantsAccess = (scope: Right | 'all'): boolean => {
+    if (scope === 'all') return true
+    return accepted.some((required) => {
+      if (required !== 'name') return required === 'any' || required === scope
+      return name === undefined ? scope.startsWith('name:') : scope === `name:${name}`
     })
   }
-  if (may.some(opens)) return
-  const wanted = needs.map((need) => (need === 'name' ? `name:${name ?? 'NAME'}` : need))
+  if (may.some(grantsAccess)) return
+  const options = accepted.map((required) => (required === 'name' ? `name:${name ?? 'NAME'}` : required))
   throw new CairnError(
     'FORBIDDEN',
     `this token does not allow the request; its scopes are ${may.join(', ')}`,
     {
       hint:
-        wanted.length === 0
+        options.length === 0
           ? 'use the full-access token, in the file `token` of the data directory'
-          : `create another: cairn token add --may ${wanted.join(' (or ')}${')'.repeat(wanted.length - 1)}`
+          : `create another: cairn token add --may ${options.join(' (or ')}${')'.repeat(options.length - 1)}`
     }
   )
 }

@@ -12,7 +12,7 @@ const RULES = [
   "require-trusted-types-for 'script'"
 ]
 
-export interface Part {
+export interface Asset {
   name: string
   /** The allowed image and media sources, in Content-Security-Policy syntax. */
   media: string
@@ -21,18 +21,18 @@ export interface Part {
 /** @throws CairnError NOT_FOUND */
 export async function sendAsset(
   { req, res }: { req: IncomingMessage; res: ServerResponse },
-  { name, media }: Part
+  { name, media }: Asset
 ): Promise<void> {
   const file = (await builtPage()).find((one) => one.name === name)
   if (file === undefined) throw new CairnError('NOT_FOUND', 'the web UI has no such file', { hint: 'open /' })
-  const isPacked = /\bgzip\b/.test(String(req.headers['accept-encoding'] ?? ''))
-  const body = isPacked ? await promisify(gzip)(file.text) : Buffer.from(file.text)
+  const useGzip = /\bgzip\b/.test(String(req.headers['accept-encoding'] ?? ''))
+  const body = useGzip ? await promisify(gzip)(file.text) : Buffer.from(file.text)
   res.writeHead(200, {
     'content-type': `${file.type}; charset=utf-8`,
     'content-length': body.length,
     'content-security-policy': [...RULES, `img-src ${media}`, `media-src ${media}`].join('; '),
     vary: 'accept, accept-encoding',
-    ...(isPacked ? { 'content-encoding': 'gzip' } : {})
+    ...(useGzip ? { 'content-encoding': 'gzip' } : {})
   })
   res.end(req.method === 'HEAD' ? undefined : body)
 }

@@ -15,7 +15,7 @@ import { type ServerContext, streamRoute } from './route.ts'
 const CIDS_MAX = 256
 const BODY_BYTES_MAX = CIDS_MAX * CID_CHARS_MAX + 1_024
 /** Read-ahead limit, in blocks. */
-const AHEAD_BLOCKS = 64
+const READ_AHEAD_BLOCKS = 64
 /**
  * If the first block has this many bytes, the sizes of the others are looked up. With smaller ones that costs
  * more than it saves.
@@ -65,31 +65,31 @@ function parseBody(body: unknown) {
 async function sendBlocks(
   { node, server, req, res }: ServerContext,
   transfer: TrackedTransfer,
-  asItIs: boolean
+  skipVerify: boolean
 ) {
   const signal = disconnectSignal(res)
-  const answering = server.bulk.downloadMemory
+  const memory = server.bulk.downloadMemory
   transfer.awaitClient()
   const request = parseBody(await readJson(req, BODY_BYTES_MAX))
   transfer.resume()
   signal.throwIfAborted() // a listener handles later aborts
-  const { blocks, stepBack } = ahead(node, request, { answering, signal, asItIs })
+  const { blocks, dropReadAhead } = readAhead(node, request, { memory, signal, skipVerify })
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
     const length = first.done === true ? undefined : await lengthOf(node, request.cids, first.value)
-    const known = length === undefined ? {} : { 'content-length': length }
-    res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...known })
-    const torn: { error?: unknown } = {}
-    for await (const bytes of carOf([], untilError(first, blocks, torn))) {
+    const lengthHeader = length === undefined ? {} : { 'content-length': length }
+    res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...lengthHeader })
+    const failure: { error?: unknown } = {}
+    for await (const bytes of carOf([], untilError(first, blocks, failure))) {
       transfer.awaitClient()
-      await write(res, bytes, { signal, onTaken: () => blockBuffers.give(bytes), onSlow: stepBack })
+      await write(res, bytes, { signal, onFlushed: () => blockBuffers.give(bytes), onSlow: dropReadAhead })
       transfer.resume()
     }
-    if ('error' in torn) {
+    if ('error' in failure) {
       // Blocks before the missing one are still sent, so that the client can identify it.
       await flushed(res, signal)
-      throw torn.error
+      throw failure.error
     }
     res.end()
   } finally {
@@ -114,49 +114,49 @@ async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Pr
  * reservation for its next block and cannot deadlock. The unused part is released on arrival. If the client
  * is slow while others wait for memory, the prefetched blocks are dropped and requested again later.
  */
-function ahead(
+function readAhead(
   node: CairnNode,
   { cids, ref }: Blocks,
-  { answering, signal, asItIs }: { answering: Semaphore; signal: AbortSignal; asItIs: boolean }
-): { blocks: AsyncGenerator<Block, void>; stepBack: () => void } {
+  { memory, signal, skipVerify }: { memory: Semaphore; signal: AbortSignal; skipVerify: boolean }
+): { blocks: AsyncGenerator<Block, void>; dropReadAhead: () => void } {
   let fetching: Promise<Fetched>[] = []
-  let taken: Promise<unknown> = Promise.resolve()
+  let lastReservation: Promise<unknown> = Promise.resolve()
   let next = 0
-  let waiting = 0
-  let most = AHEAD_BLOCKS
-  let asking = new AbortController()
-  const leave = (): void => asking.abort(signal.reason)
-  signal.addEventListener('abort', leave)
+  let ownWaiters = 0
+  let windowSize = READ_AHEAD_BLOCKS
+  let controller = new AbortController()
+  const onAbort = (): void => controller.abort(signal.reason)
+  signal.addEventListener('abort', onAbort)
 
-  const ask = (cid: CID): void => {
-    const gone = asking.signal
-    const permit = taken.then(() => {
-      waiting = 1
-      return answering.acquire(NEXT_BLOCK_BYTES, gone).finally(() => {
-        waiting = 0
+  const prefetch = (cid: CID): void => {
+    const prefetchSignal = controller.signal
+    const permit = lastReservation.then(() => {
+      ownWaiters = 1
+      return memory.acquire(NEXT_BLOCK_BYTES, prefetchSignal).finally(() => {
+        ownWaiters = 0
       })
     })
-    taken = permit.catch(() => {}) // its own waiter below gets the error
-    const fetched = permit.then(async (give) => {
+    lastReservation = permit.catch(() => {}) // its own waiter below gets the error
+    const fetched = permit.then(async (release) => {
       try {
-        const bytes = await node.get(cid, { signal: gone, ref, lent: true, asItIs })
-        give(Math.max(0, NEXT_BLOCK_BYTES - bytes.length))
-        return { block: { cid, bytes }, give }
+        const bytes = await node.get(cid, { signal: prefetchSignal, ref, lent: true, asItIs: skipVerify })
+        release(Math.max(0, NEXT_BLOCK_BYTES - bytes.length))
+        return { block: { cid, bytes }, release }
       } catch (error) {
-        give()
+        release()
         throw error
       }
     })
     fetched.catch(() => {}) // handled when its turn comes; until then it is no unhandled rejection
     fetching.push(fetched)
   }
-  const letGo = (): void => {
-    if (fetching.length > 0) asking.abort(NOT_WANTED)
-    for (const rest of fetching) {
-      rest.then(
-        ({ block, give }) => {
+  const discardPrefetched = (): void => {
+    if (fetching.length > 0) controller.abort(NOT_WANTED)
+    for (const pending of fetching) {
+      pending.then(
+        ({ block, release }) => {
           blockBuffers.give(block.bytes)
-          give()
+          release()
         },
         () => {}
       ) // already released
@@ -166,48 +166,48 @@ function ahead(
   async function* blocks(): AsyncGenerator<Block, void> {
     try {
       while (next < cids.length || fetching.length > 0) {
-        while (fetching.length < most && next < cids.length) ask(cids[next++] as CID)
-        const { block, give } = await (fetching.shift() as Promise<Fetched>)
+        while (fetching.length < windowSize && next < cids.length) prefetch(cids[next++] as CID)
+        const { block, release } = await (fetching.shift() as Promise<Fetched>)
         try {
           yield block
         } finally {
-          give()
+          release()
         }
-        most = Math.min(AHEAD_BLOCKS, 2 * most)
+        windowSize = Math.min(READ_AHEAD_BLOCKS, 2 * windowSize)
       }
     } finally {
-      signal.removeEventListener('abort', leave)
-      letGo()
+      signal.removeEventListener('abort', onAbort)
+      discardPrefetched()
     }
   }
   return {
     blocks: blocks(),
-    stepBack() {
-      if (answering.waiting <= waiting) return // no other request is waiting for memory
+    dropReadAhead() {
+      if (memory.waiting <= ownWaiters) return // no other request is waiting for memory
       next -= fetching.length
-      letGo()
-      asking = new AbortController()
-      most = 1
+      discardPrefetched()
+      controller = new AbortController()
+      windowSize = 1
     }
   }
 }
 
 interface Fetched {
   block: Block
-  give: () => void
+  release: () => void
 }
 
-/** Yields `first` and the rest. An error goes to `torn`, because throwing would drop buffered output. */
+/** Yields `first` and the rest. An error goes to `failure`, because throwing would drop buffered output. */
 async function* untilError(
   first: IteratorResult<Block, void>,
-  rest: AsyncGenerator<Block, void>,
-  torn: { error?: unknown }
+  pending: AsyncGenerator<Block, void>,
+  failure: { error?: unknown }
 ): AsyncGenerator<Block> {
   if (first.done === true) return
   yield first.value
   try {
-    yield* rest
+    yield* pending
   } catch (error) {
-    torn.error = error
+    failure.error = error
   }
 }

@@ -6,7 +6,7 @@ import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon 
 import { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import type { TrackedTransfer } from '../http/admission.ts'
-import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
+import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
 import { COPIED, readBody, tooLarge } from '../http/streams.ts'
 import type { MemoryLease } from '../http/upload-memory.ts'
 import { type ServerContext, streamRoute } from './route.ts'
@@ -15,8 +15,8 @@ import { type ServerContext, streamRoute } from './route.ts'
 const CAR_BYTES_MAX = 64 * 1024 * 1024
 const CAR_SLACK_BYTES = 1024 * 1024
 /** Bytes per batch passed to the node. A batch gets one claim and one group of receipts. */
-const GROUP_BYTES = 16 * 1024 * 1024
-const GROUP_BLOCKS = 4_096
+const BATCH_BYTES = 16 * 1024 * 1024
+const BATCH_BLOCKS = 4_096
 /** Limit on under-replicated blocks that are listed, as in `Outcome`. */
 const SHORT_MAX = 100
 
@@ -29,7 +29,8 @@ export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/bloc
   run(request) {
     const { server, req, res, params, query } = request
     return server.bulk.admit(params.id, request, (transfer) => {
-      const store = ({ signal }: Work) => receive(request, transfer, { ...putOptionsIn(query), signal })
+      const store = ({ signal }: WorkContext) =>
+        receive(request, transfer, { ...putOptionsIn(query), signal })
       return sendWithHeartbeat(res, store, {
         ...server.heartbeat,
         lines: acceptsNdjson(req),
@@ -50,20 +51,20 @@ async function receive(
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
-  const body = await awaitFirstBytes(limited(withIdleTimeout(readBody(req, COPIED), transfer), bytesMax))
-  const batchBytes = Math.min(declared, GROUP_BYTES + BLOCK_BYTES_MAX)
-  const memory = await server.bulk.uploadMemory.reserve(transfer, options.signal, batchBytes)
+  const body = await awaitFirstBytes(limited(withIdleTracking(readBody(req, COPIED), transfer), bytesMax))
+  const announcedBytes = Math.min(declared, BATCH_BYTES + BLOCK_BYTES_MAX)
+  const memory = await server.bulk.uploadMemory.reserve(transfer, options.signal, announcedBytes)
   try {
     const outcomes: Outcome[] = []
-    const { verify, all } = verdicts()
+    const { verify, allVerified } = createVerifier()
     const { blocks } = await readCar(body, { memory: blockBuffers.take, reused: true, verify })
-    for await (const group of groups(blocks, memory)) {
+    for await (const batch of batchesOf(blocks, memory)) {
       memory.pause()
-      await all()
+      await allVerified()
       const onReleased = (): void => {
-        for (const { bytes } of group) blockBuffers.give(bytes)
+        for (const { bytes } of batch) blockBuffers.give(bytes)
       }
-      outcomes.push(await upload.put(group, { ...options, onReleased }))
+      outcomes.push(await upload.put(batch, { ...options, onReleased }))
       memory.resume()
     }
     if (outcomes.length === 0)
@@ -88,7 +89,7 @@ async function awaitFirstBytes(body: AsyncGenerator<Uint8Array>): Promise<AsyncG
 }
 
 /** The idle timeout runs only while waiting for data, not while processing it. */
-async function* withIdleTimeout(
+async function* withIdleTracking(
   body: AsyncIterable<Uint8Array>,
   transfer: TrackedTransfer
 ): AsyncGenerator<Uint8Array> {
@@ -111,46 +112,49 @@ async function* limited(body: AsyncIterable<Uint8Array>, bytesMax: number): Asyn
 }
 
 /** Hashes long blocks on other threads while the next are read. Each would hold the event loop for 3 ms. */
-function verdicts(): { verify: (cid: CID, bytes: Uint8Array) => void; all: () => Promise<void> } {
-  let open: Promise<void>[] = []
+function createVerifier(): {
+  verify: (cid: CID, bytes: Uint8Array) => void
+  allVerified: () => Promise<void>
+} {
+  let pending: Promise<void>[] = []
   return {
     verify(cid, bytes) {
-      const verdict = verifySoon(keyOf(cid), bytes)
-      verdict?.catch(() => {}) // awaited below, unless the body fails first
-      if (verdict !== undefined) open.push(verdict)
+      const verification = verifySoon(keyOf(cid), bytes)
+      verification?.catch(() => {}) // awaited below, unless the body fails first
+      if (verification !== undefined) pending.push(verification)
     },
     /** Resolves once every block so far matches its CID. */
-    async all() {
-      const known = open
-      open = []
-      await Promise.all(known)
+    async allVerified() {
+      const started = pending
+      pending = []
+      await Promise.all(started)
     }
   }
 }
 
 /** Splits the blocks into batches, each verified before it is yielded. */
-async function* groups(blocks: AsyncIterable<Block>, memory: MemoryLease): AsyncGenerator<PutBlock[]> {
-  let group: PutBlock[] = []
+async function* batchesOf(blocks: AsyncIterable<Block>, memory: MemoryLease): AsyncGenerator<PutBlock[]> {
+  let batch: PutBlock[] = []
   let bytes = 0
   for await (const block of blocks) {
-    group.push({ ...block, verified: true })
+    batch.push({ ...block, verified: true })
     bytes += block.bytes.length
     const hasCapacity = memory.add(block.bytes.length)
-    if (hasCapacity && bytes < GROUP_BYTES && group.length < GROUP_BLOCKS) continue
-    yield group
-    group = []
+    if (hasCapacity && bytes < BATCH_BYTES && batch.length < BATCH_BLOCKS) continue
+    yield batch
+    batch = []
     bytes = 0
   }
-  if (group.length > 0) yield group
+  if (batch.length > 0) yield batch
 }
 
 /** Merges the outcomes of two batches. */
 function mergeOutcomes(a: Outcome, b: Outcome): Outcome {
   const holders = a.holders.map((holder) => ({ ...holder }))
-  for (const more of b.holders) {
-    const known = holders.find(({ peer }) => peer === more.peer)
-    if (known === undefined) holders.push({ ...more })
-    else known.blocks += more.blocks
+  for (const other of b.holders) {
+    const existing = holders.find(({ peer }) => peer === other.peer)
+    if (existing === undefined) holders.push({ ...other })
+    else existing.blocks += other.blocks
   }
   return {
     blocks: a.blocks + b.blocks,

@@ -4,7 +4,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
 import { cid, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
 import * as z from 'zod'
-import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
+import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
 import { parseAddress } from '../web/address.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
@@ -41,7 +41,12 @@ export const FILE_ROUTES = [
 ]
 
 /** Stores all files, then pins each. */
-async function storeFiles(node: CairnNode, req: IncomingMessage, query: z.output<typeof QUERY>, work: Work) {
+async function storeFiles(
+  node: CairnNode,
+  req: IncomingMessage,
+  query: z.output<typeof QUERY>,
+  work: WorkContext
+) {
   const { name: defaultName, ...options } = query
   const { filesIn } = await import('../web/multipart-form.ts') // loaded on demand, for a faster start
   const stored: { name: string | undefined; file: StoredFile }[] = []
@@ -73,5 +78,5 @@ async function changeNamedFile({ node, server, req, res }: ServerContext): Promi
   const address = parseAddress(req.url ?? '')
   if (address === undefined) return
   const { changeFile } = await import('../web/put.ts')
-  await changeFile(node, address, { req, res, nowMs: Date.now(), late: server.heartbeat })
+  await changeFile(node, address, { req, res, nowMs: Date.now(), heartbeat: server.heartbeat })
 }

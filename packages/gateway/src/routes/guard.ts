@@ -9,7 +9,7 @@ import type { Match, Principal, Route } from '@cairn/node/routes'
 import { createTokenCheck } from '../http/bearer-token.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import { CONTENT_TYPES } from '../http/streams.ts'
-import { checkRight } from '../http/token-scopes.ts'
+import { checkScope } from '../http/token-scopes.ts'
 
 /** Types that a cross-site form or `fetch` can send without asking first (Fetch standard, 2.2.2). */
 const FORM_TYPES = ['application/x-www-form-urlencoded', 'multipart/form-data', 'text/plain']
@@ -44,9 +44,9 @@ export interface Guard {
    * Checks the token and content type for a route, and returns the principal if a token is required.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
-  right(request: GuardedRequest, match: Match): Principal | undefined
+  authorize(request: GuardedRequest, match: Match): Principal | undefined
   /** Whether a page of this origin, not our own, may read answers. */
-  listed(origin: string | undefined): origin is string
+  isAllowedOrigin(origin: string | undefined): origin is string
 }
 
 export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
@@ -54,11 +54,11 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
   const origins = new Set(options.origins)
   const { access } = options.node
   const checkToken = createTokenCheck(options.node, nowMs)
-  const listed = (origin: string | undefined): origin is string =>
+  const isAllowedOrigin = (origin: string | undefined): origin is string =>
     origin !== undefined && (origins.has(origin) || access.origins.has(origin))
 
   return {
-    listed,
+    isAllowedOrigin,
     checkOrigin({ scheme = 'http', host, origin }) {
       const name = hostName(host)
       if (name === undefined || !(hosts.has(name) || (options.anyAddress && isAddress(name)))) {
@@ -70,20 +70,20 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
       if (
         origin === undefined ||
         origin.toLowerCase() === `${scheme}://${host?.toLowerCase()}` ||
-        listed(origin)
+        isAllowedOrigin(origin)
       )
         return
       throw new CairnError('FORBIDDEN', `pages of ${quoted(origin)} may not use this node`, {
         hint: 'if you trust that page, allow it: cairn origin add https://…'
       })
     },
-    right(request, match) {
-      const { access, may } = match.route
+    authorize(request, match) {
+      const { access, may: scopes } = match.route
       const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
-      const holder = needsToken ? checkToken(request) : undefined
-      if (holder !== undefined) checkRight(holder, may, targetName(match))
-      checkType(request.contentType, match.route)
-      return holder
+      const principal = needsToken ? checkToken(request) : undefined
+      if (principal !== undefined) checkScope(principal, scopes, targetName(match))
+      checkContentType(request.contentType, match.route)
+      return principal
     }
   }
 }
@@ -93,7 +93,7 @@ function targetName({ route, params: { name } }: Match): string | undefined {
   return name !== undefined && route.path.startsWith('/name/') ? toRefName(name) : name
 }
 
-function checkType(contentType: string | undefined, route: Route): void {
+function checkContentType(contentType: string | undefined, route: Route): void {
   if (route.method === 'GET' || route.body === 'file') return // a cross-site form cannot send the token
   const type = contentType?.split(';')[0]?.trim().toLowerCase()
   if (route.body === 'none') {

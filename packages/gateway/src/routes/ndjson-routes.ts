@@ -24,7 +24,13 @@ import {
   text
 } from '@cairn/node/routes'
 import * as z from 'zod'
-import { HEARTBEAT, LINES_AT_ONCE, LINES_TYPE, sendWithHeartbeat, type Work } from '../http/heartbeat.ts'
+import {
+  HEARTBEAT,
+  LINES_AT_ONCE,
+  LINES_TYPE,
+  sendWithHeartbeat,
+  type WorkContext
+} from '../http/heartbeat.ts'
 import { disconnectSignal, sendJson, write } from '../http/streams.ts'
 import { type ApiServer, streamRoute } from './route.ts'
 
@@ -117,7 +123,7 @@ export const NDJSON_ROUTES = [
     query: z.object({ network: QUERY_TEXT.describe('if present, all nodes scrub their disks') }),
     response: { lines: z.union([scrub, networkScrub]).and(z.object({ done: flag })) },
     run({ node, server, res, query }) {
-      const start = (work: Work) => ('network' in query ? node.scrubNetwork(work) : node.scrub(work))
+      const start = (work: WorkContext) => ('network' in query ? node.scrubNetwork(work) : node.scrub(work))
       return sendWithHeartbeat(res, start, linesAtOnce(server))
     }
   }),
@@ -127,12 +133,12 @@ export const NDJSON_ROUTES = [
     response: { lines: z.object({ left: flag, done: flag }) },
     run({ node, server, res, query }) {
       // Leaving continues if the client disconnects. Clients without heartbeat support skip leading blanks.
-      const leave = async ({ onProgress }: Work): Promise<object> => {
+      const leave = async ({ onProgress }: WorkContext): Promise<object> => {
         await node.leave({ onProgress, force: 'force' in query })
         stopAfter(res, server)
         return { left: true }
       }
-      return sendWithHeartbeat(res, leave, { ...linesAtOnce(server), sign: ' ' })
+      return sendWithHeartbeat(res, leave, { ...linesAtOnce(server), heartbeatLine: ' ' })
     }
   }),
   streamRoute('stop', 'POST /v1/stop', {

@@ -61,10 +61,10 @@ function operationText(method: string, path: string, operation: Operation): stri
 
 function tokenText(security: Operation['security']): string {
   if (security === undefined) return 'none'
-  const isFree = security.some((one) => one.token === undefined)
-  const may = security.flatMap(({ token }) => (token === undefined ? [] : [token[0] ?? 'any']))
-  const which = may[0] === 'all' ? "the node's own" : may.join(' or ')
-  return isFree ? `${which}; not needed on the node's machine` : which
+  const isOptional = security.some((one) => one.token === undefined)
+  const scopes = security.flatMap(({ token }) => (token === undefined ? [] : [token[0] ?? 'any']))
+  const which = scopes[0] === 'all' ? "the node's own" : scopes.join(' or ')
+  return isOptional ? `${which}; not needed on the node's machine` : which
 }
 
 function contentText(content: Record<string, { schema?: Json }> = {}): string[] {

@@ -129,8 +129,10 @@ function contentOf(response: NonNullable<RouteDoc['response']>, schemas: Named):
 /** Named schemas are added to `schemas` and referenced. */
 function schemaOf(schema: z.ZodType, schemas: Named): Json {
   // wrapped in an object, so that a named schema becomes a reference like its parts
-  const written = JSON.stringify(z.toJSONSchema(z.object({ it: schema }), { io: 'input' }))
-  const { properties, $defs = {} } = JSON.parse(written.replaceAll('#/$defs/', '#/components/schemas/')) as {
+  const serialized = JSON.stringify(z.toJSONSchema(z.object({ it: schema }), { io: 'input' }))
+  const { properties, $defs = {} } = JSON.parse(
+    serialized.replaceAll('#/$defs/', '#/components/schemas/')
+  ) as {
     properties: { it: Json }
     $defs?: Named
   }

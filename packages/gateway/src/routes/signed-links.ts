@@ -48,7 +48,7 @@ export interface ContentLinks {
 }
 
 export function createContentLinks(node: CairnNode, epochMs: () => number): ContentLinks {
-  const admit = createLimiter()
+  const limit = createLimiter()
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
     async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {
@@ -81,7 +81,7 @@ export function createContentLinks(node: CairnNode, epochMs: () => number): Cont
       }
       res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
-      await admit(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
+      await limit(res, signal, () => serve(node, grant, { rest, req, res, signal })).catch((error) => {
         const cause = error instanceof HttpError ? error.error : error
         throw grant.path.length > 0 && CairnError.is(cause) ? withoutCids(cause) : cause
       })
@@ -122,10 +122,10 @@ function decrypt(token: string, key: Buffer): Grant | undefined {
 function legacyGrant(token: string, cid: string, secret: string): Grant | undefined {
   const [until = '', signature = ''] = token.split('.')
   const presented = Buffer.from(signature)
-  const right = Buffer.from(
+  const expected = Buffer.from(
     createHmac('sha256', secret).update(`content ${cid} ${until}`).digest('base64url')
   )
-  if (presented.length !== right.length || !timingSafeEqual(presented, right)) return undefined
+  if (presented.length !== expected.length || !timingSafeEqual(presented, expected)) return undefined
   return { cid, path: [], untilMs: Number.parseInt(until, 36), isLegacy: true }
 }
 

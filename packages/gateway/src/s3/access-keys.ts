@@ -23,15 +23,15 @@ import type { Keys } from './signature-v4.ts'
 /** The bucket itself is not encrypted, because each key is. */
 const UNENCRYPTED = { encrypt: false }
 /** Cache age and refresh interval of keys, ms. A removed key stops working within twice this time. */
-const KNOWN_MS = 5_000
+const CACHE_MS = 5_000
 /** After this long without a quorum, ms, a minority rejects all keys: some may have been removed. */
-const UNHEARD_MS = 3_600_000
+const UNCONFIRMED_MS_MAX = 3_600_000
 /** Size of the key cache. */
-const KNOWN_MAX = 1_000
+const CACHED_KEYS_MAX = 1_000
 /** Limit on the keys of a network. A guess: one per application and machine. */
 const KEYS_MAX = 1_000
 /** Marker that a first key was created, so that no node creates another. */
-const BEGUN = 'begun'
+const INITIALIZED = 'begun'
 /** Length limits of an imported secret. MinIO's minimum, and more than any server generates. */
 const SECRET = /^\P{Cc}{8,256}$/u
 
@@ -87,21 +87,21 @@ export function keyRingOf(node: CairnNode): KeyRing {
 export function createKeyRing(options: KeyRingOptions): KeyRing {
   const { buckets, now = Date.now, monotonicMs = () => performance.now() } = options
   const known = createLru<string, Promise<AccessKey | undefined>>({
-    max: KNOWN_MAX,
-    ttl: { ms: KNOWN_MS, nowMs: monotonicMs }
+    max: CACHED_KEYS_MAX,
+    ttl: { ms: CACHE_MS, nowMs: monotonicMs }
   })
   const confirm = createConfirmation(options, monotonicMs)
 
-  /** Stores the key, and removes its other entries. `free` names the entries that must not exist yet. */
-  const store = async (key: AccessKey, free: readonly string[] = []): Promise<void> => {
+  /** Stores the key, and removes its other entries. */
+  const store = async (key: AccessKey, mustBeAbsent: readonly string[] = []): Promise<void> => {
     const file = await options.files.put(once(await encryptKey(options, key)))
     try {
       const { cid, size, md5 } = file
       const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: key.createdMs }
-      const changes = [...entryNamesOf(key.id), BEGUN].map((entry) => ({
+      const changes = [...entryNamesOf(key.id), INITIALIZED].map((entry) => ({
         key: entry,
-        ...(entry === BEGUN || entry === entryNameOf(key) ? { object } : {}),
-        ...(free.includes(entry) ? { ifNoneMatch: '*' } : {})
+        ...(entry === INITIALIZED || entry === entryNameOf(key) ? { object } : {}),
+        ...(mustBeAbsent.includes(entry) ? { ifNoneMatch: '*' } : {})
       }))
       await buckets.change(KEYS_BUCKET, changes)
     } finally {
@@ -113,7 +113,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error // without a quorum there may be keys
     })
     return (page?.entries ?? []).flatMap((entry) =>
-      'key' in entry && entry.key !== BEGUN ? [entry.key] : []
+      'key' in entry && entry.key !== INITIALIZED ? [entry.key] : []
     )
   }
   const list = async (): Promise<AccessKey[]> => {
@@ -197,9 +197,9 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     },
     async begin({ private: isPrivate = false } = {}) {
       await buckets.create(KEYS_BUCKET, UNENCRYPTED)
-      if ((await buckets.get(KEYS_BUCKET, BEGUN)) !== undefined) return
+      if ((await buckets.get(KEYS_BUCKET, INITIALIZED)) !== undefined) return
       try {
-        await store({ ...createKey(now(), {}), ...(isPrivate ? { private: true } : {}) }, [BEGUN])
+        await store({ ...createKey(now(), {}), ...(isPrivate ? { private: true } : {}) }, [INITIALIZED])
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error // another node was faster
       }
@@ -233,17 +233,17 @@ function createConfirmation(
   let failure: unknown
   const refresh = async (): Promise<void> => {
     try {
-      await entryOf({ buckets }, BEGUN)
+      await entryOf({ buckets }, INITIALIZED)
       confirmedMs = nowMs()
       failure = undefined
     } catch (error) {
       failure = error
     }
-    nextMs = nowMs() + KNOWN_MS
+    nextMs = nowMs() + CACHE_MS
     refreshing = undefined
   }
   const isTrusted = (): boolean =>
-    nowMs() - confirmedMs < UNHEARD_MS || (failure !== undefined && isInMajority?.() === true)
+    nowMs() - confirmedMs < UNCONFIRMED_MS_MAX || (failure !== undefined && isInMajority?.() === true)
   return async () => {
     if (nowMs() >= nextMs || !isTrusted()) refreshing ??= refresh()
     if (!isTrusted()) await refreshing

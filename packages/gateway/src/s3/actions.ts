@@ -2,7 +2,7 @@
 import { toRefName } from '@cairn/core'
 import type { Access } from './signature-v4.ts'
 
-interface Needs {
+interface ActionTraits {
   /** `adds` leaves all stored data as it is, and `destroys` may remove or expose some. */
   effect: 'reads' | 'adds' | 'destroys'
   /** What the action reaches: `keys` are checked against a prefix, and `all` needs a key without one. */
@@ -22,7 +22,7 @@ export const ACTIONS = {
   delete: { effect: 'destroys', scope: 'keys' },
   'bypass-retention': { effect: 'destroys', scope: 'all' },
   'write-settings': { effect: 'destroys', scope: 'all' }
-} as const satisfies Record<string, Needs>
+} as const satisfies Record<string, ActionTraits>
 
 export type Action = keyof typeof ACTIONS
 
@@ -37,7 +37,7 @@ export interface Attempt {
 export function refusalOf(access: Access, { action, bucket, key }: Attempt): string | undefined {
   const { effect, scope } = ACTIONS[action]
   const { readOnly, noDelete, prefix } = access
-  if (bucket !== '' && !opens(access, bucket)) return 'This access key has no access to the bucket.'
+  if (bucket !== '' && !allowsBucket(access, bucket)) return 'This access key has no access to the bucket.'
   if (readOnly && effect !== 'reads') return 'This access key is read-only.'
   if (noDelete && effect === 'destroys')
     return 'This access key can add objects, but cannot delete or change objects or settings.'
@@ -48,6 +48,6 @@ export function refusalOf(access: Access, { action, bucket, key }: Attempt): str
   return `This access key is limited to keys that begin with ${JSON.stringify(prefix)}.`
 }
 
-export function opens({ buckets }: Access, bucket: string): boolean {
+export function allowsBucket({ buckets }: Access, bucket: string): boolean {
   return buckets?.some((one) => toRefName(one) === toRefName(bucket)) ?? true
 }

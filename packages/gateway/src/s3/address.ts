@@ -47,7 +47,7 @@ export function parseAddress(url: string, hostBucket?: string): Address {
 
 /** Names may contain slashes and S3 bucket names may not, so clients see `%2F`. */
 export const escapeBucketName = (name: string): string => name.replaceAll('/', '%2F')
-export const unescapeBucketName = (shown: string): string => shown.replaceAll('%2F', '/')
+export const unescapeBucketName = (escaped: string): string => escaped.replaceAll('%2F', '/')
 
 /** The first value of a query parameter. */
 export function queryValue({ query }: Pick<Address, 'query'>, name: string): string | undefined {

@@ -18,7 +18,7 @@ import { ANONYMOUS, headerText } from './signature-v4.ts'
 export const OWNER = 'cairn'
 
 /** Authorizes the request's own action, and returns the request with the backend that its principal gets. */
-export async function admit(request: S3Request): Promise<S3Request> {
+export async function authorizeRequest(request: S3Request): Promise<S3Request> {
   const { s3, bucket, operation, signed } = request
   await authorize(request, operation.action)
   checkOwner(request.req.headers)

@@ -9,7 +9,7 @@ import { readChunked } from './aws-chunked.ts'
 import { type Algorithm, base64Of, type Expected, expectedChecksum, verifyChecksum } from './checksums.ts'
 import { S3Error } from './errors.ts'
 import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
-import { admitted } from './upload-admission.ts'
+import { withAdmission } from './upload-admission.ts'
 
 /** Limit on an XML body, bytes: enough for 1,000 escaped keys of 1,024 bytes. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
@@ -27,7 +27,7 @@ export interface Body {
    */
   check(md5: string): Promise<void>
   /** Call this in place of `check` if the body could not be stored. */
-  giveUp(): void
+  abort(): void
   /** The sent or requested checksum. Available after `check`. */
   checksum(): { algorithm: Algorithm; value: string } | undefined
 }
@@ -103,7 +103,7 @@ export function openBody(
       value = base64Of(found.of(expected.algorithm))
       compare(expected, value, trailers, req)
     },
-    giveUp: sums.giveUp,
+    abort: sums.giveUp,
     checksum: () => (expected && value !== undefined ? { algorithm: expected.algorithm, value } : undefined)
   }
 }
@@ -180,7 +180,7 @@ const STALLED = new S3Error('RequestTimeout', `No data of the body arrived for $
 export async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
   try {
-    yield* admitted(readBody(req, { copied: true, late: STALLED }), res)
+    yield* withAdmission(readBody(req, { copied: true, timeoutError: STALLED }), res)
   } finally {
     // Discards the rest of a refused body. Browsers read the error only once they have sent everything.
     req.resume()

@@ -4,7 +4,7 @@ import type { BucketSettings } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
-import { opens } from './actions.ts'
+import { allowsBucket } from './actions.ts'
 import { escapeBucketName, isBucketName } from './address.ts'
 import { authorize } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
@@ -19,7 +19,7 @@ export async function listBuckets(request: S3Request): Promise<void> {
   const { s3, signed } = request
   const prefix = queryOf(request, 'prefix') ?? ''
   const buckets = (await s3.buckets.list({ latest: true }))
-    .filter(({ name }) => !isHidden(name) && opens(signed.access, name) && name.startsWith(prefix))
+    .filter(({ name }) => !isHidden(name) && allowsBucket(signed.access, name) && name.startsWith(prefix))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   const { page, next } = pageOf(buckets, request)
   const elements = page.map(({ name, createdMs }) => {

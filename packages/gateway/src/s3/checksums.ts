@@ -91,10 +91,10 @@ export function base64Of(hex: string): string {
 
 /** The requested checksum type, or S3's default. @throws S3Error if the algorithm does not support it */
 export function checksumType(algorithm: Algorithm, requested: string | undefined): ChecksumType {
-  const usual = algorithm === 'crc64nvme' ? 'FULL_OBJECT' : 'COMPOSITE'
-  const type = requested ?? usual
-  const known = type === 'COMPOSITE' ? algorithm !== 'crc64nvme' : KINDS[algorithm] !== undefined
-  if ((type === 'COMPOSITE' || type === 'FULL_OBJECT') && known) return type
+  const defaultType = algorithm === 'crc64nvme' ? 'FULL_OBJECT' : 'COMPOSITE'
+  const type = requested ?? defaultType
+  const isSupported = type === 'COMPOSITE' ? algorithm !== 'crc64nvme' : KINDS[algorithm] !== undefined
+  if ((type === 'COMPOSITE' || type === 'FULL_OBJECT') && isSupported) return type
   throw new S3Error(
     'InvalidRequest',
     `${algorithm.toUpperCase()} does not support the checksum type ${type}.`

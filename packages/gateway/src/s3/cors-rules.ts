@@ -16,26 +16,26 @@ const ORIGIN = /^([\w*+.-]+:\/\/)?[\w*.:[\]-]+$/
 
 /** @throws S3Error InvalidRequest */
 export function checkCors(rules: readonly CorsRule[]): void {
-  const demand = (holds: boolean, message: string): void => {
+  const ensure = (holds: boolean, message: string): void => {
     if (!holds) throw new S3Error('InvalidRequest', message)
   }
-  const shown = (text: string): string => JSON.stringify(text.slice(0, 100))
-  demand(rules.length >= 1 && rules.length <= RULES_MAX, `CORS needs 1 to ${RULES_MAX} rules.`)
+  const quoted = (text: string): string => JSON.stringify(text.slice(0, 100))
+  ensure(rules.length >= 1 && rules.length <= RULES_MAX, `CORS needs 1 to ${RULES_MAX} rules.`)
   for (const { id = '', origins, methods, allowedHeaders = [], exposeHeaders = [], ...rule } of rules) {
-    demand(id.length <= ID_LENGTH_MAX, `A rule's ID can have at most ${ID_LENGTH_MAX} characters.`)
-    demand(origins.length > 0 && methods.length > 0, 'A CORS rule needs an origin and a method.')
-    demand((rule.maxAgeSeconds ?? 0) >= 0, 'MaxAgeSeconds cannot be negative.')
+    ensure(id.length <= ID_LENGTH_MAX, `A rule's ID can have at most ${ID_LENGTH_MAX} characters.`)
+    ensure(origins.length > 0 && methods.length > 0, 'A CORS rule needs an origin and a method.')
+    ensure((rule.maxAgeSeconds ?? 0) >= 0, 'MaxAgeSeconds cannot be negative.')
     for (const method of methods)
-      demand(METHODS.includes(method), `The method ${shown(method)} is not one of ${METHODS.join(', ')}.`)
+      ensure(METHODS.includes(method), `The method ${quoted(method)} is not one of ${METHODS.join(', ')}.`)
     for (const origin of origins)
-      demand(
+      ensure(
         ORIGIN.test(origin),
-        `${shown(origin)} is not an origin like https://example.org, without a path.`
+        `${quoted(origin)} is not an origin like https://example.org, without a path.`
       )
     for (const name of [...allowedHeaders, ...exposeHeaders])
-      demand(HEADER_NAME.test(name), `${shown(name)} is not the name of one header.`)
+      ensure(HEADER_NAME.test(name), `${quoted(name)} is not the name of one header.`)
     for (const pattern of [...origins, ...allowedHeaders])
-      demand(pattern.split('*').length <= 2, `${shown(pattern)} has more than one wildcard.`)
+      ensure(pattern.split('*').length <= 2, `${quoted(pattern)} has more than one wildcard.`)
   }
 }
 

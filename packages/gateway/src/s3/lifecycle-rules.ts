@@ -12,7 +12,7 @@ import { type Fields, fieldsOf, malformed, rootFields } from './xml-fields.ts'
 /** S3's own limits. */
 const ID_LENGTH_MAX = 255
 const TAGS_MAX = 10
-const KEPT_MAX = 100
+const NONCURRENT_VERSIONS_MAX = 100
 /** A thousand years, so that every expiry is a valid date. */
 const DAYS_MAX = 365_000
 /** The age of an upload is a count of hours with five digits. */
@@ -58,7 +58,7 @@ function badAction(rule: LifecycleRule): string | undefined {
   const counts = [
     ['Days', expireDays, DAYS_MAX],
     ['NoncurrentDays', noncurrentDays, DAYS_MAX],
-    ['NewerNoncurrentVersions', noncurrentKept, KEPT_MAX],
+    ['NewerNoncurrentVersions', noncurrentKept, NONCURRENT_VERSIONS_MAX],
     ['DaysAfterInitiation', abortUploadDays, ABORT_DAYS_MAX]
   ] as const
   for (const [name, count = 1, max] of counts)

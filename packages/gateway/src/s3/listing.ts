@@ -31,7 +31,7 @@ interface Listed {
   /** Where the next page begins. Undefined if there is none. */
   next: string | undefined
   /** The request parameters that the response echoes. */
-  repeated: (Xml | undefined)[]
+  echoed: (Xml | undefined)[]
   write: (key: string) => string
 }
 
@@ -60,7 +60,7 @@ async function listed(
     limit,
     next: page.more && last !== undefined ? markerOf(last) : undefined,
     write,
-    repeated: [
+    echoed: [
       element('Name', escapeBucketName(bucket)),
       element('Prefix', writePrefix(prefix ?? '')),
       delimiter ? element('Delimiter', write(delimiter)) : undefined,
@@ -79,10 +79,10 @@ export async function listObjectsV2(request: S3Request): Promise<void> {
   const token = queryOf(request, 'continuation-token')
   const startAfter = queryOf(request, 'start-after')
   const list = await listed(request, token ? readToken(token) : startAfter)
-  const { page, next, repeated, write } = list
+  const { page, next, echoed, write } = list
   const withOwner = queryOf(request, 'fetch-owner') === 'true'
   sendXml(request, 'ListBucketResult', [
-    ...repeated,
+    ...echoed,
     element('KeyCount', page.entries.length),
     maybe('ContinuationToken', token),
     maybe('NextContinuationToken', next && writeToken(next)),
@@ -95,9 +95,9 @@ export async function listObjects(request: S3Request): Promise<void> {
   const marker = queryOf(request, 'marker')
   // botocore decodes every key of this response except the prefix.
   const list = await listed(request, marker, (prefix) => prefix)
-  const { next, repeated, write } = list
+  const { next, echoed, write } = list
   sendXml(request, 'ListBucketResult', [
-    ...repeated,
+    ...echoed,
     element('Marker', write(marker ?? '')),
     next === undefined ? undefined : element('NextMarker', write(next)),
     ...entriesOf(list, owner())

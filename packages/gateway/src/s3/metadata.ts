@@ -1,7 +1,7 @@
 /** Object metadata, and its conversion from and to HTTP headers. */
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectAttributes, StoredObject } from '@cairn/node'
-import { headerBytes, isPlain, STORED_HEADERS } from '../http/stored-headers.ts'
+import { headerBytes, isPrintableAscii, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
@@ -22,22 +22,22 @@ export type ObjectMetadata = Pick<
 
 /** @throws S3Error MetadataTooLarge */
 export function metadataOf(headers: IncomingHttpHeaders): ObjectMetadata {
-  const kept = aclHeaders(headers)
+  const stored = aclHeaders(headers)
   for (const name of STORED_HEADERS) {
     const value = textOf(headers, name)
     const cleaned = name === 'content-encoding' ? withoutChunks(value) : value
-    if (cleaned) kept[name] = cleaned
+    if (cleaned) stored[name] = cleaned
   }
   const type = textOf(headers, 'content-type')
   const names = Object.keys(headers).filter((name) => name.startsWith(META))
   checkMetadata(headers, names)
   const latin = names.some((name) => !isUtf8(headerText(headers, name) ?? ''))
-  if (latin) kept[LATIN] = 'latin1'
+  if (latin) stored[LATIN] = 'latin1'
   const metadata = names.map((name): [string, string] => {
     const value = latin ? headerText(headers, name) : textOf(headers, name)
     return [name.slice(META.length), value ?? '']
   })
-  return { ...(type ? { type } : {}), headers: kept, metadata: Object.fromEntries(metadata) }
+  return { ...(type ? { type } : {}), headers: stored, metadata: Object.fromEntries(metadata) }
 }
 
 /** @throws S3Error MetadataTooLarge */
@@ -68,12 +68,12 @@ function withoutChunks(value: string | undefined): string | undefined {
 /** Node decodes headers as Latin-1, but most clients send UTF-8. */
 function textOf(headers: IncomingHttpHeaders, name: string): string | undefined {
   const value = headerText(headers, name)
-  if (value === undefined || isPlain(value)) return value
+  if (value === undefined || isPrintableAscii(value)) return value
   return isUtf8(value) ? Buffer.from(value, 'latin1').toString('utf8') : value
 }
 
 function isUtf8(value: string): boolean {
-  if (isPlain(value)) return true
+  if (isPrintableAscii(value)) return true
   const bytes = Buffer.from(value, 'latin1')
   return Buffer.from(bytes.toString('utf8')).equals(bytes)
 }
@@ -83,7 +83,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'x-amz-storage-class': ['STANDARD'],
   'x-amz-object-ownership': []
 }
-const MISSING = [
+const UNSUPPORTED = [
   'x-amz-copy-source-server-side-encryption',
   'x-amz-grant-',
   'x-amz-server-side-encryption',
@@ -100,7 +100,7 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
     if (allowed?.includes(value)) continue
     if (name === 'x-amz-storage-class')
       throw new S3Error('InvalidStorageClass', 'The only storage class is STANDARD.')
-    if (allowed !== undefined || MISSING.some((each) => name.startsWith(each)))
+    if (allowed !== undefined || UNSUPPORTED.some((each) => name.startsWith(each)))
       throw new S3Error('NotImplemented', `Cairn does not support ${name}. ${alternativeTo(name)}`.trim(), {
         Header: name
       })

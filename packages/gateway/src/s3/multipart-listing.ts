@@ -46,7 +46,7 @@ export async function listMultipartUploads(request: S3Request): Promise<void> {
 
 function renderEntry(entry: Entry, write: (key: string) => string): Xml {
   if ('prefix' in entry) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
-  const { key, id, begunMs } = entry.upload
+  const { key, id, initiatedMs } = entry.upload
   return element(
     'Upload',
     element('Key', write(key)),
@@ -54,7 +54,7 @@ function renderEntry(entry: Entry, write: (key: string) => string): Xml {
     owner('Initiator'),
     owner(),
     element('StorageClass', 'STANDARD'),
-    element('Initiated', new Date(begunMs).toISOString())
+    element('Initiated', new Date(initiatedMs).toISOString())
   )
 }
 

@@ -31,7 +31,7 @@ export interface Upload {
   key: string
   id: string
   /** Start time by the clock of the initiating node, ms since 1970. For display only. */
-  begunMs: number
+  initiatedMs: number
   /** The stored object that represents the upload. */
   entry: StoredObject
 }
@@ -47,14 +47,14 @@ export function createUploadId(nowMs: number): string {
   return nowMs.toString(16).padStart(12, '0') + randomBytes(10).toString('hex')
 }
 
-function begunMs(id: string): number {
+function initiatedMs(id: string): number {
   return Number.parseInt(id.slice(0, 12), 16)
 }
 
 /** Whether this upload created the object. Objects of uploads that 0.2.0 began record no id. */
 export function isResultOf(object: StoredObject, id: string): boolean {
   const recorded = object.headers?.[UPLOAD_ID_HEADER]
-  return recorded === undefined ? object.modifiedMs >= begunMs(id) : recorded === id
+  return recorded === undefined ? object.modifiedMs >= initiatedMs(id) : recorded === id
 }
 
 export function uploadKey(key: string, id: string): string {
@@ -93,7 +93,7 @@ export async function* partsOf(
   id: string,
   afterNumber = 0
 ): AsyncGenerator<UploadedPart> {
-  for await (const part of below(buckets, bucket, `${PARTS}${id}\0`, partKey(id, afterNumber)))
+  for await (const part of objectsWithPrefix(buckets, bucket, `${PARTS}${id}\0`, partKey(id, afterNumber)))
     yield { ...part, number: Number(part.key.slice(-5)) }
 }
 
@@ -103,13 +103,13 @@ export async function* uploadsOf(
   bucket: string,
   { prefix = '', after }: { prefix?: string; after?: string } = {}
 ): AsyncGenerator<Upload> {
-  for await (const entry of below(buckets, bucket, UPLOADS + prefix, after)) {
+  for await (const entry of objectsWithPrefix(buckets, bucket, UPLOADS + prefix, after)) {
     const id = entry.key.slice(-32)
-    yield { key: entry.key.slice(UPLOADS.length, -33), id, begunMs: begunMs(id), entry }
+    yield { key: entry.key.slice(UPLOADS.length, -33), id, initiatedMs: initiatedMs(id), entry }
   }
 }
 
-async function* below(
+async function* objectsWithPrefix(
   buckets: Buckets,
   bucket: string,
   prefix: string,
@@ -153,7 +153,7 @@ export function createUploadSweep(buckets: Buckets, report: Report): () => Promi
     const bugs: unknown[] = []
     for (const { name } of await buckets.list()) {
       try {
-        await inspect(buckets, name, { before, seen, report })
+        await sweepBucket(buckets, name, { before, seen, report })
       } catch (error) {
         // Another node may be able to read this bucket, and offline voters may be back at the next sweep.
         if (!CairnError.is(error)) bugs.push(error)
@@ -165,16 +165,16 @@ export function createUploadSweep(buckets: Buckets, report: Report): () => Promi
   }
 }
 
-async function inspect(
+async function sweepBucket(
   buckets: Buckets,
   bucket: string,
   { before, seen, report }: { before: ReadonlyMap<string, string>; seen: Map<string, string>; report: Report }
 ): Promise<void> {
-  const left = await idsOfParts(buckets, bucket) // first, because a part is created after its upload
+  const orphanIds = await idsOfParts(buckets, bucket) // first, because a part is created after its upload
   let settings: BucketSettings | undefined
   for await (const { key, id, entry } of uploadsOf(buckets, bucket)) {
     settings ??= await (await buckets.snapshot(bucket)).settings()
-    left.delete(id)
+    orphanIds.delete(id)
     const { key: at, ...object } = entry
     const [md5 = '', sweeps = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
@@ -188,7 +188,7 @@ async function inspect(
     if (isSame)
       await applyIfOpen(buckets, bucket, { key: at, object: { ...object, etag }, ifMatch: object.etag })
   }
-  for (const id of left) await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
+  for (const id of orphanIds) await removeAll(buckets, bucket, partsOf(buckets, bucket, id))
 }
 
 /** Returns false if the upload has finished, or another node changed it first. */

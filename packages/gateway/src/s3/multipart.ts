@@ -77,8 +77,8 @@ async function* nothing(): AsyncGenerator<Uint8Array> {}
 export async function createMultipartUpload(request: S3Request): Promise<void> {
   const { s3, bucket, key, res, signal } = request
   const attributes = await attributesOf(request)
-  const asks = headerOf(request, ALGORITHM)
-  const sums = asks === undefined ? {} : requestedSums(asks, headerOf(request, TYPE))
+  const requested = headerOf(request, ALGORITHM)
+  const sums = requested === undefined ? {} : requestedSums(requested, headerOf(request, TYPE))
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
   const sweepsMax = sweepsMaxOf(await settingsOf(request), key)
@@ -195,7 +195,7 @@ export async function abortMultipartUpload(request: S3Request): Promise<void> {
   sendEmpty(request, 204)
 }
 
-interface NamedPart {
+interface ListedPart {
   number: number
   etag: string
   checksum: { algorithm: Algorithm; value: string } | undefined
@@ -204,10 +204,10 @@ interface NamedPart {
 export async function completeMultipartUpload(request: S3Request): Promise<void> {
   const { bucket, key, req, res, signed } = request
   const reportExpiration = await expirationReporter(request)
-  const named = readParts(readXml(await readAll(openBody(req, res, signed, { ofParts: true }))))
-  const etag = etagOf(named)
+  const listed = readParts(readXml(await readAll(openBody(req, res, signed, { ofParts: true }))))
+  const etag = etagOf(listed)
   const done = await requestedUpload(request)
-    .then((upload) => complete(request, { upload, named, etag }))
+    .then((upload) => complete(request, { upload, listed, etag }))
     .catch(async (error: unknown) => {
       // A retry, or an overlapping request, finds the upload or its parts gone and the object in place.
       if (!(error instanceof S3Error && ['NoSuchUpload', 'InvalidPart'].includes(error.code))) throw error
@@ -241,16 +241,16 @@ async function completed(request: S3Request, etag: string): Promise<StoredObject
 
 interface Completing {
   upload: StoredObject
-  named: readonly NamedPart[]
+  listed: readonly ListedPart[]
   etag: string
 }
 
-async function complete(request: S3Request, { upload, named, etag }: Completing): Promise<StoredObject> {
+async function complete(request: S3Request, { upload, listed, etag }: Completing): Promise<StoredObject> {
   const { s3, bucket, key, signal } = request
   const { id } = uploadOf(request)
-  const kept = new Map<number, UploadedPart>()
-  for await (const part of partsOf(s3.buckets, bucket, id)) kept.set(part.number, part)
-  const parts = choose(named, kept)
+  const uploaded = new Map<number, UploadedPart>()
+  for await (const part of partsOf(s3.buckets, bucket, id)) uploaded.set(part.number, part)
+  const parts = choose(listed, uploaded)
   checkSize(
     request,
     parts.reduce((sum, { size }) => sum + size, 0)
@@ -274,7 +274,7 @@ async function complete(request: S3Request, { upload, named, etag }: Completing)
       const applied = await s3.buckets.change(bucket, [
         { key, object, ...condition, newVersionId: versionId },
         { key: upload.key, ifMatch: '*' },
-        ...[...kept.values()].map((part) => ({ key: part.key }))
+        ...[...uploaded.values()].map((part) => ({ key: part.key }))
       ])
       reportNewVersion(request, versionId, applied)
     } catch (error) {
@@ -297,14 +297,14 @@ function checkSize(request: S3Request, size: number): void {
 }
 
 /** @throws S3Error MalformedXML, InvalidPartOrder */
-function readParts(root: XmlElement): NamedPart[] {
+function readParts(root: XmlElement): ListedPart[] {
   const parts = root.children.filter(({ name }) => name === 'Part')
   if (root.name !== 'CompleteMultipartUpload' || parts.length === 0 || parts.length > PARTS_MAX)
     throw new S3Error(
       'MalformedXML',
       `The body must be a CompleteMultipartUpload with 1 to ${PARTS_MAX} parts.`
     )
-  const named = parts.map((part) => {
+  const listed = parts.map((part) => {
     const algorithm = ALGORITHMS.find(
       (each) => childText(part, checksumElement(checksumHeader(each))) !== undefined
     )
@@ -315,21 +315,22 @@ function readParts(root: XmlElement): NamedPart[] {
       checksum: algorithm && value ? { algorithm, value: value.trim() } : undefined
     }
   })
-  if (named.every(({ number }, i) => number >= (named[i - 1]?.number ?? 0)))
-    return named.filter(({ number }, i) => number !== named[i + 1]?.number) // of duplicates, the last counts
+  // Of duplicates, the last counts.
+  if (listed.every(({ number }, i) => number >= (listed[i - 1]?.number ?? 0)))
+    return listed.filter(({ number }, i) => number !== listed[i + 1]?.number)
   throw new S3Error('InvalidPartOrder', 'Parts must be listed in ascending order.')
 }
 
 /** The stored parts that the request lists. @throws S3Error InvalidPart, EntityTooSmall, BadDigest */
-function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedPart>): UploadedPart[] {
-  return named.map(({ number, etag, checksum }, i) => {
-    const part = kept.get(number)
+function choose(listed: readonly ListedPart[], uploaded: ReadonlyMap<number, UploadedPart>): UploadedPart[] {
+  return listed.map(({ number, etag, checksum }, i) => {
+    const part = uploaded.get(number)
     if (part === undefined || part.etag !== etag)
       throw new S3Error('InvalidPart', `Part ${number} was not uploaded, or has a different ETag.`, {
         PartNumber: String(number),
         ETag: etag
       })
-    if (part.size < PART_BYTES_MIN && i < named.length - 1)
+    if (part.size < PART_BYTES_MIN && i < listed.length - 1)
       throw new S3Error(
         'EntityTooSmall',
         `Part ${number} has less than ${PART_BYTES_MIN} bytes and is not the last.`,
@@ -345,7 +346,7 @@ function choose(named: readonly NamedPart[], kept: ReadonlyMap<number, UploadedP
 }
 
 /** The multipart ETag: the MD5 of the parts' MD5s, and the part count. */
-function etagOf(parts: readonly NamedPart[]): string {
+function etagOf(parts: readonly ListedPart[]): string {
   const hash = createHash('md5')
   for (const { etag } of parts) hash.update(Buffer.from(etag, 'hex'))
   return `${hash.digest('hex')}-${parts.length}`
@@ -359,15 +360,18 @@ function fullObjectSum(
 ): Record<string, string> {
   const sent = expectedChecksum(request.req.headers)
   const sentType = headerOf(request, TYPE)
-  const asks =
+  const requested =
     algorithmOf(upload) ?? (sent && { algorithm: sent.algorithm, type: impliedType(sent, sentType) })
-  if (asks === undefined) return {}
-  if ((sent?.algorithm ?? asks.algorithm) !== asks.algorithm || (sentType ?? asks.type) !== asks.type)
+  if (requested === undefined) return {}
+  if (
+    (sent?.algorithm ?? requested.algorithm) !== requested.algorithm ||
+    (sentType ?? requested.type) !== requested.type
+  )
     throw new S3Error(
       'InvalidRequest',
-      `The upload was created with a ${asks.type} ${asks.algorithm} checksum.`
+      `The upload was created with a ${requested.type} ${requested.algorithm} checksum.`
     )
-  const { algorithm, type } = asks
+  const { algorithm, type } = requested
   const name = checksumHeader(algorithm)
   const sums = parts.map(({ size, headers }) => ({ size, checksum: headers?.[name] }))
   const sum = combineChecksums(algorithm, type, sums)

@@ -81,7 +81,7 @@ async function commitObject(request: S3Request, content: Pick<Change, 'object' |
 export async function storeBody({ s3, signal }: S3Request, body: Body): Promise<StoredFile> {
   const storing = s3.files.put(body.bytes, { signal, carried: true, beside: body.add })
   const file = await storing.catch((error) => {
-    body.giveUp()
+    body.abort()
     throw error
   })
   try {
@@ -275,11 +275,11 @@ interface CopySource {
 export async function copySource(request: S3Request): Promise<CopySource> {
   const text = headerOf(request, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')
-  const [, shown, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
-  if (shown === undefined || key === undefined)
+  const [, escapedBucket, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
+  if (escapedBucket === undefined || key === undefined)
     throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
   const versionId = checkVersionId(version)
-  const bucket = unescapeBucketName(shown)
+  const bucket = unescapeBucketName(escapedBucket)
   await authorize(request, 'read', { bucket, key })
   const snapshot = await (bucket === request.bucket
     ? request.snapshot()

@@ -42,7 +42,7 @@ export interface S3Operation {
   name: string
   /** What the principal must be allowed to do. It is checked before `run`. */
   action: Action
-  /** The signature is in the body, so `run` authenticates and calls `admit` itself. */
+  /** The signature is in the body, so `run` authenticates and calls `authorizeRequest` itself. */
   signedInBody?: boolean
   /** Method, path and selecting query parameter, such as `PUT /bucket/key?uploadId`. */
   route: string

@@ -67,7 +67,7 @@ export function parsePolicy(text: string): Statement[] {
 export function checkResources(statements: readonly Statement[], bucket: string): void {
   for (const pattern of statements.flatMap(({ resources }) => resources)) {
     if (!matchesWildcard(pattern.split('/')[0] as string, bucket))
-      refuse(`The resource ${shown(ARN + pattern)} is not in the bucket ${bucket}.`)
+      refuse(`The resource ${quoted(ARN + pattern)} is not in the bucket ${bucket}.`)
   }
 }
 
@@ -100,7 +100,8 @@ function parseAction(text: string): PolicyAction {
   return (
     ACTIONS.find((action) => action.toLowerCase() === text.toLowerCase()) ??
     refuse(
-      `It grants ${shown(text)}, but requests without a key can only read and list: ${ACTIONS.join(', ')}. ` +
+      `It grants ${quoted(text)}, but requests without a key can only read and list: ` +
+        `${ACTIONS.join(', ')}. ` +
         'With mc, use `mc anonymous set download`. For uploads, use presigned URLs or forms.'
     )
   )
@@ -109,7 +110,8 @@ function parseAction(text: string): PolicyAction {
 function objectOf(json: unknown, what: string, names: readonly string[]): Record<string, unknown> {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) refuse(`${what} must be an object.`)
   const other = Object.keys(json).find((name) => !names.includes(name))
-  if (other !== undefined) refuse(`${what} has ${shown(other)}, but Cairn enforces only ${names.join(', ')}.`)
+  if (other !== undefined)
+    refuse(`${what} has ${quoted(other)}, but Cairn enforces only ${names.join(', ')}.`)
   return json as Record<string, unknown>
 }
 
@@ -122,7 +124,7 @@ function textsOf(json: unknown, what: string): string[] {
   return texts
 }
 
-const shown = (text: string): string => JSON.stringify(text.slice(0, 200))
+const quoted = (text: string): string => JSON.stringify(text.slice(0, 200))
 
 function refuse(why: string): never {
   throw new S3Error('MalformedPolicy', `The policy was not stored. ${why}`)

@@ -5,7 +5,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_HEADER } from './acl-header.ts'
 import { encode, escapeBucketName, KEY_BYTES_MAX } from './address.ts'
-import { admit } from './authorization.ts'
+import { authorizeRequest } from './authorization.ts'
 import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
@@ -53,7 +53,7 @@ export async function postObject(received: S3Request): Promise<void> {
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
     const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
-    const request = await admit({ ...received, key, signed })
+    const request = await authorizeRequest({ ...received, key, signed })
     await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
     sendResult(request, fields)
   })

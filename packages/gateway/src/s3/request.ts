@@ -93,12 +93,12 @@ export function sendEmpty({ res }: S3Request, status: number): void {
 export function numberOf(
   request: S3Request,
   name: string,
-  usual: number,
-  most = Number.MAX_SAFE_INTEGER
+  defaultValue: number,
+  max = Number.MAX_SAFE_INTEGER
 ): number {
   const text = queryOf(request, name)
-  if (text === undefined || text === '') return usual
-  if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), most)
+  if (text === undefined || text === '') return defaultValue
+  if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), max)
   throw new S3Error('InvalidArgument', `${name} must be a non-negative integer.`, { ArgumentName: name })
 }
 

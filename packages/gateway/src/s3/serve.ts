@@ -23,7 +23,7 @@ import { isWrite, operationNameOf, operationOf, refuseWatch } from './routing.ts
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute } from './signature-v2.ts'
 import { ANONYMOUS, type Keys } from './signature-v4.ts'
-import { admitOptimistically } from './small-put.ts'
+import { authorizeOptimistically } from './small-put.ts'
 import { withStaleReads } from './stale-reads.ts'
 import { refuseSts } from './sts.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
@@ -35,7 +35,7 @@ const WAITING_MAX = 1_024
 /** Keep-alive timeout, ms. Clients reuse connections for a minute, and fail on one that just closed. */
 const KEEP_ALIVE_MS = 70_000
 /** Socket inactivity timeout, ms. Above the longest wait for a response. */
-const SILENT_MS = 300_000
+const INACTIVITY_MS = 300_000
 /** Limit on background releases of files. Beyond it, new requests wait. */
 const RELEASING_MAX = 256
 
@@ -78,7 +78,7 @@ export interface ServeS3Options extends ListenOptions {
 
 export type ServingS3 = Listening
 
-interface Parts {
+interface ServerState {
   s3: S3Backend
   hosts: Hosts
   staleReads: boolean
@@ -92,7 +92,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const { now = Date.now, encrypt, heartbeatMs = HEARTBEAT_MS } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const releases = createReleases(onBug)
-  const parts: Parts = {
+  const state: ServerState = {
     s3: {
       ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
       release: releases.release
@@ -103,22 +103,22 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
   const server = createHttpServer({
-    async answer(req, res) {
+    async respond(req, res) {
       const requestId = nextRequestId()
       if (options.onRequest) recordRequest(req, res, { atMs: now(), requestId, report: options.onRequest })
       await releases.waitForCapacity()
       res.setHeader(REQUEST_ID, requestId)
-      await dispatch(parts, req, res)
+      await dispatch(state, req, res)
     },
-    refuse: (cause, req, res) => sendError(req, res, toS3Error(cause, onBug)),
+    respondWithError: (cause, req, res) => sendError(req, res, toS3Error(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
   // A client that waits for `100 Continue` gets it once its body is read, and not if the request is refused.
   server.on('checkContinue', (req, res) => server.emit('request', req, res))
   // S3 ignores other expectations
   server.on('checkExpectation', (req, res) => server.emit('request', req, res))
-  server.setTimeout(SILENT_MS)
-  const name = options.hostname ?? parts.hosts.domains[0]
+  server.setTimeout(INACTIVITY_MS)
+  const name = options.hostname ?? state.hosts.domains[0]
   const { url, localUrl, close } = await listen(server, {
     host,
     port,
@@ -149,16 +149,16 @@ function nextRequestId(): string {
   return (RUN + requests.toString(16).padStart(6, '0')).toUpperCase()
 }
 
-async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  const { hosts, copies } = parts
+async function dispatch(state: ServerState, req: IncomingMessage, res: ServerResponse): Promise<void> {
+  const { hosts, copies } = state
   const { method = 'GET', headers } = req
-  const s3 = parts.staleReads && !isWrite(method) ? withStaleReads(parts.s3, res) : parts.s3
+  const s3 = state.staleReads && !isWrite(method) ? withStaleReads(state.s3, res) : state.s3
   const signal = disconnectSignal(res)
   const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
   const probe = address.hostBucket === undefined ? probeOf(req) : undefined
   if (probe !== undefined) {
     annotateRequest(res, { operation: 'Health' })
-    return sendHealth(res, probe === 'ready' ? parts.ready : undefined)
+    return sendHealth(res, probe === 'ready' ? state.ready : undefined)
   }
   const request = { ...address, method, url: req.url, headers, lines: req.headersDistinct }
   annotateRequest(res, { operation: operationNameOf(request), bucket: address.bucket, key: address.key })
@@ -173,21 +173,21 @@ async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse)
   const checkHost = async () => address.hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
-  takeHeadersOfUrl(req, address)
+  copyQueryToHeaders(req, address)
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
   const received: S3Request = { ...unsigned, s3: { ...s3, buckets }, signed, operation }
-  const admitted = operation.signedInBody ? received : await admitOptimistically(received)
+  const authorized = operation.signedInBody ? received : await authorizeOptimistically(received)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
-    await sandboxResponse(admitted)
+    await sandboxResponse(authorized)
   }
-  if (operation.name !== 'UploadPartCopy') return operation.run(admitted)
-  const leave = await copies.acquire(1, signal)
+  if (operation.name !== 'UploadPartCopy') return operation.run(authorized)
+  const release = await copies.acquire(1, signal)
   try {
-    await operation.run(admitted)
+    await operation.run(authorized)
   } finally {
-    leave()
+    release()
   }
 }
 
@@ -217,7 +217,7 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
  * Copies `x-amz-` parameters of a presigned URL into the headers. Checksums are ignored, because the AWS SDK
  * presigns that of an empty body.
  */
-function takeHeadersOfUrl({ headers }: IncomingMessage, { query }: Address): void {
+function copyQueryToHeaders({ headers }: IncomingMessage, { query }: Address): void {
   for (const [rawName, value] of query) {
     const name = rawName.toLowerCase()
     if (name.startsWith('x-amz-checksum-') || !name.startsWith('x-amz-') || SIGNING.test(name)) continue

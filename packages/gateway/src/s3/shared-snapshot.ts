@@ -23,8 +23,8 @@ export function shareSnapshot(
   bucket: string,
   isRead: boolean
 ): { buckets: Buckets; snapshot(): Promise<OpenBucket> } {
-  let taken: Promise<OpenBucket> | undefined
-  const snapshot = (): Promise<OpenBucket> => (taken ??= buckets.snapshot(bucket))
+  let cached: Promise<OpenBucket> | undefined
+  const snapshot = (): Promise<OpenBucket> => (cached ??= buckets.snapshot(bucket))
   const encrypted: Buckets['encrypted'] = async (name) => {
     if (name !== bucket) return await buckets.encrypted(name)
     try {

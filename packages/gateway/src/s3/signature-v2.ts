@@ -44,7 +44,7 @@ export function checkSignedRoute(request: Signable, { name, route }: { name: str
   if (isVersion2(request)) throw new S3Error('InvalidRequest', `${name} needs Signature Version 4.`)
 }
 
-interface Claim {
+interface SignatureFields {
   accessKeyId: string
   signature: string
   /** The accepted values of the line that holds the time. */
@@ -54,7 +54,7 @@ interface Claim {
 /** @throws S3Error if the signature is malformed, expired or wrong */
 export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   const inHeader = request.headers.authorization !== undefined
-  const { accessKeyId, signature, times } = (inHeader ? claimOfHeader : claimOfQuery)(request, nowMs)
+  const { accessKeyId, signature, times } = (inHeader ? parseHeader : parseQuery)(request, nowMs)
   const access = await accessOf(keys, accessKeyId)
   const texts = times.flatMap((time) => pathsOf(request).map((path) => stringToSign(request, time, path)))
   const isSigned = (text: string): boolean =>
@@ -71,7 +71,7 @@ export async function verifyV2(request: Signable, keys: Keys, nowMs: number): Pr
   return { accessKeyId, access, payload, chain: { next: noSignedChunks } }
 }
 
-function claimOfHeader({ headers }: Signable, nowMs: number): Claim {
+function parseHeader({ headers }: Signable, nowMs: number): SignatureFields {
   const [, accessKeyId, signature] = /^AWS (\S+):([^\s:]+)$/.exec(headers.authorization ?? '') ?? []
   if (accessKeyId === undefined || signature === undefined)
     throw new S3Error('InvalidArgument', 'The Authorization header must be "AWS KEY:SIGNATURE".')
@@ -91,7 +91,7 @@ function claimOfHeader({ headers }: Signable, nowMs: number): Claim {
   return { accessKeyId, signature, times: ownDate === undefined ? [date] : ['', date] }
 }
 
-function claimOfQuery(request: Signable, nowMs: number): Claim {
+function parseQuery(request: Signable, nowMs: number): SignatureFields {
   const field = (name: string): string => {
     const value = queryValue(request, name)
     if (value) return value

@@ -61,7 +61,7 @@ export interface Chain {
   next(kind: 'PAYLOAD' | 'TRAILER', sha256: string): string
 }
 
-interface Claim {
+interface SignatureFields {
   accessKeyId: string
   /** `20261220/region/s3/aws4_request` */
   scope: string
@@ -75,31 +75,34 @@ interface Claim {
 
 /** @throws S3Error if the signature is malformed, expired or wrong */
 export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
-  const claim = claimOf(request)
-  checkTime(request, claim, nowMs)
-  checkHeaders(request, claim)
-  const access = await accessOf(keys, claim.accessKeyId)
-  const key = signingKey(access, claim.scope)
-  const canonical = canonicalRequest(request, claim)
+  const parsed = parseSignature(request)
+  checkTime(request, parsed, nowMs)
+  checkHeaders(request, parsed)
+  const access = await accessOf(keys, parsed.accessKeyId)
+  const key = signingKey(access, parsed.scope)
+  const canonical = canonicalRequest(request, parsed)
   const sign = (text: string): string => createHmac('sha256', key).update(text).digest('hex')
   const isSigned = (encoding: 'latin1' | 'utf8'): boolean => {
     const digest = hash('sha256', Buffer.from(canonical, encoding))
-    return constantTimeEqual(sign([ALGORITHM, claim.date, claim.scope, digest].join('\n')), claim.signature)
+    return constantTimeEqual(
+      sign([ALGORITHM, parsed.date, parsed.scope, digest].join('\n')),
+      parsed.signature
+    )
   }
   // Some clients sign a header as UTF-8 but send it as Latin-1.
   if (!isSigned('latin1') && !isSigned('utf8'))
     throw new S3Error(
       'SignatureDoesNotMatch',
       'The signature does not match: the secret is wrong, or a proxy changed the request.',
-      { AWSAccessKeyId: claim.accessKeyId, CanonicalRequest: canonical }
+      { AWSAccessKeyId: parsed.accessKeyId, CanonicalRequest: canonical }
     )
-  let before = claim.signature
+  let before = parsed.signature
   const next: Chain['next'] = (kind, sha256) => {
     const hashes = kind === 'PAYLOAD' ? [EMPTY_SHA256, sha256] : [sha256]
-    before = sign([`${ALGORITHM}-${kind}`, claim.date, claim.scope, before, ...hashes].join('\n'))
+    before = sign([`${ALGORITHM}-${kind}`, parsed.date, parsed.scope, before, ...hashes].join('\n'))
     return before
   }
-  return { accessKeyId: claim.accessKeyId, access, payload: claim.payload, chain: { next } }
+  return { accessKeyId: parsed.accessKeyId, access, payload: parsed.payload, chain: { next } }
 }
 
 /** @throws S3Error InvalidAccessKeyId */
@@ -117,12 +120,12 @@ export function constantTimeEqual(one: string, other: string): boolean {
   return a.length === b.length && timingSafeEqual(a, b)
 }
 
-function claimOf(request: Signable): Claim {
+function parseSignature(request: Signable): SignatureFields {
   const { authorization } = request.headers
   if (queryValue(request, 'X-Amz-Algorithm') !== undefined) {
     if (authorization !== undefined)
       throw new S3Error('InvalidArgument', 'Sign the request in the header or in the query, not in both.')
-    return claimOfQuery(request)
+    return parseQuery(request)
   }
   if (authorization === undefined) throw new S3Error('AccessDenied', 'The request is not signed.')
   if (!authorization.startsWith(`${ALGORITHM} `)) throw oldSignature()
@@ -153,7 +156,7 @@ function claimOf(request: Signable): Claim {
   }
 }
 
-function claimOfQuery(request: Signable): Claim {
+function parseQuery(request: Signable): SignatureFields {
   const field = (name: string): string => {
     const value = queryValue(request, name)
     if (value) return value
@@ -181,7 +184,7 @@ function oldSignature(): S3Error {
 export function credentialOf(
   credential: string,
   code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError' | 'InvalidArgument'
-): Pick<Claim, 'accessKeyId' | 'scope'> {
+): Pick<SignatureFields, 'accessKeyId' | 'scope'> {
   const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? []
   if (accessKeyId === undefined || scope === undefined)
     throw new S3Error(code, 'The credential must be KEY/DATE/REGION/s3/aws4_request.')
@@ -201,13 +204,13 @@ let lastRead = { date: '', atMs: Number.NaN }
 
 function signedAtMs(date: string): number {
   if (date !== lastRead.date) {
-    const written = date.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z')
-    lastRead = { date, atMs: Date.parse(written) }
+    const iso = date.replace(/^(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/, '$1-$2-$3T$4:$5:$6Z')
+    lastRead = { date, atMs: Date.parse(iso) }
   }
   return lastRead.atMs
 }
 
-function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: number): void {
+function checkTime(request: Signable, { date, scope, presigned }: SignatureFields, nowMs: number): void {
   const atMs = signedAtMs(date)
   if (Number.isNaN(atMs) || date.length !== 16)
     throw new S3Error('AccessDenied', 'The signing time must have the form 20261220T120000Z.')
@@ -232,14 +235,14 @@ function checkTime(request: Signable, { date, scope, presigned }: Claim, nowMs: 
 }
 
 /** Refuses unsigned headers that could change what a signed request does. */
-function checkHeaders({ headers }: Signable, { signedHeaders }: Claim): void {
+function checkHeaders({ headers }: Signable, { signedHeaders }: SignatureFields): void {
   const signed = new Set(signedHeaders)
-  const open = Object.keys(headers).filter((name) => {
+  const unsigned = Object.keys(headers).filter((name) => {
     return !signed.has(name) && (name === 'host' || (name.startsWith('x-amz-') && !ALWAYS_SIGNED.has(name)))
   })
-  if (open.length === 0) return
+  if (unsigned.length === 0) return
   throw new S3Error('AccessDenied', 'The request has unsigned headers that must be signed.', {
-    HeadersNotSigned: open.join(', ')
+    HeadersNotSigned: unsigned.join(', ')
   })
 }
 
@@ -260,7 +263,7 @@ export function signingKey(access: Access, scope: string): KeyObject {
 }
 
 /** In Latin-1, as Node decodes headers: one character per byte. */
-function canonicalRequest(request: Signable, { signedHeaders, payload, presigned }: Claim): string {
+function canonicalRequest(request: Signable, { signedHeaders, payload, presigned }: SignatureFields): string {
   const query = request.query
     .filter(([name]) => !(presigned && name === 'X-Amz-Signature'))
     .map(([name, value]) => `${encode(name)}=${encode(value)}`)

@@ -4,15 +4,15 @@
  */
 import { CairnError } from '@cairn/core'
 import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
-import { admit } from './authorization.ts'
+import { authorizeRequest } from './authorization.ts'
 import { type S3Request, withStoredFile } from './request.ts'
 
-/** Like `admit`, which it falls back to for every other request. */
-export async function admitOptimistically(request: S3Request): Promise<S3Request> {
+/** Like `authorizeRequest`, which it falls back to for every other request. */
+export async function authorizeOptimistically(request: S3Request): Promise<S3Request> {
   const { s3, bucket, operation, req } = request
   const isSmall =
     operation.name === 'PutObject' && Number(req.headers['content-length']) <= INLINE_FILE_BYTES_MAX
-  if (!isSmall || (await s3.buckets.isKnownPlain?.(bucket)) !== true) return await admit(request)
+  if (!isSmall || (await s3.buckets.isKnownPlain?.(bucket)) !== true) return await authorizeRequest(request)
   const change: Buckets['change'] = async (name, changes) => {
     try {
       return await s3.buckets.change(name, changes)
@@ -21,12 +21,12 @@ export async function admitOptimistically(request: S3Request): Promise<S3Request
       const [only, more] = changes
       if (files === undefined || only === undefined || more !== undefined) throw error
       // The bucket was re-created as encrypted, which the access key may not be allowed to write.
-      await admit(request)
+      await authorizeRequest(request)
       return await writeEncrypted(request, files, only)
     }
   }
   const buckets = { ...s3.buckets, encrypted: async () => undefined, change }
-  return await admit({ ...request, s3: { ...s3, buckets }, isKnownToExist: true })
+  return await authorizeRequest({ ...request, s3: { ...s3, buckets }, isKnownToExist: true })
 }
 
 function writeEncrypted({ s3, bucket, signal }: S3Request, files: Files, { bytes, object, ...rest }: Change) {

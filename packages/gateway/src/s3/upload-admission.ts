@@ -16,7 +16,7 @@ const IDLE_MS = 750
 
 const admission = createAdmission(UPLOADS_MAX, { idleMs: IDLE_MS })
 
-export async function* admitted(
+export async function* withAdmission(
   body: AsyncIterable<Uint8Array>,
   res: ServerResponse
 ): AsyncGenerator<Uint8Array> {

@@ -3,14 +3,14 @@
 /** `*` matches any characters, and `?` exactly one. */
 export function matchesWildcard(pattern: string, text: string): boolean {
   const [wanted, actual] = [[...pattern], [...text]]
-  let [w, g] = [0, 0]
+  let [p, t] = [0, 0]
   /** After a mismatch, the last star takes one more character. Earlier stars never need to. */
-  let retry: { w: number; g: number } | undefined
-  while (g < actual.length) {
-    if (wanted[w] === '*') retry = { w: ++w, g }
-    else if (wanted[w] === '?' || wanted[w] === actual[g]) [w, g] = [w + 1, g + 1]
+  let retry: { p: number; t: number } | undefined
+  while (t < actual.length) {
+    if (wanted[p] === '*') retry = { p: ++p, t }
+    else if (wanted[p] === '?' || wanted[p] === actual[t]) [p, t] = [p + 1, t + 1]
     else if (retry === undefined) return false
-    else [w, g] = [retry.w, ++retry.g]
+    else [p, t] = [retry.p, ++retry.t]
   }
-  return wanted.slice(w).every((char) => char === '*')
+  return wanted.slice(p).every((char) => char === '*')
 }

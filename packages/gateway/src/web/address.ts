@@ -13,29 +13,29 @@ export interface Address {
   /** Whether the path ends in a slash. */
   isFolder: boolean
   /** The raw path, without the query. */
-  written: string
+  rawPath: string
   query: URLSearchParams
 }
 
 /** Undefined if the path has neither form. @throws CairnError BAD_CID, BAD_NAME */
 export function parseAddress(url: string): Address | undefined {
-  const [written = '', ...rest] = url.split('?')
-  const [, space, ...pieces] = written.split('/').map(decode)
+  const [rawPath = '', ...rest] = url.split('?')
+  const [, namespace, ...pieces] = rawPath.split('/').map(decode)
   const [first = '', second = ''] = pieces
-  if (first === '' || (space !== 'ipfs' && space !== 'name')) return undefined
-  const owner = space === 'name' && isLikePeerId(first) && second !== '' ? first : undefined
+  if (first === '' || (namespace !== 'ipfs' && namespace !== 'name')) return undefined
+  const owner = namespace === 'name' && isLikePeerId(first) && second !== '' ? first : undefined
   const path = pieces.slice(owner === undefined ? 1 : 2)
   // Such keys are a bucket's internal entries, among them its settings.
   if (path[0]?.startsWith('\0')) throw new CairnError('BAD_REQUEST', 'a path must not begin with U+0000')
   const isFolder = path.at(-1) === ''
   return {
     root:
-      space === 'ipfs'
+      namespace === 'ipfs'
         ? { cid: cidIn(first) }
         : { name: toRefName(owner === undefined ? first : second), owner },
     path: isFolder ? path.slice(0, -1) : path,
     isFolder,
-    written,
+    rawPath,
     query: new URLSearchParams(rest.join('?'))
   }
 }

@@ -23,7 +23,7 @@ export interface CarRequest {
   /** The requested byte range. Negative offsets count from the end of the file. */
   bytes: { from: number; to: number | undefined } | undefined
   /** Whether duplicate blocks are sent each time they occur. */
-  repeats: boolean
+  duplicates: boolean
 }
 
 /** @throws HttpError */
@@ -34,8 +34,8 @@ export function parseCarRequest(query: URLSearchParams, { parameters }: Requeste
   const version = query.get('car-version') ?? parameters.get('version') ?? '1'
   if (version !== '1') throw new HttpError(406, 'only CAR version 1 is supported')
   const bytes = entityBytes(query.get('entity-bytes'))
-  const repeats = (query.get('car-dups') ?? parameters.get('dups')) === 'y'
-  return { scope: scope ?? (bytes === undefined ? 'all' : 'entity'), bytes, repeats }
+  const duplicates = (query.get('car-dups') ?? parameters.get('dups')) === 'y'
+  return { scope: scope ?? (bytes === undefined ? 'all' : 'entity'), bytes, duplicates }
 }
 
 function entityBytes(text: string | null): CarRequest['bytes'] {
@@ -46,14 +46,14 @@ function entityBytes(text: string | null): CarRequest['bytes'] {
   return { from: Number(from), to: to === '*' ? undefined : Number(to) }
 }
 
-export function carType({ repeats }: CarRequest): string {
-  return `application/vnd.ipld.car; version=1; order=dfs; dups=${repeats ? 'y' : 'n'}`
+export function carType({ duplicates }: CarRequest): string {
+  return `application/vnd.ipld.car; version=1; order=dfs; dups=${duplicates ? 'y' : 'n'}`
 }
 
 /** ETag suffix that distinguishes the CAR variants of one CID. */
-export function carTag({ scope, bytes, repeats }: CarRequest, path: string): string {
+export function carTag({ scope, bytes, duplicates }: CarRequest, path: string): string {
   const range = bytes === undefined ? '' : `.${bytes.from}:${bytes.to ?? '*'}`
-  return `car.${scope}${range}${repeats ? '.dups' : ''}${path}`
+  return `car.${scope}${range}${duplicates ? '.dups' : ''}${path}`
 }
 
 export function carBytes(found: Found, request: CarRequest, getBlock: GetBlock): AsyncIterable<Uint8Array> {
@@ -61,7 +61,7 @@ export function carBytes(found: Found, request: CarRequest, getBlock: GetBlock):
 }
 
 /** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be sent twice. */
-const REMEMBERED_MAX = 500_000
+const DEDUPLICATED_MAX = 500_000
 /** Limit on the depth of a DAG. */
 const DEPTH_MAX = 2_048
 
@@ -75,8 +75,8 @@ interface Item {
 
 async function* blocksOf(found: Found, request: CarRequest, getBlock: GetBlock): AsyncGenerator<Block, void> {
   const seen = new Set<string>()
-  for (const cid of found.way) {
-    if (isInlined(cid) || (!request.repeats && seen.has(cid.toString()))) continue
+  for (const cid of found.proof) {
+    if (isInlined(cid) || (!request.duplicates && seen.has(cid.toString()))) continue
     yield { cid, bytes: await getBlock(cid) }
     seen.add(cid.toString())
   }
@@ -86,13 +86,13 @@ async function* blocksOf(found: Found, request: CarRequest, getBlock: GetBlock):
   const walk = depthFirst<Item, Uint8Array>(root, {
     fetch: ({ cid }) => getBlock(cid),
     expand(item, bytes) {
-      if (!request.repeats && seen.size < REMEMBERED_MAX) seen.add(item.cid.toString())
+      if (!request.duplicates && seen.size < DEDUPLICATED_MAX) seen.add(item.cid.toString())
       const below = itemsBelow(item, bytes, request.scope)
       if (below.length > 0 && item.depth === DEPTH_MAX)
         throw new HttpError(422, `a DAG of more than ${DEPTH_MAX} levels`)
       return below
     },
-    skip: ({ cid }) => isInlined(cid) || (!request.repeats && seen.has(cid.toString()))
+    skip: ({ cid }) => isInlined(cid) || (!request.duplicates && seen.has(cid.toString()))
   })
   for await (const { item, value } of walk) yield { cid: item.cid, bytes: value }
 }

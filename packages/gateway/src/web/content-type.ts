@@ -62,11 +62,11 @@ function isJson(text: string): boolean {
 }
 
 /** Content-Disposition with an ASCII fallback name (RFC 6266). */
-export function disposition(how: 'inline' | 'attachment', name: string): string {
+export function disposition(type: 'inline' | 'attachment', name: string): string {
   const plain = name.replace(/[^\u0020-\u007e]/g, '_').replace(/["\\]/g, '\\$&')
   const exact =
     plain === name ? '' : `; filename*=UTF-8''${encodeURIComponent(name).replace(/['()*]/g, escaped)}`
-  return `${how}; filename="${plain}"${exact}`
+  return `${type}; filename="${plain}"${exact}`
 }
 
 function escaped(char: string): string {

@@ -18,7 +18,7 @@ const FORMATS = new Map<string, Format>([
   ['text/html', 'html']
 ])
 /** Limit on media types parsed from one Accept header. */
-const KINDS_MAX = 32
+const MEDIA_RANGES_MAX = 32
 
 export interface RequestedFormat {
   /** Undefined for the content's own format. */
@@ -33,28 +33,28 @@ export function typeOf(format: keyof typeof TYPES): string {
 
 /** `?format=` takes precedence over Accept. @throws HttpError */
 export function negotiateFormat(query: URLSearchParams, headers: IncomingHttpHeaders): RequestedFormat {
-  const kinds = kindsIn(headers.accept ?? '')
+  const ranges = parseAccept(headers.accept ?? '')
   const requested = query.get('format')
   if (requested === null) {
-    const first = kinds[0]
+    const first = ranges[0]
     return { format: FORMATS.get(first?.type ?? ''), parameters: first?.parameters ?? new Map() }
   }
   if (!Object.hasOwn(TYPES, requested))
     throw new HttpError(400, `there is no format ${requested}: ${Object.keys(TYPES).join(', ')}`)
   const format = requested as keyof typeof TYPES
-  const same = kinds.find(({ type }) => type === TYPES[format])
+  const same = ranges.find(({ type }) => type === TYPES[format])
   return { format, parameters: same?.parameters ?? new Map() }
 }
 
-interface Kind {
+interface MediaRange {
   type: string
   parameters: ReadonlyMap<string, string>
 }
 
 /** Media types in order of preference. */
-function kindsIn(accept: string): Kind[] {
+function parseAccept(accept: string): MediaRange[] {
   return accept
-    .split(',', KINDS_MAX)
+    .split(',', MEDIA_RANGES_MAX)
     .map((each) => {
       const [type = '', ...rest] = each.split(';').map((part) => part.trim().toLowerCase())
       const pairs = rest.map((pair) => pair.split('=', 2).map((part) => part.trim().replaceAll('"', '')))
@@ -63,7 +63,7 @@ function kindsIn(accept: string): Kind[] {
     .sort((a, b) => weight(b) - weight(a))
 }
 
-function weight({ parameters }: Kind): number {
+function weight({ parameters }: MediaRange): number {
   const quality = Number(parameters.get('q') ?? 1)
   return Number.isNaN(quality) ? 0 : quality
 }

@@ -47,25 +47,25 @@ interface Listed {
   size: number | undefined
 }
 
-/** @param space `/ipfs` or `/name` @param names from the root on */
+/** @param namespace `/ipfs` or `/name` @param names from the root on */
 export async function listing(
   folder: Folder,
-  { space, names }: { space: string; names: readonly string[] },
+  { namespace, names }: { namespace: string; names: readonly string[] },
   getBlock: GetBlock
 ): Promise<string> {
   const { entries, more } = await entriesOf(folder, getBlock)
-  const hrefs = names.map((_, i) => [space, ...names.slice(0, i + 1).map(encodeURIComponent)].join('/'))
-  const here = hrefs.at(-1) ?? space
+  const hrefs = names.map((_, i) => [namespace, ...names.slice(0, i + 1).map(encodeURIComponent)].join('/'))
+  const currentHref = hrefs.at(-1) ?? namespace
   const crumbs = names.map((name, i) => `<a href="${hrefs[i]}">${escapeHtml(name)}</a>`)
-  const up = names.length > 1 ? `<tr><td><a href="${here}/..">..</a></td></tr>\n` : ''
-  const rows = entries.map((entry) => row(here, entry)).join('\n')
+  const up = names.length > 1 ? `<tr><td><a href="${currentHref}/..">..</a></td></tr>\n` : ''
+  const rows = entries.map((entry) => row(currentHref, entry)).join('\n')
   const rest = more ? `\n<p>There are more: these are the first ${LISTED_MAX}.</p>` : ''
-  const body = `<h1>Index of ${space}/${crumbs.join('/')}</h1>\n<table>\n${up}${rows}\n</table>${rest}`
+  const body = `<h1>Index of ${namespace}/${crumbs.join('/')}</h1>\n<table>\n${up}${rows}\n</table>${rest}`
   return page(names.at(-1) ?? '', body)
 }
 
-function row(here: string, { name, cid, size }: Listed): string {
-  const link = `<a href="${here}/${encodeURIComponent(name)}">${escapeHtml(name)}</a>`
+function row(currentHref: string, { name, cid, size }: Listed): string {
+  const link = `<a href="${currentHref}/${encodeURIComponent(name)}">${escapeHtml(name)}</a>`
   return `<tr><td>${link}</td><td>${hashLink(name, cid)}</td><td>${size ?? ''}</td></tr>`
 }
 

@@ -27,20 +27,20 @@ export async function* filesIn(req: IncomingMessage): AsyncGenerator<UploadedFil
 
 async function* filesInForm(req: IncomingMessage, type: string): AsyncGenerator<UploadedFile, void> {
   const form = openForm(type)
-  let open: Readable | undefined
-  const over = new AbortController()
+  let currentFile: Readable | undefined
+  const failure = new AbortController()
   const feeding = pipeline(readBody(req), form).catch((cause: unknown) => {
     const error = CairnError.is(cause) ? cause : badForm(cause)
-    open?.destroy(error) // otherwise its reader would wait forever
-    over.abort(error)
+    currentFile?.destroy(error) // otherwise its reader would wait forever
+    failure.abort(error)
   })
   try {
-    for await (const [, bytes, name] of on(form, 'file', { close: ['finish'], signal: over.signal })) {
-      open = bytes as Readable
-      yield { name: name as string | undefined, bytes: readPart(open) }
+    for await (const [, bytes, name] of on(form, 'file', { close: ['finish'], signal: failure.signal })) {
+      currentFile = bytes as Readable
+      yield { name: name as string | undefined, bytes: readPart(currentFile) }
     }
   } catch (error) {
-    over.signal.throwIfAborted()
+    failure.signal.throwIfAborted()
     throw CairnError.is(error) ? error : badForm(error)
   } finally {
     form.destroy()

@@ -9,26 +9,26 @@ import {
   bodyReceived,
   type HeartbeatSettings,
   sendWithHeartbeat,
-  type Work
+  type WorkContext
 } from '../http/heartbeat.ts'
 import { COPIED, readBody, sendJson } from '../http/streams.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
 import type { Site } from './request.ts'
 
-type Writable = Pick<Site, 'files' | 'buckets' | 'network'>
+type WritableSite = Pick<Site, 'files' | 'buckets' | 'network'>
 
-export interface Change {
+export interface WriteRequest {
   req: IncomingMessage
   res: ServerResponse
   nowMs: number
-  late: HeartbeatSettings
+  heartbeat: HeartbeatSettings
 }
 
-export async function changeFile(site: Writable, address: Address, change: Change): Promise<void> {
-  const { req, res, late } = change
+export async function changeFile(site: WritableSite, address: Address, request: WriteRequest): Promise<void> {
+  const { req, res, heartbeat } = request
   const destination = destinationOf(address)
-  const options = { ...late, lines: acceptsNdjson(req), throws: true }
+  const options = { ...heartbeat, lines: acceptsNdjson(req), throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
       await changeObject(site.buckets, bucketIn(destination), {
@@ -39,11 +39,11 @@ export async function changeFile(site: Writable, address: Address, change: Chang
     }
     return sendWithHeartbeat(res, remove, { ...options, send: sendNothing })
   }
-  const send = (_: ServerResponse, kept: Kept): void => {
-    res.setHeader('etag', `"${kept.etag}"`)
-    sendJson(res, kept)
+  const send = (_: ServerResponse, result: PutResult): void => {
+    res.setHeader('etag', `"${result.etag}"`)
+    sendJson(res, result)
   }
-  const put = ({ signal }: Work): Promise<Kept> => putFile(site, destination, change, signal)
+  const put = ({ signal }: WorkContext): Promise<PutResult> => putFile(site, destination, request, signal)
   return sendWithHeartbeat(res, put, { ...options, after: bodyReceived(req), send })
 }
 
@@ -58,7 +58,7 @@ interface Destination {
   key: string
 }
 
-interface Kept {
+interface PutResult {
   /** The name as shown to users. */
   name: string
   key: string
@@ -70,7 +70,10 @@ interface Kept {
 /**
  * The file store for a name. In a public network the name is created first, so that its files are encrypted.
  */
-async function filesOf({ buckets, files, network }: Writable, name: string): Promise<Writable['files']> {
+async function filesOf(
+  { buckets, files, network }: WritableSite,
+  name: string
+): Promise<WritableSite['files']> {
   const found = await buckets.encrypted(name)
   if (found !== undefined || network.rules === undefined) return found ?? files
   await buckets.create(name)
@@ -78,11 +81,11 @@ async function filesOf({ buckets, files, network }: Writable, name: string): Pro
 }
 
 async function putFile(
-  site: Writable,
+  site: WritableSite,
   { name, key }: Destination,
-  { req, nowMs }: Change,
+  { req, nowMs }: WriteRequest,
   signal: AbortSignal
-): Promise<Kept> {
+): Promise<PutResult> {
   const condition = conditionOf(req.headers)
   const files = await filesOf(site, fromRefName(name))
   const file = await files.put(readBody(req, COPIED), { signal })
@@ -112,8 +115,8 @@ function destinationOf({ root, path, isFolder }: Address): Destination {
 }
 
 /** Default types of curl and `fetch`. They carry no information, so the file name decides. */
-const UNSAID = /^(application\/(x-www-form-urlencoded|octet-stream)|text\/plain; *charset=utf-8)$/i
+const GENERIC_TYPES = /^(application\/(x-www-form-urlencoded|octet-stream)|text\/plain; *charset=utf-8)$/i
 
 function typeFor(declared: string | undefined, key: string): string | undefined {
-  return declared === undefined || UNSAID.test(declared) ? (typeByName(key) ?? declared) : declared
+  return declared === undefined || GENERIC_TYPES.test(declared) ? (typeByName(key) ?? declared) : declared
 }

@@ -17,14 +17,14 @@ import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'
 
 /** Limit on segments per path. */
-const NAMES_MAX = 1_024
+const SEGMENTS_MAX = 1_024
 
 interface ResolvedPath {
   readonly cid: CID
   /** The CID of each resolved segment, starting with the root. */
   readonly roots: readonly CID[]
   /** The blocks read during resolution, in order, excluding `cid`. They prove the path. */
-  readonly way: readonly CID[]
+  readonly proof: readonly CID[]
 }
 /** A folder. In a bucket, `cid` is the bucket itself, because its folders have no blocks. */
 export interface Folder extends ResolvedPath {
@@ -48,25 +48,25 @@ export type Found =
 
 /** @throws HttpError, CairnError NOT_FOUND, NO_PROVIDER, BAD_DAG */
 export async function find(root: CID, path: readonly string[], getBlock: GetBlock): Promise<Found> {
-  if (path.length > NAMES_MAX) throw new HttpError(414, `a path may have at most ${NAMES_MAX} segments`)
+  if (path.length > SEGMENTS_MAX) throw new HttpError(414, `a path may have at most ${SEGMENTS_MAX} segments`)
   const roots = [root]
-  const way: CID[] = []
+  const proof: CID[] = []
   let at = root
-  let left = path
-  while (left.length > 0) {
-    const next = await step(at, left, (cid) => {
-      way.push(cid)
+  let remaining = path
+  while (remaining.length > 0) {
+    const next = await step(at, remaining, (cid) => {
+      proof.push(cid)
       return getBlock(cid)
     })
-    if ('type' in next) return { ...next, roots: [...roots, next.cid], way }
+    if ('type' in next) return { ...next, roots: [...roots, next.cid], proof }
     roots.push(next.to)
     at = next.to
-    left = left.slice(next.used)
+    remaining = remaining.slice(next.used)
   }
-  return { ...(await classifyBlock(at, getBlock)), roots, way }
+  return { ...(await classifyBlock(at, getBlock)), roots, proof }
 }
 
-type PathTarget = Omit<File, 'roots' | 'way'> | Omit<Folder, 'roots' | 'way'>
+type PathTarget = Omit<File, 'roots' | 'proof'> | Omit<Folder, 'roots' | 'proof'>
 
 /** Resolves one segment, or several in a document or bucket. */
 async function step(
@@ -87,8 +87,8 @@ async function step(
     if (link === undefined) throw new HttpError(404, `${at} holds no ${path[0]}`)
     return { to: cidIn(link), used: 1 }
   }
-  const known = async (cid: CID) => (cid === at ? bytes : getBlock(cid))
-  return { to: await resolvePath(at, path.slice(0, 1), known), used: 1 }
+  const getCached = async (cid: CID) => (cid === at ? bytes : getBlock(cid))
+  return { to: await resolvePath(at, path.slice(0, 1), getCached), used: 1 }
 }
 
 async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<PathTarget> {
@@ -99,7 +99,7 @@ async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<P
   throw new HttpError(404, `there is no ${key}`)
 }
 
-function fileOf({ key: _, cid, size, ...attributes }: StoredObject): Omit<File, 'roots' | 'way'> {
+function fileOf({ key: _, cid, size, ...attributes }: StoredObject): Omit<File, 'roots' | 'proof'> {
   return { type: 'file', cid, size, attributes }
 }
 

@@ -53,13 +53,13 @@ export async function respond(request: FileRequest, found: Found): Promise<void>
   return sendContent(request, {
     ...bytesAs(found.target),
     etag: found.cid.toString(),
-    headers: { ...cached(request), 'content-type': 'inode/symlink' }
+    headers: { ...cacheHeaders(request), 'content-type': 'inode/symlink' }
   })
 }
 
 /** A name can change at any time, so clients must revalidate. */
-function cached({ address }: FileRequest, lasting = FOREVER): OutgoingHttpHeaders {
-  return { 'cache-control': 'cid' in address.root ? lasting : 'no-cache' }
+function cacheHeaders({ address }: FileRequest, immutablePolicy = FOREVER): OutgoingHttpHeaders {
+  return { 'cache-control': 'cid' in address.root ? immutablePolicy : 'no-cache' }
 }
 
 function bytesAs(bytes: Uint8Array): Pick<Content, 'size' | 'read'> {
@@ -84,12 +84,12 @@ function fileName({ address }: FileRequest): string | undefined {
 
 function dispositionHeaders(
   request: FileRequest,
-  usual: string,
-  how: 'inline' | 'attachment' = 'attachment'
+  defaultName: string,
+  mode: 'inline' | 'attachment' = 'attachment'
 ): OutgoingHttpHeaders {
   const forced = request.address.query.get('download') === 'true'
   const name = request.address.query.has('filename') ? fileName(request) : undefined
-  return { 'content-disposition': disposition(forced ? 'attachment' : how, name ?? usual) }
+  return { 'content-disposition': disposition(forced ? 'attachment' : mode, name ?? defaultName) }
 }
 
 async function sendBlock(request: FileRequest, { cid }: Found): Promise<void> {
@@ -97,7 +97,7 @@ async function sendBlock(request: FileRequest, { cid }: Found): Promise<void> {
   return sendContent(request, {
     ...bytesAs(await request.getBlock(cid)),
     etag: `${cid}.raw`,
-    headers: { ...cached(request), ...dispositionHeaders(request, `${cid}.bin`), ...type }
+    headers: { ...cacheHeaders(request), ...dispositionHeaders(request, `${cid}.bin`), ...type }
   })
 }
 
@@ -107,7 +107,7 @@ async function sendGenerated(
   { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
 ): Promise<void> {
   const { req, res, signal } = request
-  const all = { 'accept-ranges': 'none', ...cached(request), ...headers, etag: `W/"${etag}"` }
+  const all = { 'accept-ranges': 'none', ...cacheHeaders(request), ...headers, etag: `W/"${etag}"` }
   if (isUnchanged(request, { etag })) return sendUnchanged(request, all)
   if (req.method !== 'HEAD') {
     res.emit(SELF_LIMITED)
@@ -119,9 +119,9 @@ async function sendGenerated(
 
 function sendCar(request: FileRequest, found: Found): Promise<void> {
   const car = parseCarRequest(request.address.query, request.wanted)
-  const way = found.way.length === 0 ? '' : `.by.${found.way[0]}`
+  const proofTag = found.proof.length === 0 ? '' : `.by.${found.proof[0]}`
   return sendGenerated(request, {
-    etag: `${found.cid}.${carTag(car, way)}`,
+    etag: `${found.cid}.${carTag(car, proofTag)}`,
     headers: { 'content-type': carType(car), ...dispositionHeaders(request, `${found.cid}.car`) },
     read: () => withBlocksHeld(request.site.files, found.cid, () => carBytes(found, car, request.getBlock))
   })
@@ -165,7 +165,7 @@ async function sendDocument(
   const { format = own } = request.wanted
   if (format === 'html') {
     const content = { ...bytesAs(Buffer.from(preview(cid, bytes))), etag: `${PREVIEW}_CID-${cid}` }
-    return sendContent(request, { ...content, headers: { ...cached(request, A_WEEK), ...HTML } })
+    return sendContent(request, { ...content, headers: { ...cacheHeaders(request, A_WEEK), ...HTML } })
   }
   if (
     format === 'raw' ||
@@ -181,7 +181,7 @@ async function sendDocument(
     ...bytesAs(bytes),
     etag: `${cid}.${format}`,
     headers: {
-      ...cached(request),
+      ...cacheHeaders(request),
       ...dispositionHeaders(request, name, isJson ? 'inline' : 'attachment'),
       'content-type': typeOf(format)
     }
@@ -192,12 +192,12 @@ const HTML = { 'content-type': 'text/html; charset=utf-8' }
 
 async function sendInlined(request: FileRequest, cid: CID, bytes: Uint8Array): Promise<void> {
   const type = await typeOfContent(typeByName(fileName(request)), bytes, true)
-  const headers = { ...cached(request), ...named(request), 'content-type': type }
+  const headers = { ...cacheHeaders(request), ...fileDisposition(request), 'content-type': type }
   return sendContent(request, { ...bytesAs(bytes), etag: cid.toString(), headers })
 }
 
 /** Content-Disposition of a file: inline unless a download is requested. */
-function named(request: FileRequest): OutgoingHttpHeaders {
+function fileDisposition(request: FileRequest): OutgoingHttpHeaders {
   const { query } = request.address
   if (!query.has('filename') && query.get('download') !== 'true') return {}
   return dispositionHeaders(request, fileName(request) ?? 'download', 'inline')
@@ -213,10 +213,10 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
     etag: (isNamed ? attributes?.etag : undefined) ?? version.toString(),
     ...(attributes === undefined ? {} : { modifiedMs: attributes.modifiedMs }),
     headers: {
-      ...cached(request),
+      ...cacheHeaders(request),
       'content-type': await typeOfFile(request, file),
       ...storedHeaders(file, isNamed),
-      ...named(request)
+      ...fileDisposition(request)
     },
     hold: () => site.files.hold?.(cid),
     read: (range, readAhead) =>
@@ -225,9 +225,9 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
 }
 
 function storedHeaders({ attributes }: File, isNamed: boolean): OutgoingHttpHeaders {
-  const kept = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
+  const names = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
   return Object.fromEntries(
-    kept.flatMap((name) => {
+    names.flatMap((name) => {
       const value = attributes?.headers?.[name]
       return value === undefined ? [] : [[name, headerBytes(value)]]
     })
@@ -255,17 +255,17 @@ async function sendFolder(request: FileRequest, folder: Folder): Promise<void> {
   if (!address.isFolder) {
     const query = address.query.size === 0 ? '' : `?${address.query}`
     // the name may later point to a file, so its redirect is temporary
-    res.writeHead('cid' in address.root ? 301 : 302, { location: `${address.written}/${query}` })
+    res.writeHead('cid' in address.root ? 301 : 302, { location: `${address.rawPath}/${query}` })
     res.end()
     return
   }
   const index = await indexOf(folder, request)
   if (index !== undefined) return sendFile(withName(request, 'index.html'), index, folder.cid)
   const etag = `${LISTING}_CID-${folder.cid}`
-  const headers = { ...cached(request, A_WEEK), ...HTML }
+  const headers = { ...cacheHeaders(request, A_WEEK), ...HTML }
   if (isUnchanged(request, { etag })) return sendUnchanged(request, { ...headers, etag: `"${etag}"` })
-  const [, space, ...names] = address.written.split('/').slice(0, -1).map(decodeURIComponent)
-  const page = await listing(folder, { space: `/${space}`, names }, getBlock)
+  const [, namespace, ...names] = address.rawPath.split('/').slice(0, -1).map(decodeURIComponent)
+  const page = await listing(folder, { namespace: `/${namespace}`, names }, getBlock)
   return sendContent(request, { ...bytesAs(Buffer.from(page)), etag, headers })
 }
 

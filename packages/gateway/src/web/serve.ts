@@ -11,22 +11,22 @@ import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import {
-  answerMalformedRequests,
   createHttpServer,
   inBrackets,
   type Listening,
   type ListenOptions,
-  listen
+  listen,
+  rejectMalformedRequests
 } from '../http/listen.ts'
 import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
-import { checkRight } from '../http/token-scopes.ts'
+import { checkScope } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
 import { createLimiter, type Limiter } from './admission.ts'
 import { negotiateFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
 import { rootOf } from './names.ts'
-import { type Change, changeFile } from './put.ts'
+import { changeFile, type WriteRequest } from './put.ts'
 import type { FileRequest, Site } from './request.ts'
 import { find } from './resolve-path.ts'
 import { respond } from './respond.ts'
@@ -52,7 +52,7 @@ export interface ServeFilesOptions extends ListenOptions {
 
 export type ServingFiles = Listening
 
-interface Parts {
+interface ServerState {
   site: Site
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
@@ -60,29 +60,29 @@ interface Parts {
   limitReads: Limiter
   /** Separate from reads, so that stalled uploads delay no download. */
   limitWrites: Limiter
-  late: Change['late']
+  heartbeat: WriteRequest['heartbeat']
 }
 
 /** Serves files by URL until closed. @throws PORT_IN_USE, BAD_CONFIG */
 export async function serveFiles(site: Site, options: ServeFilesOptions = {}): Promise<ServingFiles> {
   const { host = '127.0.0.1', port = FILES_PORT, hosts = [], origins = [] } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
-  const parts: Parts = {
+  const state: ServerState = {
     site,
     hosts: new Set([...LOOPBACK, inBrackets(host), ...hosts].map((name) => name.toLowerCase())),
     origins: new Set(origins.map(originOf)),
     checkToken: createTokenCheck(site, () => performance.now()),
     limitReads: createLimiter(),
     limitWrites: createLimiter(),
-    late: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
+    heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   const server = createHttpServer({
-    answer: (req, res) => dispatch(parts, req, res),
-    refuse: (cause, req, res) =>
-      sendRefusal(res, cause instanceof HttpError ? cause : refusalOf(cause, onBug), isProgram(req)),
+    respond: (req, res) => dispatch(state, req, res),
+    respondWithError: (cause, req, res) =>
+      sendRefusal(res, cause instanceof HttpError ? cause : refusalOf(cause, onBug), wantsJson(req)),
     keepAliveMs: KEEP_ALIVE_MS
   })
-  answerMalformedRequests(server)
+  rejectMalformedRequests(server)
   return listen(server, {
     host,
     port,
@@ -109,27 +109,27 @@ const READABLE = {
     'X-Chunked-Output, X-Ipfs-Path, X-Ipfs-Roots, X-Stream-Output'
 }
 
-async function dispatch(parts: Parts, req: IncomingMessage, res: ServerResponse): Promise<void> {
+async function dispatch(state: ServerState, req: IncomingMessage, res: ServerResponse): Promise<void> {
   for (const [name, value] of Object.entries(HEADERS)) res.setHeader(name, value)
-  checkHost(parts.hosts, req)
+  checkHost(state.hosts, req)
   const page = openPage({ req, res })
   if (page !== undefined) return page
   const address = parseAddress(req.url ?? '/')
   if (address === undefined) throw new HttpError(404, 'files are at /ipfs/CID/path and at /name/NAME/path')
-  allowReading(parts, address, { req, res })
+  setCorsHeaders(state, address, { req, res })
   const { method = 'GET' } = req
   const signal = disconnectSignal(res)
   if (method === 'OPTIONS') {
     res.writeHead(204)
     res.end()
   } else if (method === 'GET' || method === 'HEAD')
-    await parts.limitReads(res, signal, () => read(parts, address, { req, res, signal }))
+    await state.limitReads(res, signal, () => read(state, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
     const { authorization } = req.headers
-    const holder = parts.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
-    checkRight(holder, ['name'], address.root.name)
-    const change = { req, res, nowMs: Date.now(), late: parts.late }
-    await parts.limitWrites(res, signal, () => changeFile(parts.site, address, change))
+    const principal = state.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
+    checkScope(principal, ['name'], address.root.name)
+    const change = { req, res, nowMs: Date.now(), heartbeat: state.heartbeat }
+    await state.limitWrites(res, signal, () => changeFile(state.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })
@@ -147,8 +147,8 @@ function checkHost(hosts: ReadonlySet<string>, { headers }: IncomingMessage): vo
 }
 
 /** CORS. Knowing a CID grants access to it. Names can be guessed, so only allowed origins may use them. */
-function allowReading(
-  { origins, site }: Parts,
+function setCorsHeaders(
+  { origins, site }: ServerState,
   { root }: Address,
   { req, res }: { req: IncomingMessage; res: ServerResponse }
 ): void {
@@ -164,7 +164,7 @@ function allowReading(
 }
 
 async function read(
-  { site }: Parts,
+  { site }: ServerState,
   address: Address,
   { req, res, signal }: { req: IncomingMessage; res: ServerResponse; signal: AbortSignal }
 ): Promise<void> {
@@ -183,7 +183,7 @@ async function read(
     if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
     throw error
   })
-  res.setHeader('x-ipfs-path', address.written)
+  res.setHeader('x-ipfs-path', address.rawPath)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
   await respond(request, found)
 }
@@ -195,7 +195,7 @@ function refusalOf(cause: unknown, onBug: (error: unknown) => void): HttpError {
 }
 
 /** Writes and requests that accept JSON get JSON errors, as from the API. Others get plain text. */
-function isProgram({ method, headers }: IncomingMessage): boolean {
+function wantsJson({ method, headers }: IncomingMessage): boolean {
   return method === 'PUT' || method === 'DELETE' || /\bapplication\/json\b/i.test(headers.accept ?? '')
 }
 

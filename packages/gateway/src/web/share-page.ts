@@ -7,7 +7,7 @@ import { parseCid } from '@cairn/blocks'
 import { sendAsset } from '../http/web-ui-assets.ts'
 import { HttpError } from './http-error.ts'
 
-const PARTS = ['open.js', 'main.css', 'icon.svg']
+const ASSETS = ['open.js', 'main.css', 'icon.svg']
 
 /** Undefined for other URLs. @throws HttpError, CairnError BAD_CID */
 export function openPage(request: { req: IncomingMessage; res: ServerResponse }): Promise<void> | undefined {
@@ -16,7 +16,7 @@ export function openPage(request: { req: IncomingMessage; res: ServerResponse })
   if (name === undefined) return undefined
   if (method !== 'GET' && method !== 'HEAD')
     throw new HttpError(405, 'share links are read-only', { allow: 'GET, HEAD' })
-  const isPart = PARTS.includes(name)
-  if (!isPart) parseCid(name)
-  return sendAsset(request, { name: isPart ? name : 'open.html', media: "'self' blob:" })
+  const isAsset = ASSETS.includes(name)
+  if (!isAsset) parseCid(name)
+  return sendAsset(request, { name: isAsset ? name : 'open.html', media: "'self' blob:" })
 }

@@ -3,12 +3,12 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { answerMalformedRequests, createHttpServer, listen } from '../../src/http/listen.ts'
+import { createHttpServer, listen, rejectMalformedRequests } from '../../src/http/listen.ts'
 
 /** The response to `sent`, or to a request that node:http rejected with `code`. */
 async function answerTo(sent: string, code?: string): Promise<{ status: string; error: { code: string } }> {
-  const server = createHttpServer({ answer: async () => {}, refuse: () => {}, keepAliveMs: 1_000 })
-  answerMalformedRequests(server)
+  const server = createHttpServer({ respond: async () => {}, respondWithError: () => {}, keepAliveMs: 1_000 })
+  rejectMalformedRequests(server)
   const { url, close } = await listen(server, { host: '127.0.0.1', port: 0 })
   try {
     const asker = connect(Number(new URL(url).port), '127.0.0.1')

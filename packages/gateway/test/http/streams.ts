@@ -15,11 +15,11 @@ answer('a silent sender is disconnected, but not while its last piece is being p
     isCut = true
     resolve()
   })
-  sender.gave()
+  sender.pause()
   // others that began later are cut off, one after the other
   for (let i = 0; i < 4; i++) await new Promise<void>((over) => void watchSender(LIMIT_MS, over))
   assert.not.ok(isCut)
-  sender.isDue()
+  sender.resume()
   await promise
 })
 
