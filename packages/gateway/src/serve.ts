@@ -163,7 +163,6 @@ function guardedRequestOf(req: IncomingMessage): GuardedRequest {
   }
 }
 
-/** Sets the CORS headers for an origin. */
 function setCorsHeaders(res: ServerResponse, origin: string): void {
   res.setHeader('access-control-allow-origin', origin)
   res.setHeader('vary', 'origin')
@@ -183,7 +182,7 @@ function preflight(res: ServerResponse): void {
 /** An unknown path and an unsupported method share an error code; the status distinguishes them. */
 function noRoute(req: IncomingMessage, res: ServerResponse, methods: readonly string[]): void {
   const allow = methods.join(', ')
-  const hint = allow === '' ? 'GET / lists the routes' : `this path accepts ${allow}`
+  const hint = allow === '' ? 'GET /v1/docs lists the routes' : `this path accepts ${allow}`
   const error = new CairnError('NOT_FOUND', `no route ${req.method} for this path`, { hint })
   if (allow === '') throw error
   res.setHeader('allow', allow)

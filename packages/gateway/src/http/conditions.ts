@@ -44,7 +44,6 @@ export function conditionOf({ 'if-match': match, 'if-none-match': none }: Incomi
   return omitUndefined({ ifMatch: match && plainEtag(match), ifNoneMatch: none && plainEtag(none) })
 }
 
-/** Whether the header names this tag. */
 function matchesEtag(header: string, etag: string): boolean {
   return header.split(',').some((each) => each.trim() === '*' || plainEtag(each) === etag)
 }

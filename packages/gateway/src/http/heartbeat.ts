@@ -54,7 +54,6 @@ export interface HeartbeatOptions<T = object> extends HeartbeatSettings {
   throws?: boolean
 }
 
-/** Whether the client accepts NDJSON. */
 export function acceptsNdjson({ headers }: IncomingMessage): boolean {
   return headers.accept?.includes(LINES_TYPE) === true
 }

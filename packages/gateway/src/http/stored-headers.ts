@@ -9,7 +9,7 @@ export const STORED_HEADERS = [
   'expires'
 ] as const
 
-/** Whether it is printable ASCII, which is the same in every encoding. */
+/** Such text is the same in every encoding. */
 export function isPrintableAscii(text: string): boolean {
   return /^[ -~]*$/.test(text)
 }

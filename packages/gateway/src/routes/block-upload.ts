@@ -68,7 +68,7 @@ async function receive(
       memory.resume()
     }
     if (outcomes.length === 0)
-      throw new CairnError('BAD_REQUEST', 'the CAR holds no block', { hint: 'send at least one' })
+      throw new CairnError('BAD_REQUEST', 'the CAR contains no block', { hint: 'send at least one' })
     return outcomes.reduce(mergeOutcomes)
   } finally {
     memory.release()
@@ -148,7 +148,6 @@ async function* batchesOf(blocks: AsyncIterable<Block>, memory: MemoryLease): As
   if (batch.length > 0) yield batch
 }
 
-/** Merges the outcomes of two batches. */
 function mergeOutcomes(a: Outcome, b: Outcome): Outcome {
   const holders = a.holders.map((holder) => ({ ...holder }))
   for (const other of b.holders) {

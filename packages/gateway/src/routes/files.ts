@@ -54,7 +54,9 @@ async function storeFiles(
     for await (const { name = defaultName, bytes } of filesIn(req))
       stored.push({ name, file: await node.files.put(bytes, { ...options, signal: work.signal }) })
     if (stored.length === 0)
-      throw new CairnError('BAD_REQUEST', 'the form holds no file', { hint: 'as in curl -F file=@photo.jpg' })
+      throw new CairnError('BAD_REQUEST', 'the form contains no file', {
+        hint: 'try curl -F file=@photo.jpg'
+      })
     for (const [pinned, { name, file }] of stored.entries()) {
       await node
         .pin(file.cid, omitUndefined({ name, replicas: options.replicas }), work)
@@ -70,7 +72,11 @@ async function storeFiles(
 function partialUploadError(cause: unknown, pinned: number, total: number): unknown {
   if (pinned === 0 || !CairnError.is(cause)) return cause
   const { code, message, shellHint: hint } = cause
-  return new CairnError(code, `${message}; files kept: ${pinned} of ${total}`, omitUndefined({ cause, hint }))
+  return new CairnError(
+    code,
+    `${message}; files pinned: ${pinned} of ${total}`,
+    omitUndefined({ cause, hint })
+  )
 }
 
 /** As in the file gateway. */

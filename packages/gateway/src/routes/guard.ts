@@ -102,7 +102,7 @@ function checkContentType(contentType: string | undefined, route: Route): void {
   }
   const wanted = CONTENT_TYPES[route.body]
   if (type === wanted) return
-  throw new CairnError('BAD_REQUEST', `the body must be ${wanted}, not ${type ?? 'of no type'}`, {
+  throw new CairnError('BAD_REQUEST', `the content type must be ${wanted}, but is ${type ?? 'missing'}`, {
     hint: `send "content-type: ${wanted}"`
   })
 }

@@ -48,9 +48,9 @@ function operationText(method: string, path: string, operation: Operation): stri
     })
   const rows: [string, string[]][] = [
     ['token', [tokenText(security)]],
-    ['asked', query],
+    ['parameters', query],
     ['body', contentText(requestBody?.content)],
-    ['answer', contentText(responses['200']?.content)]
+    ['response', contentText(responses['200']?.content)]
   ]
   const items = rows
     .filter(([, lines]) => lines.length > 0)

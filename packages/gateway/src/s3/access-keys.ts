@@ -26,7 +26,6 @@ const UNENCRYPTED = { encrypt: false }
 const CACHE_MS = 5_000
 /** After this long without a quorum, ms, a minority rejects all keys: some may have been removed. */
 const UNCONFIRMED_MS_MAX = 3_600_000
-/** Size of the key cache. */
 const CACHED_KEYS_MAX = 1_000
 /** Limit on the keys of a network. A guess: one per application and machine. */
 const KEYS_MAX = 1_000

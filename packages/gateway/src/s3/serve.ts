@@ -34,7 +34,7 @@ const COPIES_MAX = 8
 const WAITING_MAX = 1_024
 /** Keep-alive timeout, ms. Clients reuse connections for a minute, and fail on one that just closed. */
 const KEEP_ALIVE_MS = 70_000
-/** Socket inactivity timeout, ms. Above the longest wait for a response. */
+/** Socket timeout, ms. Above the longest wait for a response. */
 const INACTIVITY_MS = 300_000
 /** Limit on background releases of files. Beyond it, new requests wait. */
 const RELEASING_MAX = 256

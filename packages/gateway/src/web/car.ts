@@ -60,9 +60,8 @@ export function carBytes(found: Found, request: CarRequest, getBlock: GetBlock):
   return carOf([found.cid], blocksOf(found, request, getBlock))
 }
 
-/** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be sent twice. */
+/** Blocks remembered for deduplication, at about 90 bytes each. Further ones may be sent twice. */
 const DEDUPLICATED_MAX = 500_000
-/** Limit on the depth of a DAG. */
 const DEPTH_MAX = 2_048
 
 interface Item {
@@ -89,7 +88,7 @@ async function* blocksOf(found: Found, request: CarRequest, getBlock: GetBlock):
       if (!request.duplicates && seen.size < DEDUPLICATED_MAX) seen.add(item.cid.toString())
       const below = itemsBelow(item, bytes, request.scope)
       if (below.length > 0 && item.depth === DEPTH_MAX)
-        throw new HttpError(422, `a DAG of more than ${DEPTH_MAX} levels`)
+        throw new HttpError(422, `the DAG has more than ${DEPTH_MAX} levels`)
       return below
     },
     skip: ({ cid }) => isInlined(cid) || (!request.duplicates && seen.has(cid.toString()))

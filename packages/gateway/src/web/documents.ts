@@ -31,7 +31,7 @@ export function cidIn({ cid }: Pick<Link, 'cid'>): CID {
   try {
     return CID.decode(cid)
   } catch {
-    throw new HttpError(422, 'a directory with a link to something that is not a CID')
+    throw new HttpError(422, 'the directory has a link that is not a CID')
   }
 }
 
@@ -58,7 +58,8 @@ export function followNames(
   let value = decodeDocument(cid, bytes)
   for (const [i, name] of names.entries()) {
     value = memberOf(value, name)
-    if (value === undefined) throw new HttpError(404, `${cid} holds no ${names.slice(0, i + 1).join('/')}`)
+    if (value === undefined)
+      throw new HttpError(404, `${cid} has no entry ${names.slice(0, i + 1).join('/')}`)
     const to = CID.asCID(value)
     if (to !== null) return { to, used: i + 1 }
   }

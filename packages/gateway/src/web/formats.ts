@@ -17,7 +17,6 @@ const FORMATS = new Map<string, Format>([
   ...Object.entries(TYPES).map(([format, type]) => [type, format as Format] as const),
   ['text/html', 'html']
 ])
-/** Limit on media types parsed from one Accept header. */
 const MEDIA_RANGES_MAX = 32
 
 export interface RequestedFormat {
@@ -40,7 +39,7 @@ export function negotiateFormat(query: URLSearchParams, headers: IncomingHttpHea
     return { format: FORMATS.get(first?.type ?? ''), parameters: first?.parameters ?? new Map() }
   }
   if (!Object.hasOwn(TYPES, requested))
-    throw new HttpError(400, `there is no format ${requested}: ${Object.keys(TYPES).join(', ')}`)
+    throw new HttpError(400, `unknown format ${requested}; use one of ${Object.keys(TYPES).join(', ')}`)
   const format = requested as keyof typeof TYPES
   const same = ranges.find(({ type }) => type === TYPES[format])
   return { format, parameters: same?.parameters ?? new Map() }

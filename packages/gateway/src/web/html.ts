@@ -59,7 +59,7 @@ export async function listing(
   const crumbs = names.map((name, i) => `<a href="${hrefs[i]}">${escapeHtml(name)}</a>`)
   const up = names.length > 1 ? `<tr><td><a href="${currentHref}/..">..</a></td></tr>\n` : ''
   const rows = entries.map((entry) => row(currentHref, entry)).join('\n')
-  const rest = more ? `\n<p>There are more: these are the first ${LISTED_MAX}.</p>` : ''
+  const rest = more ? `\n<p>Only the first ${LISTED_MAX} entries are listed.</p>` : ''
   const body = `<h1>Index of ${namespace}/${crumbs.join('/')}</h1>\n<table>\n${up}${rows}\n</table>${rest}`
   return page(names.at(-1) ?? '', body)
 }

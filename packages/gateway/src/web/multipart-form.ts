@@ -7,7 +7,6 @@ import { CairnError, isError } from '@cairn/core'
 import { Busboy, type BusboyInstance } from '@fastify/busboy'
 import { COPIED, readBody } from '../http/streams.ts'
 
-/** Limit on files per form. */
 const FILES_MAX = 1_000
 
 export interface UploadedFile {
@@ -66,7 +65,9 @@ function openForm(type: string): BusboyInstance {
     })
     return form.on('filesLimit', () => {
       form.destroy(
-        new CairnError('TOO_LARGE', `a form of more than ${FILES_MAX} files`, { hint: 'send several' })
+        new CairnError('TOO_LARGE', `the form has more than ${FILES_MAX} files`, {
+          hint: 'split it into several'
+        })
       )
     })
   } catch (cause) {
@@ -76,7 +77,7 @@ function openForm(type: string): BusboyInstance {
 
 function badForm(cause: unknown): CairnError {
   const why = isError(cause) ? cause.message : 'it ends too soon'
-  return new CairnError('BAD_REQUEST', `the form can't be read: ${why}`, {
+  return new CairnError('BAD_REQUEST', `the form cannot be read: ${why}`, {
     cause,
     hint: 'send multipart/form-data as browsers and curl -F do'
   })

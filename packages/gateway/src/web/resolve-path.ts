@@ -16,7 +16,6 @@ import type { CID } from 'multiformats/cid'
 import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'
 
-/** Limit on segments per path. */
 const SEGMENTS_MAX = 1_024
 
 interface ResolvedPath {
@@ -74,7 +73,7 @@ async function step(
   path: readonly string[],
   getBlock: GetBlock
 ): Promise<{ to: CID; used: number } | PathTarget> {
-  if (isInlined(at)) throw new HttpError(404, `${at} holds no ${path.join('/')}`)
+  if (isInlined(at)) throw new HttpError(404, `${at} has no entry ${path.join('/')}`)
   if (documentOf(at) !== undefined) return followNames(at, await getBlock(at), path)
   if (path[0] === '') return { to: at, used: 1 } // `a//b` equals `a/b`, as in a file system
   const bytes = await getBlock(at)
@@ -84,7 +83,7 @@ async function step(
     const named = (form: string | undefined) => node.links.find(({ name }) => name === form)
     // Composed and decomposed accents look the same, so both are accepted.
     const link = named(path[0]) ?? named(path[0]?.normalize('NFC')) ?? named(path[0]?.normalize('NFD'))
-    if (link === undefined) throw new HttpError(404, `${at} holds no ${path[0]}`)
+    if (link === undefined) throw new HttpError(404, `${at} has no entry ${path[0]}`)
     return { to: cidIn(link), used: 1 }
   }
   const getCached = async (cid: CID) => (cid === at ? bytes : getBlock(cid))

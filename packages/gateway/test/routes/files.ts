@@ -87,7 +87,7 @@ files('a failed pin reports how many files were stored, and a retry stores each 
       error: { code: string; message: string; hint?: string }
     }
     assert.equal([error.code, error.hint], ['TOO_FEW_REPLICAS', 'wait'])
-    assert.is(error.message, 'two voters are away; files kept: 1 of 3')
+    assert.is(error.message, 'two voters are away; files pinned: 1 of 3')
     const names = async () => (await node.pins()).map(({ name }) => name)
     assert.equal(await names(), ['a'])
     node.pin = pin

@@ -33,7 +33,7 @@ python('a program without a library stores a file, reads it and handles errors',
         const missing = text.replace(/^cid = put.*$/m, 'cid = "bafkqaaa/none"')
         assert.match(
           await run('python3', ['-c', missing], { env }).catch((error) => error.stderr),
-          /holds no none/
+          /has no entry none/
         )
       } finally {
         await api.close()

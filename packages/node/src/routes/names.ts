@@ -175,7 +175,7 @@ export function refIn({ owner, name }: { owner: string; name: string }, node: { 
 export function parseOwner(owner: string, self: PeerId): PeerId {
   if (owner === 'self') return self
   if (isLikePeerId(owner)) return owner
-  throw new CairnError('BAD_REQUEST', 'not the id of an Ed25519 key', {
+  throw new CairnError('BAD_REQUEST', 'the owner is not the id of an Ed25519 key', {
     hint: 'use self for the key of the node, or an id such as 12D3KooW…'
   })
 }
