@@ -81,7 +81,7 @@ export const DATA_LIMITS = {
   collectAsked: 4_096,
   /** Of these, blocks queried per member, which is also the size of one batch. */
   collectMany: 1_024,
-  /** The same for members without batch support, and the size of one message to them. */
+  /** Blocks per step of a tombstone broadcast, and in one unbatched query. */
   collectPerMember: 128,
   collectKeys: 32,
   /** Blocks with tombstones: per page of a store listing, and in memory. */

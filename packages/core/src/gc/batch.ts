@@ -1,7 +1,6 @@
 /**
  * Batched garbage collection queries, about a thousand blocks each. Blocks that were removed together share
- * their claims, so these are sent once, and the reply is one bit per block. Older nodes cannot read this
- * message: a peer not yet known to support it gets the old form plus an empty batch as a probe.
+ * their claims, so these are sent once, and the reply is one bit per block.
  */
 import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
@@ -62,52 +61,12 @@ export function copiesIn(groups: readonly Group[]): Required<QueriedCopy>[] {
   )
 }
 
-/** Batch support of peers, and the batches of the current round. */
-export interface Batching {
-  /** Members that support batches, with their count of consecutive unanswered batches. */
-  readonly by: Map<PeerId, number>
-  /** When each other member was last probed with an empty batch. */
-  readonly triedMs: Map<PeerId, number>
-  /** Unanswered batches of this round, by part number. */
-  readonly parts: Map<number, { to: PeerId; keys: readonly BlockKey[] }>
-}
-
-export function createBatching(): Batching {
-  return { by: new Map(), triedMs: new Map(), parts: new Map() }
-}
-
-/** After this many unanswered batches, a member is assumed to have been downgraded. An estimate. */
-const SILENT_MAX = 3
-/** Interval between probes of a member without batch support, ms. Each probe makes it log an error. */
-const PROBE_MS = 600_000
-
-/** Records that a peer supports batches. */
-export function recordBatchSupport({ by, triedMs }: Batching, id: PeerId): void {
-  by.set(id, 0)
-  triedMs.delete(id)
-}
-
-/** Selects the members that are due for a probe with an empty batch. */
-export function peersToProbe({ by, triedMs }: Batching, ids: Iterable<PeerId>, nowMs: number): PeerId[] {
-  for (const [id, sinceMs] of triedMs) if (nowMs - sinceMs >= PROBE_MS) triedMs.delete(id)
-  const some = [...ids].filter((id) => !by.has(id) && !triedMs.has(id))
-  for (const id of some) triedMs.set(id, nowMs)
-  return some
-}
-
-/** Ends the round, counting each unanswered batch against its recipient. */
-export function endParts({ by, parts }: Batching): void {
-  for (const { to } of parts.values()) {
-    const silent = (by.get(to) ?? SILENT_MAX) + 1
-    if (silent < SILENT_MAX) by.set(to, silent)
-    else by.delete(to)
-  }
-  parts.clear()
-}
+/** The unanswered batches of the current round, by part number. */
+export type PendingBatches = Map<number, { to: PeerId; keys: readonly BlockKey[] }>
 
 /** The blocks on which a member has the same claims. Undefined for an unsolicited or duplicate reply. */
 export function agreedIn(
-  { parts }: Batching,
+  parts: PendingBatches,
   from: PeerId,
   { part, same }: Pick<MessageOf<'gc-agree-batch'>, 'part' | 'same'>
 ): BlockKey[] | undefined {

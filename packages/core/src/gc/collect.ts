@@ -23,18 +23,9 @@ import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { covers, isUnchanged, type Register } from '../claims/claim.ts'
 import type { Holders } from '../placement/holders.ts'
-import {
-  agreedIn,
-  copiesIn,
-  createBatching,
-  endParts,
-  inParts,
-  peersToProbe,
-  type QueriedCopy,
-  recordBatchSupport
-} from './batch.ts'
+import { agreedIn, copiesIn, inParts, type PendingBatches, type QueriedCopy } from './batch.ts'
 import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
-import { type Copy, inMessages } from './release.ts'
+import type { Copy } from './release.ts'
 import { type Network, type RoundState, selectRound } from './round.ts'
 import {
   createSweep,
@@ -92,8 +83,7 @@ export interface Collector extends RoundState {
   readonly queries: Map<number, Query>
   round: number
   roundUntilMs: number
-  /** Unanswered queries of this round. */
-  awaited: number
+  readonly pending: PendingBatches
   /** Blocks with a quorum, buffered until all replies arrive so that one disk write deletes them. */
   ready: Copy[]
   /** When they are deleted even if replies are missing. */
@@ -106,9 +96,9 @@ export interface Collector extends RoundState {
 }
 
 export function createCollector(self: PeerId, runId: string, config: DataConfig): Collector {
-  const maps = { queried: new Map(), queries: new Map() }
-  const parts = { sweep: createSweep(), broadcast: createBroadcast(), many: createBatching(), ...maps }
-  const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, awaited: 0, nextRoundMs: 0 }
+  const maps = { queried: new Map(), queries: new Map(), pending: new Map() }
+  const parts = { sweep: createSweep(), broadcast: createBroadcast(), ...maps }
+  const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
   const hurries = { isHurried: false, hasGained: false }
   return { self, runId, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
@@ -189,40 +179,18 @@ export function onUnclaimed(
   return outlived.length === 0 ? broadcasts : [{ type: 'forget-claims', copies: outlived }, ...broadcasts]
 }
 
-/** Sends each peer its queries in as few messages as its version allows. */
 function sendQueries(
-  state: Collector,
+  { runId, pending }: Collector,
   byPeer: ReadonlyMap<PeerId, readonly QueriedCopy[]>,
   round: number
 ): CollectAction[] {
-  const actions: CollectAction[] = []
-  for (const [to, copies] of byPeer) {
-    const messages = state.many.by.has(to)
-      ? batchQueries(state, to, copies, round)
-      : legacyQueries(state, copies, round)
-    actions.push(...messages.map((message) => ({ type: 'send' as const, to, message })))
-  }
-  return actions
-}
-
-function batchQueries(
-  { runId, many }: Collector,
-  to: PeerId,
-  copies: readonly QueriedCopy[],
-  round: number
-): CollectMessage[] {
-  return inParts(copies).map((groups) => {
-    const part = many.parts.size
-    if (round !== NO_ROUND) many.parts.set(part, { to, keys: groups.flatMap(({ keys }) => keys) })
-    return { type: 'gc-query-batch', runId, round, part, groups }
-  })
-}
-
-function legacyQueries({ runId }: Collector, all: readonly QueriedCopy[], round: number): CollectMessage[] {
-  return inMessages(all, LIMITS.collectKeys).map((copies) => {
-    const forS = copies.flatMap(({ forMs }) => (forMs === undefined ? [] : [Math.floor(forMs / 1_000)]))
-    return { type: 'gc-query', runId, round, copies, forS }
-  })
+  return [...byPeer].flatMap(([to, copies]) =>
+    inParts(copies).map((groups): CollectAction => {
+      const part = pending.size
+      if (round !== NO_ROUND) pending.set(part, { to, keys: groups.flatMap(({ keys }) => keys) })
+      return { type: 'send', to, message: { type: 'gc-query-batch', runId, round, part, groups } }
+    })
+  )
 }
 
 /** Starts a round if none is running. Blocks without a quorum are queried again later. */
@@ -237,14 +205,9 @@ function beginRound(state: Collector, network: Network, nowMs: number): CollectA
   if (state.queried.size === 0) return []
   state.roundUntilMs = nowMs + collectTimeoutMs
   state.readyUntilMs = nowMs + collectHurryMs
-  endParts(state.many)
+  state.pending.clear()
   const actions = sendQueries(state, queries, ++state.round)
-  state.awaited = actions.length
   state.isStuck = actions.length > 0
-  const { runId, round } = state
-  for (const to of peersToProbe(state.many, queries.keys(), nowMs)) {
-    actions.push({ type: 'send', to, message: { type: 'gc-query-batch', runId, round, part: 0, groups: [] } })
-  }
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
 }
 
@@ -257,7 +220,7 @@ function takeReady(state: Collector): CollectAction[] {
 
 /** Ends the round. Blocks that are being deleted stay in it until the store is done. */
 function endRound(state: Collector): void {
-  endParts(state.many)
+  state.pending.clear()
   for (const [key, { going }] of state.queried) {
     if (going) continue
     state.queried.delete(key)
@@ -272,13 +235,8 @@ export function onCollectMessage(
   message: CollectMessage,
   nowMs: number
 ): CollectAction[] {
-  if (message.type === 'gc-agree') return onAgreed(state, from, message, nowMs)
-  if (message.type !== 'gc-query') recordBatchSupport(state.many, from)
-  if (message.type === 'gc-agree-batch') {
-    if (message.runId !== state.runId || message.round !== state.round) return []
-    const keys = agreedIn(state.many, from, message)
-    return keys === undefined ? [] : onAgreed(state, from, { ...message, keys }, nowMs)
-  }
+  if (message.type === 'gc-agree') return []
+  if (message.type === 'gc-agree-batch') return onAgreed(state, from, message, nowMs)
   const copies = message.type === 'gc-query' ? copiesOf(message) : copiesIn(message.groups)
   if (copies.length > LIMITS.collectMany) return []
   const agreed = matchingTombstones(state, from, copies, nowMs)
@@ -333,10 +291,12 @@ function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] 
 function onAgreed(
   state: Collector,
   from: PeerId,
-  { runId, round, keys }: Pick<MessageOf<'gc-agree'>, 'runId' | 'round' | 'keys'>,
+  reply: MessageOf<'gc-agree-batch'>,
   nowMs: number
 ): CollectAction[] {
-  if (runId !== state.runId || round !== state.round || from === state.self) return []
+  if (reply.runId !== state.runId || reply.round !== state.round) return []
+  const keys = agreedIn(state.pending, from, reply)
+  if (keys === undefined) return []
   for (const key of keys) {
     const own = state.queried.get(key)
     if (own === undefined || own.going || !own.acting.includes(from) || own.agreed.includes(from)) continue
@@ -349,8 +309,8 @@ function onAgreed(
     state.hasGained = true
     state.isStuck = false
   }
-  if (--state.awaited === 0) endRound(state)
-  return state.awaited === 0 || nowMs >= state.readyUntilMs ? takeReady(state) : []
+  if (state.pending.size === 0) endRound(state)
+  return state.pending.size === 0 || nowMs >= state.readyUntilMs ? takeReady(state) : []
 }
 
 /**

@@ -17,18 +17,17 @@ const groupCodec = struct({
 })
 
 export const COLLECT_MESSAGES = {
-  /**
-   * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
-   * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.
-   */
+  /** The unbatched query and its reply. A node of 0.2.0 sends it until it has seen a batch from the peer. */
   'gc-query': tagged(53, {
     ...number,
     copies: list(copyCodec, LIMITS.collectKeys),
     forS: list(varint, LIMITS.collectKeys)
   }),
-  /** Reply: the sender's claims match on these blocks. */
   'gc-agree': tagged(54, { ...number, keys: list(blockKeyCodec, LIMITS.collectKeys) }),
-  /** Batched form of `gc-query`. Older members cannot read it. */
+  /**
+   * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
+   * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.
+   */
   'gc-query-batch': tagged(55, { ...number, part: varint, groups: list(groupCodec, LIMITS.collectMany) }),
   /** Reply to a batch: a set bit means that the claims match. Block 0 is the lowest bit of byte 0. */
   'gc-agree-batch': tagged(56, { ...number, part: varint, same: bytes(LIMITS.collectMany / 8) })

@@ -135,16 +135,13 @@ const COPY_BYTES = 72
 export const REGISTER_BYTES = 42
 
 /** Splits replicas into parts that each fit a message. A replica's claims are never split. */
-export function inMessages<C extends Copy>(
-  copies: readonly C[],
-  keysMax: number = LIMITS.releaseKeys
-): (C & Decoded<typeof copyCodec>)[][] {
-  const parts: (C & Decoded<typeof copyCodec>)[][] = []
+function inMessages(copies: readonly Copy[]): Decoded<typeof copyCodec>[][] {
+  const parts: Decoded<typeof copyCodec>[][] = []
   let available = 0
   for (const copy of copies) {
     const { claims } = copy
     const bytes = COPY_BYTES + REGISTER_BYTES * claims.length
-    if (parts.length === 0 || bytes > available || parts.at(-1)?.length === keysMax) {
+    if (parts.length === 0 || bytes > available || parts.at(-1)?.length === LIMITS.releaseKeys) {
       parts.push([])
       available = LIMITS.releaseBytes
     }

@@ -7,7 +7,6 @@ import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import type { Batching } from './batch.ts'
 import type { Copy } from './release.ts'
 import { allUnclaimed, moveToEnd, type Sweep, type UnclaimedBlock } from './sweep.ts'
 
@@ -26,7 +25,6 @@ export interface RoundState {
   readonly sweep: Sweep
   /** The blocks of the current round. */
   readonly queried: Map<BlockKey, QueriedCopy>
-  readonly many: Batching
   /** The last round got no quorum, so the next also queries blocks that other holders should query. */
   isStuck: boolean
 }
@@ -76,7 +74,7 @@ const NOBODY: readonly PeerId[] = []
 
 /** Returns whether the block was added to the round. */
 function add(
-  { self, config, queried, many }: RoundState,
+  { self, config, queried }: RoundState,
   { queries, full, alone }: Round,
   { holders, members }: Network,
   { unclaimed: { key, replicas, claims, alike }, nowMs }: { unclaimed: UnclaimedBlock; nowMs: number }
@@ -100,8 +98,7 @@ function add(
     if (id === self) continue
     const some = queries.get(id) ?? []
     queries.set(id, some)
-    const most = many.by.has(id) ? LIMITS.collectMany : LIMITS.collectPerMember
-    if (some.push(copy) >= most) full.add(id)
+    if (some.push(copy) >= LIMITS.collectMany) full.add(id)
   }
   return true
 }

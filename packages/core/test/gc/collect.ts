@@ -2,9 +2,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { claimSyncTick, createClaimSync } from '../../src/anti-entropy/claim-sync.ts'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
+import { bitsOf } from '../../src/base/bitset.ts'
 import { type BlockKey, type PeerId, slotOf } from '../../src/base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import type { Register } from '../../src/claims/claim.ts'
+import { copiesIn } from '../../src/gc/batch.ts'
 import {
   type CollectAction,
   type Collector,
@@ -57,11 +59,14 @@ const listing = (actions: readonly CollectAction[], collected = false) =>
     | (CollectAction & { type: 'list-unclaimed' })
     | undefined
 const rpc = (actions: readonly CollectAction[]) =>
-  actions.flatMap((action) => (action.type === 'send' && action.message.type === 'gc-query' ? [action] : []))
+  actions.flatMap((action) =>
+    action.type === 'send' && action.message.type === 'gc-query-batch'
+      ? [{ ...action, message: action.message }]
+      : []
+  )
 /** The number of blocks in a query. */
 function requestedIn(message: CollectMessage): number {
-  if (message.type === 'gc-query-batch') return message.groups.reduce((sum, { keys }) => sum + keys.length, 0)
-  return message.type === 'gc-query' ? message.copies.length : 0
+  return message.type === 'gc-query-batch' ? copiesIn(message.groups).length : 0
 }
 const collected = (actions: readonly CollectAction[]) =>
   actions.flatMap((action) => (action.type === 'collect' ? action.copies.map(({ key }) => key) : []))
@@ -117,12 +122,23 @@ function answers(
   return { types, asks: [...claiming.taking.values()].map(({ from }) => from), ages }
 }
 
-const agree = (round: number, runId = RUN_ID): CollectMessage => ({
-  type: 'gc-agree',
-  runId,
-  round,
-  keys: [copy().key]
-})
+/** Agreement on every block of a query. */
+const agree = (
+  { message }: Query,
+  changes: { round?: number; runId?: string; same?: Uint8Array } = {}
+): CollectMessage => {
+  const { runId, round, part, groups } = message
+  return {
+    type: 'gc-agree-batch',
+    runId,
+    round,
+    part,
+    same: bitsOf(copiesIn(groups), () => true),
+    ...changes
+  }
+}
+const disagree = (query: Query) => agree(query, { same: new Uint8Array() })
+type Query = ReturnType<typeof rpc>[number]
 
 const collect = suite('collecting')
 
@@ -136,11 +152,16 @@ collect('queries an unclaimed block after the grace period, and deletes it on a 
     requested.map(({ to }) => to),
     acting(slotOfMine).filter((id) => id !== peer(0))
   )
-  const [first] = requested
-  assert.equal(onCollectMessage(state, peer(9), agree(1)), [], 'it was not asked')
-  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(2)), [], 'of another round')
-  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1, '02'.repeat(8))), [], 'of another run')
-  assert.equal(collected(onCollectMessage(state, first?.to ?? peer(9), agree(1))), [copy().key])
+  const [first, second] = requested as [Query, Query]
+  assert.equal(onCollectMessage(state, peer(9), agree(first)), [], 'it was not asked')
+  assert.equal(onCollectMessage(state, first.to, agree(first, { round: 2 })), [], 'of another round')
+  assert.equal(
+    onCollectMessage(state, first.to, agree(first, { runId: '02'.repeat(8) })),
+    [],
+    'of another run'
+  )
+  assert.equal(onCollectMessage(state, second.to, disagree(second)), [])
+  assert.equal(collected(onCollectMessage(state, first.to, agree(first))), [copy().key])
   onCollected(state, [copy().key])
   assert.is(state.queried.size + state.sweep.known.size, 0)
 })
@@ -157,12 +178,11 @@ collect('a single member collects alone, but a possibly partitioned one waits', 
 collect('a non-holder needs a majority of the holders', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   const one = copy(keyIn(slotOfOthers))
-  runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)
-  const statement: CollectMessage = { type: 'gc-agree', runId: RUN_ID, round: 1, keys: [one.key] }
-  const [a, b] = acting(slotOfOthers)
-  assert.equal(onCollectMessage(state, a ?? peer(9), statement), [])
-  assert.equal(onCollectMessage(state, a ?? peer(9), statement), [], 'a duplicate counts once')
-  assert.equal(collected(onCollectMessage(state, b ?? peer(9), statement)), [one.key])
+  const [a, b, c] = rpc(runTo(state, [one], collectGraceMs + 2 * collectIntervalMs)) as [Query, Query, Query]
+  assert.equal(onCollectMessage(state, c.to, disagree(c)), [])
+  assert.equal(onCollectMessage(state, a.to, agree(a)), [])
+  assert.equal(onCollectMessage(state, a.to, agree(a)), [], 'a duplicate counts once')
+  assert.equal(collected(onCollectMessage(state, b.to, agree(b))), [one.key])
 })
 
 collect('a change of claims restarts or cancels the grace period', () => {
@@ -183,9 +203,9 @@ collect('a change of claims restarts or cancels the grace period', () => {
 
 collect('a put during a round exempts its block', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
-  const [first] = rpc(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs))
+  const [first] = rpc(runTo(state, [copy()], collectGraceMs + 2 * collectIntervalMs)) as [Query]
   exemptBlock(state, copy().key)
-  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1)), [])
+  assert.equal(onCollectMessage(state, first.to, agree(first)), [])
 })
 
 collect('starts a new round after an unanswered one times out', () => {
@@ -197,7 +217,7 @@ collect('starts a new round after an unanswered one times out', () => {
   const again = rpc(
     runTo(state, [copy()], startMs + 2 * collectTimeoutMs, { fromMs: startMs + collectTimeoutMs })
   )
-  assert.ok(again.some(({ message }) => message.type === 'gc-query' && message.round > 1))
+  assert.ok(again.some(({ message }) => message.round > 1))
 })
 
 collect('ignores a block that was deleted during the listing', () => {
@@ -300,8 +320,7 @@ collect('drops expired tombstones instead of broadcasting them, on held blocks t
     [old.key, beside.key]
   )
   for (const { message } of rpc(actions)) {
-    assert.ok(message.type === 'gc-query')
-    assert.equal([message.copies.map(({ key }) => key), message.forS], [[fresh.key], [forMs / 1_000 - 1]])
+    assert.equal(copiesIn(message.groups), [{ ...fresh, forMs: forMs - 1_000 }])
   }
 })
 
@@ -320,18 +339,16 @@ collect('collects a block with the maximum number of claims', () => {
     assert.is(messages.length, 2, 'they do not fit one message')
     for (const message of messages) assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
   }
-  const { round } = state
   const keys = copies.map(({ key }) => key)
-  const statement: CollectMessage = { type: 'gc-agree', runId: RUN_ID, round, keys }
-  const gone = others.flatMap((id) => [1, 2].flatMap(() => onCollectMessage(state, id, statement)))
+  const gone = requested.flatMap((query) => onCollectMessage(state, query.to, agree(query)))
   assert.equal(collected(gone), keys, 'in one write, once all have answered')
 })
 
 collect('a block with a quorum does not wait long for a silent member', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   const requestedMs = collectGraceMs
-  const [first] = rpc(runTo(state, [copy()], requestedMs))
-  assert.equal(onCollectMessage(state, first?.to ?? peer(9), agree(1), requestedMs), [])
+  const [first] = rpc(runTo(state, [copy()], requestedMs)) as [Query]
+  assert.equal(onCollectMessage(state, first.to, agree(first), requestedMs), [])
   const dueMs = collectDeadline(state)
   assert.ok(dueMs <= requestedMs + CONFIG.collectHurryMs)
   assert.equal(collected(collectTick(state, HOLDERS, dueMs)), [copy().key])
@@ -399,11 +416,7 @@ collect('broadcasts tombstones to the holders in bounded messages, and again whe
   assert.equal([...new Set(reported.map(({ to }) => to))], [...acting(slotOf(keyIn(slotOfOthers)))])
   for (const { message } of reported) {
     assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
-    assert.ok(message.type === 'gc-query' && message.forS.every((s) => s === 5))
-    assert.is(
-      message.type === 'gc-query' && message.forS.length,
-      message.type === 'gc-query' && message.copies.length
-    )
+    assert.ok(message.groups.every(({ forS }) => forS === 5))
   }
   const atRest = runTo(state, [], collectedTellMs - 2 * collectIntervalMs, { fromMs: collectIntervalMs })
   assert.is(listing(atRest, true), undefined)
@@ -463,17 +476,16 @@ collect('a query always gets a reply, and a broadcast never does', () => {
 collect('blocks without a quorum move to the end of the queue', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   expediteCollection(state)
-  const copies = Array.from({ length: LIMITS.collectPerMember + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
+  const copies = Array.from({ length: LIMITS.collectMany + 1 }, (_, i) => copy(keyIn(slotOfMine, i)))
   const first = rpc(runTo(state, copies, collectIntervalMs))
   const { round } = state
-  for (const { to } of first) {
+  for (const query of first) {
     assert.is(state.round, round)
-    onCollectMessage(state, to, { type: 'gc-agree', runId: RUN_ID, round, keys: [] })
+    onCollectMessage(state, query.to, disagree(query))
   }
   assert.is(state.queried.size, 0)
   const [next] = rpc(collectTick(state, HOLDERS, 2 * collectIntervalMs))
-  assert.ok(next?.message.type === 'gc-query')
-  assert.is(next.message.copies[0]?.key, copies.at(-1)?.key)
+  assert.is(next?.message.groups[0]?.keys[0], copies.at(-1)?.key)
 })
 
 /** A store of unclaimed blocks that counts listings and queries. Peers agree to every query. */
@@ -495,12 +507,10 @@ function countingDisk(count: number) {
       counts.listed += copies.length
       return onUnclaimed(state, AROUND, { token, copies, spent: [], slots, next: undefined, version }, nowMs)
     }
-    if (action.type === 'send' && action.message.type === 'gc-query') {
-      const { runId, round, copies } = action.message
+    for (const query of rpc([action])) {
       counts.messages++
-      counts.requested += copies.length
-      const keys = copies.map(({ key }) => key)
-      return onCollectMessage(state, action.to, { type: 'gc-agree', runId, round, keys })
+      counts.requested += requestedIn(query.message)
+      return onCollectMessage(state, query.to, agree(query))
     }
     if (action.type !== 'collect') return []
     const keys = action.copies.map(({ key }) => key)
@@ -546,19 +556,10 @@ function alike(count: number) {
 const reportedTo = (actions: readonly CollectAction[], to: PeerId) =>
   actions.flatMap((action) => (action.type === 'send' && action.to === to ? [action.message] : []))
 
-collect('a peer with batch support gets one query for many blocks and replies with a bitset', () => {
+collect('a peer gets one query for many blocks and replies with a bitset', () => {
   const { asker, other, copies } = alike(500)
-  const [startMs, againMs] = [1_000, 1_000 + collectTimeoutMs]
-  const first = reportedTo(collectTick(asker, HOLDERS, startMs), peer(1))
-  const [empty] = first.filter(({ type }) => type === 'gc-query-batch')
-  assert.ok(first.length > 1 && empty !== undefined, 'the peer may run an older version')
-  assert.is(requestedIn(empty), 0)
-  for (const action of onCollectMessage(other, peer(0), empty, startMs)) {
-    assert.ok(action.type === 'send')
-    assert.equal(onCollectMessage(asker, peer(1), action.message, startMs), [])
-  }
-
-  const next = reportedTo(collectTick(asker, HOLDERS, againMs), peer(1))
+  const nowMs = 1_000
+  const next = reportedTo(collectTick(asker, HOLDERS, nowMs), peer(1))
   assert.equal(
     next.map(({ type }) => type),
     ['gc-query-batch']
@@ -570,7 +571,7 @@ collect('a peer with batch support gets one query for many blocks and replies wi
 
   const claimed = keys[9] as BlockKey
   exemptBlock(other, claimed) // forces a store lookup of its claims
-  const [check] = onCollectMessage(other, peer(0), request, againMs)
+  const [check] = onCollectMessage(other, peer(0), request, nowMs)
   assert.ok(check?.type === 'look-up-claims')
   assert.equal(check.keys, [claimed])
   const known = new Map([[claimed, { held: true, replicas: N, claims: [TOMBSTONE, LIVE] }]])
@@ -581,22 +582,10 @@ collect('a peer with batch support gets one query for many blocks and replies wi
   const answer = statement.flatMap((action) =>
     action.type === 'send' && action.message.type === 'gc-agree-batch' ? [action.message] : []
   )[0] as CollectMessage
-  for (let twice = 0; twice < 2; twice++) onCollectMessage(asker, peer(1), answer, againMs)
-  const gone = collected(collectTick(asker, HOLDERS, againMs + CONFIG.collectHurryMs))
+  for (let twice = 0; twice < 2; twice++) onCollectMessage(asker, peer(1), answer, nowMs)
+  const gone = collected(collectTick(asker, HOLDERS, nowMs + CONFIG.collectHurryMs))
   assert.equal(gone.sort(), keys.filter((key) => key !== claimed).sort())
   assert.ok(copies.some(({ key }) => key === claimed))
-})
-
-collect('falls back to the old query form for a peer that stops answering batches', () => {
-  const { asker } = alike(10)
-  asker.many.by.set(peer(1), 2)
-  const types = (round: number) => {
-    const actions = collectTick(asker, HOLDERS, 1_000 + round * collectTimeoutMs)
-    return reportedTo(actions, peer(1)).map(({ type }) => type)
-  }
-  assert.equal(types(0), ['gc-query-batch'])
-  assert.equal(types(1), ['gc-query', 'gc-query-batch'])
-  assert.equal(types(2), ['gc-query'], 'probes are infrequent')
 })
 
 collect('bounds pending queries, per member and in total', () => {

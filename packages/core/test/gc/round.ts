@@ -1,7 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
-import { createBatching } from '../../src/gc/batch.ts'
 import { type RoundState, selectRound } from '../../src/gc/round.ts'
 import { createSweep, recordFound } from '../../src/gc/sweep.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
@@ -23,7 +22,7 @@ round('blocks that other holders should query do not starve ours', () => {
   const requested: RoundState['queried'] = new Map()
   const state: RoundState = {
     ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },
-    ...{ queried: requested, many: createBatching(), isStuck: false }
+    ...{ queried: requested, isStuck: false }
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)
