@@ -9,6 +9,7 @@ import {
 } from '@cairn/core'
 import { throttleLog } from './base/log-throttle.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
+import { outdatedPeer } from './net/handshake-errors.ts'
 import type { Found } from './net/joining.ts'
 import type { TransportEvents } from './net/transport.ts'
 import { monotonicMs } from './shell/loop.ts'
@@ -42,6 +43,7 @@ export function transportEvents(to: {
       clearTimeout(doubt)
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
+      if (runsFirstRelease(from, message)) throw outdatedPeer(from)
       const shell = to.shell()
       if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
       shell?.roundTrips.onMessage(from, message, monotonicMs())
@@ -70,6 +72,12 @@ export function transportEvents(to: {
     },
     rejected: (who, { message }) => warn(message.includes(who) ? message : `${who}: ${message}`)
   }
+}
+
+/** Whether the sender reports version 0.1.0. In open and public networks the handshake does not show it. */
+function runsFirstRelease(from: PeerId, message: Message): boolean {
+  const reports = message.type === 'entries' ? message.entries : 'rumours' in message ? message.rumours : []
+  return reports.some((one) => 'member' in one && one.member.id === from && one.member.version === '0.1.0')
 }
 
 function decoded(from: PeerId, bytes: Uint8Array, warn: (text: string) => void): Message | undefined {

@@ -47,7 +47,7 @@ import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
-import type { Network } from './home/network.ts'
+import { isPublic, type Network } from './home/network.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
 import {
@@ -61,7 +61,6 @@ import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/siblings.ts'
-import { isPublic } from './net/admission.ts'
 import type { BulkServer } from './net/bulk-server.ts'
 import {
   advertisedAddresses,

@@ -2,8 +2,8 @@
 import { CairnError } from '@cairn/core'
 import { withinLimit } from './base/shutdown.ts'
 import { openGatekeeper } from './home/gatekeeper.ts'
+import { type Credentials, isPrivate } from './home/network.ts'
 import { redeemInvite } from './names/invites.ts'
-import type { Credentials } from './net/admission.ts'
 import type { PrivateAdmission } from './net/private-handshake.ts'
 import { type ExclusionDeps, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
@@ -13,12 +13,12 @@ const ANSWER_MS = 1_000
 
 /** Undefined unless the credentials are those of a private network. */
 export async function openPrivateAdmission(
-  { id, secret, invite }: Credentials,
+  credentials: Credentials,
   { home, log, there }: Pick<Shell, 'home' | 'log'> & { there(): Shell }
 ): Promise<PrivateAdmission | undefined> {
-  if (id === undefined || (secret === undefined && invite === undefined)) return undefined
+  if (credentials.id === undefined || !isPrivate(credentials)) return undefined
   return {
-    gatekeeper: await openGatekeeper(home, id),
+    gatekeeper: await openGatekeeper(home, credentials.id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(there(), once, peer),
     log: (text) => log('warn', text)
@@ -59,7 +59,7 @@ export async function refusalAt(
   let refusal: CairnError | undefined
   const dial = transport.dial(addresses).catch((error: unknown) => {
     // After any other failure the core dials again, and logs the result.
-    if (CairnError.is(error, 'WRONG_SECRET')) refusal = error
+    if (CairnError.is(error, 'WRONG_SECRET') || CairnError.is(error, 'WRONG_VERSION')) refusal = error
   })
   await withinLimit(dial, ANSWER_MS)
   refusal ??= ownExclusion(shell) // the nodes of an invite are dialled one by one

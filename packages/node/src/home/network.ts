@@ -37,6 +37,24 @@ export interface Network {
   genesis?: Genesis
 }
 
+/** A node's knowledge of its network: nothing, the content of an invite, or everything. */
+export type Credentials = Partial<Network> & {
+  /** The network is public; a peer that claims another kind is rejected. */
+  isPublic?: true
+  /** The key of an invite that does not contain the secret. */
+  invite?: InviteKey
+}
+
+export const isPublic = (own: Credentials): boolean => own.genesis !== undefined || own.isPublic === true
+export const isPrivate = (own: Credentials): boolean => own.secret !== undefined || own.invite !== undefined
+
+/** Undefined until the node has joined. */
+export function completeNetwork({ isPublic: _, invite: __, ...known }: Credentials): Network | undefined {
+  const { id, open, replicas } = known
+  if (id === undefined || open === undefined || replicas === undefined) return undefined
+  return { ...known, id, open, replicas }
+}
+
 export interface Invite {
   /** Multiaddrs, each with `/p2p/PEER`. */
   addresses: string[]

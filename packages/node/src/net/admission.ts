@@ -1,298 +1,192 @@
-/**
- * Admission handshake, `/cairn/hello/1`, run on every connection before any other protocol. Both sides prove
- * knowledge of the network secret with an HMAC (RFC 2104) over both authenticated peer ids, both nonces and
- * their side, so a proof cannot be replayed on another connection or reflected. An open network checks only
- * its id. Every refusal carries a reason. Permissionless networks use `public-handshake.ts`, and answer this
- * handshake with a request to upgrade. Private networks use it only with nodes of version 0.1.0, and
- * otherwise `private-handshake.ts`.
- *
- *     dialler   opening   { version, role, network?, nonce }
- *     listener  challenge { version, network, open, nonce, proof? }         or a refusal
- *     dialler   answer    { proof?, addresses }                             or a refusal
- *     listener  welcome   { replicas, addresses }                           or a refusal
- */
-import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
-import {
-  bool,
-  CairnError,
-  type Codec,
-  type Decoded,
-  encode,
-  fixed,
-  hex,
-  list,
-  NETWORK_ID_BYTES,
-  oneOf,
-  optional,
-  type PeerId,
-  PROTOCOL_VERSION,
-  struct,
-  text,
-  toUtf8,
-  u8,
-  u16,
-  union
-} from '@cairn/core'
-import type { Stream } from '@libp2p/interface'
-import type { InviteKey } from '../home/invite-key.ts'
-import type { Network } from '../home/network.ts'
-import { type HelloStream, helloStreamOf } from './hello-stream.ts'
+/** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
+import { CairnError, isError } from '@cairn/core'
+import type { Connection, Stream } from '@libp2p/interface'
+import { usableAddresses, withoutPeer } from '../channels/address.ts'
+import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
+import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
+import { wrongSecret } from './handshake-errors.ts'
+import { openHandshake } from './open-handshake.ts'
+import { countOf, idOf, lost, notPublicError, peerAt, refuse, type State } from './peers.ts'
+import { privateHandshake } from './private-handshake.ts'
+import { publicHandshake } from './public-handshake.ts'
 
-export const HELLO_PROTOCOL = '/cairn/hello/1'
-/** Size limit of a handshake message, bytes. */
-const HELLO_BYTES_MAX = 1_024
-export const NONCE_BYTES = 32
-export const PROOF_BYTES = 32
-const ADDRESSES_MAX = 8
-const ADDRESS_BYTES_MAX = 100
-/**
- * The handshake version of permissionless networks. It is higher than all others, so that a node without
- * support for them asks its operator to update.
- */
-export const PUBLIC_VERSION = 1_001
+/** Both sides may dial at once for both roles. More is an attack or a bug. */
+const CONNECTIONS_A_PEER_MAX = 8
+/** Inbound connections awaiting admission. The per-host limit is in `links.ts`. */
+const STRANGERS_MAX = 256
+/** Time for the peer to read a refusal before the connection is closed, ms. */
+const REFUSAL_LINGER_MS = 500
 
-/** The role of a connection. Separate connections keep control messages from queueing behind bulk data. */
-export const ROLES = ['control', 'bulk'] as const
-export type Role = (typeof ROLES)[number]
-
-/** A node's knowledge of its network at the handshake: nothing, the content of an invite, or everything. */
-export type Credentials = Partial<Network> & {
-  /** The network is permissionless; a peer that claims another kind is rejected. */
-  isPublic?: true
-  /** The key of an invite that does not contain the secret. */
-  invite?: InviteKey
-}
-
-export function isPublic({ genesis, isPublic }: Credentials): boolean {
-  return genesis !== undefined || isPublic === true
-}
-
-const REASONS = ['version', 'network', 'secret', 'unready'] as const
-type Reason = (typeof REASONS)[number]
-
-const proof = optional(fixed(PROOF_BYTES))
-/** The addresses that a node advertises. */
-export const addresses = list(text(ADDRESS_BYTES_MAX), ADDRESSES_MAX)
-
-const message = union(
-  {
-    opening: struct({
-      role: oneOf(ROLES),
-      network: optional(hex(NETWORK_ID_BYTES)),
-      nonce: fixed(NONCE_BYTES)
-    }),
-    challenge: struct({ network: hex(NETWORK_ID_BYTES), open: bool, nonce: fixed(NONCE_BYTES), proof }),
-    answer: struct({ proof, addresses }),
-    welcome: struct({ replicas: u8, addresses }),
-    refusal: struct({ reason: oneOf(REASONS), network: optional(hex(NETWORK_ID_BYTES)) })
-  },
-  { opening: 1, challenge: 2, answer: 3, welcome: 4, refusal: 5 }
-)
-export type Hello = Decoded<typeof message>
-/** The wire format of a handshake message. */
-export const helloCodec: Codec<{ version: number; hello: Hello }> = struct({ version: u16, hello: message })
-
-/** The result of a successful handshake. */
-export interface Admitted {
-  role: Role
-  network: Network
-  /** The peer's advertised addresses, without `/p2p`. */
-  addresses: string[]
-  /** The duration of the last round trip, ms, if this side measured one. */
-  rttMs: number | undefined
-}
-
-export interface HelloParameters {
-  self: PeerId
-  peer: PeerId
-  credentials: Credentials
-  addresses: readonly string[]
-  /** Whether the founding secret, the only one that this handshake can prove, has been replaced. */
-  isRotated?: boolean
-  /** Aborts the handshake. */
-  signal: AbortSignal
-  /** The protocol version to announce. Only tests override it. */
-  version?: number
-}
-
-/**
- * Runs the dialler's side of the handshake.
- * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE
- */
-export async function initiateHandshake(
-  stream: Stream,
-  role: Role,
-  parameters: HelloParameters
-): Promise<Admitted> {
-  const line = lineOf(stream, parameters)
-  const { credentials: own } = parameters
-  const nonce = randomBytes(NONCE_BYTES)
-  await line.send({ type: 'opening', role, network: own.id, nonce })
-  const challenge = await line.receive('challenge')
-  if (own.id !== undefined && own.id !== challenge.network) throw wrongNetwork(own.id, challenge.network)
-  if (own.secret === undefined && !challenge.open) {
-    await line.send({ type: 'refusal', reason: 'secret', network: undefined })
-    throw noSecret(parameters.peer)
+/** Closes an inbound connection that is not admitted within `helloMs`. */
+export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection: Connection): void {
+  if (connection.direction === 'outbound') return
+  const leave = strangers.size < STRANGERS_MAX ? ofHost.enter(connection.remoteAddr) : undefined
+  if (leave === undefined) {
+    connection.abort(new Error('too many connections without a hello'))
+    return
   }
-  const bound = {
-    role,
-    network: challenge.network,
-    dialler: parameters.self,
-    listener: parameters.peer,
-    nonces: [nonce, challenge.nonce] as const
-  }
-  if (own.secret !== undefined && !proves(challenge.proof, own.secret, 'listener', bound)) {
-    await line.send({ type: 'refusal', reason: 'secret', network: undefined })
-    throw wrongSecret(parameters.peer)
-  }
-  const mine = own.secret === undefined ? undefined : prove(own.secret, 'dialler', bound)
-  const sentMs = performance.now()
-  await line.send({ type: 'answer', proof: mine, addresses: advertisedIn(parameters.addresses) })
-  const welcome = await line.receive('welcome')
-  const rttMs = performance.now() - sentMs
-  const { network: id, open } = challenge
-  const secret = own.secret === undefined ? {} : { secret: own.secret }
-  return {
-    role,
-    network: { id, open, replicas: welcome.replicas, ...secret },
-    addresses: welcome.addresses,
-    rttMs
-  }
-}
-
-/**
- * Runs the listener's side of the handshake. `admit` is called before the welcome is sent, so that the peer's
- * next stream is not refused.
- * @throws CairnError as `initiateHandshake`, after sending the reason to the peer
- */
-export async function acceptHandshake(
-  stream: Stream,
-  parameters: HelloParameters,
-  admit: (admitted: Admitted) => void
-): Promise<void> {
-  const line = lineOf(stream, parameters)
-  const { id, open, replicas, secret } = parameters.credentials
-  const opening = await line.receive('opening')
-  const refuse = async (reason: Reason, error: CairnError): Promise<never> => {
-    await line.send({ type: 'refusal', reason, network: id })
-    throw error
-  }
-  if (id === undefined || open === undefined || replicas === undefined) {
-    return refuse('unready', new CairnError('BUSY', 'this node has not joined a network yet'))
-  }
-  if (opening.network === undefined && !open) return refuse('secret', noSecret(parameters.peer))
-  if (opening.network !== undefined && opening.network !== id) {
-    return refuse('network', wrongNetwork(id, opening.network))
-  }
-  if (parameters.credentials.genesis !== undefined) {
-    await line.send({ type: 'refusal', reason: 'version', network: undefined }, PUBLIC_VERSION)
-    throw new CairnError('WRONG_VERSION', `${parameters.peer} does not support public networks`)
-  }
-  if (parameters.isRotated === true) return refuse('secret', wrongSecret(parameters.peer))
-  const { role, nonce: theirs } = opening
-  const nonce = randomBytes(NONCE_BYTES)
-  const bound = {
-    role,
-    network: id,
-    dialler: parameters.peer,
-    listener: parameters.self,
-    nonces: [theirs, nonce] as const
-  }
-  const mine = secret === undefined ? undefined : prove(secret, 'listener', bound)
-  const sentMs = performance.now()
-  await line.send({ type: 'challenge', network: id, open, nonce, proof: mine })
-  const answer = await line.receive('answer')
-  const rttMs = performance.now() - sentMs
-  if (secret !== undefined && !proves(answer.proof, secret, 'dialler', bound)) {
-    return refuse('secret', wrongSecret(parameters.peer))
-  }
-  const network = { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
-  admit({ role, network, addresses: answer.addresses, rttMs })
-  await line.send({ type: 'welcome', replicas, addresses: advertisedIn(parameters.addresses) })
-}
-
-export function advertisedIn(own: readonly string[]): string[] {
-  return own.filter((address) => address.length <= ADDRESS_BYTES_MAX).slice(0, ADDRESSES_MAX)
-}
-
-export interface Bound {
-  role: Role
-  network: string
-  dialler: PeerId
-  listener: PeerId
-  nonces: readonly [Uint8Array, Uint8Array]
-}
-
-const bindings = struct({
-  domain: fixed(14),
-  side: oneOf(['dialler', 'listener']),
-  role: oneOf(ROLES),
-  network: hex(NETWORK_ID_BYTES),
-  dialler: text(64),
-  listener: text(64),
-  first: fixed(NONCE_BYTES),
-  second: fixed(NONCE_BYTES)
-})
-const DOMAIN = toUtf8('cairn-hello/1\0')
-
-export function prove(secret: string, side: 'dialler' | 'listener', bound: Bound): Uint8Array {
-  const [first, second] = bound.nonces
-  const bytes = encode(bindings, { domain: DOMAIN, side, ...bound, first, second })
-  return createHmac('sha256', Buffer.from(secret, 'base64url')).update(bytes).digest()
-}
-
-function proves(
-  presented: Uint8Array | undefined,
-  secret: string,
-  side: 'dialler' | 'listener',
-  bound: Bound
-): boolean {
-  return presented !== undefined && timingSafeEqual(presented, prove(secret, side, bound))
-}
-
-function lineOf(stream: Stream, parameters: HelloParameters): HelloStream<Hello> {
-  return helloStreamOf<Hello>(stream, parameters, {
-    codec: helloCodec,
-    version: parameters.version ?? PROTOCOL_VERSION,
-    bytesMax: HELLO_BYTES_MAX,
-    versionRefusal: { type: 'refusal', reason: 'version', network: undefined },
-    errorOf: (refusal) => refusalOf(refusal, parameters)
+  strangers.set(connection, leave)
+  const timer = setTimeout(() => {
+    if (!strangers.has(connection)) return
+    on.rejected(
+      idOf(connection),
+      new CairnError('TIMEOUT', `${idOf(connection)} connected but sent no handshake`)
+    )
+    connection.abort(new Error('no hello'))
+  }, helloMs)
+  connection.addEventListener('close', () => {
+    clearTimeout(timer)
+    known(strangers, connection)
   })
 }
 
-function refusalOf(
-  refusal: Extract<Hello, { type: 'refusal' }>,
-  { peer, credentials: own }: HelloParameters
-): CairnError {
-  switch (refusal.reason) {
-    case 'version':
-      return new CairnError('WRONG_VERSION', `${peer} speaks another version of the protocol`)
-    case 'network':
-      return wrongNetwork(own.id, refusal.network)
-    case 'secret':
-      return own.secret === undefined ? noSecret(peer) : wrongSecret(peer)
-    case 'unready':
-      return new CairnError('BUSY', `${peer} has not joined a network itself yet`, {
-        hint: 'try again shortly'
-      })
+/** Releases a connection's pre-admission permit, once it is admitted or closed. */
+export function known(strangers: State['strangers'], connection: Connection): void {
+  strangers.get(connection)?.()
+  strangers.delete(connection)
+}
+
+function contextOf(state: State, connection: Connection): HandshakeContext {
+  const { self, credentials } = state
+  const signal = AbortSignal.timeout(state.helloMs)
+  return { self, peer: idOf(connection), credentials, addresses: state.addresses(), signal }
+}
+
+/** Registers a connection after a successful handshake. @throws CairnError UNREACHABLE if it closed, BUSY */
+function admit(state: State, connection: Connection, hello: Admitted): void {
+  const id = idOf(connection)
+  if (state.closed || connection.status !== 'open') throw lost(id)
+  // the secret was replaced during the handshake
+  if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
+  const peer = peerAt(state, id)
+  const before = countOf(peer)
+  if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
+  const advertised = usableAddresses(hello.addresses, connection.remoteAddr)
+  const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
+  peer.addresses = [...new Set([...dialled, ...advertised])]
+  peer.rttMs = hello.rttMs
+  peer.notBeforeMs = 0
+  state.admitted.set(connection, hello)
+  state.refusals.delete(id)
+  state.privateAdmission?.refusals.delete(id)
+  known(state.strangers, connection)
+  const list = peer.connections[hello.role]
+  list.push(connection)
+  connection.addEventListener('close', () => {
+    list.splice(list.indexOf(connection), 1)
+    if (countOf(peer) === 0 && !state.closed) state.on.disconnected(id)
+  })
+  if (before === 0) state.on.connected(id, [...peer.addresses])
+  if (hello.role === 'control') peer.awaited?.(connection)
+}
+
+/** Runs the handshake once on an outbound connection. */
+export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
+  const known = state.greetings.get(connection)
+  if (known !== undefined) return known
+  const { invite, secret } = state.credentials
+  const exchange = () => exchangeHello(state, connection, role)
+  // Two members that redeem a single-use invite at once would compete for the same ref.
+  const greeting =
+    invite?.terms.once !== undefined && secret === undefined ? state.serialize(exchange) : exchange()
+  state.greetings.set(connection, greeting)
+  greeting.catch((cause) => {
+    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
+    connection.abort(cause)
+  })
+  return greeting
+}
+
+async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
+  const { credentials } = state
+  const context = contextOf(state, connection)
+  const { stream, handshake } = await negotiate(state, connection, context.signal)
+  const result = await handshake.initiate(stream, context, role)
+  if (credentials.id !== undefined && credentials.id !== result.network.id) {
+    // this node joined another network meanwhile
+    throw new CairnError('WRONG_NETWORK', `${context.peer} belongs to another network`)
   }
+  const isNew = credentials.genesis === undefined && result.network.genesis !== undefined
+  const before = { ...credentials }
+  Object.assign(credentials, result.network)
+  if (isNew) {
+    // The invite may come from a node with a private address, which a public network must not dial.
+    if (!state.gate.mayDial(connection.remoteAddr)) {
+      forgetNetwork(credentials, before)
+      throw notPublicError([connection.remoteAddr])
+    }
+    await serveHandshake(state, publicHandshake)
+    await state.joinedPublic?.()
+  }
+  admit(state, connection, result)
+  stream.close().catch((cause) => stream.abort(cause))
+  return result
 }
 
-export function wrongNetwork(ours: string | undefined, theirs: string | undefined): CairnError {
-  const from = ours === undefined ? '' : `; this node belongs to ${ours}`
-  return new CairnError('WRONG_NETWORK', `that node belongs to network ${theirs ?? 'unknown'}${from}`, {
-    hint: 'join with an invite to the right network; a data directory belongs to one network'
-  })
+/** Restores the credentials. Otherwise this node would count as joined but be unable to dial any peer. */
+function forgetNetwork(credentials: Credentials, before: Credentials): void {
+  for (const key of Object.keys(credentials)) delete credentials[key as keyof Credentials]
+  Object.assign(credentials, before)
 }
 
-export function wrongSecret(peer: PeerId): CairnError {
-  return new CairnError('WRONG_SECRET', `${peer} and this node have different network secrets`, {
-    hint: 'get a new invite from a node of the network: cairn invite'
-  })
+/** Answers a handshake on inbound connections from now on, and closes each one that it refuses. */
+export function serveHandshake(state: State, handshake: Handshake): Promise<void> {
+  const answer = async (stream: Stream, connection: Connection): Promise<void> => {
+    const { greetings, outdated } = state
+    const id = idOf(connection)
+    try {
+      if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
+      greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
+      greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
+      const context = { ...contextOf(state, connection), isOutdated: outdated.get(id) === true }
+      outdated.delete(id) // its next connection may come from an upgraded node
+      await handshake.accept(stream, context, (result) => admit(state, connection, result))
+      await stream.close()
+    } catch (cause) {
+      if (CairnError.is(cause)) refuse(state, id, cause)
+      setTimeout(() => connection.abort(cause as Error), REFUSAL_LINGER_MS)
+    }
+  }
+  return state.libp2p.handle(handshake.protocol, answer, { maxInboundStreams: 1, force: true })
 }
 
-function noSecret(peer: PeerId): CairnError {
-  return new CairnError('WRONG_SECRET', `${peer} belongs to a private network, which requires an invite`, {
-    hint: 'join with the whole line that `cairn invite` prints on a node of the network'
-  })
+export async function roleOf(
+  { admitted, greetings }: State,
+  connection: Connection
+): Promise<Role | undefined> {
+  const known = admitted.get(connection)
+  if (known !== undefined) return known.role
+  return greetings.get(connection)?.then(
+    ({ role }) => role,
+    () => undefined
+  )
+}
+
+/** The handshake of this node's kind of network, then the open one, which explains any mismatch. */
+export function handshakesOf({ credentials, privateAdmission }: State): Handshake[] {
+  if (privateAdmission !== undefined) return [privateHandshake(privateAdmission), openHandshake]
+  return isPublic(credentials) ? [publicHandshake, openHandshake] : [openHandshake]
+}
+
+/** Offers handshakes in order of preference. If the kind of network is unknown, the peer decides. */
+async function negotiate(state: State, connection: Connection, signal: AbortSignal) {
+  const { credentials } = state
+  const id = idOf(connection)
+  let offers = handshakesOf(state)
+  if (isPublic(credentials)) offers = [publicHandshake]
+  else if (credentials.open === undefined && !isPrivate(credentials))
+    offers = [publicHandshake, openHandshake]
+  try {
+    const protocols = offers.map(({ protocol }) => protocol)
+    const stream = await connection.newStream(protocols, { signal })
+    return { stream, handshake: offers[protocols.indexOf(stream.protocol)] as Handshake }
+  } catch (cause) {
+    if (!isError(cause, 'UnsupportedProtocolError')) {
+      throw new CairnError('UNREACHABLE', `${id} closed the connection at once`, { cause })
+    }
+    if (isPublic(credentials))
+      throw new CairnError('WRONG_NETWORK', `${id} is not in a public network`, { cause })
+    const text = `${id} runs a version of Cairn that this node does not understand`
+    throw new CairnError('WRONG_VERSION', text, { cause })
+  }
 }

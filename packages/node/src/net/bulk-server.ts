@@ -27,10 +27,7 @@ import { createReadPriority, type ReadPriority } from './read-priority.ts'
 
 /** Unacknowledged pushed bytes per stream. */
 export const PUSH_CREDIT_BYTES = 16 * 1024 * 1024
-/**
- * Push ids from this number on request no receipt: they only end claims, so nobody relies on one. Older nodes
- * send a receipt anyway.
- */
+/** Push ids from this number on request no receipt: they only end claims, so nobody relies on one. */
 export const UNSIGNED_FROM = 2 ** 32
 /** Minimum credit charged per frame, which limits a flood of empty frames to 64 unacknowledged ones. */
 const FRAME_COST_MIN = 256 * 1024

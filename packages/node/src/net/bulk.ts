@@ -38,7 +38,7 @@ export interface Got {
 
 export interface SendOptions {
   signal?: AbortSignal
-  /** Requests no receipt. An older node sends one anyway. */
+  /** Requests no receipt. */
   unsigned?: boolean
   /** Called for each frame, with its items and their receipt, as they become durable. */
   onAnswer(answer: Answer): void

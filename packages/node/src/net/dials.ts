@@ -10,10 +10,10 @@ import {
   usableAddresses,
   withoutPeer
 } from '../channels/address.ts'
-import type { Role } from './admission.ts'
+import { greet } from './admission.ts'
 import { acceptsConnections, dialAnew } from './dial-probe.ts'
-import { greet } from './handshake.ts'
-import { idOf, isOpen, notPublicError, type Peer, peerAt, refusedBy, type State } from './peers.ts'
+import type { Role } from './handshake.ts'
+import { idOf, isOpen, notPublicError, type Peer, peerAt, type State } from './peers.ts'
 
 /** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
 const DIAL_MS = 10_000
@@ -42,7 +42,7 @@ async function connect(state: State, known: Multiaddr[], role: Role): Promise<Co
 
 /** Tries the addresses peer by peer until one admits this node. */
 export async function dialAny(state: State, texts: readonly string[], expected?: PeerId): Promise<PeerId> {
-  const refusal = expected && refusedBy(state, expected)
+  const refusal = expected && state.refusals.get(expected)
   if (refusal !== undefined) throw refusal
   let failure = new CairnError('UNREACHABLE', 'no address that can be dialled')
   for (const { peer: id, addresses } of groupsOf(texts, expected)) {
@@ -83,7 +83,7 @@ export function connectionTo(state: State, id: PeerId, role: Role): Promise<Conn
 
 async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connection> {
   const peer = peerAt(state, id)
-  const refusal = refusedBy(state, id)
+  const refusal = state.refusals.get(id)
   if (refusal !== undefined) throw refusal
   // Otherwise libp2p would return the same connection.
   if (role === 'bulk') await peer.dialling.control?.catch(() => {})
@@ -101,7 +101,7 @@ async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connecti
     return await connect(state, addresses, role)
   } catch (cause) {
     peer.notBeforeMs = performance.now() + REDIAL_MS
-    if (role === 'control') state.on.unreached(id)
+    if (role === 'control') state.on.unreached?.(id)
     throw cause
   }
 }
@@ -142,7 +142,7 @@ function awaitDialBack(state: State, id: PeerId, peer: Peer): Promise<Connection
       clearTimeout(timer)
       resolve(connection)
     }
-    state.on.unreached(id)
+    state.on.unreached?.(id)
   }).finally(() => {
     peer.awaited = undefined
   })

@@ -1,218 +1,179 @@
-/** Handshake enforcement: no protocol runs on a connection, in either direction, until it is admitted. */
-import { CairnError, isError } from '@cairn/core'
-import type { Connection, Stream } from '@libp2p/interface'
-import { usableAddresses, withoutPeer } from '../channels/address.ts'
+/**
+ * The skeleton of all handshakes: framing, versions, refusals and the check of the network id. Each kind of
+ * network supplies its messages and the steps after the dialler's opening. Every message starts with the
+ * version, so that any version can report a mismatch.
+ */
 import {
-  type Admitted,
-  acceptHandshake,
-  type Credentials,
-  HELLO_PROTOCOL,
-  initiateHandshake,
-  type Role,
-  wrongSecret
-} from './admission.ts'
-import { countOf, idOf, lost, notPublicError, peerAt, refuse, type State } from './peers.ts'
-import {
-  acceptPrivateHandshake,
-  initiatePrivateHandshake,
-  PRIVATE_HELLO_PROTOCOL
-} from './private-handshake.ts'
-import { acceptPublicHandshake, initiatePublicHandshake, PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
+  CairnError,
+  type Codec,
+  decode,
+  encode,
+  hex,
+  list,
+  NETWORK_ID_BYTES,
+  oneOf,
+  optional,
+  type PeerId,
+  struct,
+  text,
+  u16
+} from '@cairn/core'
+import type { Stream } from '@libp2p/interface'
+import { lpStream } from '@libp2p/utils'
+import { type Credentials, completeNetwork, type Network } from '../home/network.ts'
+import { outdatedPeer, type Reason, refusalReceived, refusalSent, wrongVersion } from './handshake-errors.ts'
 
-/** Both sides may dial at once for both roles. More is an attack or a bug. */
-const CONNECTIONS_A_PEER_MAX = 8
-/** Inbound connections awaiting admission. The per-host limit is in `links.ts`. */
-const STRANGERS_MAX = 256
-/** Time for the peer to read a refusal before the connection is closed, ms. */
-const REFUSAL_LINGER_MS = 500
+export const NONCE_BYTES = 32
+export const PROOF_BYTES = 32
+const ADDRESSES_MAX = 8
+const ADDRESS_BYTES_MAX = 100
+/** Higher than the version of every handshake, so that a node of 0.1.0 asks its operator to update. */
+const UPDATE_REQUIRED_VERSION = 1_002
 
-/** Closes an inbound connection that is not admitted within `helloMs`. */
-export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection: Connection): void {
-  if (connection.direction === 'outbound') return
-  const leave = strangers.size < STRANGERS_MAX ? ofHost.enter(connection.remoteAddr) : undefined
-  if (leave === undefined) {
-    connection.abort(new Error('too many connections without a hello'))
-    return
-  }
-  strangers.set(connection, leave)
-  const timer = setTimeout(() => {
-    if (!strangers.has(connection)) return
-    on.rejected(
-      idOf(connection),
-      new CairnError('TIMEOUT', `${idOf(connection)} connected but sent no handshake`)
-    )
-    connection.abort(new Error('no hello'))
-  }, helloMs)
-  connection.addEventListener('close', () => {
-    clearTimeout(timer)
-    known(strangers, connection)
-  })
+/** The role of a connection. Separate connections keep control messages from queueing behind bulk data. */
+export const ROLES = ['control', 'bulk'] as const
+export type Role = (typeof ROLES)[number]
+
+export const networkCodec = hex(NETWORK_ID_BYTES)
+export const addressesCodec = list(text(ADDRESS_BYTES_MAX), ADDRESSES_MAX)
+/** @param reasons their order is part of the wire format */
+export const refusalCodec = <const R extends Reason>(reasons: readonly R[]) =>
+  struct({ reason: oneOf(reasons), network: optional(networkCodec) })
+
+type Opening = { type: 'opening'; role: Role; network: string | undefined }
+type Refusal = { type: 'refusal'; reason: Reason; network: string | undefined }
+type Typed = { type: string }
+
+export interface HandshakeContext {
+  self: PeerId
+  peer: PeerId
+  credentials: Credentials
+  /** This node's addresses, without `/p2p`. */
+  addresses: string[]
+  /** The peer is known to run 0.1.0. */
+  isOutdated?: boolean
+  signal: AbortSignal
 }
 
-/** Releases a connection's pre-admission permit, once it is admitted or closed. */
-export function known(strangers: State['strangers'], connection: Connection): void {
-  strangers.get(connection)?.()
-  strangers.delete(connection)
+/** One side of a handshake in progress. */
+export interface Exchange<M extends Typed> extends HandshakeContext {
+  send(message: M): Promise<void>
+  /** @throws CairnError if the peer refuses, or sends another message */
+  receive<T extends M['type']>(type: T): Promise<Extract<M, { type: T }>>
+  /** Sends a refusal, and throws this side's error. */
+  refuse(reason: Reason, theirNetwork?: string): Promise<never>
+  refuseOutdated(): Promise<never>
+  /** Changes the size limit of messages. The peer must be waiting for one. */
+  limitTo(bytesMax: number): void
 }
 
-/** This node's handshake parameters and timeout. */
-function helloParameters(state: State, connection: Connection) {
+/** What a handshake has learned. `addresses` are those that the peer advertises. */
+type Result = { network: Network; addresses: string[] }
+
+/** `rttMs` is the fastest round trip, if this side waited for a reply. */
+export type Admitted = Result & { role: Role; rttMs: number | undefined }
+
+export interface HandshakeSteps<M extends Typed> {
+  protocol: string
+  version: number
+  messages: Codec<M>
+  /** Size limit of a message, bytes. */
+  bytesMax: number
+  dial(exchange: Exchange<M>, role: Role): Promise<Result>
+  /** Must call `admit` before its last message, so that the peer's next stream is not refused. */
+  listen(
+    exchange: Exchange<M>,
+    opening: Extract<M, { type: 'opening' }>,
+    own: { network: Network; admit(addresses: string[]): void }
+  ): Promise<void>
+  onRefusal?(peer: PeerId, reason: Reason): void
+}
+
+/** Both sides throw WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT or UNREACHABLE. */
+export interface Handshake {
+  readonly protocol: string
+  initiate(stream: Stream, context: HandshakeContext, role: Role): Promise<Admitted>
+  accept(stream: Stream, context: HandshakeContext, admit: (admitted: Admitted) => void): Promise<void>
+}
+
+export function defineHandshake<M extends Typed>(steps: HandshakeSteps<M>): Handshake {
   return {
-    self: state.self,
-    peer: idOf(connection),
-    credentials: state.credentials,
-    addresses: state.addresses(),
-    isRotated: state.privateAdmission?.gatekeeper.isRotated() === true,
-    signal: AbortSignal.timeout(state.helloMs),
-    ...(state.version === undefined ? {} : { version: state.version })
-  }
-}
-
-/** Registers a connection after a successful handshake. @throws CairnError UNREACHABLE if it closed, BUSY */
-function admit(state: State, connection: Connection, hello: Admitted): void {
-  const id = idOf(connection)
-  if (state.closed || connection.status !== 'open') throw lost(id)
-  // the secret was replaced during the handshake
-  if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
-  const peer = peerAt(state, id)
-  const before = countOf(peer)
-  if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
-  const advertised = usableAddresses(hello.addresses, connection.remoteAddr)
-  const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
-  peer.addresses = [...new Set([...dialled, ...advertised])]
-  peer.rttMs = hello.rttMs
-  peer.notBeforeMs = 0
-  state.admitted.set(connection, hello)
-  state.refusals.delete(id)
-  state.privateAdmission?.refusals.delete(id)
-  known(state.strangers, connection)
-  const list = peer.connections[hello.role]
-  list.push(connection)
-  connection.addEventListener('close', () => {
-    list.splice(list.indexOf(connection), 1)
-    if (countOf(peer) === 0 && !state.closed) state.on.disconnected(id)
-  })
-  if (before === 0) state.on.connected(id, [...peer.addresses])
-  if (hello.role === 'control') peer.awaited?.(connection)
-}
-
-/** Runs the handshake once on an outbound connection. */
-export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
-  const known = state.greetings.get(connection)
-  if (known !== undefined) return known
-  const { invite, secret } = state.credentials
-  const exchange = () => exchangeHello(state, connection, role)
-  // Two members that redeem a single-use invite at once would compete for the same ref.
-  const greeting =
-    invite?.terms.once !== undefined && secret === undefined ? state.serialize(exchange) : exchange()
-  state.greetings.set(connection, greeting)
-  greeting.catch((cause) => {
-    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
-    connection.abort(cause)
-  })
-  return greeting
-}
-
-async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
-  const { credentials, privateAdmission } = state
-  const parameters = helloParameters(state, connection)
-  const stream = await openHello(connection, hellosOf(state), parameters.signal)
-  const greetBy = stream.protocol === PUBLIC_HELLO_PROTOCOL ? initiatePublicHandshake : initiateHandshake
-  const result = await (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined
-    ? initiatePrivateHandshake(stream, role, { ...parameters, ...privateAdmission })
-    : greetBy(stream, role, parameters))
-  if (credentials.id !== undefined && credentials.id !== result.network.id) {
-    // this node joined another network meanwhile
-    throw new CairnError('WRONG_NETWORK', `${parameters.peer} belongs to another network`)
-  }
-  const isNew = credentials.genesis === undefined && result.network.genesis !== undefined
-  const before = { ...credentials }
-  Object.assign(credentials, result.network)
-  if (isNew) {
-    // The invite may come from a node with a private address, which a public network must not dial.
-    if (!state.gate.mayDial(connection.remoteAddr)) {
-      forgetNetwork(credentials, before)
-      throw notPublicError([connection.remoteAddr])
+    protocol: steps.protocol,
+    async initiate(stream, context, role) {
+      const exchange = createExchange(stream, context, steps)
+      return { ...(await steps.dial(exchange, role)), role, rttMs: exchange.rttMs() }
+    },
+    async accept(stream, context, admit) {
+      const exchange = createExchange(stream, context, steps)
+      const opening = (await exchange.receive('opening')) as Extract<M, { type: 'opening' }> & Opening
+      const network = completeNetwork(context.credentials)
+      if (network === undefined) return exchange.refuse('unready')
+      if ((opening.network ?? network.id) !== network.id) return exchange.refuse('network', opening.network)
+      if (context.isOutdated === true) return exchange.refuseOutdated()
+      await steps.listen(exchange, opening, {
+        network,
+        admit: (addresses) => admit({ network, addresses, role: opening.role, rttMs: exchange.rttMs() })
+      })
     }
-    await state.joinedPublic?.()
-  }
-  admit(state, connection, result)
-  stream.close().catch((cause) => stream.abort(cause))
-  return result
-}
-
-/** Restores the credentials. Otherwise this node would count as joined but be unable to dial any peer. */
-function forgetNetwork(credentials: Credentials, before: Credentials): void {
-  for (const key of Object.keys(credentials)) delete credentials[key as keyof Credentials]
-  Object.assign(credentials, before)
-}
-
-/** Answers the handshake of an inbound connection, and closes the connection on refusal. */
-export async function answerHello(state: State, stream: Stream, connection: Connection): Promise<void> {
-  const { greetings, privateAdmission } = state
-  try {
-    if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
-    greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
-    greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
-    const accept = stream.protocol === PUBLIC_HELLO_PROTOCOL ? acceptPublicHandshake : acceptHandshake
-    const parameters = helloParameters(state, connection)
-    const admitted = (result: Admitted): void => admit(state, connection, result)
-    if (stream.protocol === PRIVATE_HELLO_PROTOCOL && privateAdmission !== undefined) {
-      await acceptPrivateHandshake(stream, { ...parameters, ...privateAdmission }, admitted)
-    } else await accept(stream, parameters, admitted)
-    await stream.close()
-  } catch (cause) {
-    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
-    setTimeout(() => connection.abort(cause as Error), REFUSAL_LINGER_MS)
   }
 }
 
-export async function roleOf(
-  { admitted, greetings }: State,
-  connection: Connection
-): Promise<Role | undefined> {
-  const known = admitted.get(connection)
-  if (known !== undefined) return known.role
-  return greetings.get(connection)?.then(
-    ({ role }) => role,
-    () => undefined
-  )
-}
-
-/** The handshake protocols to offer. If the kind of network is unknown, the peer chooses. */
-function hellosOf({ credentials, privateAdmission }: State): string[] {
-  const { genesis, isPublic, open, secret } = credentials
-  if (privateAdmission !== undefined) {
-    const canProveFounding = secret !== undefined && !privateAdmission.gatekeeper.isRotated()
-    return canProveFounding ? [PRIVATE_HELLO_PROTOCOL, HELLO_PROTOCOL] : [PRIVATE_HELLO_PROTOCOL]
+function createExchange<M extends Typed>(
+  stream: Stream,
+  context: HandshakeContext,
+  { version, messages, bytesMax, onRefusal }: HandshakeSteps<M>
+): Exchange<M> & { rttMs(): number | undefined } {
+  const { peer, signal } = context
+  const codec = struct({ version: u16, message: messages })
+  const limits = (bytes: number) => ({ maxDataLength: bytes, maxBufferSize: 2 * bytes })
+  let frames = lpStream(stream, limits(bytesMax))
+  let sentMs: number | undefined
+  let rttMs: number | undefined
+  /** libp2p rejects with many kinds of error, which all mean that the peer is silent or gone. */
+  const fail = (cause: unknown): never => {
+    if (signal.aborted) throw new CairnError('TIMEOUT', `${peer} did not answer in time`, { cause })
+    throw new CairnError('UNREACHABLE', `${peer} closed the connection at once`, { cause })
   }
-  if (genesis !== undefined || isPublic === true) return [PUBLIC_HELLO_PROTOCOL]
-  return open === undefined && secret === undefined
-    ? [PUBLIC_HELLO_PROTOCOL, HELLO_PROTOCOL]
-    : [HELLO_PROTOCOL]
-}
-
-async function openHello(connection: Connection, hellos: string[], signal: AbortSignal): Promise<Stream> {
-  try {
-    return await connection.newStream(hellos, { signal })
-  } catch (cause) {
-    const id = idOf(connection)
-    if (isError(cause, 'UnsupportedProtocolError')) {
-      if (hellos.every((hello) => hello === PUBLIC_HELLO_PROTOCOL)) {
-        throw new CairnError('WRONG_NETWORK', `${id} is not in a public network`, { cause })
+  const send = (message: M | Refusal, announced = version): Promise<void> => {
+    sentMs = performance.now()
+    return frames.write(encode(codec, { version: announced, message: message as M }), { signal }).catch(fail)
+  }
+  const sendVersion = (announced: number) =>
+    send({ type: 'refusal', reason: 'version', network: undefined }, announced)
+  return {
+    ...context,
+    addresses: context.addresses.filter(({ length }) => length <= ADDRESS_BYTES_MAX).slice(0, ADDRESSES_MAX),
+    send,
+    async receive(type) {
+      const bytes = (await frames.read({ signal }).catch(fail)).subarray()
+      if (sentMs !== undefined)
+        rttMs = Math.min(performance.now() - sentMs, rttMs ?? Number.POSITIVE_INFINITY)
+      const theirs = decode(u16, bytes.subarray(0, 2))
+      if (theirs !== version) {
+        if (type === 'opening') await sendVersion(version)
+        throw wrongVersion(peer, theirs, version)
       }
-      if (!hellos.includes(HELLO_PROTOCOL)) {
-        throw new CairnError('WRONG_VERSION', `${id} runs an older release, or is in another network`, {
-          cause,
-          hint: 'update cairn on the other machine'
-        })
+      const { message } = decode(codec, bytes)
+      if (message.type === type) return message as Extract<M, { type: typeof type }>
+      if (message.type !== 'refusal') {
+        throw new CairnError('BAD_MESSAGE', `${peer} sent "${message.type}" where "${type}" was expected`)
       }
-      throw new CairnError(
-        'WRONG_VERSION',
-        `${id} runs a version of Cairn that this node does not understand`,
-        { cause }
-      )
-    }
-    throw new CairnError('UNREACHABLE', `${id} closed the connection at once`, { cause })
+      const { reason, network } = message as Typed as Refusal
+      onRefusal?.(peer, reason)
+      throw refusalReceived(context, reason, network)
+    },
+    async refuse(reason, theirNetwork) {
+      const network = reason === 'network' ? context.credentials.id : undefined
+      await send({ type: 'refusal', reason, network })
+      throw refusalSent(context, reason, theirNetwork)
+    },
+    async refuseOutdated() {
+      await sendVersion(UPDATE_REQUIRED_VERSION)
+      throw outdatedPeer(peer)
+    },
+    limitTo(bytes) {
+      frames = lpStream(frames.unwrap(), limits(bytes))
+    },
+    rttMs: () => rttMs
   }
 }

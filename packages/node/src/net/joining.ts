@@ -4,8 +4,7 @@
  */
 import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import { type Network, parseInvite } from '../home/network.ts'
-import type { Credentials } from './admission.ts'
+import { type Credentials, type Network, parseInvite } from '../home/network.ts'
 import type { Transport } from './transport.ts'
 
 /** Timeout of the first contact, ms. It is short because a person is waiting. */

@@ -1,16 +1,24 @@
 /**
  * Peer connections, one for control and one for bulk. They are dialled on demand (`dials.ts`) and carry
- * nothing until the handshake admits them (`handshake.ts`). A peer is connected while it has at least one
+ * nothing until the handshake admits them (`admission.ts`). A peer is connected while it has at least one
  * admitted connection.
  */
 import type { CairnError, PeerId } from '@cairn/core'
-import type { Connection, Stream } from '@libp2p/interface'
+import type { Connection } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
 import { perHost } from '../channels/host-limit.ts'
-import type { Role } from './admission.ts'
+import { awaitHello, handshakesOf, roleOf, serveHandshake } from './admission.ts'
 import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
-import { answerHello, awaitHello, roleOf } from './handshake.ts'
-import { countOf, createRefusals, type LinkOptions, refusedBy, type State, setAddresses } from './peers.ts'
+import type { Role } from './handshake.ts'
+import {
+  countOf,
+  createPeerCache,
+  type LinkOptions,
+  OUTDATED_MS,
+  refuse,
+  type State,
+  setAddresses
+} from './peers.ts'
 
 export const HELLO_MS = 5_000
 
@@ -21,26 +29,29 @@ export interface Links {
   /**
    * Connects, runs the handshake, and resolves with the peer's id. With `peer`, a recently refused peer is
    * not retried. Without it, the request comes from a user, and every address is tried.
-   * @throws CairnError
+   * @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, UNREACHABLE, BUSY, TIMEOUT
    */
   dial(addresses: readonly string[], peer?: PeerId): Promise<PeerId>
   /** Probes a peer's addresses, ignoring existing connections. Resolves with the one that works, if any. */
   reach(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
   /** An admitted connection for a role. Dials if there is none. @throws CairnError UNREACHABLE and more */
   connection(peer: PeerId, role: Role): Promise<Connection>
-  /** `isHidden`: the peer cannot be dialled, so it is asked to dial back when needed. */
+  /** An empty list forgets the peer. `isHidden`: it cannot be dialled, and is asked to dial back. */
   setAddresses(peer: PeerId, addresses: readonly string[], isHidden?: boolean): void
   isHidden(peer: PeerId): boolean
   /** Whether a peer can be dialled at its addresses. */
   canDial(peer: PeerId): Promise<boolean>
-  /** Ends all connections to a peer. The next frame dials again. */
+  /** TCP's backoff would notice a dead peer's return late. After this call the next frame dials again. */
   disconnect(peer: PeerId): void
   connectedPeers(): PeerId[]
+  /** The round-trip time of the last handshake, ms. */
   rttMs(peer: PeerId): number | undefined
   /** The role for which a connection was admitted, or undefined. Waits for a pending outbound handshake. */
   roleOf(connection: Connection): Promise<Role | undefined>
-  /** Answers a handshake. */
-  greeted(stream: Stream, connection: Connection): Promise<void>
+  /** Starts to answer handshakes. */
+  listen(): Promise<void>
+  /** Disconnects and refuses a peer of 0.1.0 that has passed the handshake. */
+  refuseOutdated(peer: PeerId, error: CairnError): void
   /** The observed host of a connected peer. */
   hostOf(peer: PeerId): string | undefined
   /** Whether a connected peer accepts a new connection on this port of its observed host. */
@@ -62,13 +73,18 @@ export function createLinks(options: LinkOptions): Links {
     dials: new Map(),
     admitted: new WeakMap(),
     greetings: new WeakMap(),
-    refusals: createRefusals(),
+    refusals: createPeerCache(),
+    outdated: createPeerCache(OUTDATED_MS),
     strangers: new Map(),
     ofHost: perHost(STRANGERS_OF_HOST_MAX),
     serialize: serialQueue(),
     closed: false
   }
   const { peers } = state
+  const disconnect = (id: PeerId): void => {
+    const { control = [], bulk = [] } = peers.get(id)?.connections ?? {}
+    for (const connection of [...control, ...bulk]) connection.abort(new Error('given up'))
+  }
   options.libp2p.addEventListener('connection:open', ({ detail }) => awaitHello(state, detail))
   return {
     dial: (addresses, expected) => dialAny(state, addresses, expected),
@@ -81,19 +97,23 @@ export function createLinks(options: LinkOptions): Links {
     },
     isHidden: (id) => peers.get(id)?.isHidden === true,
     canDial: (id) => canDial(state, id),
-    disconnect(id) {
-      const { control = [], bulk = [] } = peers.get(id)?.connections ?? {}
-      for (const connection of [...control, ...bulk]) connection.abort(new Error('given up'))
-    },
+    disconnect,
     connectedPeers: () => [...peers].filter(([, peer]) => countOf(peer) > 0).map(([id]) => id),
     rttMs: (id) => peers.get(id)?.rttMs,
     roleOf: (connection) => roleOf(state, connection),
-    greeted: (stream, connection) => answerHello(state, stream, connection),
+    async listen() {
+      for (const handshake of handshakesOf(state)) await serveHandshake(state, handshake)
+    },
+    refuseOutdated(id, error) {
+      state.outdated.set(id, true)
+      refuse(state, id, error)
+      disconnect(id)
+    },
     hostOf: (id) => hostOf(state, id),
     reaches: (id, port) => reaches(state, id, port),
-    refused: (id) => refusedBy(state, id),
+    refused: (id) => state.refusals.get(id),
     reconsider() {
-      state.refusals = createRefusals()
+      state.refusals = createPeerCache()
       return [...peers.keys()].filter((id) => state.privateAdmission?.gatekeeper.admits(id) === false)
     },
     close() {

@@ -8,18 +8,24 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { readAddress, withoutPeer } from '../channels/address.ts'
 import type { PerHost } from '../channels/host-limit.ts'
 import type { Gate } from '../channels/public-addresses.ts'
-import type { Admitted, Credentials, Role } from './admission.ts'
+import type { Credentials } from '../home/network.ts'
+import type { Admitted, Role } from './handshake.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
 
 /** How long a permanent refusal (wrong network, secret or version) is cached, ms. */
 const REFUSED_MS = 5 * 60_000
 const REFUSED_MAX = 1_000
+/** How long an outdated peer is expected to dial again, ms. It usually takes a second. */
+export const OUTDATED_MS = 30_000
 
 export interface LinkEvents {
+  /** The first connection to a peer was admitted. Addresses have no `/p2p`; a working one is first. */
   connected(peer: PeerId, addresses: string[]): void
+  /** The last connection to a peer was closed. */
   disconnected(peer: PeerId): void
   /** A peer is needed but cannot be dialled. It may still dial this node. */
-  unreached(peer: PeerId): void
+  unreached?(peer: PeerId): void
+  /** A handshake failed, or a peer violated a protocol. */
   rejected(who: string, error: CairnError): void
 }
 
@@ -50,11 +56,9 @@ export interface LinkOptions {
   helloMs: number
   /** Timeout multiplier for dials. Default 1. */
   timeoutFactor?: number | undefined
-  /** Another protocol version, for tests. */
-  version?: number | undefined
 }
 
-/** The state shared by `dials.ts`, `handshake.ts` and `links.ts`. */
+/** The state shared by `dials.ts`, `admission.ts` and `links.ts`. */
 export interface State extends LinkOptions {
   timeoutFactor: number
   peers: Map<PeerId, Peer>
@@ -65,6 +69,8 @@ export interface State extends LinkOptions {
   /** Handshakes started by either side, at most one per connection. */
   greetings: WeakMap<Connection, Promise<Admitted>>
   refusals: Lru<PeerId, CairnError>
+  /** Peers whose gossip has shown version 0.1.0. Their next handshake is refused, which tells them why. */
+  outdated: Lru<PeerId, true>
   /** Inbound connections awaiting admission. */
   strangers: Map<Connection, () => void>
   ofHost: PerHost
@@ -106,12 +112,8 @@ export function refuse(state: State, who: PeerId, error: CairnError): void {
   state.refusals.set(who, error)
 }
 
-export function refusedBy({ refusals }: State, id: PeerId): CairnError | undefined {
-  return refusals.get(id)
-}
-
-export function createRefusals(): State['refusals'] {
-  return createLru({ max: REFUSED_MAX, ttl: { ms: REFUSED_MS, nowMs: () => performance.now() } })
+export function createPeerCache<T>(ms = REFUSED_MS): Lru<PeerId, T> {
+  return createLru({ max: REFUSED_MAX, ttl: { ms, nowMs: () => performance.now() } })
 }
 
 const LASTING: readonly string[] = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_MESSAGE']

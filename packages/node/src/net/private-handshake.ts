@@ -1,8 +1,8 @@
 /**
- * Admission handshake of a private network, `/cairn/hello/3`. A peer is admitted if the ledger lists its id,
- * which Noise has authenticated, or if it proves the current secret or a valid invite. Each side proves every
- * secret that it has, because the other may have missed a rotation. The ledgers are merged before any other
- * protocol runs, so a node that was offline learns of an expulsion from the first member that it meets.
+ * Handshake of private networks, `/cairn/hello/3`. A peer is admitted if the ledger lists its id, which Noise
+ * has authenticated, or if it proves the current secret or a valid invite. Each side proves every secret that
+ * it has, because the other may have missed a rotation. The ledgers are merged before any other protocol
+ * runs, so a node that was offline learns of an expulsion from the first member that it meets.
  *
  *     dialler   opening   { role, network, nonce, terms? }
  *     listener  challenge { nonce, proofs }                                  or a refusal
@@ -10,111 +10,158 @@
  *     listener  welcome   { replicas, addresses, founding secret, ledger? }  or a refusal
  *     both      ledger    { ledger }, if the welcome had one                 or a refusal
  */
-import { randomBytes, timingSafeEqual } from 'node:crypto'
-import { CairnError, type PeerId, recordJoin } from '@cairn/core'
-import type { Stream } from '@libp2p/interface'
-import type { Gatekeeper, NetworkSecret } from '../home/gatekeeper.ts'
-import { type InviteTerms, inviteKeyOf } from '../home/invite-key.ts'
+import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import {
-  type Admitted,
-  advertisedIn,
-  type Bound,
-  type HelloParameters,
+  CairnError,
+  type Decoded,
+  type Exclusion,
+  encode,
+  evictOldest,
+  fixed,
+  hex,
+  LEDGER_LIMITS,
+  ledgerCodec,
+  list,
+  NETWORK_SECRET_BYTES,
+  oneOf,
+  optional,
+  type PeerId,
+  PROTOCOL_VERSION,
+  recordJoin,
+  SHA256_BYTES,
+  struct,
+  text,
+  toUtf8,
+  u8,
+  union
+} from '@cairn/core'
+import type { Gatekeeper, NetworkSecret } from '../home/gatekeeper.ts'
+import { type InviteTerms, inviteKeyOf, termsCodec } from '../home/invite-key.ts'
+import {
+  addressesCodec,
+  defineHandshake,
+  type Exchange,
+  type Handshake,
+  type HandshakeSteps,
   NONCE_BYTES,
-  prove,
-  type Role
-} from './admission.ts'
-import { type Line, lineOf, type Reason, type Refusals } from './private-hello.ts'
+  networkCodec,
+  PROOF_BYTES,
+  ROLES,
+  refusalCodec
+} from './handshake.ts'
+import { REASONS, type Reason } from './handshake-errors.ts'
 
-export const PRIVATE_HELLO_PROTOCOL = '/cairn/hello/3'
+/** A proof of each secret, and of the invite under each. */
+const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
+/** Size limits of a message before and after the peer is trusted, bytes. */
+const UNTRUSTED_BYTES_MAX = PROOFS_MAX * PROOF_BYTES + 4_096
+const TRUSTED_BYTES_MAX = UNTRUSTED_BYTES_MAX + LEDGER_LIMITS.bytes
+/** Refusals that a node remembers. One is enough for its messages. */
+const REFUSALS_MAX = 64
+
+const nonce = fixed(NONCE_BYTES)
+const proofs = list(fixed(PROOF_BYTES), PROOFS_MAX)
+const founding = fixed(NETWORK_SECRET_BYTES)
+
+export const privateMessages = union(
+  {
+    opening: struct({ role: oneOf(ROLES), network: networkCodec, nonce, terms: optional(termsCodec) }),
+    challenge: struct({ nonce, proofs }),
+    answer: struct({ proofs, addresses: addressesCodec, digest: hex(SHA256_BYTES) }),
+    welcome: struct({ replicas: u8, addresses: addressesCodec, founding, ledger: optional(ledgerCodec) }),
+    refusal: refusalCodec(REASONS),
+    ledger: struct({ ledger: ledgerCodec })
+  },
+  { opening: 1, challenge: 2, answer: 3, welcome: 4, refusal: 5, ledger: 6 }
+)
+type Message = Decoded<typeof privateMessages>
+type Steps = HandshakeSteps<Message>
 
 export interface PrivateAdmission {
   gatekeeper: Gatekeeper
-  refusals: Refusals
+  /** The peers that have refused this node as a former member, until they admit it again. */
+  refusals: Map<PeerId, Exclusion>
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
   redeem(invite: string, peer: PeerId): Promise<boolean>
   log(text: string): void
 }
 
-type HandshakeParameters = HelloParameters & PrivateAdmission
+type Session = Exchange<Message> & PrivateAdmission
 
-/** @throws CairnError WRONG_NETWORK, WRONG_SECRET, WRONG_VERSION, BUSY, BAD_MESSAGE, TIMEOUT, UNREACHABLE */
-export async function initiatePrivateHandshake(
-  stream: Stream,
-  role: Role,
-  parameters: HandshakeParameters
-): Promise<Admitted> {
-  const { gatekeeper, self, peer } = parameters
-  const { id: network = '', secret: founding, invite } = parameters.credentials
-  const line = lineOf(stream, parameters)
+export function privateHandshake(admission: PrivateAdmission): Handshake {
+  return defineHandshake({
+    protocol: '/cairn/hello/3',
+    version: PROTOCOL_VERSION,
+    bytesMax: UNTRUSTED_BYTES_MAX,
+    messages: privateMessages,
+    dial: (exchange, role) => dial({ ...exchange, ...admission }, role),
+    listen: (exchange, opening, own) => listen({ ...exchange, ...admission }, opening, own),
+    onRefusal(peer, reason) {
+      if (reason !== 'expelled' && reason !== 'revoked') return
+      admission.refusals.set(peer, reason)
+      evictOldest(admission.refusals, REFUSALS_MAX)
+    }
+  })
+}
+
+async function dial(session: Session, role: Transcript['role']): ReturnType<Steps['dial']> {
+  const { gatekeeper, self, peer } = session
+  const { id: network = '', secret: founding, invite } = session.credentials
   const nonce = randomBytes(NONCE_BYTES)
-  await line.send({ type: 'opening', role, network, nonce, terms: invite?.terms })
-  const challenge = await line.receive('challenge')
-  const bound = { role, network, dialler: self, listener: peer, nonces: [nonce, challenge.nonce] as const }
+  await session.send({ type: 'opening', role, network, nonce, terms: invite?.terms })
+  const challenge = await session.receive('challenge')
+  const transcript = { role, network, dialler: self, listener: peer, first: nonce, second: challenge.nonce }
   const secrets = founding === undefined ? [] : gatekeeper.secrets(founding)
   const invited = invite === undefined ? [] : [invite.key]
   // A member never trusts a listener for knowing an invite: an expelled node can derive the old ones.
   const keys = founding === undefined ? invited : secrets.filter((one) => one.isCurrent).map(secretOf)
-  const isProved = keys.some((key) => isAmong(challenge.proofs, key, 'listener', bound))
-  if (gatekeeper.admission().expelled.has(peer)) return line.refuse('expelled')
-  if (!isListed(parameters) && !isProved) return line.refuse('secret')
-  const proofs = [...secrets.map(secretOf), ...invited].map((key) => prove(key, 'dialler', bound))
+  const isProved = keys.some((key) => includes(challenge.proofs, prove(key, 'listener', transcript)))
+  if (gatekeeper.admission().expelled.has(peer)) return session.refuse('expelled')
+  if (!isListed(session) && !isProved) return session.refuse('secret')
+  const proofs = [...secrets.map(secretOf), ...invited].map((key) => prove(key, 'dialler', transcript))
   const { digest } = gatekeeper.admission()
-  line.allowLedgers()
-  const sentMs = performance.now()
-  await line.send({ type: 'answer', proofs, addresses: advertisedIn(parameters.addresses), digest })
-  const { replicas, addresses, ledger, ...welcome } = await line.receive('welcome')
-  const rttMs = performance.now() - sentMs
+  session.limitTo(TRUSTED_BYTES_MAX)
+  await session.send({ type: 'answer', proofs, addresses: session.addresses, digest })
+  const { replicas, addresses, ledger, ...welcome } = await session.receive('welcome')
   if (ledger !== undefined) {
     await gatekeeper.merge(ledger) // a dispute may end when the listener has seen this node's ledger
-    await sendLedger(line, parameters)
-    await receiveLedger(line, parameters)
+    await sendLedger(session)
+    await receiveLedger(session)
   }
   const secret = founding ?? Buffer.from(welcome.founding).toString('base64url')
-  return { role, network: { id: network, open: false, replicas, secret }, addresses, rttMs }
+  return { network: { id: network, open: false, replicas, secret }, addresses }
 }
 
-/** `admit` is called before the last message is sent, so that the peer's next stream is not refused. */
-export async function acceptPrivateHandshake(
-  stream: Stream,
-  parameters: HandshakeParameters,
-  admit: (admitted: Admitted) => void
+async function listen(
+  session: Session,
+  { role, network, nonce: theirs, terms }: Extract<Message, { type: 'opening' }>,
+  { network: { replicas, secret: founding }, admit }: Parameters<Steps['listen']>[2]
 ): Promise<void> {
-  const { gatekeeper, self, peer } = parameters
-  const { id, replicas, secret: founding } = parameters.credentials
-  const line = lineOf(stream, parameters)
-  const { role, network, nonce: theirs, terms } = await line.receive('opening')
-  if (id === undefined || replicas === undefined || founding === undefined) return line.refuse('unready')
-  if (network !== id) return line.refuse('network', network)
-  if (gatekeeper.admission().expelled.has(peer)) return line.refuse('expelled')
+  const { gatekeeper, self, peer } = session
+  if (founding === undefined) return session.refuse('unready')
+  if (gatekeeper.admission().expelled.has(peer)) return session.refuse('expelled')
   const nonce = randomBytes(NONCE_BYTES)
-  const bound = { role, network, dialler: peer, listener: self, nonces: [theirs, nonce] as const }
+  const transcript = { role, network, dialler: peer, listener: self, first: theirs, second: nonce }
   const keys = gatekeeper.secrets(founding).flatMap(({ secret }) => {
     return terms === undefined ? [secret] : [secret, inviteKeyOf(secret, terms)]
   })
-  const sentMs = performance.now()
-  await line.send({ type: 'challenge', nonce, proofs: keys.map((key) => prove(key, 'listener', bound)) })
-  const { proofs, addresses, digest } = await line.receive('answer')
-  const rttMs = performance.now() - sentMs
-  const isProved = (key: string): boolean => isAmong(proofs, key, 'dialler', bound)
-  const refusal = isListed(parameters) ? undefined : await examine(parameters, { founding, terms, isProved })
-  if (refusal !== undefined) return line.refuse(refusal)
-  if (!gatekeeper.admits(peer)) return line.refuse('revoked')
-  const admitted = { role, network: { id, open: false, replicas, secret: founding }, addresses, rttMs }
+  const ownProofs = keys.map((key) => prove(key, 'listener', transcript))
+  await session.send({ type: 'challenge', nonce, proofs: ownProofs })
+  const { proofs, addresses, digest } = await session.receive('answer')
+  const isProved = (key: string): boolean => includes(proofs, prove(key, 'dialler', transcript))
+  const refusal = isListed(session) ? undefined : await checkUnlisted(session, { founding, terms, isProved })
+  if (refusal !== undefined) return session.refuse(refusal)
+  if (!gatekeeper.admits(peer)) return session.refuse('revoked')
   const own = gatekeeper.admission()
   const ledger = own.digest === digest ? undefined : own.ledger
-  const hello = {
-    replicas,
-    addresses: advertisedIn(parameters.addresses),
-    founding: Buffer.from(founding, 'base64url')
-  }
-  if (ledger === undefined) admit(admitted)
-  else line.allowLedgers()
-  await line.send({ type: 'welcome', ...hello, ledger })
+  if (ledger === undefined) admit(addresses)
+  else session.limitTo(TRUSTED_BYTES_MAX)
+  const secret = Buffer.from(founding, 'base64url')
+  await session.send({ type: 'welcome', replicas, addresses: session.addresses, founding: secret, ledger })
   if (ledger === undefined) return
-  await receiveLedger(line, parameters)
-  admit(admitted)
-  await sendLedger(line, parameters)
+  await receiveLedger(session)
+  admit(addresses)
+  await sendLedger(session)
 }
 
 interface Evidence {
@@ -123,19 +170,19 @@ interface Evidence {
   isProved(key: string): boolean
 }
 
-/** Decides on a peer that the ledger does not list, and records it if it may join. */
-async function examine(
-  parameters: HandshakeParameters,
+/** Returns the reason to refuse a peer that the ledger does not list, or records its join. */
+async function checkUnlisted(
+  session: Session,
   { founding, terms, isProved }: Evidence
 ): Promise<Reason | undefined> {
-  const { gatekeeper, peer } = parameters
+  const { gatekeeper, peer } = session
   const secrets = gatekeeper.secrets(founding)
   const hasInvite = ({ secret }: NetworkSecret) => terms !== undefined && isProved(inviteKeyOf(secret, terms))
   const known = secrets.find((one) => one.isCurrent && isProved(one.secret))
   const used = known ?? secrets.find((one) => one.isCurrent && hasInvite(one))
   if (used === undefined)
     return secrets.some((one) => isProved(one.secret) || hasInvite(one)) ? 'revoked' : 'secret'
-  const refusal = known === undefined && terms !== undefined ? await checkTerms(parameters, terms) : undefined
+  const refusal = known === undefined && terms !== undefined ? await checkTerms(session, terms) : undefined
   const { rotation: under } = used
   if (refusal === undefined && under !== undefined) {
     await gatekeeper.update((own, context) => recordJoin(own, { id: peer, under }, context))
@@ -143,42 +190,51 @@ async function examine(
   return refusal
 }
 
-async function checkTerms(
-  parameters: HandshakeParameters,
-  { expiresS, once }: InviteTerms
-): Promise<Reason | undefined> {
+async function checkTerms(session: Session, { expiresS, once }: InviteTerms): Promise<Reason | undefined> {
   if (expiresS !== undefined && Date.now() >= 1_000 * expiresS) return 'expired'
   if (once === undefined) return undefined
   try {
-    return (await parameters.redeem(once, parameters.peer)) ? undefined : 'used'
+    return (await session.redeem(once, session.peer)) ? undefined : 'used'
   } catch (error) {
     if (!CairnError.is(error)) throw error
-    parameters.log(`could not check the single-use invite of ${parameters.peer}: ${error.message}`)
+    session.log(`could not check the single-use invite of ${session.peer}: ${error.message}`)
     return 'undecided'
   }
 }
 
 /** The check and the read of the ledger are one step, or a revocation between them would leak its secret. */
-function sendLedger(line: Line, { gatekeeper, peer }: HandshakeParameters): Promise<void> {
-  if (!gatekeeper.admits(peer)) return line.refuse('revoked')
-  return line.send({ type: 'ledger', ledger: gatekeeper.admission().ledger })
+function sendLedger({ gatekeeper, peer, send, refuse }: Session): Promise<void> {
+  if (!gatekeeper.admits(peer)) return refuse('revoked')
+  return send({ type: 'ledger', ledger: gatekeeper.admission().ledger })
 }
 
-async function receiveLedger(line: Line, { gatekeeper }: HandshakeParameters): Promise<void> {
-  const { ledger } = await line.receive('ledger')
-  if (!(await gatekeeper.merge(ledger))) await line.refuse('disputed')
+async function receiveLedger({ gatekeeper, receive, refuse }: Session): Promise<void> {
+  const { ledger } = await receive('ledger')
+  if (!(await gatekeeper.merge(ledger))) await refuse('disputed')
 }
 
 const secretOf = ({ secret }: NetworkSecret): string => secret
-const isListed = ({ gatekeeper, peer }: HandshakeParameters): boolean =>
-  gatekeeper.isRotated() && gatekeeper.admits(peer)
+const isListed = ({ gatekeeper, peer }: Session): boolean => gatekeeper.isRotated() && gatekeeper.admits(peer)
 
-function isAmong(
-  proofs: readonly Uint8Array[],
-  key: string,
-  side: 'dialler' | 'listener',
-  bound: Bound
-): boolean {
-  const expected = prove(key, side, bound)
+const DOMAIN = toUtf8('cairn-hello/1\0')
+const statementCodec = struct({
+  domain: fixed(DOMAIN.length),
+  side: oneOf(['dialler', 'listener']),
+  role: oneOf(ROLES),
+  network: networkCodec,
+  dialler: text(64),
+  listener: text(64),
+  first: nonce,
+  second: nonce
+})
+type Transcript = Omit<Decoded<typeof statementCodec>, 'domain' | 'side'>
+
+/** An HMAC (RFC 2104) over both ids, both nonces and the side, so it cannot be replayed or reflected. */
+function prove(key: string, side: 'dialler' | 'listener', transcript: Transcript): Uint8Array {
+  const statement = encode(statementCodec, { domain: DOMAIN, side, ...transcript })
+  return createHmac('sha256', Buffer.from(key, 'base64url')).update(statement).digest()
+}
+
+function includes(proofs: readonly Uint8Array[], expected: Uint8Array): boolean {
   return proofs.some((proof) => timingSafeEqual(proof, expected))
 }

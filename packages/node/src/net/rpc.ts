@@ -1,14 +1,12 @@
 /**
- * Request-response RPC between nodes on the control connection, dispatched by subject. `/cairn/question/2`
- * reuses streams, since opening one costs a round trip; `/cairn/question/1`, for older nodes, opens one per
- * request.
+ * Request-response RPC between nodes on the control connection, dispatched by subject. Streams are reused,
+ * because opening one costs a round trip.
  */
-import { bytes, CairnError, decode, encode, isError, type PeerId, struct, text } from '@cairn/core'
+import { bytes, CairnError, decode, encode, type PeerId, struct, text } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
 
-const MANY = '/cairn/question/2'
-export const RPC_PROTOCOLS = [MANY, '/cairn/question/1'] as const
+export const RPC_PROTOCOL = '/cairn/question/2'
 /** Size limit of a request or response, bytes. */
 export const MESSAGE_BYTES_MAX = 1024 * 1024
 const SUBJECT_BYTES_MAX = 32
@@ -71,13 +69,11 @@ export function createRpc(options: {
       const lines = unused.get(connection) ?? []
       unused.set(connection, lines)
       const line = takeIdleStream(lines) ?? (await openRpcStream(connection, peer))
-      if (line === undefined) return undefined
       const { stream, frames } = line
       try {
         await abortAfter(SEND_MS, stream, frames.write(encode(request, { subject, content })))
         const answer = (await abortAfter(ANSWER_MS, stream, frames.read())).subarray()
-        if (stream.protocol === MANY) returnToPool(lines, line)
-        else closeRpcStream(line)
+        returnToPool(lines, line)
         return answer.length === 0 ? undefined : answer
       } catch (cause) {
         stream.abort(cause as Error)
@@ -93,7 +89,7 @@ export function createRpc(options: {
           answering++
           await answerOne(peer, line, request).finally(() => answering--)
           // No timeout: streams are few, and an idle one holds no memory.
-          request = stream.protocol === MANY ? await nextRequest(line) : undefined
+          request = await nextRequest(line)
         }
         await stream.close()
       } catch (cause) {
@@ -120,13 +116,11 @@ const lineOn = (stream: Stream): RpcStream => ({
   frames: lpStream(stream, { maxDataLength: FRAME_BYTES_MAX })
 })
 
-/** Returns undefined if the peer does not support the protocol. */
-async function openRpcStream(connection: Connection, peer: PeerId): Promise<RpcStream | undefined> {
+async function openRpcStream(connection: Connection, peer: PeerId): Promise<RpcStream> {
   try {
     const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: REQUESTS_PER_PEER_MAX }
-    return lineOn(await connection.newStream([...RPC_PROTOCOLS], how))
+    return lineOn(await connection.newStream(RPC_PROTOCOL, how))
   } catch (cause) {
-    if (isError(cause, 'UnsupportedProtocolError')) return undefined
     throw new CairnError('UNREACHABLE', `lost the connection to ${peer}`, { cause })
   }
 }
@@ -144,13 +138,9 @@ function returnToPool(lines: RpcStream[], line: RpcStream): void {
   lines.push(line)
   line.unused = setTimeout(() => {
     lines.splice(lines.indexOf(line), 1)
-    closeRpcStream(line)
+    line.stream.close().catch((cause) => line.stream.abort(cause))
   }, UNUSED_MS)
   line.unused.unref()
-}
-
-function closeRpcStream({ stream }: RpcStream): void {
-  stream.close().catch((cause) => stream.abort(cause))
 }
 
 /** Undefined once the other side has closed the stream. */

@@ -2,7 +2,7 @@
  * Peer transport: libp2p (TCP, Noise, Yamux) carrying the handshake, control frames and block transfers. Its
  * only decision is admission.
  */
-import type { CairnError, DiscoveryMode, PeerId } from '@cairn/core'
+import { CairnError, type DiscoveryMode, type PeerId } from '@cairn/core'
 import type { Connection, Ed25519PrivateKey, Libp2p, Stream } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -20,11 +20,12 @@ import {
 import { type Gate, gateOf } from '../channels/public-addresses.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
 import { createSecure, hostsOf, type Secure } from '../channels/tls-peers.ts'
-import type { Network } from '../home/network.ts'
-import { type Credentials, HELLO_PROTOCOL, isPublic, type Role, wrongSecret } from './admission.ts'
+import { type Credentials, completeNetwork, isPublic, type Network } from '../home/network.ts'
 import { type Bulk, createBulk } from './bulk.ts'
 import { type BulkServer, serveBulk, serverBudgets } from './bulk-server.ts'
 import { createControl } from './control.ts'
+import type { Role } from './handshake.ts'
+import { wrongSecret } from './handshake-errors.ts'
 import { createLinks, HELLO_MS, type Links } from './links.ts'
 import {
   type Binding,
@@ -33,9 +34,9 @@ import {
   createOwnAddresses,
   loopbackWarnings
 } from './own-addresses.ts'
-import { PRIVATE_HELLO_PROTOCOL, type PrivateAdmission } from './private-handshake.ts'
-import { PUBLIC_HELLO_PROTOCOL } from './public-handshake.ts'
-import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOLS, type Rpc, type RpcResponder } from './rpc.ts'
+import type { LinkEvents } from './peers.ts'
+import type { PrivateAdmission } from './private-handshake.ts'
+import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL, type Rpc, type RpcResponder } from './rpc.ts'
 import {
   keptChannels,
   type Offer,
@@ -56,19 +57,11 @@ export interface TransportLimits {
   helloMs: number
 }
 
-export interface TransportEvents {
-  /** A control frame has arrived. */
+export interface TransportEvents extends LinkEvents {
+  /** A control frame has arrived. @throws CairnError WRONG_VERSION to refuse a peer that runs 0.1.0 */
   message(peer: PeerId, bytes: Uint8Array): void
-  /** The first connection to a peer was admitted. Addresses have no `/p2p`; a working one is first. */
-  connected(peer: PeerId, addresses: string[]): void
-  /** The last connection to a peer was closed. */
-  disconnected(peer: PeerId): void
-  /** A peer is needed but cannot be dialled. */
-  unreached?(peer: PeerId): void
   /** A peer was discovered on the LAN. Recently refused peers are omitted. */
   found(peer: PeerId, addresses: string[]): void
-  /** A handshake failed, or a peer violated a protocol. */
-  rejected(who: string, error: CairnError): void
 }
 
 export interface TransportOptions {
@@ -104,8 +97,6 @@ export interface TransportOptions {
    * directions.
    */
   bulkPort?: number | false | undefined
-  /** Another protocol version, for tests. */
-  version?: number
 }
 
 export interface Transport extends Pick<Bulk, 'sendBlocks' | 'fetchBlocks'> {
@@ -210,34 +201,36 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
     isPermissionless: () => isPublic(credentials),
     isStrict
   })
-  const greeted = (stream: Stream, connection: Connection) => links.greeted(stream, connection)
-  const offerPublic = () =>
-    libp2p.handle(PUBLIC_HELLO_PROTOCOL, greeted, { maxInboundStreams: 1, force: true })
   const links = createLinks({
     libp2p,
     self: id,
     credentials,
     privateAdmission: options.privateAdmission,
     gate,
-    joinedPublic: () => offerPublic().then(own.resolve),
+    joinedPublic: own.resolve,
     addresses: () => own.all().map(withoutPeer),
     on: {
       ...on,
-      unreached: (peer) => on.unreached?.(peer),
       connected(peer, addresses) {
         secure.forgive(peer)
         on.connected(peer, addresses)
       }
     },
     helloMs: limits.helloMs,
-    timeoutFactor: options.timeoutFactor,
-    version: options.version
+    timeoutFactor: options.timeoutFactor
   })
   const open = (peer: PeerId, role: Role) =>
     openChannel(links, peer, { role, stallMs: stallMsOf(role, limits) })
   const control = createControl({
     open: keptChannels((peer) => open(peer, 'control')),
-    deliver: on.message,
+    deliver(peer, bytes) {
+      try {
+        on.message(peer, bytes)
+      } catch (error) {
+        if (CairnError.is(error, 'WRONG_VERSION')) links.refuseOutdated(peer, error)
+        throw error
+      }
+    },
     isPrivate: () => credentials.secret !== undefined
   })
   const budgets = serverBudgets()
@@ -266,7 +259,7 @@ function partsOf(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: rea
   })
   const serving = { control: control.receive, bulk: serveOne }
   const made = { id, libp2p, own, limits, links, control, secure, bulk, rpc, budgets, serving }
-  return { ...made, gate, greeted, offerPublic }
+  return { ...made, gate }
 }
 
 function stallMsOf(role: Role, { bulkStallMs }: Limits): number {
@@ -274,22 +267,18 @@ function stallMsOf(role: Role, { bulkStallMs }: Limits): number {
 }
 
 async function offerProtocols(options: TransportOptions, parts: Made): Promise<void> {
-  const { on, bulkPort, admission, privateAdmission } = options
-  const { libp2p, links, limits, secure, serving, rpc, greeted, offerPublic } = parts
-  await libp2p.handle(HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
-  if (privateAdmission) await libp2p.handle(PRIVATE_HELLO_PROTOCOL, greeted, { maxInboundStreams: 1 })
-  if (isPublic(admission)) await offerPublic()
+  const { on, bulkPort } = options
+  const { libp2p, links, limits, secure, serving, rpc } = parts
+  await links.listen()
   for (const role of ['control', 'bulk'] as const) {
     const how = { role, links, on, stallMs: stallMsOf(role, limits), serve: serving[role] }
     const serve = (stream: Stream, connection: Connection) => serveStream(stream, connection, how)
     await libp2p.handle(PROTOCOLS[role], serve, { maxInboundStreams: STREAMS_A_PROTOCOL_MAX })
   }
   const offer = offerTo(libp2p, links)
-  for (const protocol of RPC_PROTOCOLS) {
-    await offer(protocol, REQUESTS_PER_PEER_MAX, (stream, connection) =>
-      rpc.answer(peerOf(connection), stream)
-    )
-  }
+  await offer(RPC_PROTOCOL, REQUESTS_PER_PEER_MAX, (stream, connection) =>
+    rpc.answer(peerOf(connection), stream)
+  )
   await offerSecure(offer, secure, bulkPort !== false)
 }
 
@@ -304,12 +293,7 @@ function transportOf(
     id,
     notes,
     addresses,
-    network() {
-      const { id: network, open, replicas } = credentials
-      if (network === undefined || open === undefined || replicas === undefined) return undefined
-      const { isPublic: _, invite: __, ...known } = credentials
-      return { ...known, id: network, open, replicas }
-    },
+    network: () => completeNetwork(credentials),
     dial: links.dial,
     lacksAddress: own.lacksAddress,
     learned: own.learned,

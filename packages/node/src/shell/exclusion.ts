@@ -3,7 +3,7 @@
  * waiting nor `cairn recover` is the remedy.
  */
 import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
-import { exclusionError } from '../net/private-hello.ts'
+import { exclusionError } from '../net/handshake-errors.ts'
 import type { Shell } from './shell.ts'
 import type { NodeRefs, RefName } from './subsystems.ts'
 

@@ -9,11 +9,10 @@ import type { Broadcast } from '../base/broadcast.ts'
 import type { RoundTrips } from '../base/round-trips.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Egress } from '../home/egress-limit.ts'
-import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
-import type { Refusals } from '../net/private-hello.ts'
+import type { PrivateAdmission } from '../net/private-handshake.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport.ts'
@@ -88,10 +87,8 @@ export interface Shell {
   fail(error: CairnError): void
 }
 
-export interface PrivateNetwork {
-  readonly gatekeeper: Gatekeeper
+export interface PrivateNetwork extends Pick<PrivateAdmission, 'gatekeeper' | 'refusals'> {
   readonly sync: LedgerSync
-  readonly refusals: Refusals
   /** The names of the nodes that revocations have taken off the roster during this run. */
   readonly formerNames: Map<PeerId, string>
 }

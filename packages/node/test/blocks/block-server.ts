@@ -9,6 +9,7 @@ import type { Answer } from '../../src/net/bulk-server.ts'
 import { openTransport, type Transport } from '../../src/net/transport.ts'
 import { temporary } from '../support/home.ts'
 import { blocksOf, onDisk, openNodes } from '../support/nodes.ts'
+import { membershipOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
 const receive = suite('receive')
@@ -24,9 +25,11 @@ receive(
     } & ReturnType<typeof parseInvite>
     const ignore = () => undefined
     const transport: Transport = await openTransport({
-      privateKey: identity.privateKey,
+      ...(await membershipOf(
+        { id: network, secret: secret as string, open: false, replicas: 3 },
+        identity.privateKey
+      )),
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      admission: { id: network, secret: secret as string, open: false, replicas: 3 },
       on: { message: ignore, connected: ignore, disconnected: ignore, found: ignore, rejected: ignore },
       bulk: {
         receive: async () => ({ items: [] }),

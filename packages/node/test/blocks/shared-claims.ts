@@ -10,6 +10,7 @@ import { parseInvite } from '../../src/home/network.ts'
 import { openTransport } from '../../src/net/transport.ts'
 import { temporary } from '../support/home.ts'
 import { blocksOf, copiesIn, eventually, onDisk, openNodes } from '../support/nodes.ts'
+import { membershipOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
 const shared = suite('widely shared blocks')
@@ -33,9 +34,11 @@ shared(
     }
     const ignore = () => undefined
     const transport = await openTransport({
-      privateKey: identity.privateKey,
+      ...(await membershipOf(
+        { id: network, secret: secret as string, open: false, replicas: 2 },
+        identity.privateKey
+      )),
       listen: ['/ip4/127.0.0.1/tcp/0'],
-      admission: { id: network, secret: secret as string, open: false, replicas: 2 },
       on: { message: ignore, connected: ignore, disconnected: ignore, found: ignore, rejected: ignore },
       bulk: {
         receive: async () => ({ items: [] }),

@@ -16,11 +16,10 @@ import { streamChannel } from '../../src/channels/stream.ts'
 import { CALL_PROTOCOL, TICKET_PROTOCOL, ticketCodec } from '../../src/channels/ticket.ts'
 import { connectChannel } from '../../src/channels/tls.ts'
 import { type Network, newNetwork } from '../../src/home/network.ts'
-import { acceptHandshake, HELLO_PROTOCOL } from '../../src/net/admission.ts'
 import { serveBulk, serverBudgets } from '../../src/net/bulk-server.ts'
 import { BULK_PROTOCOL } from '../../src/net/streams.ts'
 import { codeOf, keyOf, openPair, openPeer, until } from '../support/peers.ts'
-import { openRaw } from '../support/raw.ts'
+import { handshakeOf, openRaw } from '../support/raw.ts'
 import { scoped } from '../support/scope.ts'
 
 const block = new Uint8Array(100_000).fill(3)
@@ -51,8 +50,9 @@ async function callOn(connection: Connection, port: number): Promise<boolean> {
 
 /** A node whose tickets name a closed port, as behind a firewall or NAT. */
 async function openBehindWall(network: Network, port: number, called?: (stream: Stream) => void) {
+  const privateKey = await generateKeyPair('Ed25519')
   const node = await createLibp2p({
-    privateKey: await generateKeyPair('Ed25519'),
+    privateKey,
     addresses: { listen: ['/ip4/127.0.0.1/tcp/0'] },
     transports: [tcp()],
     connectionEncrypters: [noise()],
@@ -61,10 +61,11 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
   })
   const self = node.peerId.toString() as PeerId
   const requested = { calls: 0, tickets: 0, streams: 0 }
-  await node.handle(HELLO_PROTOCOL, (stream, connection) => {
+  const handshake = await handshakeOf(network, privateKey)
+  await node.handle(handshake.protocol, (stream, connection) => {
     const peer = connection.remotePeer.toString() as PeerId
     const signal = AbortSignal.timeout(30_000)
-    return acceptHandshake(stream, { self, peer, credentials: network, addresses: [], signal }, () => {})
+    return handshake.accept(stream, { self, peer, credentials: network, addresses: [], signal }, () => {})
   })
   if (called !== undefined)
     await node.handle(CALL_PROTOCOL, (stream) => {

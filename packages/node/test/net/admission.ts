@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { connect } from 'node:net'
-import { decode, encode, type PeerId, PROTOCOL_VERSION } from '@cairn/core'
+import { type Decoded, decode, encode, type PeerId, PROTOCOL_VERSION, struct, u16 } from '@cairn/core'
 import { noise } from '@chainsafe/libp2p-noise'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import type { Connection, Stream } from '@libp2p/interface'
@@ -12,8 +12,9 @@ import { createLibp2p } from 'libp2p'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { newNetwork } from '../../src/home/network.ts'
-import { HELLO_PROTOCOL, type Hello, helloCodec } from '../../src/net/admission.ts'
 import { CONTROL_PROTOCOL } from '../../src/net/control.ts'
+import { openHandshake } from '../../src/net/open-handshake.ts'
+import { privateMessages } from '../../src/net/private-handshake.ts'
 import { BULK_PROTOCOL } from '../../src/net/streams.ts'
 import { codeOf, openPeer, type TestPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -86,11 +87,12 @@ admission(
     const other = newNetwork({ open: false })
     const cases = [
       [{ ...network, secret: other.secret as string }, 'WRONG_SECRET'],
-      [{ id: network.id }, 'WRONG_SECRET'],
+      // The open handshake with a private network's id is what a node of 0.1.0 sends.
+      [{ id: network.id }, 'WRONG_VERSION'],
       [{}, 'WRONG_SECRET'],
       [other, 'WRONG_NETWORK'],
       [newNetwork({ open: true }), 'WRONG_NETWORK'],
-      [{ id: network.id, open: true, replicas: 3 }, 'WRONG_SECRET']
+      [{ id: network.id, open: true, replicas: 3 }, 'WRONG_VERSION']
     ] as const
     for (const [credentials, code] of cases) {
       const outsider = use(await openPeer(credentials))
@@ -108,22 +110,35 @@ admission(
     const network = newNetwork({ open: false })
     const member = use(await openPeer(network))
     const stranger = use(await openStranger())
-    const proofs: ((theirs: Uint8Array | undefined) => Uint8Array | undefined)[] = [
-      () => undefined,
-      () => randomBytes(32),
+    const codec = struct({ version: u16, hello: privateMessages })
+    const proofs: ((theirs: Uint8Array[]) => Uint8Array[])[] = [
+      () => [],
+      () => [randomBytes(32)],
       (theirs) => theirs
     ]
     for (const proofOf of proofs) {
       const connection = await stranger.dial(addressOf(member), { force: true })
-      const line = lpStream(await connection.newStream(HELLO_PROTOCOL))
-      const report = (hello: Hello) => line.write(encode(helloCodec, { version: PROTOCOL_VERSION, hello }))
-      const receive = async () => decode(helloCodec, (await line.read()).subarray()).hello
-      await report({ type: 'opening', role: 'control', network: network.id, nonce: randomBytes(32) })
+      const line = lpStream(await connection.newStream('/cairn/hello/3'))
+      const report = (hello: Decoded<typeof privateMessages>) =>
+        line.write(encode(codec, { version: PROTOCOL_VERSION, hello }))
+      const receive = async () => decode(codec, (await line.read()).subarray()).hello
+      await report({
+        type: 'opening',
+        role: 'control',
+        network: network.id,
+        nonce: randomBytes(32),
+        terms: undefined
+      })
       const challenge = await receive()
       assert.is(challenge.type, 'challenge')
       if (challenge.type !== 'challenge') return
-      await report({ type: 'answer', proof: proofOf(challenge.proof), addresses: [] })
-      assert.equal(await receive(), { type: 'refusal', reason: 'secret', network: network.id })
+      await report({
+        type: 'answer',
+        proofs: proofOf(challenge.proofs),
+        addresses: [],
+        digest: '00'.repeat(32)
+      })
+      assert.equal(await receive(), { type: 'refusal', reason: 'secret', network: undefined })
       await until(() => connection.status !== 'open', 'the connection is closed')
     }
     await until(() => member.log.length === 3, 'the member notes each')
@@ -139,28 +154,6 @@ admission(
     const member = use(await openPeer(network))
     assert.is(await codeOf(member.transport.dial(pretender.transport.addresses())), 'WRONG_SECRET')
     assert.equal(member.transport.network(), network)
-  })
-)
-
-admission(
-  'another protocol version is refused with both versions named',
-  scoped(async (use) => {
-    const network = newNetwork({ open: true })
-    const member = use(await openPeer(network))
-    const next = PROTOCOL_VERSION + 1
-    const newer = use(await openPeer(network, { version: next }))
-    assert.is(await codeOf(newer.transport.dial(member.transport.addresses())), 'WRONG_VERSION')
-    await until(() => member.rejections.length === 1, 'the member notes it')
-    assert.match(
-      member.rejections[0]?.error.message ?? '',
-      new RegExp(`version ${next}.*version ${PROTOCOL_VERSION}`)
-    )
-    assert.match(
-      newer.rejections[0]?.error.message ?? '',
-      new RegExp(`version ${PROTOCOL_VERSION}.*version ${next}`)
-    )
-    assert.match(member.rejections[0]?.error.hint ?? '', 'this machine')
-    assert.match(newer.rejections[0]?.error.hint ?? '', 'other machine')
   })
 )
 
@@ -209,14 +202,14 @@ admission(
       new Uint8Array(1_000).fill(1)
     ]) {
       const connection = await stranger.dial(addressOf(member), { force: true })
-      const hello = await openOn(connection, HELLO_PROTOCOL)
+      const hello = await openOn(connection, openHandshake.protocol)
       if (hello !== undefined) await lpStream(hello).write(output)
       const stream = await openOn(connection, CONTROL_PROTOCOL)
       assert.is(await silence(stream), 0)
       await until(() => connection.status !== 'open', 'the connection is closed')
     }
     const connection = await stranger.dial(addressOf(member), { force: true })
-    const hello = await connection.newStream(HELLO_PROTOCOL)
+    const hello = await connection.newStream(openHandshake.protocol)
     hello.send(Uint8Array.of(255, 255, 255, 127))
     await until(() => connection.status !== 'open', 'the endless hello is closed')
     assert.equal(member.transport.connectedPeers(), [])

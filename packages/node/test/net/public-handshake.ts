@@ -72,7 +72,7 @@ strangers(
       () => assert.unreachable(),
       (error) => {
         assert.is(error.code, 'WRONG_VERSION')
-        assert.match(error.message, 'speaks version 1001 of the protocol, this node version 3')
+        assert.match(error.message, 'speaks version 1002 of the protocol, this node version 3')
         assert.is(error.shellHint, 'update cairn on this machine')
       }
     )

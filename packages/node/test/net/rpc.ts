@@ -46,33 +46,26 @@ rpc(
   })
 )
 
-rpc('consecutive requests share a stream if the peer supports it', async () => {
+rpc('consecutive requests share a stream', async () => {
   const echo = async (_: PeerId, content: Uint8Array) => content
   const server = createRpc({
     connection: () => Promise.reject(new Error('it asks nobody')),
     answererOf: () => echo
   })
-  for (const [protocol, wanted] of [
-    ['/cairn/question/2', 2],
-    ['/cairn/question/1', 4]
-  ] as const) {
-    let opened = 0
-    const newStream = async () => {
-      opened++
-      const [here, there] = await streamPair()
-      here.protocol = protocol
-      there.protocol = protocol
-      void server.answer('client' as PeerId, there)
-      return here
-    }
-    const connection = { newStream } as unknown as Connection
-    const { ask } = createRpc({ connection: async () => connection, answererOf: () => undefined })
-    const requested = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
-    assert.equal((await Promise.all(['one', 'two'].map(requested))).map(textOf), ['one', 'two'])
-    assert.is(textOf(await requested('three')), 'three')
-    assert.is(textOf(await requested('four')), 'four')
-    assert.is(opened, wanted, protocol)
+  let opened = 0
+  const newStream = async () => {
+    opened++
+    const [here, there] = await streamPair()
+    void server.answer('client' as PeerId, there)
+    return here
   }
+  const connection = { newStream } as unknown as Connection
+  const { ask } = createRpc({ connection: async () => connection, answererOf: () => undefined })
+  const requested = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
+  assert.equal((await Promise.all(['one', 'two'].map(requested))).map(textOf), ['one', 'two'])
+  assert.is(textOf(await requested('three')), 'three')
+  assert.is(textOf(await requested('four')), 'four')
+  assert.is(opened, 2)
 })
 
 rpc.run()

@@ -2,10 +2,13 @@
 import { createHash } from 'node:crypto'
 import type { BlockKey, CairnError, PeerId } from '@cairn/core'
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import type { Ed25519PrivateKey } from '@libp2p/interface'
+import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { OutEntry } from '../../src/channels/frame.ts'
-import { type Network, newNetwork } from '../../src/home/network.ts'
-import type { Credentials } from '../../src/net/admission.ts'
+import { openGatekeeper } from '../../src/home/gatekeeper.ts'
+import { type Credentials, isPrivate, type Network, newNetwork } from '../../src/home/network.ts'
 import type { BulkServer } from '../../src/net/bulk-server.ts'
+import type { PrivateAdmission } from '../../src/net/private-handshake.ts'
 import {
   openTransport,
   type Transport,
@@ -25,7 +28,6 @@ export interface TestPeer extends AsyncDisposable {
 }
 
 export interface TestPeerOptions {
-  version?: number
   mdns?: boolean
   local?: boolean
   listen?: string[]
@@ -58,6 +60,22 @@ function memoryServer(blocks: Map<BlockKey, OutEntry>): BulkServer {
   }
 }
 
+/** The options of a transport with these credentials. In a private network its ledger is in memory. */
+export async function membershipOf(
+  admission: Credentials,
+  privateKey: Ed25519PrivateKey
+): Promise<Pick<TransportOptions, 'privateKey' | 'admission' | 'privateAdmission'>> {
+  const identity = { id: peerIdFromPrivateKey(privateKey).toString() as PeerId, privateKey }
+  const home = { identity, ledger: async () => undefined, saveLedger: async () => {} }
+  const privateAdmission: PrivateAdmission = {
+    gatekeeper: await openGatekeeper(home, admission.id ?? ''),
+    refusals: new Map(),
+    redeem: async () => false,
+    log() {}
+  }
+  return { privateKey, admission: { ...admission }, ...(isPrivate(admission) && { privateAdmission }) }
+}
+
 export async function openPeer(admission: Credentials, options: TestPeerOptions = {}): Promise<TestPeer> {
   const { bulk, listen = ['/ip4/127.0.0.1/tcp/0'], ...rest } = options
   const peer: Pick<TestPeer, 'messages' | 'log' | 'rejections' | 'found' | 'blocks'> = {
@@ -68,9 +86,8 @@ export async function openPeer(admission: Credentials, options: TestPeerOptions 
     blocks: new Map()
   }
   const transport = await openTransport({
-    privateKey: await generateKeyPair('Ed25519'),
+    ...(await membershipOf(admission, await generateKeyPair('Ed25519'))),
     listen,
-    admission: { ...admission },
     bulk: { ...memoryServer(peer.blocks), ...bulk },
     on: {
       message: (from, bytes) => peer.messages.push({ from, text: Buffer.from(bytes).toString() }),

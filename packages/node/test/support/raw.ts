@@ -2,17 +2,27 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import { noise } from '@chainsafe/libp2p-noise'
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import { multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import type { Network } from '../../src/home/network.ts'
-import { HELLO_PROTOCOL, initiateHandshake, type Role } from '../../src/net/admission.ts'
-import type { TestPeer } from './peers.ts'
+import type { Handshake, Role } from '../../src/net/handshake.ts'
+import { openHandshake } from '../../src/net/open-handshake.ts'
+import { privateHandshake } from '../../src/net/private-handshake.ts'
+import { membershipOf, type TestPeer } from './peers.ts'
+
+/** The handshake of a private or open network. */
+export async function handshakeOf(network: Network, privateKey: Ed25519PrivateKey): Promise<Handshake> {
+  const { privateAdmission } = await membershipOf(network, privateKey)
+  return privateAdmission === undefined ? openHandshake : privateHandshake(privateAdmission)
+}
 
 export async function openRaw() {
+  const privateKey = await generateKeyPair('Ed25519')
   const node = await createLibp2p({
-    privateKey: await generateKeyPair('Ed25519'),
+    privateKey,
     transports: [tcp()],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
@@ -27,15 +37,10 @@ export async function openRaw() {
     async enter(peer: TestPeer, network: Network, role: Role) {
       const address = multiaddr(peer.transport.addresses()[0])
       const connection = await node.dial(address, { force: true })
-      const hello = await connection.newStream(HELLO_PROTOCOL)
+      const { protocol, initiate } = await handshakeOf(network, privateKey)
       const signal = AbortSignal.timeout(30_000)
-      await initiateHandshake(hello, role, {
-        self,
-        peer: peer.id,
-        credentials: network,
-        addresses: [],
-        signal
-      })
+      const context = { self, peer: peer.id, credentials: network, addresses: [], signal }
+      await initiate(await connection.newStream(protocol), context, role)
       return connection
     },
     [Symbol.asyncDispose]: async () => node.stop()

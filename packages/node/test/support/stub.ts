@@ -18,6 +18,7 @@ import type { BulkServer } from '../../src/net/bulk-server.ts'
 import { openTransport } from '../../src/net/transport.ts'
 import { monotonicMs, startLoop } from '../../src/shell/loop.ts'
 import { FAST } from './nodes.ts'
+import { membershipOf } from './peers.ts'
 
 export interface Stub extends AsyncDisposable {
   readonly id: PeerId
@@ -45,15 +46,10 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
     ...bulk
   }
   let dispatch: ReturnType<typeof startLoop>['dispatch'] = () => undefined
+  const credentials = { id: network as string, secret: secret as string }
   const transport = await openTransport({
-    privateKey,
+    ...(await membershipOf({ ...credentials, open: false, replicas: node.network.replicas }, privateKey)),
     listen: ['/ip4/127.0.0.1/tcp/0'],
-    admission: {
-      id: network as string,
-      secret: secret as string,
-      open: false,
-      replicas: node.network.replicas
-    },
     on: {
       message: (from, bytes) => dispatch({ type: 'message', from, message: decodeMessage(bytes) }),
       connected: (peer) => dispatch({ type: 'connected', peer }),

@@ -1,0 +1,122 @@
+/** The reasons for which a handshake is refused, and the error that each side reports. */
+import { CairnError, type Exclusion, type PeerId } from '@cairn/core'
+import { type Credentials, isPrivate } from '../home/network.ts'
+
+/** In the wire order of the private handshake. */
+export const REASONS = [
+  ...['version', 'network', 'secret', 'unready'],
+  ...['expelled', 'revoked', 'expired', 'used', 'undecided', 'disputed']
+] as const
+export type Reason = (typeof REASONS)[number]
+
+type Context = { peer: PeerId; credentials: Credentials }
+
+const denied = (text: string, hint = 'get a new invite from a node of the network: cairn invite') =>
+  new CairnError('WRONG_SECRET', text, { hint })
+const busy = (text: string, hint: string) => new CairnError('BUSY', text, { hint })
+
+/** The error of the side that was refused. */
+export function refusalReceived(
+  { peer, credentials }: Context,
+  reason: Reason,
+  theirNetwork: string | undefined
+): CairnError {
+  switch (reason) {
+    case 'version':
+      return new CairnError('WRONG_VERSION', `${peer} speaks another version of the protocol`)
+    case 'network':
+      return wrongNetwork(credentials.id, theirNetwork)
+    case 'secret':
+      if (isPrivate(credentials)) return wrongSecret(peer)
+      return denied(
+        `${peer} belongs to a private network, which requires an invite`,
+        'join with the whole line that `cairn invite` prints on a node of the network'
+      )
+    case 'unready':
+      return busy(`${peer} has not joined a network itself yet`, 'try again shortly')
+    case 'expelled':
+      return exclusionError(peer, reason)
+    case 'revoked':
+      return credentials.replicas === undefined
+        ? denied('the invite was revoked: the network has changed its secret')
+        : exclusionError(peer, reason)
+    case 'expired':
+      return denied('the invite has expired')
+    case 'used':
+      return denied('the invite was for one node only, and another has used it')
+    case 'undecided':
+      return busy(
+        `${peer} cannot tell whether the single-use invite was used`,
+        'try again when most nodes of the network are online'
+      )
+    case 'disputed':
+      return denied(
+        `${peer} and this node disagree on which nodes were expelled`,
+        'see "A machine is stolen" in the disaster recovery guide'
+      )
+  }
+}
+
+/** The error of the side that refuses, for its log. */
+export function refusalSent(context: Context, reason: Reason, theirNetwork: string | undefined): CairnError {
+  const refused = (why: string) => new CairnError('WRONG_SECRET', `refused ${context.peer}: ${why}`)
+  switch (reason) {
+    case 'expelled':
+      return refused('it was expelled')
+    case 'revoked':
+      return refused('its secret or invite was revoked')
+    case 'unready':
+      return new CairnError('BUSY', 'this node has not joined a network yet')
+    case 'undecided':
+      return new CairnError(
+        'BUSY',
+        `refused ${context.peer} for now: its single-use invite cannot be checked`
+      )
+    case 'expired':
+      return refused('its invite has expired')
+    case 'used':
+      return refused('its single-use invite was used before')
+    default:
+      return refusalReceived(context, reason, theirNetwork)
+  }
+}
+
+/** The error of a former member. `by` is the name or id of the node that refuses it. */
+export function exclusionError(by: string, reason: Exclusion): CairnError {
+  if (reason === 'expelled') {
+    return denied(
+      `${by} refuses this node: it was expelled from the network`,
+      'to use this machine again, join with a new invite and an empty data directory'
+    )
+  }
+  return denied(
+    `${by} refuses this node: the network changed its secret without it, so it needs a new invite`,
+    `run cairn invite on ${by}, and restart this node with cairn join INVITE; it keeps its data`
+  )
+}
+
+export function wrongNetwork(ours: string | undefined, theirs: string | undefined): CairnError {
+  const from = ours === undefined ? '' : `; this node belongs to ${ours}`
+  return new CairnError('WRONG_NETWORK', `that node belongs to network ${theirs ?? 'unknown'}${from}`, {
+    hint: 'join with an invite to the right network; a data directory belongs to one network'
+  })
+}
+
+export function wrongSecret(peer: PeerId): CairnError {
+  return denied(`${peer} and this node have different network secrets`)
+}
+
+export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnError {
+  const hint = `update cairn ${theirs > ours ? 'on this machine' : 'on the other machine'}`
+  const text = `${peer} speaks version ${theirs} of the protocol, this node version ${ours}`
+  return new CairnError('WRONG_VERSION', text, { hint })
+}
+
+/** The advice is in the message, because the log omits hints. */
+export function outdatedPeer(peer: PeerId): CairnError {
+  return new CairnError(
+    'WRONG_VERSION',
+    `refused ${peer}: it runs cairn 0.1.0, and must be upgraded to 0.2.0 or later`,
+    { hint: 'upgrade a running network to 0.2.0 first, node by node; a stopped one can skip that release' }
+  )
+}
