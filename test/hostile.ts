@@ -7,10 +7,10 @@
 import { readFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
-import { encodeMessage, type PeerId, type Rumour } from '@cairn/core'
+import { encodeMessage } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { flood, intrude } from '../packages/node/test/support/intruder.ts'
+import { flood, intrude, phantoms } from '../packages/node/test/support/intruder.ts'
 import { clientOf, met, type Node, withNodes } from './support/nodes.ts'
 
 const IS_LINUX = process.platform === 'linux'
@@ -59,21 +59,6 @@ async function costOf(
   return { cpu, grownMib: highest - before.rss }
 }
 
-const phantoms = (from: number, count: number): Rumour[] =>
-  Array.from({ length: count }, (_, i) => ({
-    type: 'metadata',
-    member: {
-      ...{
-        id: `invented-${from + i}` as PeerId,
-        incarnation: 0,
-        state: 'alive',
-        addresses: [],
-        capacity: 2 ** 40
-      },
-      ...{ zone: undefined, name: undefined, full: false, http: undefined, version: '1' }
-    }
-  }))
-
 const hostile = suite('hostile peers')
 
 /** Memory limit per hostile peer, including uncollected garbage. */
@@ -94,14 +79,15 @@ hostile(
     const [node] = await network(1)
     if (node === undefined) throw new Error('one node was started')
     const intruder = await intrude(node, await clientOf([node]).invite())
-    const news = (from: number) => encodeMessage({ type: 'news', rumours: phantoms(from, 100) })
+    const news = () => encodeMessage({ type: 'news', rumours: phantoms(100) })
     const ping = encodeMessage({ type: 'ping', seq: 1, digest: { a: 1, b: 1 }, rumours: [] })
     const floods: [string, Uint8Array[], number?][] = [
       ['nonsense', [new Uint8Array(60_000).fill(255)]],
       ['small messages', [encodeMessage({ type: 'probed', seq: 1, reached: true })]],
-      ['the same news', [news(0)]],
+      ['the same news', [news()]],
       ['questions whose answers are not read', [ping]],
-      ['invented members', Array.from({ length: 210 }, (_, i) => news(i * 100)), INVENTED_GROWN_MIB_MAX]
+      // More than a node verifies of one peer's signatures during the flood.
+      ['invented members', Array.from({ length: 40 }, news), INVENTED_GROWN_MIB_MAX]
     ]
     try {
       for (const [what, frames, mostMib] of floods) {

@@ -150,7 +150,7 @@ core('discards handoff confirmations after a disconnect or a new incarnation', (
     assert.is(pendingHandoff(one).blocks, 0)
   }
   settle()
-  const reborn = { ...member(1), incarnation: 5 } as OnlineMember
+  const reborn = { ...member(1), incarnation: 5, signature: new Uint8Array(64) } as OnlineMember
   coreStep(one, { type: 'disconnected', peer: peer(1) }, 1)
   assert.is(pendingHandoff(one).blocks, 2)
   settle()

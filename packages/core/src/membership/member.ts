@@ -45,7 +45,7 @@ export interface Member extends MemberMetadata {
   /** The member raises it whenever its metadata changes or it is suspected. */
   incarnation: number
   state: MemberState
-  /** Its signature over the metadata (`signed-metadata.ts`). The earliest 0.1.0 nodes do not sign. */
+  /** Its signature over the metadata (`signed-metadata.ts`). Absent once it has left. */
   signature?: Uint8Array
 }
 
@@ -111,10 +111,7 @@ const METADATA = {
 }
 const metadataCodec: Codec<MemberMetadata> = struct(METADATA)
 
-/**
- * The signature is encoded as an extra last address of 128 hexadecimal digits. The earliest 0.1.0 nodes treat
- * it as an address that they cannot dial, and forward it.
- */
+/** On the wire, the signature is an extra last address of 128 hexadecimal digits. */
 function withSignature<M extends MemberMetadata & { signature?: Uint8Array }>(plain: Codec<M>): Codec<M> {
   return {
     write(out, member) {

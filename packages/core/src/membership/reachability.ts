@@ -57,7 +57,7 @@ export function tickReach(state: Membership, nowMs: number): void {
 
 /** Starts a round. Returns the number of members asked. */
 function requestDialBacks(state: Membership): number {
-  const fit = [...state.connected].filter((id) => supportsDialBack(state, id))
+  const fit = [...state.connected].filter((id) => isOnlineMember(state, id))
   const peers = fit.length <= DIAL_BACKS ? fit : drawSome(fit, DIAL_BACKS, state.random, () => true)
   for (const id of peers) {
     state.reach.answers.set(id, undefined)
@@ -117,9 +117,9 @@ export function recordConnected({ reach }: Membership, peer: PeerId, nowMs: numb
  */
 export function requestReverseDial(state: Membership, peer: PeerId): void {
   const { reach, connected, random } = state
-  if (reach.calling.delete(peer) || !supportsDialBack(state, peer)) return
+  if (reach.calling.delete(peer) || !isOnlineMember(state, peer)) return
   const near = neighboursOf({ table: state.table, self: peer }).filter((id) => {
-    return id !== state.self && id !== peer && supportsDialBack(state, id)
+    return id !== state.self && id !== peer && isOnlineMember(state, id)
   })
   const nearBoth = near.filter((id) => connected.has(id))
   if (nearBoth.length === 0 && reach.calling.size >= LIMITS.dials) return
@@ -131,9 +131,9 @@ export function requestReverseDial(state: Membership, peer: PeerId): void {
 
 export function onReachMessage(state: Membership, from: PeerId, message: ReachMessage, nowMs: number): void {
   const { reach, connected, table } = state
-  if (!supportsDialBack(state, from)) return
+  if (!isOnlineMember(state, from)) return
   if (message.type === 'call') {
-    if (connected.has(message.peer) && supportsDialBack(state, message.peer)) {
+    if (connected.has(message.peer) && isOnlineMember(state, message.peer)) {
       send(state, message.peer, { type: 'called', peer: from })
     }
   } else if (message.type === 'called') {
@@ -154,8 +154,6 @@ export function dialledAnew(state: Membership, peer: PeerId, reached: boolean): 
   if (state.reach.dialling.delete(peer)) send(state, peer, { type: 'dialled', reached })
 }
 
-/** The earliest 0.1.0 nodes, recognisable by the missing signature, cannot read these messages. */
-function supportsDialBack({ table }: Membership, id: PeerId): boolean {
-  const member = table.known.get(id)?.member
-  return member?.signature !== undefined && isOnline(member.state)
+function isOnlineMember({ table }: Membership, id: PeerId): boolean {
+  return isOnline(table.known.get(id)?.member.state ?? 'dead')
 }

@@ -1,17 +1,12 @@
-/**
- * Authentication of member metadata. Each member signs its own; the earliest 0.1.0 nodes do not, and a
- * private network accepts theirs unsigned. Unsigned gossip cannot overwrite a member that is known to sign:
- * it only triggers a table sync with that member.
- */
+/** Authentication of member metadata. Gossip about a member counts only with that member's signature. */
 
 import type { PeerId } from '../base/block.ts'
 import { concat, toUtf8 } from '../base/bytes.ts'
 import { encode } from '../base/codec.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
-import { evictOldest } from '../base/lru.ts'
 import { type Member, type OnlineMember, type SettledMember, unsignedCodec } from './member.ts'
-import { type Membership, probeSoon } from './state.ts'
+import type { Membership } from './state.ts'
 
 const DOMAIN = toUtf8('cairn/facts/1\n')
 
@@ -28,21 +23,7 @@ export function signMetadata(member: Member, { sign }: Pick<Crypto, 'sign'>): On
 
 /** Whether to accept a member record received from a peer. */
 export function isAuthentic(state: Membership, member: SettledMember, from: PeerId, nowMs: number): boolean {
-  const { id, signature } = member
-  if (signature !== undefined) return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)
-  if (state.isPublic) return false
-  if (from === id) return true // authenticated by its connection
-  if (state.table.known.get(id)?.member.signature === undefined) return true
-  verifyWithMember(state, id)
-  return false
-}
-
-/** Queues a probe of a member, followed by a table sync when it acks. */
-function verifyWithMember(state: Membership, id: PeerId): void {
-  const { doubted } = state
-  doubted.add(id)
-  evictOldest(doubted, LIMITS.urgent)
-  probeSoon(state, id)
+  return member.signature !== undefined && mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)
 }
 
 /** Whether a record has its member's signature. A dead member signed it as alive or leaving. */

@@ -70,8 +70,6 @@ export interface Membership {
   readonly checks: { second: number; all: number; of: Map<PeerId, number> }
   /** Probes triggered by accusations in the current second, and the time of our last refutation. */
   readonly heed: { second: number; probes: number; answeredMs: number }
-  /** Members with a pending unsigned report. We sync with each when it acks a probe. */
-  readonly doubted: Set<PeerId>
   /** Lower bound on the next suspicion deadline. */
   suspicionsDueMs: number
   newsDueMs: number

@@ -129,7 +129,6 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     metersSecond: 0,
     checks: { second: 0, all: 0, of: new Map() },
     heed: { second: 0, probes: 0, answeredMs: Number.NEGATIVE_INFINITY },
-    doubted: new Set(),
     suspicionsDueMs: Number.POSITIVE_INFINITY,
     newsDueMs: Number.POSITIVE_INFINITY,
     persistDueMs: Number.POSITIVE_INFINITY,
@@ -275,8 +274,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
     }
     case 'ack':
       onAck(state, from, message.seq)
-      if (state.doubted.delete(from)) syncNow(state, from)
-      else syncIfDifferent(state, from, message.digest, nowMs)
+      syncIfDifferent(state, from, message.digest, nowMs)
       return
     case 'probe':
       relay(state, from, message, nowMs)

@@ -5,7 +5,7 @@ import { signHold } from '../../src/audits/statements.ts'
 import { seeded } from '../../src/base/random.ts'
 import { coreDeadline, coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
-import type { OnlineMember } from '../../src/membership/member.ts'
+import { signMetadata } from '../../src/membership/signed-metadata.ts'
 import type { Core, CoreAction, CoreEvent } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
 import { encrypted, keyIn, member, peer } from '../support/data.ts'
@@ -24,7 +24,7 @@ function coreOf(): Core {
     0
   )
   for (const n of [1, 2]) {
-    const rumours = [{ type: 'metadata', member: member(n) as OnlineMember } as const]
+    const rumours = [{ type: 'metadata', member: signMetadata(member(n), encrypted(peer(n))) } as const]
     on(core, { type: 'message', from: peer(n), message: { type: 'news', rumours } })
   }
   return core

@@ -1,4 +1,4 @@
-import { type Gossip, leftStatement, type OnlineMember, type Rumour, signMetadata } from '@cairn/core'
+import { type Gossip, leftStatement, type OnlineMember, type Rumour } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS, MEMBER_LIMITS } from '../../src/base/limits.ts'
@@ -6,11 +6,11 @@ import {
   alive,
   answer,
   context,
-  metadataOf,
   NO_DIGEST,
   peer,
   sealOf,
-  sent
+  sent,
+  signed
 } from '../support/membership-harness.ts'
 
 const news = (...rumours: Rumour[]): Gossip => ({ type: 'news', rumours })
@@ -29,7 +29,7 @@ view('accepts metadata of a newer incarnation and reports the change', () => {
   const self = context()
   const first = self.receive('a', news({ type: 'metadata', member: alive('b') }))
   assert.ok(first.some((action) => action.type === 'member' && action.was === undefined))
-  const member = { ...alive('b', 1), full: true }
+  const member = signed({ ...alive('b', 1), full: true })
   const next = self.receive('a', news({ type: 'metadata', member }))
   assert.ok(next.some((action) => action.type === 'member' && action.was === 'alive' && action.member.full))
   assert.equal(self.receive('a', news({ type: 'metadata', member: alive('b', 0) })), [])
@@ -137,38 +137,32 @@ view('accepts a departure only if the departing member signed it', () => {
 })
 
 /** A metadata rumour signed by `by`. */
-const signed = (member: OnlineMember, by: string = member.id): Rumour => {
-  return { type: 'metadata', member: signMetadata(member, { sign: (bytes) => sealOf(by, bytes) }) }
+const rumourOf = (member: OnlineMember, by: string = member.id): Rumour => {
+  return { type: 'metadata', member: signed(member, by) }
 }
 
 view('accepts metadata from any sender, but only if its member signed it', () => {
   const self = context(OTHERS)
-  self.receive('a', news(signed({ ...alive('b', 1), capacity: 7 })))
+  self.receive('a', news(rumourOf({ ...alive('b', 1), capacity: 7 })))
   assert.is(self.member('b')?.capacity, 7)
-  self.receive('a', news(signed({ ...alive('b', 2), capacity: 8 }, 'a'), signed(alive('x'), 'a')))
+  self.receive('a', news(rumourOf({ ...alive('b', 2), capacity: 8 }, 'a'), rumourOf(alive('x'), 'a')))
   assert.is(self.member('b')?.capacity, 7)
   assert.is(self.member('x'), undefined)
 })
 
-view('checks unsigned gossip about a signing member with that member itself', () => {
+view('ignores unsigned metadata, even from the member itself', () => {
   const self = context(OTHERS)
-  self.receive('b', news(signed(alive('b', 1))))
-  const rewritten = { ...alive('b', 5), addresses: ['/dns/elsewhere'] }
-  const actions = self.receive('a', news({ type: 'metadata', member: rewritten }))
-  assert.equal(self.member('b')?.addresses, ['/dns/b'])
-  assert.equal(
-    sent(actions, 'ping').map(({ to }) => to),
-    ['b']
-  )
-  assert.equal(
-    sent(answer(self, actions, ['b']), 'digests').map(({ to }) => to),
-    ['b']
-  )
-  // Unsigned metadata from the member itself, as after a downgrade to a version that does not sign.
-  self.receive('b', news({ type: 'metadata', member: { ...alive('b', 6), capacity: 9 } }))
-  assert.is(self.member('b')?.capacity, 9)
-  self.receive('a', news({ type: 'metadata', member: { ...alive('b', 7), capacity: 10 } }))
-  assert.is(self.member('b')?.capacity, 10, 'gossip about a non-signing member is accepted again')
+  for (const [from, name] of [
+    ['a', 'b'],
+    ['b', 'b'],
+    ['a', 'x'],
+    ['x', 'x']
+  ] as const) {
+    const { signature: _, ...member } = { ...alive(name, 5), capacity: 9 }
+    self.receive(from, news({ type: 'metadata', member }))
+  }
+  assert.is(self.member('b')?.capacity, 1)
+  assert.is(self.member('x'), undefined)
 })
 
 view('rate-limits signature checks', () => {
@@ -176,13 +170,14 @@ view('rate-limits signature checks', () => {
   const known = () => self.state.table.known.size
   const flood = () => {
     for (let i = 0; i < 80; i++) {
-      self.receive('a', news(...Array.from({ length: 20 }, (_, k) => signed(alive(`m${i}-${k}`)))))
+      self.receive('a', news(...Array.from({ length: 20 }, (_, k) => rumourOf(alive(`m${i}-${k}`)))))
     }
   }
   const before = known()
+  self.nowMs += 1_000
   flood()
   assert.is(known() - before, GOSSIP_LIMITS.checksPerSecondOfOne)
-  self.receive('b', news(signed(alive('other'))))
+  self.receive('b', news(rumourOf(alive('other'))))
   assert.ok(self.member('other'))
   self.nowMs += 1_000
   flood()
@@ -191,7 +186,7 @@ view('rate-limits signature checks', () => {
 
 view('a leaving member stays leaving while it is suspected', () => {
   const self = context(OTHERS)
-  self.receive('b', news({ type: 'metadata', member: { ...alive('b', 1), state: 'leaving' } }))
+  self.receive('b', news({ type: 'metadata', member: signed({ ...alive('b', 1), state: 'leaving' }) }))
   self.receive('a', news(suspect('b', 'a', 1)))
   assert.is(self.member('b')?.state, 'leaving')
   assert.is(self.state.suspicions.size, 1)
@@ -223,6 +218,6 @@ view('bounds the table by evicting the longest dead members', () => {
   assert.ok(self.member('me'))
 })
 
-const join = (name: string): Rumour => ({ type: 'metadata', member: { ...alive(name), ...metadataOf(name) } })
+const join = (name: string): Rumour => ({ type: 'metadata', member: alive(name) })
 
 view.run()

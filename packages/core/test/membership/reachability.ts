@@ -1,10 +1,4 @@
-import {
-  BEHIND_ROUTER,
-  createMembership,
-  type Gossip,
-  type MembershipAction,
-  signMetadata
-} from '@cairn/core'
+import { BEHIND_ROUTER, createMembership, type Gossip, type MembershipAction } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -14,14 +8,12 @@ import {
   context,
   metadataOf,
   peer,
-  sealOf,
   sent
 } from '../support/membership-harness.ts'
 
 const OTHERS = ['a', 'b', 'c']
 const ALL = [...OTHERS, 'd', 'e']
 
-/** A member whose peers sign their metadata, and therefore support dial-backs. */
 function among(others: string[]): Context {
   const self = context()
   for (const name of others) meet(self, name)
@@ -29,9 +21,8 @@ function among(others: string[]): Context {
 }
 
 function meet(self: Context, name: string): void {
-  const member = signMetadata(alive(name, 1), { sign: (bytes) => sealOf(name, bytes) })
   self.on({ type: 'connected', peer: peer(name) })
-  self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member }] })
+  self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member: alive(name, 1) }] })
 }
 
 const reportedOf = (actions: readonly MembershipAction[], type: Gossip['type']) =>
@@ -156,14 +147,6 @@ reach('a connected neighbour relays a request, and the undialable member dials o
   assert.equal(dials, [{ type: 'dial', peer: 'c', addresses: ['/dns/c'] }])
   assert.equal(self.receive('a', { type: 'called', peer: peer('b') }), [], 'it is connected')
   assert.equal(self.receive('a', { type: 'called', peer: peer('stranger') }), [])
-})
-
-reach('exchanges no reachability messages with nodes that do not sign', () => {
-  const self = context(OTHERS)
-  const actions = [...self.runTo(60_000), ...self.on({ type: 'unreached', peer: peer('a') })]
-  for (const type of ['call', 'called', 'dial-me', 'dialled'] as const)
-    assert.equal(reportedOf(actions, type), [])
-  assert.equal(self.receive('a', { type: 'dial-me' }), [])
 })
 
 reach('runs one dial-back per member at a time, and reports the result', () => {

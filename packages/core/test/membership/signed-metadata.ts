@@ -12,12 +12,12 @@ const crypto = {
 
 const signed = suite('signed facts')
 
-signed('an old node forwards the signature as an address', () => {
+signed('the signature is encoded as a last address', () => {
   const own = signMetadata({ ...alive('a', 3), zone: 'attic' }, crypto)
-  const seenByOld: OnlineMember = decode(unsignedCodec, encode(signedMemberCodec, own))
-  assert.is(seenByOld.signature, undefined)
-  assert.equal(seenByOld.addresses.slice(0, -1), own.addresses, 'the real addresses come first')
-  const reported = decode(signedMemberCodec, encode(unsignedCodec, seenByOld))
+  const onWire: OnlineMember = decode(unsignedCodec, encode(signedMemberCodec, own))
+  assert.is(onWire.signature, undefined)
+  assert.equal(onWire.addresses.slice(0, -1), own.addresses, 'the real addresses come first')
+  const reported = decode(signedMemberCodec, encode(unsignedCodec, onWire))
   assert.equal(reported, own)
   assert.ok(hasSigned(reported, crypto))
 })
@@ -33,7 +33,8 @@ signed('a signature covers metadata, incarnation and state, and stays valid afte
     { addresses: [] }
   ]
   for (const other of forged) assert.not(hasSigned({ ...own, ...other }, crypto), JSON.stringify(other))
-  assert.not(hasSigned(alive('a'), crypto), 'nothing was signed')
+  const { signature: _, ...unsigned } = own
+  assert.not(hasSigned(unsigned, crypto), 'nothing was signed')
 })
 
 signed.run()

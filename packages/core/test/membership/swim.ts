@@ -1,7 +1,16 @@
 import { deadline, type Gossip, leftStatement, members, type Rumour } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { alive, answer, context, NO_DIGEST, peer, sealOf, sent } from '../support/membership-harness.ts'
+import {
+  alive,
+  answer,
+  context,
+  NO_DIGEST,
+  peer,
+  sealOf,
+  sent,
+  signed
+} from '../support/membership-harness.ts'
 
 const OTHERS = ['a', 'b', 'c', 'd']
 const suspect = (id: string, accuser: string): Rumour => ({
@@ -72,7 +81,7 @@ membership('rate-limits persisting the member list', () => {
   const self = context(OTHERS)
   const retains: string[][] = []
   for (let i = 0; i < 100; i++) {
-    const metadata = { ...alive('a', i + 1), addresses: [`/dns/${i}`] }
+    const metadata = signed({ ...alive('a', i + 1), addresses: [`/dns/${i}`] })
     self.receive('a', { type: 'news', rumours: [{ type: 'metadata', member: metadata }] })
     const actions = self.runTo(self.nowMs + 1_000)
     answer(self, actions, OTHERS)

@@ -16,7 +16,16 @@ import {
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { excludeFromSync, put } from '../../src/membership/table.ts'
-import { alive, type Context, context, NO_DIGEST, peer, sealOf, sent } from '../support/membership-harness.ts'
+import {
+  alive,
+  type Context,
+  context,
+  NO_DIGEST,
+  peer,
+  sealOf,
+  sent,
+  signed
+} from '../support/membership-harness.ts'
 
 function hold(self: Context, member: Member, signature?: Uint8Array): void {
   put(self.state.table, member, self.nowMs, signature)
@@ -34,7 +43,7 @@ const contentOf = (self: Context) =>
     .join('\n')
 
 /** Runs a table sync from `a` to `b`. Returns the bytes exchanged. */
-function exchange(a: Context, b: Context): number {
+function exchange(a: Context, b: Context, latencyMs = 10): number {
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
   const contexts = new Map([
     [a.state.self, a],
@@ -53,7 +62,7 @@ function exchange(a: Context, b: Context): number {
     const size = encode(gossipCodec, message).length
     assert.ok(size <= GOSSIP_LIMITS.messageBytes)
     bytes += size
-    a.nowMs += 10
+    a.nowMs += latencyMs
     b.nowMs = a.nowMs
     for (const action of contexts.get(to)?.receive(from, message) ?? []) {
       if (action.type !== 'send' || !contexts.has(action.to)) continue
@@ -69,11 +78,12 @@ function exchange(a: Context, b: Context): number {
 const exchanges = suite('table sync')
 
 exchanges('costs under 4 kB where tables of 10,000 differ by one member', () => {
-  for (const other of [undefined, alive('m77', 1), { ...alive('m77', 1), state: 'leaving' } as Member]) {
+  const all = Array.from({ length: 10_000 }, (_, i) => alive(`m${i}`))
+  for (const other of [undefined, alive('m77', 1), signed({ ...alive('m77', 1), state: 'leaving' })]) {
     const [a, b] = [contextOf('a'), contextOf('b')]
-    for (let i = 0; i < 10_000; i++) {
-      hold(a, alive(`m${i}`))
-      if (i !== 77) hold(b, alive(`m${i}`))
+    for (const [i, member] of all.entries()) {
+      hold(a, member)
+      if (i !== 77) hold(b, member)
       else if (other !== undefined) hold(b, other)
     }
     hold(a, alive('b'))
@@ -88,7 +98,7 @@ exchanges('sends a new member the whole table in pages', () => {
   const [a, b] = [contextOf('a'), contextOf('b')]
   for (let i = 0; i < 9_000; i++) hold(a, alive(`m${i}`))
   hold(a, alive('b'))
-  exchange(b, a)
+  exchange(b, a, 500) // within the rate limit of signature checks
   assert.is(members(b.state).length, 9_002)
   assert.is(members(a.state).length, 9_002)
 })
@@ -105,7 +115,7 @@ exchanges('any two tables converge, except for deaths that one side must confirm
         if (random() < 0.2) continue
         const state = states[pick(random, states.length)] as MemberState
         const incarnation = pick(random, 3)
-        const member = { ...alive(`m${i}`, incarnation), state } as Member
+        const member = signed({ ...alive(`m${i}`, incarnation), state })
         const signature = sealOf(member.id, leftStatement(member.id, incarnation))
         hold(self, member, state === 'left' ? signature : undefined)
       }

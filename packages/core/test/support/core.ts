@@ -3,7 +3,7 @@
 import { seeded } from '../../src/base/random.ts'
 import { coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
-import type { OnlineMember } from '../../src/membership/member.ts'
+import { signMetadata } from '../../src/membership/signed-metadata.ts'
 import type { Core, CoreAction } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
 import { member, peer, sha256 } from './data.ts'
@@ -26,7 +26,7 @@ export function newCore(nowMs = 0): Core {
 }
 
 export function meet(core: Core, n: number, nowMs = 0): CoreAction[] {
-  const rumour = { type: 'metadata', member: member(n) as OnlineMember } as const
+  const rumour = { type: 'metadata', member: signMetadata(member(n), CRYPTO) } as const
   return receive(core, n, { type: 'news', rumours: [rumour] }, nowMs)
 }
 

@@ -28,7 +28,14 @@ export function metadataOf(name: string): MemberMetadata {
 }
 
 export function alive(name: string, incarnation = 0): OnlineMember {
-  return { id: peer(name), incarnation, state: 'alive', ...metadataOf(name) }
+  return signed({ id: peer(name), incarnation, state: 'alive', ...metadataOf(name) })
+}
+
+/** A dead or departed member was signed while it was alive. */
+export function signed<M extends Member>(member: M, by: string = member.id): M {
+  const state = member.state === 'leaving' ? 'leaving' : 'alive'
+  const { signature } = signMetadata({ ...member, state }, { sign: (bytes) => sealOf(by, bytes) })
+  return { ...member, signature }
 }
 
 /** A fake signature of the real length, distinct for each signer and statement. */
@@ -79,9 +86,7 @@ export function context(
     member: (of) => state.table.known.get(peer(of))?.member
   }
   for (const other of others) {
-    const member = signMetadata(alive(other), { sign: (bytes) => sealOf(other, bytes) })
-    const statement = among.isPublic === true ? member : alive(other)
-    self.receive(other, { type: 'news', rumours: [{ type: 'metadata', member: statement }] })
+    self.receive(other, { type: 'news', rumours: [{ type: 'metadata', member: alive(other) }] })
     self.on({ type: 'connected', peer: peer(other) })
   }
   return self

@@ -1,8 +1,11 @@
 /** An admitted peer that writes raw bytes as fast as it can, and never reads. */
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
+import { type Member, type Rumour, signMetadata } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import * as assert from 'uvu/assert'
+import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'
 import { type Network, parseInvite } from '../../src/home/network.ts'
 import { CONTROL_PROTOCOL } from '../../src/net/control.ts'
 import type { TestPeer } from './peers.ts'
@@ -28,6 +31,17 @@ export async function intrude(
     [Symbol.asyncDispose]: () => raw[Symbol.asyncDispose]()
   }
 }
+
+/** Validly signed gossip about members that do not exist. */
+export const phantoms = (count: number): Rumour[] =>
+  Array.from({ length: count }, () => {
+    const identity = identityFromSeed(randomBytes(32))
+    const member: Member = {
+      ...{ id: identity.id, incarnation: 0, state: 'alive', addresses: [], capacity: 2 ** 40 },
+      ...{ zone: undefined, name: undefined, full: false, http: undefined, version: '1' }
+    }
+    return { type: 'metadata', member: signMetadata(member, cryptoOf(identity)) }
+  })
 
 /** Sends frames as fast as the node reads them, and reopens any stream or connection that the node closes. */
 export async function flood(

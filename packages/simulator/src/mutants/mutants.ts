@@ -292,23 +292,23 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'metadata signatures are not verified',
     file: 'core/src/membership/signed-metadata.ts',
-    find: 'return mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
-    put: 'return true',
+    find: 'mayVerify(state, from, nowMs) && hasSigned(member, state.crypto)',
+    put: 'true',
     experiment: 'slander'
   },
   {
     name: 'unsigned gossip overwrites signed metadata',
     seed: 2,
     file: 'core/src/membership/signed-metadata.ts',
-    find: 'if (state.table.known.get(id)?.member.signature === undefined) return true',
-    put: 'return true',
+    find: 'return member.signature !== undefined &&',
+    put: 'return member.signature === undefined ||',
     experiment: 'slander'
   },
   {
     name: 'a public network accepts unsigned metadata',
     file: 'core/src/membership/signed-metadata.ts',
-    find: 'if (state.isPublic) return false',
-    put: 'if (state.isPublic) return true',
+    find: 'return member.signature !== undefined &&',
+    put: 'return member.signature === undefined ? state.isPublic :',
     experiment: 'slander'
   },
   {
