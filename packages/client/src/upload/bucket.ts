@@ -78,7 +78,7 @@ export interface Bucket {
   /**
    * Limits the bytes and the number of objects, including noncurrent versions. A put beyond a limit fails
    * with QUOTA_EXCEEDED. An omitted limit is removed.
-   * @throws NOT_FOUND, WRONG_VERSION while a node runs 0.1.0
+   * @throws NOT_FOUND
    */
   setQuota(quota: BucketQuota, options?: Signalled): Promise<void>
 }

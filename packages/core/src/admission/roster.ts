@@ -4,14 +4,11 @@ import type { Member } from '../membership/member.ts'
 import type { Membership } from '../membership/state.ts'
 import type { Holders } from '../placement/holders.ts'
 import { directoryPhase } from '../refs/directory.ts'
-import { hasFeature } from '../refs/features.ts'
 import { type NodeRoster, removeFromRoster } from '../refs/roster.ts'
 import type { Refs } from '../refs/state.ts'
 
 export type RevocationPlan =
   | { type: 'ready'; members: PeerId[] }
-  /** These nodes run a release that cannot take a new secret, or may do so. */
-  | { type: 'outdated' | 'unheard'; nodes: PeerId[] }
   /** The roster may lack members, which a revocation would lock out. */
   | { type: 'incomplete' }
 
@@ -20,22 +17,11 @@ export function planRevocation(
   { refs, holders, membership }: { refs: Refs; holders: Holders; membership: Membership },
   target: PeerId | undefined
 ): RevocationPlan {
+  if (directoryPhase(refs, holders) === 'unknown') return { type: 'incomplete' }
   const { known } = membership.table
   const leaving = [...known].flatMap(([id, { member }]) => (member.state === 'leaving' ? [id] : []))
-  const members = [...new Set([...(refs.roster?.nodes.keys() ?? []), ...leaving])].filter(
-    (id) => id !== target
-  )
-  const outdated = members.filter((id) => {
-    const version = known.get(id)?.member.version
-    return version !== undefined && !hasFeature(version, 'expulsion')
-  })
-  if (outdated.length > 0) return { type: 'outdated', nodes: outdated }
-  // The directory opens only once every node has been upgraded, so it vouches for those not seen in this run.
-  const phase = directoryPhase(refs, holders)
-  const unheard = members.filter((id) => !known.has(id))
-  const isOpen = phase !== 'absent' && phase !== 'unknown'
-  if (!isOpen && unheard.length > 0) return { type: 'unheard', nodes: unheard }
-  return phase === 'unknown' ? { type: 'incomplete' } : { type: 'ready', members }
+  const members = new Set([...(refs.roster?.nodes.keys() ?? []), ...leaving])
+  return { type: 'ready', members: [...members].filter((id) => id !== target) }
 }
 
 /** Removes every node that is not a member from the roster. */

@@ -23,7 +23,7 @@ export interface ForwardedBatch<Request> {
   readonly relay: boolean
 }
 
-/** `outdated`: the node does not know the RPC. Both calls throw if the node does not answer. */
+/** `outdated`: the node does not serve the RPC yet. Both calls throw if the node does not answer. */
 export interface BatchTransport<Request> {
   /** `unsendable`: the batch does not fit into a message, so nothing was sent. */
   forward(peer: PeerId, message: ForwardedBatch<Request>): Task<BatchReply | 'outdated' | 'unsendable'>

@@ -12,7 +12,7 @@ import { compareAndSwap } from './compare-and-swap.ts'
 import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
 import type { BucketMetadata, BucketProposal, BucketRecord, BucketRegister, LiveBucket } from './ports.ts'
 
-/** Metadata key with the ids of the latest client commits, newest first, as in 0.1.0, and its size limit. */
+/** Metadata key with the ids of the latest client commits, newest first, and its size limit. */
 const COMMIT_IDS = 'changes'
 const COMMIT_IDS_BYTES_MAX = 512
 /** The version of a name that has never existed. */

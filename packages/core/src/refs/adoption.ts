@@ -76,7 +76,6 @@ export function advanceAdoption(refs: Refs, context: RefContext, directory: Name
   }
   const waited = [...new Set(sources.flat())].filter((peer) => !isPulled(peer) && isReached(peer))
   return waited.flatMap((to) => {
-    if (refs.roster?.outdated.has(to) === true) return []
     const pull: Pull = adoption.pulls.get(to) ?? {
       ...{ token: refs.nextToken++, after: undefined, wanted: [] },
       ...{ isFullyListed: false, againAtMs: nowMs }

@@ -1,4 +1,4 @@
-/** Wire messages of the directory of names. They are never sent to a node of an older version. */
+/** Wire messages of the directory of names. */
 import { bool, hex, list, optional, type Tagged, tagged, varint } from '../base/codec.ts'
 import { SHA256_BYTES } from '../base/crypto.ts'
 import { refEntryCodec as entry } from './rules/entry.ts'

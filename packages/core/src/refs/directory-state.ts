@@ -42,7 +42,7 @@ export interface NameDirectory {
   isOlderNetwork: boolean
   /** Whether the roster of the previous run has been restored. */
   hasRoster: boolean
-  /** Nodes that have no directory, and whose own roster is upgraded. */
+  /** Nodes that have no directory, and whose own roster is online. */
   readonly without: Set<PeerId>
   /** Position in the roster of the next node to ask for the directory. */
   nextPeer: number

@@ -34,15 +34,10 @@ const isOnline =
   (peer: PeerId) =>
     standing.get(peer)?.online === true
 
-/** The roster without the nodes that are too old to be registrars. */
-function eligible({ roster = createNodeRoster() }: Refs): NodeRoster {
-  if (roster.outdated.size === 0) return roster
-  return { ...roster, nodes: new Map([...roster.nodes].filter(([id]) => !roster.outdated.has(id))) }
-}
+const rosterOf = ({ roster = createNodeRoster() }: Refs): NodeRoster => roster
 
-/** Whether every node of the roster is online and runs a version that has the directory. */
-function isRosterUpgraded({ roster }: Refs, holders: Holders): boolean {
-  return [...(roster?.nodes.keys() ?? [])].every((id) => isOnline(holders)(id) && !roster?.outdated.has(id))
+function isRosterOnline(refs: Refs, holders: Holders): boolean {
+  return [...rosterOf(refs).nodes.keys()].every(isOnline(holders))
 }
 
 /** Whether a name's absence needs a majority of its first voters by the roster, as before the directory. */
@@ -52,9 +47,8 @@ export function isRosterInForce({ table }: Refs): boolean {
 }
 
 /** Whether the network may have a directory that this node has not received yet. */
-export function isDirectoryUnknown({ table, directory, roster }: Refs): boolean {
-  if (directory === undefined || directory.isOlderNetwork) return false
-  return directoryRecord(table) === undefined && roster?.outdated.size === 0
+export function isDirectoryUnknown({ table, directory }: Refs): boolean {
+  return directory?.isOlderNetwork === false && directoryRecord(table) === undefined
 }
 
 /**
@@ -75,15 +69,15 @@ export function directoryPhase(refs: Refs, holders: Holders): DirectoryPhase {
 }
 
 function hasBetterRegistrars(refs: Refs, holders: Holders, record: RefRecord): boolean {
-  return needsReconfiguration({ holders, roster: eligible(refs) }, record, refs.table.replicas)
+  return needsReconfiguration({ holders, roster: rosterOf(refs) }, record, refs.table.replicas)
 }
 
 /** Whether all other nodes have answered that they have no directory. A node that joined needs some. */
 function mayCreate(refs: Refs, context: RefContext, { hasRoster, joined, without }: NameDirectory): boolean {
-  const { nodes, removed } = refs.roster ?? createNodeRoster()
+  const { nodes, removed } = rosterOf(refs)
   if (!hasRoster || context.young || (joined && nodes.size + removed.size < 2)) return false
   const others = [...nodes.keys()].filter((peer) => peer !== refs.table.self)
-  return isRosterUpgraded(refs, context.holders) && others.every((peer) => without.has(peer))
+  return isRosterOnline(refs, context.holders) && others.every((peer) => without.has(peer))
 }
 
 /** The next directory record. Of a caller's request only `settle` and `recover` count. */
@@ -101,7 +95,7 @@ export function draftDirectory(
   // A rival shows that its writer has found the same condition met.
   if (!isAllowed && !recover && entry.rivals.length === 0) return { type: 'unknown' }
   const metadata = before === undefined || recover ? [{ key: OPENING, value: '1' }] : []
-  const view = { holders: context.holders, roster: eligible(refs) }
+  const view = { holders: context.holders, roster: rosterOf(refs) }
   const electorate = () =>
     nextConfiguration(view, entry.id, replicas, recover ? [] : (before?.electorate ?? []))
   const want = { owner, name, root: undefined, keep: 0, replicas, metadata, settle, recover }
@@ -135,10 +129,10 @@ export function nameDirectoryTick(refs: Refs, context: RefStage, directory: Name
 /** Asks other nodes for the directory, in turn. */
 function find(refs: Refs, { holders, nowMs }: RefContext, directory: NameDirectory): RefAction[] {
   if (nowMs < directory.findAtMs) return []
-  const others = [...eligible(refs).nodes.keys()].filter((peer) => {
+  const others = [...rosterOf(refs).nodes.keys()].filter((peer) => {
     return peer !== refs.table.self && isOnline(holders)(peer) && !directory.without.has(peer)
   })
-  const isMany = directory.isOlderNetwork && isRosterUpgraded(refs, holders)
+  const isMany = directory.isOlderNetwork && isRosterOnline(refs, holders)
   const length = Math.min(others.length, isMany ? QUERIED_MAX : QUERIED_FEW)
   if (length > 0) directory.findAtMs = nowMs + CHECK_MS
   return Array.from({ length }, () => {
@@ -151,7 +145,7 @@ export function onFindDirectory(refs: Refs, { holders }: RefContext, directory: 
   if (directoryRecord(refs.table) !== undefined) {
     return { type: 'ref-push', token: undefined, entry: directoryBytes(refs, directory) }
   }
-  const isUpgraded = directory.hasRoster && isRosterUpgraded(refs, holders)
+  const isUpgraded = directory.hasRoster && isRosterOnline(refs, holders)
   return { type: 'ref-no-directory', isOlderNetwork: !isDirectoryUnknown(refs), isRosterUpgraded: isUpgraded }
 }
 
@@ -182,7 +176,7 @@ function writersOf(refs: Refs, context: RefContext, directory: NameDirectory): P
   const { holders } = context
   const record = directoryRecord(refs.table)
   if (record === undefined)
-    return mayCreate(refs, context, directory) ? [...eligible(refs).nodes.keys()].sort() : []
+    return mayCreate(refs, context, directory) ? [...rosterOf(refs).nodes.keys()].sort() : []
   const isDue = directoryPhase(refs, holders) === 'changing' && isAdopted(directory, record)
   return isDue ? record.electorate.filter(isOnline(holders)) : []
 }

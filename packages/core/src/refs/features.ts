@@ -6,15 +6,20 @@
 import type { PeerId } from '../base/block.ts'
 import type { Membership } from '../membership/state.ts'
 
-/** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
-const FEATURES = {
+/** The features of 0.2.0. Every admitted peer has them, but nodes of 0.2.0 wait for their letters. */
+const BASELINE = {
   'bucket-deltas': 'd',
   'bucket-rules': 'r',
   'name-directory': 'n',
   expulsion: 'x',
-  'voter-marks': 'v',
-  'lost-objects': 'l',
   'inline-commits': 'i'
+} as const
+
+/** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
+const FEATURES = {
+  ...BASELINE,
+  'voter-marks': 'v',
+  'lost-objects': 'l'
 } as const
 export type Feature = keyof typeof FEATURES
 

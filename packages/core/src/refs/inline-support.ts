@@ -1,7 +1,7 @@
 /**
- * Conditions of inline commits. They are used only while every node supports them, because an older node
- * could finish a proposal without its blocks, and only far from a full disk, because a voter cannot refuse
- * blocks without leaving the proposal undecided.
+ * Conditions of inline commits. They are used only far from a full disk, because a voter cannot refuse blocks
+ * without leaving the proposal undecided, and not while a node of 0.1.0 may be on the roster: through nodes
+ * of 0.2.0 it could finish a proposal without its blocks.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'

@@ -10,7 +10,6 @@ import type { Member } from '../membership/member.ts'
 import type { KeptMember } from '../membership/state.ts'
 import { order } from '../placement/placement.ts'
 import { type PlacementMember, weightOf } from '../placement/rendezvous.ts'
-import { hasFeature } from './features.ts'
 
 /** Limit on roster nodes, and on remembered removals. The largest network that Cairn supports. */
 const ROSTER_MAX = 10_000
@@ -19,32 +18,27 @@ export interface NodeRoster {
   readonly nodes: Map<PeerId, PlacementMember>
   /** Nodes that left or were forgotten. Gossip that they are dead does not put them back on the roster. */
   readonly removed: Set<PeerId>
-  /** Nodes that last ran a version without the directory of names. */
-  readonly outdated: Set<PeerId>
-  /** Incremented on each removal and upgrade. */
+  /** Incremented on each removal. */
   version: number
 }
 
 export function createNodeRoster(): NodeRoster {
-  return { nodes: new Map(), removed: new Set(), outdated: new Set(), version: 0 }
+  return { nodes: new Map(), removed: new Set(), version: 0 }
 }
 
 /** Applies a change of membership. A removed node that comes online again rejoins the roster. */
-export function updateRoster(roster: NodeRoster, { id, state, capacity, zone, version }: Member): void {
+export function updateRoster(roster: NodeRoster, { id, state, capacity, zone }: Member): void {
   if (state === 'left') removeFromRoster(roster, id)
   else if (state === 'leaving') roster.nodes.delete(id)
   else if (state !== 'dead' || !(roster.removed.has(id) || roster.nodes.has(id))) {
     roster.removed.delete(id)
     add(roster, { id, weight: weightOf(capacity), zone })
   }
-  if (roster.nodes.has(id) && !hasFeature(version, 'name-directory')) roster.outdated.add(id)
-  else if (roster.outdated.delete(id)) roster.version++
 }
 
 export function removeFromRoster(roster: NodeRoster, id: PeerId): void {
   const { nodes, removed } = roster
   nodes.delete(id)
-  roster.outdated.delete(id)
   removed.add(id)
   evictOldest(removed, ROSTER_MAX)
   roster.version++

@@ -10,6 +10,7 @@ import { createNodeRoster, restoreRoster, updateRoster } from '../../src/refs/ro
 const features = suite('feature negotiation')
 
 const NEW = withFeatures('0.2.0')
+const OLD = '0.2.0+drnxi'
 
 function networkOf(...nodes: [version: string, state: MemberState][]) {
   const roster = createNodeRoster()
@@ -21,22 +22,26 @@ function networkOf(...nodes: [version: string, state: MemberState][]) {
 
 features('one older node holds a feature back until it has left', () => {
   const beside = (...node: [string, MemberState]) =>
-    allNodesSupport(networkOf([NEW, 'alive'], node), 'bucket-deltas')
-  assert.ok(beside(NEW, 'alive') && beside(NEW, 'dead') && beside('0.1.0', 'left'))
-  for (const state of ['alive', 'dead', 'leaving'] as const) assert.not(beside('0.1.0', state), state)
+    allNodesSupport(networkOf([NEW, 'alive'], node), 'lost-objects')
+  assert.ok(beside(NEW, 'alive') && beside(NEW, 'dead') && beside(OLD, 'left'))
+  for (const state of ['alive', 'dead', 'leaving'] as const) assert.not(beside(OLD, state), state)
   assert.not(beside('0.2.0', 'alive'))
 })
 
 features('a node that is only remembered, or a network without a roster, has no features', () => {
   const network = networkOf([NEW, 'alive'])
-  assert.not(allNodesSupport({ ...network, refs: { roster: undefined } }, 'bucket-deltas'))
+  assert.not(allNodesSupport({ ...network, refs: { roster: undefined } }, 'lost-objects'))
   restoreRoster(network.refs.roster, [{ id: 'away' as PeerId, addresses: [] }], 1)
-  assert.not(allNodesSupport(network, 'bucket-deltas'))
+  assert.not(allNodesSupport(network, 'lost-objects'))
 })
 
 features('the gossiped version fits its field, and users see the release', () => {
   assert.ok(withFeatures('10.10.10').length <= MEMBER_LIMITS.versionChars)
   assert.equal([NEW, '0.1.0'].map(withoutFeatures), ['0.2.0', '0.1.0'])
+})
+
+features('the gossiped version has every letter that a node of 0.2.0 waits for', () => {
+  for (const letter of OLD.split('+')[1] ?? '') assert.match(NEW.split('+')[1] ?? '', letter)
 })
 
 features.run()

@@ -107,8 +107,7 @@ export interface Buckets {
   snapshot(name: string, options?: GetOptions): Promise<OpenBucket>
   /**
    * Replaces the settings atomically, and returns the new ones. `update` is called again if another update
-   * intervenes, and may throw to refuse. @throws TOO_LARGE, BUSY, WRONG_VERSION if versioning, object lock or
-   * a quota is enabled while a node may not know them, and as `change` does
+   * intervenes, and may throw to refuse. @throws TOO_LARGE, BUSY, and as `change` does
    */
   updateSettings(name: string, update: (current: BucketSettings) => BucketSettings): Promise<BucketSettings>
   /**

@@ -173,8 +173,7 @@ export interface CairnNode {
   revokeInvites(options?: RevocationOptions): Promise<Revocation>
   /**
    * Removes a node, given by name or id, from a private network for good, and replaces the secret.
-   * @throws NOT_FOUND, BAD_REQUEST, WRONG_VERSION while a remaining node runs an older release, BUSY,
-   * NO_MAJORITY unless forced
+   * @throws NOT_FOUND, BAD_REQUEST, BUSY, NO_MAJORITY unless forced
    */
   expel(node: string, options?: RevocationOptions): Promise<Expulsion>
   /** Advertises the URL of the HTTP API to other nodes, so that `peers` can show it. */

@@ -16,7 +16,7 @@ import {
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import { allNodesSupport, CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
+import { CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -86,12 +86,6 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     shell,
     withCorrectedDates(withAgreedTime(committer.change, clocks), majorityMs)
   )
-  // In a network without a shared key, no other node can write this node's buckets.
-  const allObeyRules = () => !claimer.shared || allNodesSupport(shell.core, 'bucket-rules')
-  const prepareRules = async (name: string): Promise<void> => {
-    if (!allObeyRules()) throw notUpgraded()
-    await counter.count(name)
-  }
   const read = async (ref: BucketRef, signal?: AbortSignal) =>
     withLossChecks(shell, ref, await contents.open(ref, signal))
 
@@ -101,7 +95,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
-      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(allObeyRules()))
+      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket())
       return await committer.create(toRefName(typed), empty, !encrypt)
     },
     async encrypted(typed) {
@@ -138,7 +132,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       // Counting is a write. It must not turn a directory into a bucket, evict a retained root or renew a
       // lifetime. Libraries of 0.1.0 would not maintain the counters of an encrypted bucket.
       const isPlainBucket = tree.root.equals(ref.root) && ref.keep === 0 && ref.lifetimeMs === 0
-      const isCountable = isPlainBucket && tree.secret === undefined && allObeyRules()
+      const isCountable = isPlainBucket && tree.secret === undefined
       const count = () => (isCountable ? counter.count(name) : counter.scan(tree, `${tree.root}`))
       return { ...((await countedUsage(tree)) ?? (await count())), quota }
     },
@@ -174,7 +168,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     salvage: (name, options = {}) => salvage(shell, votes, name, options),
     updateSettings: (name, update) =>
-      updateSettings({ ...buckets, plainFiles: createFiles(shell), prepareRules }, name, update),
+      updateSettings({ ...buckets, plainFiles: createFiles(shell), countUsage: counter.count }, name, update),
     change: async (name, changes) => await write(toRefName(name), changes),
     replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
@@ -196,21 +190,13 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
   return Object.assign(buckets, { trash: createTrash({ buckets, votes, trees: contents, entries, clocks }) })
 }
 
-function notUpgraded(): CairnError {
-  const message = 'versioning, object lock and quotas need every node on version 0.2.0 or later'
-  return new CairnError('WRONG_VERSION', message, {
-    hint: 'upgrade and start the other nodes; list their versions with: cairn peers'
-  })
-}
-
 interface NewBucket {
   root: CID
   blocks: readonly Block[]
 }
 
-async function newPlainBucket(isCounted: boolean): Promise<NewBucket> {
+async function newPlainBucket(): Promise<NewBucket> {
   const block = emptyBucket()
-  if (!isCounted) return { root: block.cid, blocks: [block] }
   return await applyChanges(
     block.cid,
     [countersChange({ usage: NO_USAGE }, EMPTY_FILE)],

@@ -4,15 +4,7 @@
  * of nodes may ask for steps at once.
  */
 import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
-import {
-  allNodesSupport,
-  CairnError,
-  DEDUP_KEY,
-  fromRefName,
-  members,
-  onlineSlotCarriers,
-  type RefRecord
-} from '@cairn/core'
+import { CairnError, DEDUP_KEY, fromRefName, members, onlineSlotCarriers, type RefRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { NodeBuckets } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -94,23 +86,21 @@ export function startFolds(
   }
 }
 
-/** Whether commits may write deltas. When space is short they do not, because only a fold frees any. */
+/** Only private networks write deltas, and not while space is short, because only a fold frees any. */
 export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
-  if (!allNodesSupport(core, 'bucket-deltas')) return false
+  if (core.refs.roster === undefined) return false
   const online = members(core.membership).filter(({ state }) => state === 'alive')
   return 2 * online.filter(({ full }) => full).length < online.length
 }
 
-/** All buckets that this node carries if an older node has joined, because that one may be the leader. */
 function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
   const { refs, holders } = core
-  const isMixed = !allNodesSupport(core, 'bucket-deltas')
   const led: RefRecord[] = []
   for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
     if (record?.root === undefined || record.owner !== claimer.id) continue
     if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
-    if (isMixed || onlineSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
+    if (onlineSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
   }
   return led
 }

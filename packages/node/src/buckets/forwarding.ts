@@ -12,10 +12,6 @@ export type ForwardingDeps = Pick<
   'claimer' | 'transport' | 'rpcHandlers' | 'usable' | 'nameOf' | 'log'
 >
 
-/**
- * RPC subject. Older nodes use others: their batches can be replayed, and their commits skip the rules of
- * versioning. Neither version answers the other's subject, so each commits its own batches.
- */
 const SUBJECT = 'bucket batch/3'
 const PING = Uint8Array.of(0)
 

@@ -16,13 +16,13 @@ async function* noBytes(): AsyncGenerator<Uint8Array> {}
 export interface SettingsDeps extends Pick<Buckets, 'snapshot' | 'change'> {
   /** Stores the entry's empty file in a plain bucket. */
   plainFiles: Files
-  /** Prepares the bucket for versioning, object lock or a quota, or throws. */
-  prepareRules(name: string): Promise<void>
+  /** Adds the usage counters that versioning, object lock and quotas need. */
+  countUsage(name: string): Promise<unknown>
 }
 
 /** Implements `Buckets.updateSettings`. */
 export async function updateSettings(
-  { plainFiles, prepareRules, ...buckets }: SettingsDeps,
+  { plainFiles, countUsage, ...buckets }: SettingsDeps,
   name: string,
   update: (current: BucketSettings) => BucketSettings
 ): Promise<BucketSettings> {
@@ -33,7 +33,7 @@ export async function updateSettings(
     const next = update(current)
     if (JSON.stringify(next) === JSON.stringify(current)) return current
     const attributes = encodeSettings(next, Date.now())
-    if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await prepareRules(name)
+    if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await countUsage(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {
       carried: true
     })

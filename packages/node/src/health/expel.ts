@@ -12,7 +12,6 @@ import {
   type PeerId,
   peerIdCodec,
   planRevocation,
-  type RevocationPlan,
   type RosterPoll,
   revoke
 } from '@cairn/core'
@@ -45,7 +44,7 @@ export function serveRoster(shell: Pick<Shell, 'privateNetwork' | 'core' | 'rpcH
 /**
  * Expelling a node again changes nothing and reports which nodes have not confirmed.
  * @param text a name or an id
- * @throws CairnError NOT_FOUND, BAD_REQUEST, WRONG_VERSION, BUSY, NO_MAJORITY, TOO_LARGE
+ * @throws CairnError NOT_FOUND, BAD_REQUEST, BUSY, NO_MAJORITY, TOO_LARGE
  */
 export async function expelNode(
   shell: ExpelDeps,
@@ -69,7 +68,7 @@ export async function expelNode(
   return { id, name, ...omitUndefined({ earlierMs }), ...(await confirmations(shell)) }
 }
 
-/** @throws CairnError BAD_REQUEST, WRONG_VERSION, BUSY, NO_MAJORITY, TOO_LARGE */
+/** @throws CairnError BAD_REQUEST, BUSY, NO_MAJORITY, TOO_LARGE */
 export async function revokeInvites(shell: ExpelDeps, options: RevocationOptions = {}): Promise<Revocation> {
   await replaceSecret(shell, undefined, options)
   return await confirmations(shell)
@@ -83,11 +82,13 @@ export function privateNetworkOf({ privateNetwork }: Pick<Shell, 'privateNetwork
   })
 }
 
-/** The nodes that remain. @throws CairnError if a node runs an older release, or may do so */
-export function upgradedNodes(shell: Pick<Shell, 'core' | 'nameOf'>, without?: PeerId): PeerId[] {
-  const plan = planRevocation(shell.core, without)
+/** @throws CairnError BUSY */
+function remainingNodes({ core }: Pick<Shell, 'core'>, without: PeerId | undefined): PeerId[] {
+  const plan = planRevocation(core, without)
   if (plan.type === 'ready') return plan.members
-  throw notReady(shell, plan)
+  throw new CairnError('BUSY', 'nothing was changed: this node does not know all nodes of the network yet', {
+    hint: 'try again shortly, or on another node; cairn status shows what is missing'
+  })
 }
 
 async function replaceSecret(
@@ -97,11 +98,11 @@ async function replaceSecret(
 ): Promise<void> {
   shell.usable()
   const { gatekeeper } = privateNetworkOf(shell)
-  const rosters = await pollRosters(shell, upgradedNodes(shell, target))
+  const rosters = await pollRosters(shell, remainingNodes(shell, target))
   shell.usable()
   await gatekeeper.update((admission, context) => {
     const issuer = { self: shell.id, target, roster: shell.core.refs.roster, admission }
-    const poll = mergeRosters(upgradedNodes(shell, target), rosters, issuer)
+    const poll = mergeRosters(remainingNodes(shell, target), rosters, issuer)
     if (!poll.hasMajority && force !== true) throw noMajority(shell, poll)
     return revoke(admission, { target, name: target && shell.nameOf(target), members: poll.members }, context)
   })
@@ -144,25 +145,4 @@ async function confirmations(shell: ExpelDeps): Promise<Revocation> {
       confirmed: id === shell.id || confirmed.has(id)
     }))
   }
-}
-
-function notReady(
-  { nameOf }: Pick<Shell, 'nameOf'>,
-  plan: Exclude<RevocationPlan, { type: 'ready' }>
-): CairnError {
-  if (plan.type === 'incomplete') {
-    return new CairnError(
-      'BUSY',
-      'nothing was changed: this node does not know all nodes of the network yet',
-      {
-        hint: 'try again shortly, or on another node; cairn status shows what is missing'
-      }
-    )
-  }
-  const names = plan.nodes.map(nameOf).join(', ')
-  const why =
-    plan.type === 'outdated' ? 'an older release runs on' : 'an older release may run on the offline'
-  return new CairnError('WRONG_VERSION', `nothing was changed: ${why} ${names}`, {
-    hint: 'upgrade every node that stays; for one that is lost for good: cairn forget NODE'
-  })
 }

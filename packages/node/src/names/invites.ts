@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto'
 import type { InviteLimits } from '@cairn/client'
 import { CairnError, INVITE_NAME_PREFIX, LIFETIME_MAX_MS, type PeerId } from '@cairn/core'
-import { privateNetworkOf, upgradedNodes } from '../health/expel.ts'
+import { privateNetworkOf } from '../health/expel.ts'
 import { INVITE_ID_BYTES, type InviteTerms, inviteKeyOf } from '../home/invite-key.ts'
 import { formatInvite } from '../home/network.ts'
 import { knownPeers } from '../shell/known-peers.ts'
@@ -17,7 +17,7 @@ type InviteDeps = Pick<Shell, 'id' | 'network' | 'privateNetwork' | 'core' | 'tr
 /** The metadata entry with the id of the node that used the invite. */
 const USED_BY = 'node'
 
-/** @throws CairnError UNREACHABLE, BAD_REQUEST, WRONG_VERSION, BUSY */
+/** @throws CairnError UNREACHABLE, BAD_REQUEST */
 export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): string {
   const { network, privateNetwork } = shell
   const addresses = knownPeers(shell)
@@ -34,7 +34,6 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
   // This form has the founding secret, and every release understands it.
   if (!isLimited && privateNetwork?.gatekeeper.isRotated() !== true) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
-  if (limits.once === true) upgradedNodes(shell) // an older release could create the ref a second time
   const terms = termsOf(limits)
   return formatInvite(addresses, network, { terms, key: inviteKeyOf(current?.secret as string, terms) })
 }
