@@ -11,7 +11,7 @@ import { throttleLog } from './base/log-throttle.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
 import { outdatedPeer } from './net/handshake-errors.ts'
 import type { Found } from './net/joining.ts'
-import type { TransportEvents } from './net/transport.ts'
+import type { TransportEvents } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 

@@ -24,7 +24,6 @@ import {
   createTickets,
   TICKET_BYTES_MAX,
   TICKET_PROTOCOL,
-  type Ticket,
   type Tickets,
   ticketCodec
 } from './ticket.ts'
@@ -55,7 +54,7 @@ export interface Secure {
   /** Answers a request for a ticket, on an admitted connection. */
   answer(stream: Stream, peer: PeerId): Promise<void>
   /** Handles a reverse dial request on an admitted connection, and serves the new channel. */
-  called(stream: Stream, from: { peer: PeerId; at: Multiaddr }): Promise<void>
+  called(stream: Stream, peer: PeerId, from: Multiaddr): Promise<void>
   /** @throws the system's error */
   listen(hosts: readonly string[], port: number): Promise<void>
   /** Clears the backoff of a peer that has reconnected. */
@@ -109,7 +108,7 @@ export function createSecure(options: SecureOptions): Secure {
   const { blocked, mute, dialled } = state
   return {
     open: (peer, how) => openTo(state, peer, how),
-    called: (stream, from) => dialCaller(state, stream, from),
+    called: (stream, peer, from) => dialCaller(state, stream, peer, from),
     answer: (stream, peer) => giveTicket(state, stream, peer),
     async listen(hosts, port) {
       if (hosts.length > 0) state.listener = await listenSecure({ ...state, hosts, port })
@@ -186,7 +185,11 @@ async function requestDialBack(
   if (ticket === undefined) return undefined
   const giveUp = (): void => resolve(undefined)
   limit.addEventListener('abort', giveUp, { once: true })
-  void call(over, { port: listener.port, ...ticket }, limit).then((dials) => dials || giveUp())
+  const content = encode(ticketCodec, { port: listener.port, ...ticket })
+  request(CALL_PROTOCOL, { over, signal: limit }, content).then(
+    ([reply]) => reply === DIALLED[0] || giveUp(),
+    giveUp
+  )
   const channel = await promise
   waiting = false
   tickets.redeem(ticket.identity, performance.now()) // invalidates an unused ticket
@@ -200,8 +203,8 @@ async function dial(
   { over, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
   const host = gate.mayDial(over.remoteAddr) ? hostOf(over.remoteAddr) : undefined
-  const ticket = host === undefined ? 'lacks it' : await askTicket(over, signal)
-  if (host === undefined || ticket === 'lacks it') {
+  const ticket = host === undefined ? 'unsupported' : await askTicket(over, signal)
+  if (host === undefined || ticket === 'unsupported') {
     block(blocked, peer)
     return undefined
   }
@@ -215,81 +218,75 @@ async function dial(
   }
 }
 
-async function dialCaller(
-  state: State,
-  stream: Stream,
-  { peer, at }: { peer: PeerId; at: Multiaddr }
-): Promise<void> {
+async function dialCaller(state: State, stream: Stream, peer: PeerId, from: Multiaddr): Promise<void> {
   const { called, closing, gate, serve, stallMs } = state
   const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(CALL_MS)])
-  const frames = lpStream(stream, { maxDataLength: TICKET_BYTES_MAX })
-  try {
+  await respond(stream, signal, async (frames) => {
     const ticket = decode(ticketCodec, (await frames.read({ signal })).subarray())
-    const host = gate.mayDial(at) ? hostOf(at) : undefined
-    if (ticket === undefined || host === undefined)
-      throw new Error('a callback request without a ticket or host')
-    const details = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
-    const channel = await connectChannel({ host, ...ticket }, details)
+    const host = gate.mayDial(from) ? hostOf(from) : undefined
+    if (ticket === undefined || host === undefined) throw new Error('a dial-back without a ticket or host')
+    const options = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
+    const channel = await connectChannel({ host, ...ticket }, options)
     register(state, channel, peer)
     addChannel(called, peer, channel)
     void serve(peer, channel)
-    await frames.write(DIALLED, { signal })
+    return DIALLED
+  })
+}
+
+function giveTicket({ listener, tickets }: State, stream: Stream, peer: PeerId): Promise<void> {
+  return respond(stream, AbortSignal.timeout(TICKET_WAIT_MS), async () => {
+    const ticket = listener && tickets.issue(peer, performance.now())
+    return encode(ticketCodec, ticket && listener && { port: listener.port, ...ticket })
+  })
+}
+
+const framesOf = (stream: Stream) => lpStream(stream, { maxDataLength: TICKET_BYTES_MAX })
+
+/** Sends one response. After a failure the peer falls back to a libp2p stream. */
+async function respond(
+  stream: Stream,
+  signal: AbortSignal,
+  responseOf: (frames: ReturnType<typeof framesOf>) => Promise<Uint8Array>
+): Promise<void> {
+  const frames = framesOf(stream)
+  try {
+    await frames.write(await responseOf(frames), { signal })
     await stream.close({ signal })
   } catch (cause) {
-    stream.abort(cause as Error) // the peer falls back to a libp2p stream
+    stream.abort(cause as Error)
   }
 }
 
-async function giveTicket({ listener, tickets }: State, stream: Stream, peer: PeerId): Promise<void> {
-  const signal = AbortSignal.timeout(TICKET_WAIT_MS)
-  const frames = lpStream(stream, { maxDataLength: TICKET_BYTES_MAX })
+/** Opens a stream, sends the content if there is any, and returns the one response. */
+async function request(
+  protocol: string,
+  { over, signal }: ControlPath,
+  content?: Uint8Array
+): Promise<Uint8Array> {
+  const stream = await over.newStream(protocol, { signal, maxOutboundStreams: STREAMS_A_PROTOCOL_MAX })
+  const frames = framesOf(stream)
   try {
-    const ticket = listener && tickets.issue(peer, performance.now())
-    const port = listener?.port ?? 0
-    await frames.write(encode(ticketCodec, ticket && { port, ...ticket }), { signal })
-    await stream.close({ signal })
+    if (content !== undefined) await frames.write(content, { signal })
+    const response = (await frames.read({ signal })).subarray()
+    stream.close({ signal }).catch((cause) => stream.abort(cause))
+    return response
   } catch (cause) {
-    stream.abort(cause as Error) // the peer falls back to a libp2p stream
+    stream.abort(cause as Error)
+    throw cause
   }
 }
 
 const abandoned = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
 
 /** Returns undefined if the peer has no ticket now or does not answer. The fallback may still work. */
-async function askTicket(connection: Connection, signal: AbortSignal) {
+async function askTicket(over: Connection, signal: AbortSignal) {
   const limit = AbortSignal.any([signal, AbortSignal.timeout(TICKET_WAIT_MS)])
-  let stream: Stream | undefined
   try {
-    const maxOutboundStreams = STREAMS_A_PROTOCOL_MAX
-    stream = await connection.newStream(TICKET_PROTOCOL, { signal: limit, maxOutboundStreams })
-    const frames = lpStream(stream, { maxDataLength: TICKET_BYTES_MAX })
-    const answer = (await frames.read({ signal: limit })).subarray()
-    stream.close({ signal: limit }).catch((cause) => stream?.abort(cause))
-    return decode(ticketCodec, answer)
+    return decode(ticketCodec, await request(TICKET_PROTOCOL, { over, signal: limit }))
   } catch (cause) {
-    stream?.abort(cause as Error)
-    const lacksIt = isError(cause, 'UnsupportedProtocolError')
-    return lacksIt || CairnError.is(cause, 'BAD_MESSAGE') ? 'lacks it' : undefined
-  }
-}
-
-/** Requests a reverse dial. Returns false on any failure, because there are fallbacks. */
-async function call(
-  connection: Connection,
-  ticket: Ticket & { port: number },
-  signal: AbortSignal
-): Promise<boolean> {
-  let stream: Stream | undefined
-  try {
-    stream = await connection.newStream(CALL_PROTOCOL, { signal, maxOutboundStreams: STREAMS_A_PROTOCOL_MAX })
-    const frames = lpStream(stream, { maxDataLength: TICKET_BYTES_MAX })
-    await frames.write(encode(ticketCodec, ticket), { signal })
-    const answer = (await frames.read({ signal })).subarray()
-    stream.close({ signal }).catch((cause) => stream?.abort(cause))
-    return answer[0] === DIALLED[0]
-  } catch (cause) {
-    stream?.abort(cause as Error)
-    return false
+    const isUnsupported = isError(cause, 'UnsupportedProtocolError') || CairnError.is(cause, 'BAD_MESSAGE')
+    return isUnsupported ? 'unsupported' : undefined
   }
 }
 

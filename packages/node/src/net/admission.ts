@@ -1,6 +1,7 @@
 /** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
-import { CairnError, isError } from '@cairn/core'
+import { CairnError, isError, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
+import type { Multiaddr } from '@multiformats/multiaddr'
 import { usableAddresses, withoutPeer } from '../channels/address.ts'
 import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
@@ -150,16 +151,15 @@ export function serveHandshake(state: State, handshake: Handshake): Promise<void
   return state.libp2p.handle(handshake.protocol, answer, { maxInboundStreams: 1, force: true })
 }
 
-export async function roleOf(
-  { admitted, greetings }: State,
-  connection: Connection
-): Promise<Role | undefined> {
-  const known = admitted.get(connection)
-  if (known !== undefined) return known.role
-  return greetings.get(connection)?.then(
-    ({ role }) => role,
-    () => undefined
-  )
+export type StreamServer = (stream: Stream, peer: PeerId, from: Multiaddr) => Promise<void>
+
+/** Passes a stream on only if its connection is admitted for the role. Waits for an outbound handshake. */
+export function onlyAdmitted({ admitted, greetings }: State, role: Role, serve: StreamServer) {
+  return async (stream: Stream, connection: Connection): Promise<void> => {
+    const result = admitted.get(connection) ?? (await greetings.get(connection)?.catch(() => undefined))
+    if (result?.role === role) await serve(stream, idOf(connection), connection.remoteAddr)
+    else stream.abort(new Error('not admitted'))
+  }
 }
 
 /** The handshake of this node's kind of network, then the open one, which explains any mismatch. */

@@ -5,7 +5,7 @@
 import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { type Credentials, type Network, parseInvite } from '../home/network.ts'
-import type { Transport } from './transport.ts'
+import type { Transport } from './transport-types.ts'
 
 /** Timeout of the first contact, ms. It is short because a person is waiting. */
 const FIRST_CONTACT_MS = 10_000

@@ -7,7 +7,7 @@ import { CairnError, decode, encode, fromHex, ledgerCodec, type PeerId, toHex } 
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Gatekeeper } from '../home/gatekeeper.ts'
 import type { RpcResponder } from './rpc.ts'
-import type { Transport } from './transport.ts'
+import type { Transport } from './transport-types.ts'
 
 const DIGEST = 'ledger-digest'
 const MERGE = 'ledger-merge'

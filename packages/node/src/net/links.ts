@@ -7,7 +7,7 @@ import type { CairnError, PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
 import { perHost } from '../channels/host-limit.ts'
-import { awaitHello, handshakesOf, roleOf, serveHandshake } from './admission.ts'
+import { awaitHello, handshakesOf, onlyAdmitted, type StreamServer, serveHandshake } from './admission.ts'
 import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
 import type { Role } from './handshake.ts'
 import {
@@ -19,8 +19,6 @@ import {
   type State,
   setAddresses
 } from './peers.ts'
-
-export const HELLO_MS = 5_000
 
 /** Inbound connections per host that are awaiting admission. */
 const STRANGERS_OF_HOST_MAX = 128
@@ -46,8 +44,8 @@ export interface Links {
   connectedPeers(): PeerId[]
   /** The round-trip time of the last handshake, ms. */
   rttMs(peer: PeerId): number | undefined
-  /** The role for which a connection was admitted, or undefined. Waits for a pending outbound handshake. */
-  roleOf(connection: Connection): Promise<Role | undefined>
+  /** Serves a protocol on the connections that are admitted for a role. */
+  serve(protocol: string, role: Role, streamsMax: number, server: StreamServer): Promise<void>
   /** Starts to answer handshakes. */
   listen(): Promise<void>
   /** Disconnects and refuses a peer of 0.1.0 that has passed the handshake. */
@@ -100,7 +98,8 @@ export function createLinks(options: LinkOptions): Links {
     disconnect,
     connectedPeers: () => [...peers].filter(([, peer]) => countOf(peer) > 0).map(([id]) => id),
     rttMs: (id) => peers.get(id)?.rttMs,
-    roleOf: (connection) => roleOf(state, connection),
+    serve: (protocol, role, maxInboundStreams, server) =>
+      state.libp2p.handle(protocol, onlyAdmitted(state, role, server), { maxInboundStreams }),
     async listen() {
       for (const handshake of handshakesOf(state)) await serveHandshake(state, handshake)
     },

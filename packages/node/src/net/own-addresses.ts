@@ -156,4 +156,4 @@ export function createOwnAddresses(options: OwnAddressesOptions): OwnAddresses {
 
 const hostIn = (address: string): string => address.split('/')[2] ?? ''
 const hostPartOf = (address: string): string => address.split('/', 3).join('/')
-const portIn = (address: string): number => Number(/\/tcp\/(\d+)/.exec(address)?.[1] ?? 0)
+export const portIn = (address: string): number => Number(/\/tcp\/(\d+)/.exec(address)?.[1] ?? 0)

@@ -124,7 +124,8 @@ export const isOpen = (connection: Connection) => connection.status === 'open'
 
 export const countOf = ({ connections }: Peer) => connections.control.length + connections.bulk.length
 
-export const lost = (id: PeerId) => new CairnError('UNREACHABLE', `lost the connection to ${id}`)
+export const lost = (id: PeerId, cause?: unknown) =>
+  new CairnError('UNREACHABLE', `lost the connection to ${id}`, { cause })
 
 export function notPublicError(addresses: readonly Multiaddr[]): CairnError {
   const where = addresses.map(String).join(', ')

@@ -15,7 +15,7 @@ import type { LedgerSync } from '../net/ledger-sync.ts'
 import type { PrivateAdmission } from '../net/private-handshake.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
-import type { Transport } from '../net/transport.ts'
+import type { Transport } from '../net/transport-types.ts'
 import type {
   Clocks,
   Damage,

@@ -9,12 +9,8 @@ import { openGatekeeper } from '../../src/home/gatekeeper.ts'
 import { type Credentials, isPrivate, type Network, newNetwork } from '../../src/home/network.ts'
 import type { BulkServer } from '../../src/net/bulk-server.ts'
 import type { PrivateAdmission } from '../../src/net/private-handshake.ts'
-import {
-  openTransport,
-  type Transport,
-  type TransportLimits,
-  type TransportOptions
-} from '../../src/net/transport.ts'
+import { openTransport } from '../../src/net/transport.ts'
+import type { Transport, TransportLimits, TransportOptions } from '../../src/net/transport-types.ts'
 
 export interface TestPeer extends AsyncDisposable {
   transport: Transport

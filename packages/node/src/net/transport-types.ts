@@ -1,0 +1,93 @@
+/** The interface of the peer transport (`transport.ts`). */
+import type { DiscoveryMode, PeerId } from '@cairn/core'
+import type { Ed25519PrivateKey } from '@libp2p/interface'
+import type { Flow } from '../api/flow.ts'
+import type { ByteChannel } from '../channels/channel.ts'
+import type { Credentials, Network } from '../home/network.ts'
+import type { Bulk } from './bulk.ts'
+import type { BulkServer } from './bulk-server.ts'
+import type { Links } from './links.ts'
+import type { OwnAddresses } from './own-addresses.ts'
+import type { LinkEvents } from './peers.ts'
+import type { PrivateAdmission } from './private-handshake.ts'
+import type { Rpc, RpcResponder } from './rpc.ts'
+
+export interface TransportLimits {
+  bulkStallMs: number
+  helloMs: number
+}
+
+export interface TransportEvents extends LinkEvents {
+  /** A control frame has arrived. @throws CairnError WRONG_VERSION to refuse a peer that runs 0.1.0 */
+  message(peer: PeerId, bytes: Uint8Array): void
+  /** A peer was discovered on the LAN. Recently refused peers are omitted. */
+  found(peer: PeerId, addresses: string[]): void
+}
+
+export interface TransportOptions {
+  privateKey: Ed25519PrivateKey
+  listen: readonly string[]
+  /** Addresses to advertise instead of those in `listen`. Port 0 stands for the listening port. */
+  advertise?: readonly string[] | undefined
+  /**
+   * The network's credentials: complete, from an invite, or empty. If empty, the first node of an open
+   * network supplies them.
+   */
+  admission: Credentials
+  /** Present in a private network. */
+  privateAdmission?: PrivateAdmission | undefined
+  /**
+   * The permissionless network is confined to this machine or LAN, so private addresses are dialled and
+   * advertised, as they always are in other networks.
+   */
+  local?: boolean | undefined
+  /** Whether LAN discovery runs continuously. */
+  mdns?: boolean
+  limits?: Partial<TransportLimits>
+  /** Timeout multiplier for connection setup. Default 1. */
+  timeoutFactor?: number | undefined
+  on: TransportEvents
+  bulk: BulkServer
+  answererOf?: ((subject: string) => RpcResponder | undefined) | undefined
+  /** Replaces the channel that a peer is served on. */
+  servedOn?: (channel: ByteChannel) => ByteChannel
+  /**
+   * The TLS bulk port. If 0 or absent, the system chooses one. False disables TLS bulk channels in both
+   * directions.
+   */
+  bulkPort?: number | false | undefined
+}
+
+export interface Transport
+  extends Pick<Links, 'dial' | 'disconnect' | 'setAddresses' | 'connectedPeers' | 'rttMs' | 'hostOf'>,
+    Pick<Links, 'reach' | 'reaches' | 'canDial'>,
+    Pick<OwnAddresses, 'lacksAddress' | 'learned'>,
+    Pick<Bulk, 'sendBlocks' | 'fetchBlocks'>,
+    Pick<Rpc, 'ask'> {
+  readonly id: PeerId
+  /** Warnings about the listen and advertise addresses. */
+  readonly notes: readonly string[]
+  /** The advertised addresses, with `/p2p`. Those that others can use are first. */
+  addresses(): string[]
+  /** The network, once its credentials are complete. */
+  network(): Network | undefined
+  /** The ports on which this node listens for peers. */
+  ports(): number[]
+  /** Whether peers are untrusted, so that HTTP URLs are neither accepted from them nor advertised. */
+  isAmongStrangers(): boolean
+  /** Sends a control frame of at most 64 KiB, or 1 MiB in a private network. It may get lost. */
+  send(peer: PeerId, bytes: Uint8Array): void
+  /**
+   * Whether this node may use LAN discovery. Unless `mdns` is set, it requires a non-loopback address and a
+   * private network, because an open network admits anyone who discovers it.
+   */
+  usesDiscovery(): boolean
+  /** Sets the discovery mode: query now, only respond, or `off`. With `mdns` the node always does both. */
+  discover(how: DiscoveryMode): void
+  /** Control frames that were dropped here. */
+  droppedFrames(): number
+  /** Open bulk channels by TLS. The others are libp2p streams. */
+  secureChannels(): { dialled: number; accepted: number }
+  flow(): Omit<Flow, 'puttingBytes' | 'repaired' | 'asked'>
+  close(): Promise<void>
+}
