@@ -6,10 +6,10 @@ import { type BlockKey, CairnError, pick, seeded } from '@cairn/core'
 import { CarBlockIterator } from '@ipld/car'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleBlock, sampleClaim, storeContract } from '../src/contract/contract.ts'
 import type { DiskStore } from '../src/disk.ts'
 import { openStore, rebuildStore } from '../src/open.ts'
 import { matches } from '../src/segments/verify.ts'
+import { sampleBlock, sampleClaim, storeContract } from './conformance/contract.ts'
 import { CAPACITY_BYTES, damage, entry, inScratch, segmentNames, withStore } from './scratch.ts'
 
 const disk = suite('disk')

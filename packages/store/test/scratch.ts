@@ -8,13 +8,13 @@ import type { IndexUpdaterContext } from '../src/blocks/index-updater.ts'
 import { Writer } from '../src/blocks/writer.ts'
 import { Catalog, type SegmentRow } from '../src/catalog/catalog.ts'
 import { SlotChanges } from '../src/catalog/slot-changes.ts'
-import { sampleBlock, sampleClaim } from '../src/contract/contract.ts'
 import type { Entry } from '../src/contract/store.ts'
 import type { DiskStore } from '../src/disk.ts'
 import { type OpenOptions, openStore } from '../src/open.ts'
 import { Files } from '../src/segments/files.ts'
 import { ALIGN_BYTES, segmentPage } from '../src/segments/format.ts'
 import { FreeSpace } from '../src/segments/free-space.ts'
+import { sampleBlock, sampleClaim } from './conformance/samples.ts'
 
 export const CAPACITY_BYTES = 32 * 1024 * 1024
 

@@ -2,9 +2,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CommitGroup } from '../../src/blocks/commit-group.ts'
 import { type Effect, effectOf } from '../../src/blocks/operations.ts'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { ALIGN_BYTES, LARGE_BLOCK_BYTES } from '../../src/segments/format.ts'
 import { readRecord, recordSectionBytes } from '../../src/segments/record.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 
 const groups = suite('Group')
 

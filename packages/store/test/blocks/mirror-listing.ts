@@ -1,7 +1,7 @@
 import { slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import { inScratch, withStore } from '../scratch.ts'
 
 const MIRROR = '02'.repeat(33)

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { effectOf, split } from '../../src/blocks/operations.ts'
 import type { Row } from '../../src/catalog/row.ts'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 
 const plan = suite('effectOf')
 

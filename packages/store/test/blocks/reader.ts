@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleClaim } from '../../src/contract/contract.ts'
 import { Files } from '../../src/segments/files.ts'
+import { sampleClaim } from '../conformance/samples.ts'
 import { damage, entry, failed, flip, inScratch, segmentNames, withStore } from '../scratch.ts'
 
 const reader = suite('Reader')

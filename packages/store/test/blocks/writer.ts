@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleClaim } from '../../src/contract/contract.ts'
+import { sampleClaim } from '../conformance/samples.ts'
 import { entry, failed, hold, inScratch, putOf, segmentNames, withStore, withWriter } from '../scratch.ts'
 
 const writer = suite('Writer')

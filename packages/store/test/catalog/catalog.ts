@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Catalog, type CatalogBatch } from '../../src/catalog/catalog.ts'
 import type { Row } from '../../src/catalog/row.ts'
-import { sampleBlock } from '../../src/contract/contract.ts'
+import { sampleBlock } from '../conformance/samples.ts'
 import { inScratch } from '../scratch.ts'
 
 const catalogs = suite('Catalog')

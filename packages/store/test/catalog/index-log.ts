@@ -5,8 +5,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
 import { cut, cutsOf, intactBytes } from '../../src/catalog/index-log.ts'
-import { sampleBlock } from '../../src/contract/contract.ts'
 import { indexDirectory } from '../../src/maintenance/recover.ts'
+import { sampleBlock } from '../conformance/samples.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
 const logs = suite('index-log')

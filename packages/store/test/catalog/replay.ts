@@ -7,9 +7,9 @@ import { effectOf, type Op } from '../../src/blocks/operations.ts'
 import { Catalog, type SegmentRow } from '../../src/catalog/catalog.ts'
 import { Replay } from '../../src/catalog/replay.ts'
 import type { Row } from '../../src/catalog/row.ts'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { type Position, readRecord, recordSectionBytes } from '../../src/segments/record.ts'
 import type { ScannedGroup } from '../../src/segments/scan.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import { inScratch } from '../scratch.ts'
 
 const NOW_S = 1_000

@@ -11,7 +11,7 @@ import {
   rowStat,
   without
 } from '../../src/catalog/row.ts'
-import { sampleBlock } from '../../src/contract/contract.ts'
+import { sampleBlock } from '../conformance/samples.ts'
 
 const row = suite('row')
 

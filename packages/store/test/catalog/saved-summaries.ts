@@ -7,9 +7,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
 import { SAVED_BLOCKS_MIN, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
-import { sampleClaim } from '../../src/contract/contract.ts'
-import { sameSlot } from '../../src/contract/samples.ts'
 import type { Entry, SlotSummary } from '../../src/contract/store.ts'
+import { sameSlot, sampleClaim } from '../conformance/samples.ts'
 import { entry, inScratch, withStore } from '../scratch.ts'
 
 const saved = suite('saved summaries')

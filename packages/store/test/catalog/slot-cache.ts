@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { SlotCache } from '../../src/catalog/slot-cache.ts'
 import { type Fingerprinted, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
 import { Sum } from '../../src/catalog/slot-digest.ts'
-import { sampleClaim } from '../../src/contract/contract.ts'
+import { sampleClaim } from '../conformance/samples.ts'
 
 const contents = suite('SlotCache')
 

@@ -2,7 +2,7 @@ import { SLOTS, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Fingerprinted, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 
 const changes = suite('Changes')
 

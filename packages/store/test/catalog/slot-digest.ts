@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Fingerprinted, Sum } from '../../src/catalog/slot-digest.ts'
 import { claimsDigest } from '../../src/contract/claims.ts'
-import { ONE, sampleBlock, TOMBSTONE, TWO } from '../../src/contract/samples.ts'
+import { ONE, sampleBlock, TOMBSTONE, TWO } from '../conformance/samples.ts'
 
 const sum = suite('Sum')
 

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Row } from '../../src/catalog/row.ts'
 import { blockWeight, count, DELETION_WEIGHT_BYTES, weigh } from '../../src/catalog/space-accounting.ts'
-import { sampleBlock } from '../../src/contract/contract.ts'
+import { sampleBlock } from '../conformance/samples.ts'
 
 const weighing = suite('weigh')
 

@@ -1,9 +1,9 @@
 import { slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { SPENT_LEAST } from '../../src/contract/store.ts'
 import { rebuildStore } from '../../src/open.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import { CAPACITY_BYTES, inScratch, withStore } from '../scratch.ts'
 
 const TOMBSTONE = { ...sampleClaim('01'), sequence: 2, live: false }

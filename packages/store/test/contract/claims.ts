@@ -3,8 +3,8 @@ import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { claimsCodec, claimsDigest, mergeClaims, newClaims, replicasOf } from '../../src/contract/claims.ts'
-import { sampleClaim } from '../../src/contract/contract.ts'
 import { CLAIMS_PER_BLOCK_MAX } from '../../src/contract/store.ts'
+import { sampleClaim } from '../conformance/samples.ts'
 
 const claims = suite('claims')
 

@@ -1,9 +1,9 @@
 /** Disks whose I/O stops without an error, and continues later. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failure } from '../../src/contract/samples.ts'
 import type { Disks } from '../../src/disks/disks.ts'
 import { HUNG_AFTER_S, type Watchdog } from '../../src/segments/watchdog.ts'
+import { failure } from '../conformance/samples.ts'
 import { entry } from '../scratch.ts'
 import { contentOf, expectStates, fill, follow, withRig } from './rig.ts'
 

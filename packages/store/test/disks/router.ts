@@ -1,7 +1,7 @@
 /** The store contract, run against two disks. */
 // limit: 120 s
 import { suite } from 'uvu'
-import { storeContract } from '../../src/contract/contract.ts'
+import { storeContract } from '../conformance/contract.ts'
 import { damage } from '../scratch.ts'
 import { createRig } from './rig.ts'
 

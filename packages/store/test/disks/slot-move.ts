@@ -3,8 +3,8 @@
 import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { TWO } from '../../src/contract/samples.ts'
 import type { Disks } from '../../src/disks/disks.ts'
+import { TWO } from '../conformance/samples.ts'
 import { entry } from '../scratch.ts'
 import { contentOf, expectStates, fill, follow, type Rig, withRig } from './rig.ts'
 

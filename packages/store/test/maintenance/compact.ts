@@ -6,9 +6,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Op } from '../../src/blocks/operations.ts'
 import { Reader } from '../../src/blocks/reader.ts'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { type CompactContext, compactOne } from '../../src/maintenance/compact.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import {
   entry,
   failed,

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import type { BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleClaim } from '../../src/contract/contract.ts'
 import type { DiskStore } from '../../src/disk.ts'
+import { sampleClaim } from '../conformance/samples.ts'
 import { entry, inScratch, segmentNames, withStore } from '../scratch.ts'
 
 const watch = suite('watch')

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleBlock, sampleClaim } from '../../src/contract/contract.ts'
 import { claimsBytes, Ledger, unite } from '../../src/memory/ledger.ts'
+import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 
 const ledger = suite('Ledger')
 

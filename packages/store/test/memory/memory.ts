@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
-import { storeContract } from '../../src/contract/contract.ts'
 import { memoryStore } from '../../src/memory/memory.ts'
+import { storeContract } from '../conformance/contract.ts'
 
 const memory = suite('memoryStore')
 

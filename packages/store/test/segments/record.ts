@@ -2,7 +2,6 @@ import type { BlockKey } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { sampleBlock } from '../../src/contract/contract.ts'
 import {
   type Draft,
   isBefore,
@@ -11,6 +10,7 @@ import {
   recordSectionBytes,
   writeRecord
 } from '../../src/segments/record.ts'
+import { sampleBlock } from '../conformance/samples.ts'
 
 const record = suite('record')
 

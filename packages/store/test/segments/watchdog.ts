@@ -1,8 +1,8 @@
 /** What the watchdog takes for a hung disk, and what it does not. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { failure } from '../../src/contract/samples.ts'
 import { HUNG_AFTER_S, Watchdog } from '../../src/segments/watchdog.ts'
+import { failure } from '../conformance/samples.ts'
 
 const hung = suite('watchdog')
 

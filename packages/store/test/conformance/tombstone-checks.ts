@@ -1,6 +1,7 @@
 /** Store contract: garbage collection of unclaimed blocks, and expiry of their tombstones. */
 import assert from 'node:assert/strict'
 import { CairnError, slotOf, toHex } from '@cairn/core'
+import { SPENT_LEAST } from '@cairn/store'
 import {
   type Checks,
   MIRRORS,
@@ -12,7 +13,6 @@ import {
   TOMBSTONE,
   TWO
 } from './samples.ts'
-import { SPENT_LEAST } from './store.ts'
 
 export const collectChecks: Checks = {
   'a block with only tombstones is listed as unclaimed, and is in no summary': async ({ store, reopen }) => {

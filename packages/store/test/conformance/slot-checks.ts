@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { type BlockKey, concat, fromHex, type HeldClaim, slotOf, toHex } from '@cairn/core'
-import { claimsDigest } from './claims.ts'
+import { type BlockStat, claimsDigest, type SlotSummary, type Store } from '@cairn/store'
 import { type Checks, nowAndReopened, ONE, type Sample, sameSlot, sampleBlock, TWO } from './samples.ts'
-import type { BlockStat, SlotSummary, Store } from './store.ts'
 
 export const listChecks: Checks = {
   'a slot is listed in key order, in pages': async ({ store, reopen }) => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { type BlockKey, blockKey, CairnError, fromHex, type HeldClaim } from '@cairn/core'
-import type { Store } from './store.ts'
+import type { Store } from '@cairn/store'
 
 /** A new, empty store for one check. */
 export interface Opened {
