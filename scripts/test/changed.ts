@@ -24,7 +24,7 @@ interface Import {
 export function changedSince(base: string, root: string): string[] {
   const git = (...args: string[]) => execFileSync('git', args, { cwd: root, encoding: 'utf8' })
   const listed = git('diff', '--name-only', base) + git('ls-files', '--others', '--exclude-standard')
-  return listed.split('\n').filter((path) => path.endsWith('.ts'))
+  return listed.split('\n').filter((path) => /\.tsx?$/.test(path))
 }
 
 /** The changed files and all their transitive importers. */

@@ -99,6 +99,11 @@ modules('each module imports only from lower modules', () => {
   none(found, 'move shared code to the lower module, or pass it in (see MODULES in tree.ts)')
 })
 
+modules('the check covers the components of the web UI', () => {
+  const views = 'packages/page/src/views'
+  assert.ok(importsBelow(views).get(`${views}/admin.tsx`)?.includes(`${views}/access.tsx`))
+})
+
 modules('there are no import cycles', () => {
   none(
     PACKAGES.flatMap((name) => circles(importsBelow(`packages/${name}/src`))),
