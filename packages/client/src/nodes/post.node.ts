@@ -1,7 +1,10 @@
 /**
  * Minimal HTTP/1.1 client over raw sockets (RFC 9112), on Node. A response of known length is read into one
- * buffer, where its blocks stay; other responses reuse a per-socket buffer. `fetch` allocates every 64 KiB
- * and passes it through three streams, which costs as much as hashing.
+ * buffer, where its blocks stay; other responses reuse a per-socket buffer.
+ *
+ * A library costs too much here, because it allocates and copies every 64 KiB and loads a parser at startup.
+ * With the dispatcher of `undici` 7.30 in this file's place, the client took 2.2 times the CPU time for a
+ * download of 256 MiB, and 1.4 times for small requests and for a short CLI command.
  */
 import { connect, type Socket } from 'node:net'
 import { types } from 'node:util'
