@@ -20,6 +20,7 @@ import { receive } from './receive.ts'
 import { probeSpace } from './refs/inline-support.ts'
 import { onRefEvent } from './refs/refs.ts'
 import { repairLost } from './repair.ts'
+import { onRpcSettled } from './safety/fan-out.ts'
 import { onRecountListed } from './safety/recount.ts'
 import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
@@ -121,7 +122,10 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'survey':
     case 'inquire':
     case 'list-at-risk':
+    case 'query':
       return startSurvey(surveys, surveyContext(core, dataMs), event)
+    case 'rpc-settled':
+      return onRpcSettled(surveys.open, surveyContext(core, dataMs), event)
     case 'ref-probe':
       return probeSpace(core, dataMs)
     case 'ref-read':

@@ -29,14 +29,23 @@ import { updateRoster } from './refs/roster.ts'
 import { onlineCarriers } from './refs/table.ts'
 import { type Missing, mayList, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
+import { queriesForget, queriesTick } from './safety/fan-out.ts'
 import type { Count } from './safety/replica-count.ts'
-import { answerRecounts, surveysDeadline, surveysForget, surveysTick } from './safety/survey.ts'
+import { answerRecounts, surveysDeadline } from './safety/survey.ts'
 import { isDropped } from './seats/lease-expiry.ts'
 import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
 import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
-import { membersKnown, mirrorContext, refContext, seatContext, viewOf, withSeats } from './views.ts'
+import {
+  membersKnown,
+  mirrorContext,
+  refContext,
+  seatContext,
+  surveyContext,
+  viewOf,
+  withSeats
+} from './views.ts'
 import { isGossip } from './wire.ts'
 
 /** When the next `tick` is due. */
@@ -103,7 +112,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(gcTick(core.gc, core, dataMs, membersKnown(core, dataMs)))
   emit(fetchTick(core.fetches, core.holders, dataMs))
   emit(answerRecounts(core.surveys, core, dataMs))
-  emit(surveysTick(core.surveys, dataMs))
+  emit(queriesTick(core.surveys.open, surveyContext(core, dataMs)))
   emit(refsTick(core.refs, refContext(core, dataMs)))
   emit(mirrorsTick(core.mirrors, mirrorContext(core, dataMs), dataMs))
   const carriersOf = (id: string) => onlineCarriers(core.refs.table, core.holders, id)
@@ -179,7 +188,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   gcForget(core.gc, member.id)
   return [
     ...audit,
-    ...surveysForget(core.surveys, member.id),
+    ...queriesForget(core.surveys.open, member.id),
     ...writesForget(core.writes, core.holders, member.id, dataMs),
     ...fetchForget(core.fetches, member.id, dataMs)
   ]

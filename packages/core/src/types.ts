@@ -19,7 +19,7 @@ import type { RefOptions } from './refs/refs.ts'
 import type { RefAction, RefEvent, Refs } from './refs/state.ts'
 import type { Tally } from './safety/replica-count.ts'
 import type { ScrubAction } from './safety/scrub.ts'
-import type { SurveyAction, SurveyEvent, Surveys } from './safety/survey.ts'
+import type { RpcEvent, SurveyAction, SurveyEvent, Surveys } from './safety/survey.ts'
 import type { SeatAction, SeatEvent } from './seats/messages.ts'
 import type { SeatRules } from './seats/rules.ts'
 import type { Rounds } from './seats/state.ts'
@@ -63,6 +63,7 @@ export type CoreEvent =
   /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }
   | SurveyEvent
+  | RpcEvent
   | SeatEvent
   | RefEvent
   /** An update could not be an inline commit. The other nodes are asked whether the next one can. */

@@ -82,7 +82,7 @@ function ownTally(core: Core, nowMs: number, without: readonly PeerId[] = []): T
 /** The view for surveys: the local results, and the members to ask. */
 export function surveyContext(core: Core, nowMs: number): SurveyContext {
   return {
-    others: onlineMembers(core.holders).filter((id) => id !== core.self),
+    others: () => onlineMembers(core.holders).filter((id) => id !== core.self),
     nowMs,
     tallyOf: (without) => ownTally(core, nowMs, without),
     atRiskOf: (without) => atRiskPartitions(core, new Set(without))

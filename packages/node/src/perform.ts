@@ -99,6 +99,12 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   prove,
   'scrub-message': ({ scrubs }, { from, message }) => scrubs.receive(from, message),
   fault: reportFault,
+  rpc({ coreRequests, dispatch }, { request, token, to: from }) {
+    // Not returned, because shutdown must not wait for a silent node.
+    const called = coreRequests.get(request)?.call?.(from)
+    void called?.then((isAnswered) => dispatch({ type: 'rpc-settled', token, from, isAnswered }))
+  },
+  queried: resolveRequest,
   challenged: resolveRequest,
   surveyed: resolveRequest,
   inquired: resolveRequest,

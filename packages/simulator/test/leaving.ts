@@ -83,8 +83,15 @@ leaving('a leaving member does not confirm that it is staying', () => {
   assert.ok(runUntil(four, 60_000, () => four.cores.every((core) => core.holders.placement.size === 4)))
   for (const node of [1, 2]) feed(four, node, { type: 'leave' })
   feed(four, 1, { type: 'inquire', request: 7, keys: [] })
+  assert.is(
+    runUntil(four, 900, () => four.inquiries.has(7)),
+    undefined
+  )
+  const [inquiry] = four.cores[1]?.surveys.open.values() ?? []
+  assert.equal([...(inquiry?.waiting ?? [])], [peerOf(2)])
+  // The inquiry ends without it only once it is known to be leaving.
   assert.ok(runUntil(four, 10_000, () => four.inquiries.has(7)) !== undefined)
-  assert.equal(four.inquiries.get(7), [peerOf(2)])
+  assert.not.ok(four.cores[1]?.holders.standing.has(peerOf(2)))
 })
 
 leaving.run()

@@ -57,7 +57,7 @@ function closest(cluster: Cluster, keys: readonly BlockKey[]): { pair: number[];
 function surveyed(cluster: Cluster, by: number): Tally {
   const request = cluster.nextId++
   feed(cluster, by, { type: 'survey', request })
-  assert.ok(runUntil(cluster, 2_000, () => cluster.surveys.has(request)) !== undefined)
+  assert.ok(runUntil(cluster, 4_000, () => cluster.surveys.has(request)) !== undefined)
   return cluster.surveys.get(request)?.tally as Tally
 }
 

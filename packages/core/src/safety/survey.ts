@@ -1,7 +1,7 @@
 /**
- * Scatter-gather queries with a timeout: replica tallies, holders of given blocks, and blocks at risk. Nodes
- * that do not answer are reported as silent, and nothing is assumed about them. In a verified survey, a node
- * with doubtful counts answers twice: at once with its estimate, and again after a recount.
+ * The cluster queries, on top of `fan-out.ts`: replica tallies, holders of given blocks, blocks at risk, and
+ * the RPCs of the node. In a verified survey, a node with doubtful counts answers twice: at once with its
+ * estimate, and again after a recount.
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
@@ -20,9 +20,16 @@ import { peerIdCodec } from '../membership/member.ts'
 import { fromPartition, type Partition } from '../placement/partition.ts'
 import { type AtRiskMessage, type AtRiskPage, PARTITIONS_MAX, pageOf } from './at-risk.ts'
 import {
+  onQueryAnswer,
+  QUERIES_MAX,
+  type Queries,
+  type Query,
+  queriesDeadline,
+  startQuery
+} from './fan-out.ts'
+import {
   createRecounts,
   onRecountAnswer,
-  RECOUNT_MS_MAX,
   type RecountContext,
   type Recounts,
   recountDeadline,
@@ -30,15 +37,8 @@ import {
 } from './recount.ts'
 import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
-/** Survey timeout, ms. Above the p99 of a control round trip behind a stalled event loop. */
-export const SURVEY_TIMEOUT_MS = 1_000
-/** In a larger network a node must first connect to most peers, so the timeout grows with each one. */
-const CONNECTED_MEMBERS = 32
-const CONNECTING_MS = 10
-/** Timeout of one page, ms. The node reads only its index for it. An estimate. */
-const PAGE_TIMEOUT_MS = 5_000
-/** Limit on open surveys, and on store lookups for peers. Beyond it only this node's own data is reported. */
-export const SURVEYS_MAX = 128
+/** Time to list one page, ms. The node reads only its index for it. An estimate. */
+const PAGE_WORK_MS = 2_000
 
 /**
  * Token flag that requests `enough` in the answer. Older nodes echo any token and number their own from 1, so
@@ -49,8 +49,6 @@ const AND_ENOUGH = 2 ** 40
 const VERIFIED = 2 ** 41
 /** Token flag of an estimate that the result of a recount will follow. */
 const PROVISIONAL = 2 ** 42
-/** Additional time for that result, ms. A recount may have to wait for the previous one. */
-const FINAL_TIMEOUT_MS = 2 * RECOUNT_MS_MAX
 
 export const SURVEY_MESSAGES = {
   /** Requests a tally, treating the nodes in `without` as lost. */
@@ -74,6 +72,11 @@ export type SurveyEvent =
   | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
   /** Asks one node which blocks would have no holder left. Answered by `at-risk-listed`. */
   | { type: 'list-at-risk'; request: number; of: PeerId; without: readonly PeerId[]; from: Partition }
+  /** Has these nodes called by RPC. The caller collects the responses. Answered by `queried`. */
+  | { type: 'query'; request: number; subject: string; nodes: readonly PeerId[]; workMs?: number | undefined }
+
+/** The outcome of an `rpc` action. */
+export type RpcEvent = { type: 'rpc-settled'; token: number; from: PeerId; isAnswered: boolean }
 
 export type SurveyAction =
   | { type: 'send'; to: PeerId; message: Message }
@@ -82,20 +85,8 @@ export type SurveyAction =
   | { type: 'surveyed'; request: number; tally: Tally; silent: PeerId[] }
   | { type: 'inquired'; request: number; holders: Map<BlockKey, PeerId[]>; silent: PeerId[] }
   | ({ type: 'at-risk-listed'; request: number } & AtRiskPage)
-
-/** An open query and the answers received so far. */
-interface Query {
-  /** The type of message that answers it. */
-  readonly by: Answer['type']
-  readonly waiting: Set<PeerId>
-  readonly answers: Map<PeerId, Answer>
-  /** Nodes whose answer is provisional. */
-  readonly recounting: Set<PeerId>
-  untilMs: number
-  /** The first timeout has passed, and only final answers are awaited. */
-  isExtended: boolean
-  readonly end: (answers: ReadonlyMap<PeerId, Answer>, silent: PeerId[]) => SurveyAction
-}
+  | { type: 'rpc'; request: number; token: number; to: PeerId }
+  | { type: 'queried'; request: number; silent: PeerId[] }
 
 /** The store's reply to `look-up` or `list-slots`. */
 interface FromStore {
@@ -106,7 +97,7 @@ interface FromStore {
 
 export interface Surveys {
   readonly self: PeerId
-  readonly open: Map<number, Query>
+  readonly open: Queries<SurveyContext, SurveyAction>
   /** Peers' queries that are waiting for the store. */
   readonly lookups: StoreRequests<FromStore, undefined, SurveyAction>
   readonly recounts: Recounts
@@ -114,7 +105,7 @@ export interface Surveys {
 
 /** The sources of this node's own answers, and the peers to query. */
 export interface SurveyContext {
-  others: readonly PeerId[]
+  others(): readonly PeerId[]
   nowMs: number
   tallyOf(without: readonly PeerId[]): Tally
   /** Sorted placement groups that would have no holder left. */
@@ -128,74 +119,72 @@ export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
 
 export function startSurvey(surveys: Surveys, context: SurveyContext, event: SurveyEvent): SurveyAction[] {
   const { request } = event
-  const { others, nowMs } = context
-  const strangers = Math.max(0, others.length - CONNECTED_MEMBERS)
-  const untilMs = nowMs + SURVEY_TIMEOUT_MS + strangers * CONNECTING_MS
-  if (event.type === 'inquire') {
-    const keys = checkLength(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
-    return ask(surveys, context, [...others, surveys.self], {
-      ...{ by: 'inquired', untilMs, message: { type: 'inquiry', keys } },
-      end: (answers, silent) => ({ type: 'inquired', request, holders: holdersOf(keys, answers), silent })
-    })
-  }
-  const without = checkLength(event.without ?? [], LIMITS.lossMembers, 'members lost')
-  if (event.type === 'survey') {
-    const flags = AND_ENOUGH + (event.verified === true ? VERIFIED : 0)
-    return ask(surveys, context, [...others, surveys.self], {
-      ...{ by: 'tally', untilMs, flags, message: { type: 'survey', without } },
-      end: (answers, silent) => {
-        const tally = addTallies([...answers.values()].map((one) => one.tally))
-        return { type: 'surveyed', request, tally, silent }
-      }
-    })
-  }
-  const { of, from } = event
-  return ask(surveys, context, [of], {
-    ...{
-      by: 'at-risk-page',
-      untilMs: nowMs + PAGE_TIMEOUT_MS,
-      message: { type: 'list-at-risk', without, from }
-    },
-    end: (answers) => {
-      const page = answers.get(of)
-      // A cursor that does not advance would loop forever.
-      const next = page?.more && page.next > from ? page.next : undefined
-      return { type: 'at-risk-listed', request, keys: page?.keys, next }
+  const flags = event.type === 'survey' ? AND_ENOUGH + (event.verified === true ? VERIFIED : 0) : 0
+  const token = surveys.lookups.tokens.next++ + flags
+  const start = <A>(query: Query<SurveyContext, SurveyAction, A>) =>
+    startQuery(surveys.open, context, token, query)
+  const everyNode = ({ others }: SurveyContext) => [...others(), surveys.self]
+  const send =
+    (message: Message) =>
+    (to: PeerId, current: SurveyContext): SurveyAction[] =>
+      to === surveys.self ? onSurveyMessage(surveys, current, to, message) : [{ type: 'send', to, message }]
+  switch (event.type) {
+    case 'survey':
+      return start<MessageOf<'tally'>>({
+        answeredBy: 'tally',
+        nodes: everyNode,
+        request: send({ type: 'survey', token, without: lostNodes(event) }),
+        result(answers, silent) {
+          const tally = addTallies([...answers.values()].map((one) => one.tally))
+          return { type: 'surveyed', request, tally, silent }
+        }
+      })
+    case 'inquire': {
+      const keys = checkLength(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
+      return start<MessageOf<'inquired'>>({
+        answeredBy: 'inquired',
+        nodes: everyNode,
+        request: send({ type: 'inquiry', token, keys }),
+        result: (answers, silent) => ({
+          type: 'inquired',
+          request,
+          holders: holdersOf(keys, answers),
+          silent
+        })
+      })
     }
-  })
-}
-
-function checkLength<T>(items: readonly T[], most: number, what: string): T[] {
-  if (items.length > most) throw new RangeError(`${items.length} ${what} exceed the limit of ${most}`)
-  return [...items]
-}
-
-type WithoutToken<M> = M extends unknown ? Omit<M, 'token'> : never
-
-function ask<K extends Answer['type']>(
-  surveys: Surveys,
-  context: SurveyContext,
-  members: readonly PeerId[],
-  query: {
-    by: K
-    untilMs: number
-    flags?: number
-    message: WithoutToken<MessageOf<'survey' | 'inquiry' | 'list-at-risk'>>
-    end: (answers: ReadonlyMap<PeerId, MessageOf<K>>, silent: PeerId[]) => SurveyAction
+    case 'list-at-risk':
+      return start<MessageOf<'at-risk-page'>>({
+        answeredBy: 'at-risk-page',
+        workMs: PAGE_WORK_MS,
+        nodes: () => [event.of],
+        request: send({ type: 'list-at-risk', token, without: lostNodes(event), from: event.from }),
+        result(answers) {
+          const page = answers.get(event.of)
+          // A cursor that does not advance would loop forever.
+          const next = page?.more && page.next > event.from ? page.next : undefined
+          return { type: 'at-risk-listed', request, keys: page?.keys, next }
+        }
+      })
+    case 'query':
+      return start({
+        answeredBy: 'rpc',
+        subject: event.subject,
+        workMs: event.workMs,
+        nodes: () => event.nodes,
+        request: (to) => [{ type: 'rpc', request, token, to }],
+        result: (_, silent) => ({ type: 'queried', request, silent })
+      })
   }
-): SurveyAction[] {
-  const { self, open, lookups } = surveys
-  const { message: request, by, untilMs, flags = 0 } = query
-  const end = query.end as Query['end'] // `by` admits only answers of this type
-  if (open.size >= SURVEYS_MAX) return [end(new Map(), [...members])]
-  const token = lookups.tokens.next++ + flags
-  const message = { ...request, token } as Message
-  const progress = { waiting: new Set(members), recounting: new Set<PeerId>(), isExtended: false }
-  open.set(token, { by, ...progress, answers: new Map(), untilMs, end })
-  const actions = members.flatMap((to): SurveyAction[] =>
-    to === self ? onSurveyMessage(surveys, context, self, message) : [{ type: 'send', to, message }]
-  )
-  return [...actions, ...finish(surveys, token, false)]
+}
+
+function lostNodes({ without = [] }: { without?: readonly PeerId[] }): PeerId[] {
+  return checkLength(without, LIMITS.lossMembers, 'nodes lost')
+}
+
+function checkLength<T>(items: readonly T[], max: number, what: string): T[] {
+  if (items.length > max) throw new RangeError(`${items.length} ${what} exceed the limit of ${max}`)
+  return [...items]
 }
 
 /** Handles a peer's query, or its answer to one of ours. */
@@ -212,13 +201,13 @@ export function onSurveyMessage(
     const tally = token >= AND_ENOUGH ? all : { ...all, enough: [] }
     const isDoubtful = tally.short.length > 0 || tally.unconfirmed.blocks > 0
     const { requests } = surveys.recounts
-    const recounts = token >= VERIFIED && token < PROVISIONAL && isDoubtful && requests.length < SURVEYS_MAX
+    const recounts = token >= VERIFIED && token < PROVISIONAL && isDoubtful && requests.length < QUERIES_MAX
     if (recounts) requests.push({ from, token, without: message.without })
     return sendAnswer(surveys, from, { type: 'tally', token: token + (recounts ? PROVISIONAL : 0), tally })
   }
   if (message.type === 'inquired') onRecountAnswer(surveys.recounts, from, message)
   if (message.type !== 'inquiry' && message.type !== 'list-at-risk') return onAnswer(surveys, from, message)
-  if (lookups.open.size >= SURVEYS_MAX && from !== self) return []
+  if (lookups.open.size >= QUERIES_MAX && from !== self) return []
   if (message.type === 'inquiry') {
     const { keys } = message
     const lookup = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
@@ -254,12 +243,7 @@ function sendAnswer(surveys: Surveys, to: PeerId, message: Answer): SurveyAction
 function onAnswer(surveys: Surveys, from: PeerId, answer: Answer): SurveyAction[] {
   const isProvisional = answer.token >= PROVISIONAL
   const token = answer.token - (isProvisional ? PROVISIONAL : 0)
-  const query = surveys.open.get(token)
-  if (query?.by !== answer.type) return []
-  if (!query.waiting.delete(from) && (isProvisional || !query.recounting.delete(from))) return []
-  if (isProvisional) query.recounting.add(from)
-  query.answers.set(from, answer)
-  return finish(surveys, token, false)
+  return onQueryAnswer(surveys.open, { token, from, isProvisional }, answer)
 }
 
 /** Advances the recount, and sends the final answers that it yields. */
@@ -270,37 +254,8 @@ export function answerRecounts(surveys: Surveys, context: RecountContext, nowMs:
   })
 }
 
-/** A node that died or left during its recount counts as silent. */
-export function surveysForget(surveys: Surveys, peer: PeerId): SurveyAction[] {
-  return [...surveys.open].flatMap(([token, { recounting, waiting }]) => {
-    if (!recounting.delete(peer)) return []
-    waiting.add(peer)
-    return finish(surveys, token, false)
-  })
-}
-
-/** Finishes the surveys that have timed out. */
-export function surveysTick(surveys: Surveys, nowMs: number): SurveyAction[] {
-  const late = [...surveys.open].filter(([, { untilMs }]) => untilMs <= nowMs)
-  return late.flatMap(([token, query]) => {
-    if (query.isExtended || query.recounting.size === 0) return finish(surveys, token, true)
-    query.isExtended = true
-    query.untilMs += FINAL_TIMEOUT_MS
-    return []
-  })
-}
-
 export function surveysDeadline({ open, recounts }: Surveys): number {
-  return Math.min(recountDeadline(recounts), ...[...open.values()].map(({ untilMs }) => untilMs))
-}
-
-function finish({ open }: Surveys, token: number, late: boolean): SurveyAction[] {
-  const query = open.get(token)
-  if (query === undefined) return []
-  const { waiting, recounting, isExtended } = query
-  if (!late && (recounting.size > 0 || (waiting.size > 0 && !isExtended))) return []
-  open.delete(token)
-  return [query.end(query.answers, [...waiting, ...recounting])]
+  return Math.min(recountDeadline(recounts), queriesDeadline(open))
 }
 
 function holdersOf(

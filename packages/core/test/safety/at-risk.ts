@@ -5,17 +5,16 @@ import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { onStoreAnswer } from '../../src/base/store-requests.ts'
 import { partitionOf } from '../../src/placement/partition.ts'
 import type { AtRiskMessage } from '../../src/safety/at-risk.ts'
+import { QUERIES_MAX, queriesTick } from '../../src/safety/fan-out.ts'
 import { addTallies } from '../../src/safety/replica-count.ts'
 import {
   createSurveys,
   onSurveyMessage,
-  SURVEYS_MAX,
   type SurveyAction,
   type SurveyContext,
   type Surveys,
   startSurvey,
-  surveysDeadline,
-  surveysTick
+  surveysDeadline
 } from '../../src/safety/survey.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { keyIn, peer } from '../support/data.ts'
@@ -26,7 +25,7 @@ const askOf = (of: PeerId, from = 0) =>
   ({ type: 'list-at-risk', request: 7, of, without: WITHOUT, from }) as const
 /** A node that reports these placement groups as at risk. */
 const broadcast = (partitions: readonly number[]): SurveyContext => ({
-  others: [],
+  others: () => [],
   nowMs: 0,
   tallyOf: () => addTallies([]),
   atRiskOf(without) {
@@ -133,9 +132,8 @@ atRisk('a timeout, an answer from another node and a failed listing yield no key
   assert.ok(list?.type === 'list-slots')
   two.lookups.open.delete(list.token)
   assert.equal(onStoreAnswer(two.lookups, { token: list.token, lists: [[listed(keyIn(0))]] }, undefined), [])
-  const dueMs = surveysDeadline(one)
-  assert.equal(surveysTick(one, dueMs - 1), [])
-  assert.equal(surveysTick(one, dueMs), [
+  assert.equal(queriesTick(one.open, { ...NOTHING, nowMs: 4_999 }), [sent])
+  assert.equal(queriesTick(one.open, { ...NOTHING, nowMs: 5_000 }), [
     { type: 'at-risk-listed', request: 7, keys: undefined, next: undefined }
   ])
   assert.is(surveysDeadline(one), Number.POSITIVE_INFINITY)
@@ -143,14 +141,14 @@ atRisk('a timeout, an answer from another node and a failed listing yield no key
 
 atRisk('requests beyond the limit are dropped', () => {
   const state = createSurveys(peer(1))
-  for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(state, NOTHING, askOf(peer(2)))
+  for (let i = 0; i < QUERIES_MAX; i++) startSurvey(state, NOTHING, askOf(peer(2)))
   const [end] = startSurvey(state, NOTHING, askOf(peer(2)))
   assert.ok(end?.type === 'at-risk-listed' && end.keys === undefined)
   const ask = { type: 'list-at-risk', token: 1, without: WITHOUT, from: 0 } as const
-  const listing = Array.from({ length: 2 * SURVEYS_MAX }, () =>
+  const listing = Array.from({ length: 2 * QUERIES_MAX }, () =>
     onSurveyMessage(state, broadcast(partitionsTo(1)), peer(3), { ...ask, without: WITHOUT })
   )
-  assert.is(listing.filter(({ length }) => length > 0).length, SURVEYS_MAX)
+  assert.is(listing.filter(({ length }) => length > 0).length, QUERIES_MAX)
 })
 
 atRisk.run()

@@ -3,18 +3,15 @@ import * as assert from 'uvu/assert'
 import type { BlockKey, PeerId } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { onStoreAnswer } from '../../src/base/store-requests.ts'
+import { QUERIES_MAX, QUERY_TIMEOUT_MS, queriesForget, queriesTick } from '../../src/safety/fan-out.ts'
 import type { Tally } from '../../src/safety/replica-count.ts'
 import {
   createSurveys,
   onSurveyMessage,
-  SURVEY_TIMEOUT_MS,
-  SURVEYS_MAX,
   type SurveyAction,
   type SurveyContext,
   startSurvey,
-  surveysDeadline,
-  surveysForget,
-  surveysTick
+  surveysDeadline
 } from '../../src/safety/survey.ts'
 import { keyIn, peer } from '../support/data.ts'
 
@@ -28,8 +25,10 @@ const KEYS = Array.from({ length: 20 }, (_, i) => keyIn(i))
 
 /** A node whose own tally has this many blocks. */
 const contextOf = (blocks: number, others = OTHERS): SurveyContext => {
-  return { others, nowMs: 0, tallyOf: () => tallyOf(blocks), atRiskOf: () => [] }
+  return { others: () => others, nowMs: 0, tallyOf: () => tallyOf(blocks), atRiskOf: () => [] }
 }
+const tick = ({ open }: ReturnType<typeof createSurveys>, nowMs: number, others = OTHERS) =>
+  queriesTick(open, { ...contextOf(1, others), nowMs })
 const askFor = (request: number, keys?: readonly BlockKey[]) =>
   keys === undefined ? ({ type: 'survey', request } as const) : ({ type: 'inquire', request, keys } as const)
 
@@ -72,16 +71,19 @@ survey('duplicate and unsolicited answers are ignored', () => {
   const { receive, surveys, token } = started()
   receive(1, 10)
   assert.equal([...receive(1, 10), ...receive(9, 10), ...report(surveys, 2, token + 5, 10)], [])
-  const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
+  const [end] = tick(surveys, QUERY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
   assert.is(end.tally.blocks, 11)
 })
 
 survey('silent nodes are reported, and nothing is assumed about them', () => {
   const { receive, surveys } = started()
   receive(2, 10)
-  assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS)
-  assert.equal(surveysTick(surveys, SURVEY_TIMEOUT_MS - 1), [])
-  const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
+  assert.equal(
+    tick(surveys, QUERY_TIMEOUT_MS - 1).map(({ type }) => type),
+    ['send', 'send']
+  )
+  assert.is(surveysDeadline(surveys), QUERY_TIMEOUT_MS)
+  const [end] = tick(surveys, QUERY_TIMEOUT_MS) as [SurveyAction & { type: 'surveyed' }]
   assert.equal(end.silent, [peer(1), peer(3)])
   assert.is(surveysDeadline(surveys), Number.POSITIVE_INFINITY)
 })
@@ -90,7 +92,8 @@ survey('the timeout grows with the size of the network', () => {
   const surveys = createSurveys(peer(0))
   const others = Array.from({ length: 332 }, (_, n) => peer(n + 1))
   startSurvey(surveys, contextOf(5, others), askFor(1))
-  assert.is(surveysDeadline(surveys), SURVEY_TIMEOUT_MS + 3_000)
+  tick(surveys, QUERY_TIMEOUT_MS + 8_999, others)
+  assert.is(surveysDeadline(surveys), QUERY_TIMEOUT_MS + 9_000)
 })
 
 survey('a single node answers its own survey at once', () => {
@@ -118,7 +121,7 @@ survey('an answer of the wrong length is read only as far as it is valid', () =>
   for (const held of [new Uint8Array(0), new Uint8Array(64).fill(255)]) {
     const { surveys, token } = started(KEYS)
     onSurveyMessage(surveys, contextOf(0), peer(1), { type: 'inquired', token, held })
-    const [end] = surveysTick(surveys, SURVEY_TIMEOUT_MS) as [SurveyAction & { type: 'inquired' }]
+    const [end] = tick(surveys, QUERY_TIMEOUT_MS) as [SurveyAction & { type: 'inquired' }]
     assert.is(end.holders.size, held.length === 0 ? 0 : KEYS.length)
   }
 })
@@ -135,18 +138,18 @@ survey("a peer's inquiry is answered with one bit per key", () => {
 
 survey('beyond the limit a survey reports all peers as silent', () => {
   const surveys = createSurveys(peer(0))
-  for (let i = 0; i < SURVEYS_MAX; i++) startSurvey(surveys, contextOf(1), askFor(i))
+  for (let i = 0; i < QUERIES_MAX; i++) startSurvey(surveys, contextOf(1), askFor(i))
   for (const keys of [undefined, KEYS]) {
     const [end, more] = startSurvey(surveys, contextOf(1), askFor(99, keys))
     assert.ok(end?.type === 'surveyed' || end?.type === 'inquired')
     for (const id of OTHERS) assert.ok(end.silent.includes(id))
     assert.is(more, undefined)
   }
-  assert.is(surveys.open.size, SURVEYS_MAX)
+  assert.is(surveys.open.size, QUERIES_MAX)
   for (let n = 0; n < 1_000; n++) {
     onSurveyMessage(surveys, contextOf(0), peer(n), { type: 'inquiry', token: 1, keys: KEYS })
   }
-  assert.is(surveys.lookups.open.size, SURVEYS_MAX)
+  assert.is(surveys.lookups.open.size, QUERIES_MAX)
 })
 
 survey('an inquiry with more keys than fit a message throws', () => {
@@ -210,7 +213,7 @@ function recounting() {
   if (estimate?.type !== 'send') throw new Error('no estimate was sent')
   assert.equal(onSurveyMessage(surveys, contextOf(0), peer(1), estimate.message), [])
   assert.equal(report(surveys, 2, sent.message.token, 100), [])
-  assert.equal(surveysTick(surveys, SURVEY_TIMEOUT_MS), [])
+  assert.equal(tick(surveys, QUERY_TIMEOUT_MS), [])
   return { surveys, token: sent.message.token }
 }
 
@@ -224,8 +227,8 @@ survey('the result of a recount replaces the estimate, also after the first time
 
 survey('a node that dies or never finishes its recount is silent, and its estimate stands', () => {
   const { surveys } = recounting()
-  assert.equal(outcomeOf(surveysTick(surveys, surveysDeadline(surveys))), [111, 1, [peer(1)]])
-  assert.equal(outcomeOf(surveysForget(recounting().surveys, peer(1))), [111, 1, [peer(1)]])
+  assert.equal(outcomeOf(tick(surveys, surveysDeadline(surveys))), [111, 1, [peer(1)]])
+  assert.equal(outcomeOf(queriesForget(recounting().surveys.open, peer(1))), [111, 1, [peer(1)]])
 })
 
 survey.run()

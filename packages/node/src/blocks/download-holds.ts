@@ -4,31 +4,28 @@
  * of them they hold, and skips those until its next full sweep.
  */
 import { cidOfKey, dagBlocks, folderOf, keptAs } from '@cairn/blocks'
-import { type BlockKey, blockKeyCodec, CairnError, decode, encode, list, type PeerId } from '@cairn/core'
+import { type BlockKey, blockKeyCodec, list } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
 import { within } from '../base/within.ts'
+import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isLeaf, NOTHING } from './dag.ts'
 
-type DownloadHoldsDeps = Pick<
-  Shell,
-  'id' | 'network' | 'core' | 'store' | 'transport' | 'rpcHandlers' | 'reads' | 'log'
->
+type DownloadHoldsDeps = QueryDeps & Pick<Shell, 'network' | 'store' | 'reads'>
 
-const SUBJECT = 'download holds'
 /** Limits per node: held roots, their blocks in total (about 40 MB), and the lifetime of a hold in ms. */
 const ROOTS_MAX = 4_096
 const BLOCKS_MAX = 1_000_000
 const HOLD_MS_MAX = 24 * 3_600_000
 /** Nodes asked per collection. In a larger network only the grace period protects downloads on the others. */
 const QUERIED_MAX = 32
-/** Time to list the held blocks, and for a peer to answer, ms. */
+/** Time to list the held blocks, ms. */
 const LIST_MS = 1_000
-const ANSWER_MS = 3_000
 const KEYS_MAX = 8_192
 const keysCodec = list(blockKeyCodec, KEYS_MAX)
+const HOLDS = { subject: 'download holds', request: keysCodec, response: keysCodec }
 
 interface Hold {
   readonly root: CID
@@ -42,7 +39,7 @@ interface Hold {
 const holdsOf = new WeakMap<Shell['store'], Map<string, Hold>>()
 
 /** Holds all blocks below `cid` until the returned function is called. */
-export function holdDownload({ store }: DownloadHoldsDeps, cid: CID): () => void {
+export function holdDownload({ store }: Pick<Shell, 'store'>, cid: CID): () => void {
   const holds = holdsOf.get(store) ?? new Map<string, Hold>()
   holdsOf.set(store, holds)
   const root = keptAs(folderOf(cid)?.bucket ?? cid)
@@ -70,41 +67,29 @@ export function holdDownload({ store }: DownloadHoldsDeps, cid: CID): () => void
 }
 
 export function serveDownloadHolds(shell: DownloadHoldsDeps): void {
-  if (shell.network.genesis !== undefined) return
-  shell.rpcHandlers.set(SUBJECT, async (_, message) =>
-    encode(keysCodec, await heldHere(shell, decode(keysCodec, message)))
-  )
+  if (shell.network.genesis === undefined) serveQuery(shell, HOLDS, (keys) => heldHere(shell, keys))
 }
 
-/** The keys that a download needs, on this node or on another node of a private network. */
+/**
+ * The keys that a download needs, on this node or on another node of a private network. A silent node is not
+ * reading from this one, so it holds nothing here.
+ */
 export async function heldByDownloads(
   shell: DownloadHoldsDeps,
   keys: readonly BlockKey[]
 ): Promise<Set<BlockKey>> {
   const online = [...shell.core.holders.standing].filter(([id, { online }]) => online && id !== shell.id)
-  const peers = shell.network.genesis === undefined ? online.slice(0, QUERIED_MAX) : []
+  const peers = shell.network.genesis === undefined ? online.slice(0, QUERIED_MAX).map(([id]) => id) : []
   const held = new Set<BlockKey>()
   for (let at = 0; at < keys.length; at += KEYS_MAX) {
     const some = keys.slice(at, at + KEYS_MAX)
-    const answers = [heldHere(shell, some), ...peers.map(([peer]) => heldBy(shell, peer, some))]
-    for (const key of (await Promise.all(answers)).flat()) held.add(key)
+    const [own, { answers }] = await Promise.all([
+      heldHere(shell, some),
+      queryNodes(shell, HOLDS, some, peers)
+    ])
+    for (const key of [own, ...answers.values()].flat()) held.add(key)
   }
   return held
-}
-
-/** A node that cannot be reached is not reading from this one, so it holds nothing here. */
-async function heldBy(
-  shell: DownloadHoldsDeps,
-  peer: PeerId,
-  keys: BlockKey[]
-): Promise<readonly BlockKey[]> {
-  try {
-    const answer = await within(ANSWER_MS, shell.transport.ask(peer, SUBJECT, encode(keysCodec, keys)))
-    return answer === undefined ? [] : decode(keysCodec, answer)
-  } catch (error) {
-    if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', asCairnError(error).message)
-    return []
-  }
 }
 
 async function heldHere(shell: DownloadHoldsDeps, keys: readonly BlockKey[]): Promise<BlockKey[]> {

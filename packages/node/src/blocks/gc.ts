@@ -19,27 +19,13 @@ import type { ClaimHead, Entry } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
 import type { Got } from '../net/bulk.ts'
+import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
-type GcDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'reads'
-  | 'trusted'
-  | 'dispatch'
-  | 'changed'
-  | 'nameOf'
-  | 'log'
->
+type GcDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'store' | 'reads' | 'trusted' | 'changed'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>

@@ -5,12 +5,12 @@ import { omitUndefined } from '@cairn/core'
 import { errnoOf } from '../base/files.ts'
 import { dnsNameOf } from '../channels/address.ts'
 import { resolveNames } from '../channels/resolve.ts'
-import type { Shell } from '../shell/shell.ts'
+import type { QueryDeps } from '../shell/queries.ts'
 import { measureClocks } from './clock-skew.ts'
 
 type Checkup = Pick<Outlook, 'clocks' | 'openFiles' | 'unresolved'>
 
-export async function checkup(shell: Pick<Shell, 'transport' | 'nameOf'>): Promise<Checkup> {
+export async function checkup(shell: QueryDeps): Promise<Checkup> {
   const [clocks, unresolved] = await Promise.all([
     measureClocks(shell),
     unresolvedNames(shell.transport.addresses())

@@ -3,8 +3,8 @@
  * by each node's own clock, so the operator should know when one is wrong.
  */
 import type { Outlook } from '@cairn/blocks'
-import { CairnError, createLru, decode, type PeerId, varint } from '@cairn/core'
-import { within } from '../base/within.ts'
+import { createLru, decode, type PeerId, varint } from '@cairn/core'
+import { callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Clocks } from '../shell/subsystems.ts'
 
@@ -16,28 +16,21 @@ const AGAIN_MS = 24 * 3_600_000
 const WARNED_MAX = 1_000
 /** The RPC that returns a node's wall clock. `buckets/peer-clocks.ts` answers it. */
 export const CLOCK_SUBJECT = 'bucket clock/1'
-/** Limits of a measurement: the peers asked, and the wait for each, ms. */
+/** Limit on the peers whose clocks are measured. */
 const MEASURED_MAX = 32
-const ANSWER_MS = 5_000
 
-/** The offsets of connected peers' clocks (Cristian's algorithm). Silent and older peers are omitted. */
-export async function measureClocks({
-  transport,
-  nameOf
-}: Pick<Shell, 'transport' | 'nameOf'>): Promise<NonNullable<Outlook['clocks']>> {
-  const measure = async (by: PeerId) => {
+/** The offsets of connected peers' clocks (Cristian's algorithm). Silent peers are omitted. */
+export async function measureClocks(shell: QueryDeps): Promise<NonNullable<Outlook['clocks']>> {
+  const peers = shell.transport.connectedPeers().slice(0, MEASURED_MAX)
+  const { answers } = await callNodes(shell, { subject: CLOCK_SUBJECT }, peers, async (by) => {
     const [sentMs, startMs] = [Date.now(), performance.now()]
-    try {
-      const answer = await within(ANSWER_MS, transport.ask(by, CLOCK_SUBJECT, new Uint8Array(1)))
-      if (answer === undefined) return []
-      const errorMs = Math.ceil((performance.now() - startMs) / 2)
-      return [{ by, name: nameOf(by), aheadMs: decode(varint, answer) - sentMs - errorMs, errorMs }]
-    } catch (error) {
-      if (!CairnError.is(error)) throw error
-      return [] // the peer went offline, or its answer is malformed
-    }
-  }
-  return (await Promise.all(transport.connectedPeers().slice(0, MEASURED_MAX).map(measure))).flat()
+    const answer = await shell.transport.ask(by, CLOCK_SUBJECT, new Uint8Array(1))
+    const errorMs = Math.ceil((performance.now() - startMs) / 2)
+    return (
+      answer && { by, name: shell.nameOf(by), aheadMs: decode(varint, answer) - sentMs - errorMs, errorMs }
+    )
+  })
+  return [...answers.values()]
 }
 
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {

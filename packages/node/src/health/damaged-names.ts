@@ -7,29 +7,25 @@ import { HIDDEN_PREFIX } from '@cairn/blocks'
 import {
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
-  decode,
-  encode,
   isTrashName,
   list,
   PIN_MARK,
   refNameArgument,
-  struct,
   text
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NameProblem } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
+import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { askNodes, onlineNodes } from './ask-nodes.ts'
 import { PAUSE_FACTOR, WAIT_MS } from './loss-check.ts'
 import { PROBLEMS_MAX, titleOf } from './name-status.ts'
 
-type DamagedNamesDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'refs' | 'log'>
+type DamagedNamesDeps = QueryDeps & Pick<Shell, 'refs'>
 type Marked = RefRecordView & { root: CID }
 
-const SUBJECT = 'damaged-names'
-const response = struct({ names: list(text(255), PROBLEMS_MAX) })
+const DAMAGED = { subject: 'damaged-names', request: NO_CONTENT, response: list(text(255), PROBLEMS_MAX) }
 
 const isReported = (mark: string | undefined): boolean => mark !== undefined && mark !== DAMAGE_ACCEPTED
 
@@ -38,8 +34,7 @@ export function createDamageReporter(
   shell: DamagedNamesDeps,
   countLost: (root: CID) => Promise<number>
 ): () => Promise<NameProblem[]> {
-  if (shell.claimer.shared)
-    shell.rpcHandlers.set(SUBJECT, async () => encode(response, { names: localNames(shell) }))
+  if (shell.claimer.shared) serveQuery(shell, DAMAGED, () => localNames(shell))
   /** The refs that the last walk found complete, as `idOf` spells them. */
   let complete = new Set<string>()
   let walking: Promise<void> | undefined
@@ -86,11 +81,7 @@ function localNames({ core, claimer }: DamagedNamesDeps): string[] {
 
 /** Each name is read again, because a former voter has an outdated record. Nodes of 0.2.0 answer nothing. */
 async function markedRefs(shell: DamagedNamesDeps): Promise<Marked[]> {
-  const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
-  const answers = await askNodes(peers, async (peer) => {
-    const answer = await shell.transport.ask(peer, SUBJECT, new Uint8Array(0))
-    return answer === undefined ? [] : decode(response, answer).names
-  })
+  const { answers } = await queryNodes(shell, DAMAGED, {})
   const names = new Set([...localNames(shell), ...[...answers.values()].flat()])
   if (names.size === 0) return []
   return (await shell.refs.list(shell.claimer.id))

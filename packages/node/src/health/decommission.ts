@@ -7,27 +7,12 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
 import { CairnError, counted, type Departure, handOverVotes, mayLeave, members } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
-import { inquire } from '../shell/core-requests.ts'
+import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
 import { titleOf } from './name-status.ts'
 
-type DecommissionDeps = Pick<
-  Shell,
-  | 'id'
-  | 'claimer'
-  | 'core'
-  | 'home'
-  | 'refs'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'expediteSummaries'
-  | 'summariesDelivered'
-  | 'drained'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+type DecommissionDeps = QueryDeps & Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained'>
 
 /** Polling interval during the handover, ms. */
 const POLL_MS = 200

@@ -3,8 +3,6 @@
 import type { Expulsion, Revocation, RevocationOptions } from '@cairn/client'
 import {
   CairnError,
-  decode,
-  encode,
   list,
   MEMBER_LIMITS,
   mergeRosters,
@@ -16,29 +14,28 @@ import {
   revoke
 } from '@cairn/core'
 import { namesOf } from '../shell/peer-names.ts'
+import {
+  callNodes,
+  NO_CONTENT,
+  onlineNodes,
+  privatePeers,
+  type QueryDeps,
+  queryNodes,
+  serveQuery
+} from '../shell/queries.ts'
 import type { PrivateNetwork, Shell } from '../shell/shell.ts'
-import { askNodes, onlineNodes } from './ask-nodes.ts'
 import { allNodes } from './forget.ts'
 import { selectNodes } from './node-selectors.ts'
 
-type ExpelDeps = Pick<
-  Shell,
-  'id' | 'core' | 'home' | 'privateNetwork' | 'transport' | 'nameOf' | 'log' | 'usable' | 'eventsProcessed'
->
+type ExpelDeps = QueryDeps & Pick<Shell, 'home' | 'privateNetwork' | 'eventsProcessed'>
 
-/** The wait for confirmations, ms. Each may take a new connection and a sync. */
-const CONFIRM_MS = 10_000
-/** The wait for the rosters of the other nodes, ms. It delays the revocation, so it is shorter. */
-const POLL_MS = 5_000
-
-const ROSTER = 'roster'
-const rosterCodec = list(peerIdCodec, MEMBER_LIMITS.members)
+/** A confirmation may take a new connection and a sync of the ledger to disk. */
+const CONFIRMATION = { subject: 'revocation', workMs: 7_000 }
+const ROSTER = { subject: 'roster', request: NO_CONTENT, response: list(peerIdCodec, MEMBER_LIMITS.members) }
 
 export function serveRoster(shell: Pick<Shell, 'privateNetwork' | 'core' | 'rpcHandlers'>): void {
   if (shell.privateNetwork === undefined) return
-  shell.rpcHandlers.set(ROSTER, async () =>
-    encode(rosterCodec, [...(shell.core.refs.roster?.nodes.keys() ?? [])])
-  )
+  serveQuery(shell, ROSTER, () => [...(shell.core.refs.roster?.nodes.keys() ?? [])])
 }
 
 /**
@@ -110,16 +107,13 @@ async function replaceSecret(
 }
 
 /** Gossip notices a partition late, so every node is asked. One of version 0.2.0 answers with no roster. */
-function pollRosters(shell: ExpelDeps, nodes: readonly PeerId[]): Promise<Map<PeerId, PeerId[]>> {
+async function pollRosters(shell: ExpelDeps, nodes: readonly PeerId[]): Promise<Map<PeerId, PeerId[]>> {
   const online = new Set(onlineNodes(shell))
   const others = nodes
     .filter((id) => id !== shell.id)
     .sort((a, b) => Number(online.has(b)) - Number(online.has(a)))
-  const rosterOf = async (peer: PeerId): Promise<PeerId[]> => {
-    const answer = await shell.transport.ask(peer, ROSTER, new Uint8Array())
-    return answer === undefined ? [] : decode(rosterCodec, answer)
-  }
-  return askNodes(others, rosterOf, POLL_MS)
+  const { answers, silent } = await queryNodes(shell, ROSTER, {}, others)
+  return new Map(others.filter((id) => !silent.includes(id)).map((id) => [id, answers.get(id) ?? []]))
 }
 
 function noMajority(shell: ExpelDeps, { members, silent }: RosterPoll): CairnError {
@@ -134,8 +128,8 @@ function noMajority(shell: ExpelDeps, { members, silent }: RosterPoll): CairnErr
 
 async function confirmations(shell: ExpelDeps): Promise<Revocation> {
   const { gatekeeper, sync } = privateNetworkOf(shell)
-  const others = onlineNodes(shell).filter((id) => id !== shell.id)
-  const confirmed = await askNodes(others, (peer) => sync.withPeer(peer).then(() => ({})), CONFIRM_MS)
+  const confirm = (peer: PeerId) => sync.withPeer(peer).then(() => true)
+  const { answers: confirmed } = await callNodes(shell, CONFIRMATION, privatePeers(shell), confirm)
   const gone = shell.core.refs.roster?.removed
   const members = [...(gatekeeper.admission().members ?? [])].filter((id) => gone?.has(id) !== true)
   return {

@@ -20,18 +20,13 @@ import {
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { FORGOTTEN_MAX, type ForgottenMember } from '../home/forgotten.ts'
+import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { askNodes, onlineNodes } from './ask-nodes.ts'
 
-type ForgetDeps = Pick<
-  Shell,
-  'id' | 'home' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'dispatch' | 'nameOf' | 'log' | 'during'
->
+type ForgetDeps = QueryDeps & Pick<Shell, 'home' | 'during'>
 
-const EXCHANGE = 'forgotten-nodes'
-/** The request of version 0.1.0, which carries one id. */
-const FORGET_ONE = 'forget-node'
 const listCodec = list(struct({ id: peerIdCodec, incarnation: varint }), FORGOTTEN_MAX)
+const EXCHANGE = { subject: 'forgotten-nodes', request: listCodec, response: listCodec }
 
 /** All known nodes, and those remembered from the last run, except the forgotten ones. */
 export function listedNodes(shell: Pick<Shell, 'core' | 'home' | 'nameOf'>): Member[] {
@@ -55,13 +50,8 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
     })
   }
   await forgetHere(shell, [member])
-  if (!shell.claimer.shared) return
-  const others = onlineNodes(shell).filter((peer) => peer !== shell.id)
-  const replies = await askNodes(others, async (peer) => {
-    if (!(await exchange(shell, peer))) await shell.transport.ask(peer, FORGET_ONE, Buffer.from(id))
-    return {}
-  })
-  for (const peer of others.filter((one) => !replies.has(one))) {
+  const { silent } = await callNodes(shell, EXCHANGE, privatePeers(shell), (peer) => exchange(shell, peer))
+  for (const peer of silent) {
     shell.log(
       'warn',
       `${shell.nameOf(peer)} did not answer, and lists ${shell.nameOf(id)} until it reconnects`
@@ -71,14 +61,9 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
 
 export function serveForget(shell: ForgetDeps): void {
   if (!shell.claimer.shared) return
-  shell.rpcHandlers.set(FORGET_ONE, async (_from, content) => {
-    const member = allNodes(shell).find(({ id }) => id === Buffer.from(content).toString())
-    if (member !== undefined) await learn(shell, [member])
-    return new Uint8Array()
-  })
-  shell.rpcHandlers.set(EXCHANGE, async (_from, content) => {
-    await learn(shell, decode(listCodec, content))
-    return encode(listCodec, shell.home.forgotten.list())
+  serveQuery(shell, EXCHANGE, async (reports) => {
+    await learn(shell, reports)
+    return shell.home.forgotten.list()
   })
   // These connected while this node was starting, and could not deliver their lists.
   for (const peer of shell.transport.connectedPeers()) exchangeLater(shell, peer)
@@ -104,11 +89,14 @@ function exchangeLater(shell: ForgetDeps, peer: PeerId): void {
   })
 }
 
-/** Resolves with false if the peer runs an older release, or is still starting. */
-async function exchange(shell: ForgetDeps, peer: PeerId): Promise<boolean> {
-  const theirs = await shell.transport.ask(peer, EXCHANGE, encode(listCodec, shell.home.forgotten.list()))
+/** A peer that is still starting does not answer, and sends its own list later. */
+async function exchange(shell: ForgetDeps, peer: PeerId): Promise<void> {
+  const theirs = await shell.transport.ask(
+    peer,
+    EXCHANGE.subject,
+    encode(listCodec, shell.home.forgotten.list())
+  )
   if (theirs !== undefined) await learn(shell, decode(listCodec, theirs))
-  return theirs !== undefined
 }
 
 async function learn(shell: ForgetDeps, reports: readonly ForgottenMember[]): Promise<void> {

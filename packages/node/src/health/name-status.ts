@@ -12,8 +12,6 @@ import {
   counted,
   DATA_LIMITS,
   DIRECTORY_NAME,
-  decode,
-  encode,
   fromRefName,
   isConfirmedProblem,
   isStoredBy,
@@ -33,41 +31,33 @@ import {
 } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
 import { lockoutText } from '../shell/exclusion.ts'
+import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { askNodes, onlineNodes } from './ask-nodes.ts'
 
-type NameStatusDeps = Pick<
-  Shell,
-  'id' | 'claimer' | 'core' | 'transport' | 'rpcHandlers' | 'nameOf' | 'privateNetwork' | 'home'
->
+type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
 
-const SUBJECT = 'ref-problems'
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
 export const PROBLEMS_MAX = 400
 /** Names in the one-line summary. */
 const SUMMARY_NAMES_MAX = 3
 
 const peerId = text(64) as Codec<string> as Codec<PeerId>
-const request = struct({ without: list(peerId, DATA_LIMITS.lossMembers) })
-const response = struct({
-  problems: list(
-    struct({
-      owner: peerId,
-      name: text(255),
-      problem: oneOf(['no-quorum', 'fork'] as const),
-      voters: varint,
-      offline: list(peerId, 32)
-    }),
-    PROBLEMS_MAX
-  )
+const problemCodec = struct({
+  owner: peerId,
+  name: text(255),
+  problem: oneOf(['no-quorum', 'fork'] as const),
+  voters: varint,
+  offline: list(peerId, 32)
 })
+const PROBLEMS = {
+  subject: 'ref-problems',
+  request: list(peerId, DATA_LIMITS.lossMembers),
+  response: list(problemCodec, PROBLEMS_MAX)
+}
 
 export function serveNameStatus(shell: NameStatusDeps): void {
-  if (!shell.claimer.shared) return
-  shell.rpcHandlers.set(SUBJECT, async (_from, content) => {
-    const problems = localProblems(shell, decode(request, content).without)
-    return encode(response, { problems: problems.slice(0, PROBLEMS_MAX) })
-  })
+  if (shell.claimer.shared)
+    serveQuery(shell, PROBLEMS, (without) => localProblems(shell, without).slice(0, PROBLEMS_MAX))
 }
 
 /** @param without nodes to treat as offline */
@@ -86,18 +76,12 @@ export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] 
   return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
 }
 
-/** `silent` are the nodes that did not answer in time. Nodes of version 0.1.0 answer with nothing. */
+/** `silent` are the nodes that did not answer in time. */
 export async function nameProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
-  const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
-  const content = encode(request, { without: [...without] })
-  const ask = async (peer: PeerId): Promise<RefProblem[]> => {
-    const answer = await shell.transport.ask(peer, SUBJECT, content)
-    return answer === undefined ? [] : decode(response, answer).problems
-  }
-  const answers = await askNodes(peers, ask)
+  const { answers, silent } = await queryNodes(shell, PROBLEMS, [...without])
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
   const behind = catchingUp(shell.core.refs)
   // A node that reports its own vote as missing is catching up on that name.
@@ -109,10 +93,7 @@ export async function nameProblems(
   const found = [...reported, ...localProblems(shell, without)]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
-  return {
-    problems: sorted.map(([, one]) => describe(shell, one, without)),
-    silent: peers.filter((peer) => !answers.has(peer))
-  }
+  return { problems: sorted.map(([, one]) => describe(shell, one, without)), silent }
 }
 
 function describe(shell: NameStatusDeps, found: RefProblem, without: readonly PeerId[]): NameProblem {

@@ -1,29 +1,27 @@
 /** Disk usage of every online node of a private network, collected by RPC. */
-import { bool, decode, encode, type PeerId, struct, varint } from '@cairn/core'
+import { bool, struct, varint } from '@cairn/core'
 import type { NodeUsage } from '../api/node.ts'
+import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { askNodes, onlineNodes } from './ask-nodes.ts'
 
-type NodeUsageDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'store' | 'transport' | 'rpcHandlers'>
+type NodeUsageDeps = QueryDeps & Pick<Shell, 'store'>
 
-const SUBJECT = 'node-usage'
-const response = struct({ diskBytes: varint, capacity: varint, full: bool, readOnly: bool })
+const USAGE = {
+  subject: 'node-usage',
+  request: NO_CONTENT,
+  response: struct({ diskBytes: varint, capacity: varint, full: bool, readOnly: bool })
+}
 
 export function serveNodeUsage(shell: NodeUsageDeps): void {
-  if (shell.claimer.shared) shell.rpcHandlers.set(SUBJECT, async () => encode(response, localUsage(shell)))
+  if (shell.claimer.shared) serveQuery(shell, USAGE, () => shell.store.usage())
 }
 
-function localUsage({ store }: NodeUsageDeps): Omit<NodeUsage, 'id'> {
-  const { diskBytes, capacity, full, readOnly } = store.usage()
-  return { diskBytes, capacity, full, readOnly }
-}
-
-/** Leaves out the nodes that do not answer in time, or run version 0.1.0. */
+/** Leaves out the silent nodes. */
 export async function nodeUsages(shell: NodeUsageDeps): Promise<NodeUsage[]> {
-  const peers = shell.claimer.shared ? onlineNodes(shell).filter((id) => id !== shell.id) : []
-  const answers = await askNodes(peers, async (peer: PeerId) => {
-    const answer = await shell.transport.ask(peer, SUBJECT, new Uint8Array())
-    return answer === undefined ? [] : [{ id: peer, ...decode(response, answer) }]
-  })
-  return [{ id: shell.id, ...localUsage(shell) }, ...[...answers.values()].flat()]
+  const { answers } = await queryNodes(shell, USAGE, {})
+  const { diskBytes, capacity, full, readOnly } = shell.store.usage()
+  return [
+    { id: shell.id, diskBytes, capacity, full, readOnly },
+    ...[...answers].map(([id, usage]) => ({ id, ...usage }))
+  ]
 }

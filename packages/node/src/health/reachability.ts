@@ -3,42 +3,42 @@
  * it. A peer dials only the requester's observed address, so it cannot be used to probe other hosts.
  */
 import type { Outlook } from '@cairn/blocks'
-import { decode, encode, list, optional, type PeerId, struct, text, u16 } from '@cairn/core'
+import { CairnError, list, optional, type PeerId, struct, text, u16 } from '@cairn/core'
 import { attempt } from '../base/errors.ts'
-import type { RpcResponder } from '../net/rpc.ts'
 import { mapPorts, type PortMappings } from '../net/upnp.ts'
 import { monotonicMs } from '../shell/loop.ts'
+import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ExternalAddresses } from '../shell/subsystems.ts'
 
-type ReachabilityDeps = Pick<Shell, 'network' | 'core' | 'transport' | 'during' | 'log'>
+type ReachabilityDeps = QueryDeps & Pick<Shell, 'network' | 'during'>
 
-const SUBJECT = 'outlook'
 /** Limit on peers asked to dial back. */
 const QUERIED_MAX = 5
 /** Limit on ports dialled per node. */
 const PORTS_MAX = 4
+/** Time for a peer to give up its dial, ms: five seconds, or up to a minute with slow timings. */
+const DIAL_BACK_MS = 60_000
 const ADDRESS_BYTES_MAX = 100
 
-const request = struct({ ports: list(u16, PORTS_MAX) })
-const answer = struct({ host: optional(text(ADDRESS_BYTES_MAX)), reached: list(u16, PORTS_MAX) })
+const DIAL_BACK = {
+  subject: 'outlook',
+  request: list(u16, PORTS_MAX),
+  response: struct({ host: optional(text(ADDRESS_BYTES_MAX)), reached: list(u16, PORTS_MAX) }),
+  workMs: DIAL_BACK_MS
+}
 
 /** @param opened additional ports that a router forwards to this node */
-export async function outlookOf(
-  { core, transport, network }: ReachabilityDeps,
-  opened: readonly number[] = []
-): Promise<Outlook> {
+export async function outlookOf(shell: ReachabilityDeps, opened: readonly number[] = []): Promise<Outlook> {
+  const { core, transport, network } = shell
   const ports = [...new Set([...transport.ports(), ...opened])].slice(0, PORTS_MAX)
-  const content = encode(request, { ports })
-  const peers = transport.connectedPeers().slice(0, QUERIED_MAX)
-  const answers = await Promise.all(
-    peers.map(async (peer) => {
-      // the peer may be offline
-      const reply = await transport.ask(peer, SUBJECT, content).catch(() => undefined)
-      return reply === undefined ? [] : [{ by: peer, ...decode(answer, reply) }]
-    })
+  const { answers } = await queryNodes(
+    shell,
+    DIAL_BACK,
+    ports,
+    transport.connectedPeers().slice(0, QUERIED_MAX)
   )
-  const seen = answers.flat().map(({ by, host, reached }) => ({
+  const seen = [...answers].map(([by, { host, reached }]) => ({
     by,
     name: core.membership.table.known.get(by)?.member.name,
     ...(host === undefined ? {} : { host }),
@@ -102,7 +102,11 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
     seek() {
       if (isChecking || isOver || !shell().transport.lacksAddress()) return
       isChecking = true
-      const checked = attempt(shell(), 'cannot determine the external address of this node', check)
+      const checked = attempt(shell(), 'cannot determine the external address of this node', () =>
+        check().catch((error: unknown) => {
+          if (!CairnError.is(error, 'UNREACHABLE')) throw error // otherwise this node has stopped
+        })
+      )
       void shell().during(checked.finally(() => (isChecking = false)))
     },
     async close() {
@@ -114,18 +118,16 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
 
 /** Serves dial-back requests, one per peer at a time. */
 export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): void {
-  const under = new Set<PeerId>()
-  const check: RpcResponder = async (from, content) => {
-    const { ports } = decode(request, content)
+  const dialling = new Set<PeerId>()
+  serveQuery(shell, DIAL_BACK, async (ports, from) => {
     const host = shell.transport.hostOf(from)
-    if (host === undefined || under.has(from)) return encode(answer, { host, reached: [] })
-    under.add(from)
+    if (host === undefined || dialling.has(from)) return { host, reached: [] }
+    dialling.add(from)
     try {
       const tries = ports.map(async (port) => ((await shell.transport.reaches(from, port)) ? [port] : []))
-      return encode(answer, { host, reached: (await Promise.all(tries)).flat() })
+      return { host, reached: (await Promise.all(tries)).flat() }
     } finally {
-      under.delete(from)
+      dialling.delete(from)
     }
-  }
-  shell.rpcHandlers.set(SUBJECT, check)
+  })
 }

@@ -8,9 +8,9 @@ import { catchingUp, members, type PeerId, safeInMs, type Tally } from '@cairn/c
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
-import { INQUIRY_KEYS, inquire, survey } from '../shell/core-requests.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import type { CoreAnswer, Shell } from '../shell/shell.ts'
+import { type AnswerTo, INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
 import { createDamageReporter } from './damaged-names.ts'
 import { offlineNodes } from './forget.ts'
 import type { LossCheck } from './loss-check.ts'
@@ -19,28 +19,19 @@ import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 
-export type StatusDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'network'
-  | 'privateNetwork'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'reads'
-  | 'events'
-  | 'trusted'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'expediteSummaries'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+export type StatusDeps = QueryDeps &
+  Pick<
+    Shell,
+    | 'home'
+    | 'network'
+    | 'privateNetwork'
+    | 'crypto'
+    | 'store'
+    | 'reads'
+    | 'events'
+    | 'trusted'
+    | 'expediteSummaries'
+  >
 
 /** Network-wide health. */
 export interface SafetyReporter {
@@ -112,7 +103,7 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   return { ...blocks, verdict, reason, nameProblems: problems }
 }
 
-type Surveyed = CoreAnswer & { type: 'surveyed' }
+type Surveyed = AnswerTo<'survey'>
 
 /** Time for anti-entropy to confirm new writes, ms. Idle nodes take 1.4 s. */
 const COMPARED_MS = 3_250

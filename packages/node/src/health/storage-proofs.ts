@@ -21,22 +21,11 @@ import type { CID } from 'multiformats/cid'
 import type { ProofCount, ProofOptions, ProofResult } from '../api/node.ts'
 import { randomFraction } from '../blocks/audits.ts'
 import { reachableBlocks } from '../blocks/dag.ts'
-import { ask } from '../shell/core-requests.ts'
+import { askCore, type CoreRequestDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type StorageProofsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'crypto'
-  | 'core'
-  | 'store'
-  | 'reads'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'expediteSummaries'
-  | 'usable'
-  | 'nameOf'
->
+type StorageProofsDeps = CoreRequestDeps &
+  Pick<Shell, 'id' | 'crypto' | 'core' | 'store' | 'reads' | 'nameOf'>
 
 interface Batch {
   nonce: Uint8Array
@@ -138,9 +127,7 @@ async function answersOf(
   { to, nonce, items }: { to: PeerId; nonce: Uint8Array; items: readonly ChallengedRange[] }
 ): Promise<Proven[]> {
   if (to === shell.id) return ownAnswers(shell, items)
-  const answer = await ask(shell, { type: 'challenge', to, nonce, items })
-  if (answer.type !== 'challenged') throw new TypeError('unexpected reply to a storage challenge')
-  return answer.answers
+  return (await askCore(shell, 'challenge', { to, nonce, items })).answers
 }
 
 /** Reads our own copies again. The store verifies them. */

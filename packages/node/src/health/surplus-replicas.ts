@@ -7,18 +7,21 @@ import {
   actingHolders,
   type BlockKey,
   type Count,
-  members,
   type PeerId,
   slotOf,
   type Tally
 } from '@cairn/core'
-import { ask, INQUIRY_KEYS, inquire } from '../shell/core-requests.ts'
+import {
+  type AnswerTo,
+  askCore,
+  type CoreRequestDeps,
+  INQUIRY_KEYS,
+  inquire,
+  onlineNodes
+} from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type SurplusStatusDeps = Pick<
-  Shell,
-  'id' | 'core' | 'coreRequests' | 'dispatch' | 'expediteSummaries' | 'usable'
->
+type SurplusStatusDeps = CoreRequestDeps & Pick<Shell, 'id' | 'core'>
 
 /** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
@@ -53,12 +56,10 @@ export async function countSurplusReplicas(
 /** Blocks with no holder left, as reported by every online node, including those treated as lost. */
 async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<AtRiskReports> {
   const atRisk: AtRiskReports = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
-  for (const { id, state } of members(shell.core.membership)) {
-    let from: number | undefined = state === 'dead' || state === 'left' ? undefined : 0
+  for (const id of onlineNodes(shell)) {
+    let from: number | undefined = 0
     for (let pages = 0; from !== undefined && pages < PAGES_MAX && atRisk.keys.size < KEYS_MAX; pages++) {
-      const page = await ask(shell, { type: 'list-at-risk', of: id, without, from })
-      if (page.type !== 'at-risk-listed')
-        throw new TypeError('unexpected reply to a request for at-risk blocks')
+      const page: AnswerTo<'list-at-risk'> = await askCore(shell, 'list-at-risk', { of: id, without, from })
       for (const one of page.keys ?? []) {
         atRisk.keys.set(one.key, one)
         change(atRisk.count, one.size, 1)

@@ -96,9 +96,11 @@ export interface PrivateNetwork extends Pick<PrivateAdmission, 'gatekeeper' | 'r
 export interface PendingRequest {
   resolve(answer: CoreAnswer): void
   reject(error: CairnError): void
+  /** Performs the RPC of a query. Resolves with whether the node answered. */
+  call?: ((to: PeerId) => Promise<boolean>) | undefined
 }
 
 export type CoreAnswer = Extract<
   import('@cairn/core').CoreAction,
-  { type: 'surveyed' } | { type: 'inquired' } | { type: 'at-risk-listed' } | { type: 'challenged' }
+  { type: 'surveyed' | 'inquired' | 'at-risk-listed' | 'queried' | 'challenged' }
 >

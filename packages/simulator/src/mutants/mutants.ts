@@ -211,7 +211,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a member leaves without handoff',
-    seed: 3,
+    seed: 11,
     file: 'core/src/safety/decommission.ts',
     find: 'silent) < value.replicas) add(left, value)',
     put: 'silent) < 0) add(left, value)'

@@ -256,6 +256,7 @@ function surveyOf({ cluster }: World, node: number): SurveyResult | undefined {
   const request = cluster.nextId++
   feed(cluster, node, { type: 'survey', request })
   runTo(cluster, cluster.nowMs + 1_100)
+  runUntil(cluster, 5_000, () => cluster.surveys.has(request)) // a silent node is asked again
   return cluster.surveys.get(request)
 }
 

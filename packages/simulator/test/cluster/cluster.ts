@@ -248,6 +248,7 @@ cluster('the survey reports full replication, then a loss, then recovery', () =>
     const request = five.nextId++
     feed(five, 0, { type: 'survey', request })
     runTo(five, five.nowMs + 1_500)
+    runUntil(five, 2_000, () => five.surveys.has(request))
     return five.surveys.get(request)?.tally
   }
   assert.equal(survey()?.short, [])
@@ -277,6 +278,7 @@ function forecasts(
     const request = five.nextId++
     feed(five, 0, { type: 'survey', request })
     runTo(five, five.nowMs + 1_100)
+    runUntil(five, 2_000, () => five.surveys.has(request))
     const tally = five.surveys.get(request)?.tally as Tally
     if (tally.short.length === 0) return output.length > 0
     output.push({ predictedMs: safeInMs(holders, config, tally) ?? 0, atMs: five.nowMs, rate: tally.rate })
