@@ -40,7 +40,7 @@ export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, inputs: 
       {error}
     </p>
   )
-  return { value, failure, reload: () => setRound((before) => before + 1) }
+  return { value, error, failure, reload: () => setRound((before) => before + 1) }
 }
 
 /** Calls `submit` with a form's fields instead of navigating. */

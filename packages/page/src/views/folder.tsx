@@ -149,13 +149,6 @@ function Tile({ root, at, children }: { root: Content['root']; at: Route; childr
 /** A signed link to the path. Undefined while it is requested, and if the node refuses. */
 export function useLink(root: Content['root'] | undefined, path: readonly string[]): string | undefined {
   const target = [root, ...path].join('/')
-  const [link, setLink] = useState<{ target: string; url: string }>()
-  useEffect(() => {
-    if (root === undefined) return
-    linkTo(root, path).then(
-      (url) => setLink({ target, url }),
-      () => setLink(undefined)
-    )
-  }, [target])
+  const { value: link } = useLoaded(async () => root && { target, url: await linkTo(root, path) }, [target])
   return link?.target === target ? link.url : undefined
 }

@@ -1,11 +1,11 @@
 /** File preview for images, video, audio and text. */
-import type { Client } from '@cairn/client'
 import { sized } from '@cairn/core'
-import { useEffect, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { type Content, targetAt, textAt } from '../state/browse.ts'
 import { client } from '../state/state.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { type Route, titleOf } from '../text/route.ts'
+import { useLoaded } from './action.tsx'
 import { useLink } from './folder.tsx'
 import { PhotoNav } from './photo-nav.tsx'
 
@@ -44,32 +44,21 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
   )
 }
 
-/** Keeps an error apart from the text, so that it is never shown as file content. */
-function useRead(
-  read: (node: Client) => Promise<string>,
-  where: string
-): { text?: string; failure?: string } {
-  const [result, setResult] = useState<{ text?: string; failure?: string }>({})
-  const { value: node } = client
-  useEffect(() => {
-    if (node === undefined) return
-    read(node).then(
-      (text) => setResult({ text }),
-      ({ message }: Error) => setResult({ failure: message })
-    )
-  }, [node, where])
-  return result
-}
-
 /** Shows a symlink's target without following it. */
 function Target({ where }: { where: string }) {
-  const { text, failure } = useRead((node) => targetAt(node, where), where)
-  return <p class="soft">{failure ?? (text === undefined ? '' : `Symbolic link to ${text}`)}</p>
+  const { value: text, error } = useLoaded(
+    async () => client.value && targetAt(client.value, where),
+    [client.value, where]
+  )
+  return <p class="soft">{error ?? (text === undefined ? '' : `Symbolic link to ${text}`)}</p>
 }
 
 function Text({ where, isComplete }: { where: string; isComplete: boolean }) {
-  const { text, failure } = useRead((node) => textAt(node, where, TEXT_BYTES_MAX), where)
-  if (failure !== undefined) return <p class="soft">{failure}</p>
+  const { value: text, error } = useLoaded(
+    async () => client.value && textAt(client.value, where, TEXT_BYTES_MAX),
+    [client.value, where]
+  )
+  if (error !== undefined) return <p class="soft">{error}</p>
   return (
     <>
       <pre>{text}</pre>
