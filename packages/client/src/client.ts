@@ -38,7 +38,7 @@ import { adminCalls } from './nodes/admin-calls.ts'
 import { admissionCalls } from './nodes/admission.ts'
 import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toText, toUsage } from './nodes/json.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
-import { createNodes, type Fetch, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
+import { createNodes, type Fetch, jsonPost, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
 import { receiveBuffers } from './nodes/receive-buffers.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
@@ -315,8 +315,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
     prove: async (cid, options = {}) =>
       (await import('./lazy-calls.ts')).proveDag(nodes, parseCid(cid), options),
     async salvage({ name, owner, hiddenAs = name }, { signal, ...options } = {}) {
-      const body = JSON.stringify({ ...options, name: toRefName(hiddenAs), owner })
-      const request = { method: 'POST', path: '/v1/salvage', type: 'application/json', body, signal } as const
+      const request = jsonPost('/v1/salvage', { ...options, name: toRefName(hiddenAs), owner }, signal)
       return (await nodes.json(first, request)) as Damage
     },
     scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),

@@ -17,7 +17,7 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type List, listOfAll } from '../nodes/list.ts'
-import type { NodeAt, Nodes } from '../nodes/nodes.ts'
+import { jsonPost, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { wait } from '../nodes/wait.ts'
 import type { Named, Shown } from './encrypted-names.ts'
 import type { RefKey } from './keys.ts'
@@ -105,8 +105,7 @@ export function createMirrors(
   return {
     async add(ref, { lagMs, auto = false, leaseMs = MIRROR_LEASE_MS, signal } = {}) {
       const where = await ownerOf(refs, ref, signal)
-      const body = JSON.stringify({ lagMs, leaseMs: auto ? leaseMs : undefined })
-      const request = { method: 'POST', path: pathOf(where), type: 'application/json', body, signal } as const
+      const request = jsonPost(pathOf(where), { lagMs, leaseMs: auto ? leaseMs : undefined }, signal)
       return decorate(toMirror((await nodes.json(first, request)) as Json))
     },
     list: ({ signal } = {}) => listOfAll(async () => Promise.all((await listed(signal)).map(decorate))),
@@ -148,10 +147,8 @@ async function promote(
   old: Mirror,
   { name, signal }: { name: string | undefined; signal: AbortSignal | undefined }
 ): Promise<{ ref: RefWithReceipts; from: Promoted }> {
-  const post = async (path: string, body: Json) => {
-    const request = { method: 'POST', path, type: 'application/json', signal } as const
-    return (await nodes.json(node, { ...request, body: JSON.stringify(body) })) as Json
-  }
+  const post = async (path: string, body: Json) =>
+    (await nodes.json(node, jsonPost(path, body, signal))) as Json
   const options = name === undefined ? {} : { name: toRefName(name) }
   const json = await post(
     `${pathOf(old)}/promote`,

@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
-import type { Nodes } from '../nodes/nodes.ts'
+import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin, Signalled } from '../nodes/types.ts'
 import type { Refs } from './ref-types.ts'
 import { recordsKept, rootsKept } from './retained-blocks.ts'
@@ -65,11 +65,8 @@ export function createPins(
       const { name = '' } = options
       const isHidden = name !== '' && (hide ?? (await isEncrypted(root, signal)))
       const encryptedLabel = isHidden ? await labels.encrypt(root, name) : undefined
-      const body = JSON.stringify({
-        ...options,
-        ...(encryptedLabel === undefined ? {} : { name: encryptedLabel })
-      })
-      const reply = await nodes.anyJson({ method: 'POST', path, type: 'application/json', body, signal })
+      const request = encryptedLabel === undefined ? options : { ...options, name: encryptedLabel }
+      const reply = await nodes.anyJson(jsonPost(path, request, signal))
       return labels.opened(toPin(reply))
     },
     rm: async (cid, { name, all = false } = {}) => {

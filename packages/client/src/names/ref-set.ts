@@ -2,7 +2,7 @@
 import { CairnError, omitUndefined, type PeerId, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
-import { askAny, type Call, type NodeAt } from '../nodes/nodes.ts'
+import { askAny, type Call, jsonPost, type NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import { type Json, type RefContext, read, register, toReceipts, toRef } from './ref-read.ts'
 import type { Brought, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
@@ -79,9 +79,7 @@ const pointsTo = (ref: Ref, root: Own['root']): boolean =>
   root === 'same' || String(ref.root) === String(root)
 
 function callOf(owner: string, { name, root, options: { signal, ...options } }: Own): Call {
-  const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
-  const body = JSON.stringify(requestOf(root, options))
-  return { method: 'POST', path, type: 'application/json', body, signal }
+  return jsonPost(`/v1/refs/${owner}/${encodeURIComponent(name)}`, requestOf(root, options), signal)
 }
 
 async function wasSet(context: RefContext, name: string, json: unknown): Promise<RefWithReceipts> {

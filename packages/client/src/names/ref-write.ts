@@ -27,7 +27,7 @@ import {
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { toPeers } from '../nodes/json.ts'
-import { allFailed, elsewhere, type NodeAt } from '../nodes/nodes.ts'
+import { allFailed, elsewhere, jsonPost, type NodeAt } from '../nodes/nodes.ts'
 import { votersAmong } from '../nodes/placement.ts'
 import type { NodeInfo } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
@@ -111,14 +111,7 @@ async function take(
   const { owner, name } = writer.want
   const whose = { network, owner, name }
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
-  const post = (to: string, body: Json) =>
-    context.nodes.json(node, {
-      method: 'POST',
-      path: to,
-      type: 'application/json',
-      body: JSON.stringify(body),
-      signal
-    })
+  const post = (to: string, body: Json) => context.nodes.json(node, jsonPost(to, body, signal))
   try {
     if (step.type === 'draft') {
       if (step.afterMs > 0) await wait(step.afterMs, signal)

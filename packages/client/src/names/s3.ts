@@ -1,6 +1,6 @@
 /** Client API for S3 access keys, which are the same on every node of the network. */
 import { type List, listOfAll } from '../nodes/list.ts'
-import type { Nodes } from '../nodes/nodes.ts'
+import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
 
 export interface S3Key {
@@ -43,10 +43,8 @@ export function createS3Keys(nodes: Nodes): S3Keys {
   return {
     list: ({ signal } = {}) =>
       listOfAll(async () => ((await nodes.anyJson({ path, signal })) as { keys: S3Key[] }).keys),
-    async add({ signal, ...options } = {}) {
-      const body = JSON.stringify(options)
-      return (await nodes.anyJson({ method: 'POST', path, type: 'application/json', body, signal })) as S3Key
-    },
+    add: async ({ signal, ...options } = {}) =>
+      (await nodes.anyJson(jsonPost(path, options, signal))) as S3Key,
     async rm(id, { signal } = {}) {
       await nodes.anyJson({ method: 'DELETE', path: `${path}/${encodeURIComponent(id)}`, signal })
     }

@@ -1,6 +1,6 @@
 /** Restricted API tokens and allowed web origins. Both are stored on, and apply only to, the first node. */
 import { type List, listOfAll } from './list.ts'
-import type { NodeAt, Nodes } from './nodes.ts'
+import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface Token {
@@ -54,10 +54,8 @@ export function createOrigins(nodes: Nodes): Origins {
 function listAt(nodes: Nodes, path: string) {
   const first = nodes.all[0] as NodeAt
   return {
-    add: (request: object, signal: AbortSignal | undefined): Promise<unknown> => {
-      const body = JSON.stringify(request)
-      return nodes.json(first, { method: 'POST', path, type: 'application/json', body, signal })
-    },
+    add: (request: object, signal: AbortSignal | undefined) =>
+      nodes.json(first, jsonPost(path, request, signal)),
     list: (signal: AbortSignal | undefined): Promise<unknown> => nodes.json(first, { path, signal }),
     async rm(which: string, signal: AbortSignal | undefined): Promise<void> {
       await nodes.json(first, { method: 'DELETE', path: `${path}/${encodeURIComponent(which)}`, signal })

@@ -8,7 +8,7 @@ import {
   parseCid
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
-import type { NodeAt, Nodes } from './nodes.ts'
+import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface AdminCalls {
@@ -38,41 +38,25 @@ export interface AdminCalls {
 }
 
 export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls {
-  const change = async (cids: readonly (CID | string)[], undo: boolean, { signal }: Signalled) => {
-    const body = JSON.stringify({ cids: cids.map(String), undo })
-    await nodes.json(node, { method: 'POST', path: '/v1/refused', body, type: 'application/json', signal })
-  }
-  const disk = async (path: string, request: object, signal: Signalled['signal']) => {
-    const body = JSON.stringify(request)
-    return (await nodes.json(node, {
-      method: 'POST',
-      path,
-      body,
-      type: 'application/json',
-      signal
-    })) as DiskStatus
-  }
+  const get = async <T>(path: string, { signal }: Signalled = {}) =>
+    (await nodes.json(node, { path, signal })) as T
+  const post = async <T>(path: string, request: object, { signal }: Signalled = {}) =>
+    (await nodes.json(node, jsonPost(path, request, signal))) as T
   return {
     disks: {
-      list: async ({ signal } = {}) =>
-        ((await nodes.json(node, { path: '/v1/disks', signal })) as { disks: DiskStatus[] }).disks,
-      add: (path, { capacity, signal } = {}) => disk('/v1/disks', { path, capacity }, signal),
-      drain: (path, { force, signal } = {}) => disk('/v1/disks/drain', { path, force }, signal)
+      list: async (options) => (await get<{ disks: DiskStatus[] }>('/v1/disks', options)).disks,
+      add: (path, options) => post('/v1/disks', { path, capacity: options?.capacity }, options),
+      drain: (path, options) => post('/v1/disks/drain', { path, force: options?.force }, options)
     },
-    lending: async ({ signal } = {}) =>
-      (await nodes.json(node, { path: '/v1/lending', signal })) as LendingStatus,
-    outlook: async ({ signal } = {}) => (await nodes.json(node, { path: '/v1/outlook', signal })) as Outlook,
-    async renewLeases({ signal, ...request } = {}) {
-      const call = { method: 'POST', path: '/v1/leases', type: 'application/json', signal } as const
-      return (await nodes.json(node, { ...call, body: JSON.stringify(request) })) as LeaseRenewal
-    },
+    lending: (options) => get('/v1/lending', options),
+    outlook: (options) => get('/v1/outlook', options),
+    renewLeases: ({ signal, ...request } = {}) => post('/v1/leases', request, { signal }),
     refused: {
-      async list({ signal } = {}) {
-        const { cids } = (await nodes.json(node, { path: '/v1/refused', signal })) as { cids: string[] }
-        return cids.map(parseCid)
-      },
-      add: (cids, options = {}) => change(cids, false, options),
-      rm: (cids, options = {}) => change(cids, true, options)
+      list: async (options) => (await get<{ cids: string[] }>('/v1/refused', options)).cids.map(parseCid),
+      add: async (cids, options) =>
+        void (await post('/v1/refused', { cids: cids.map(String), undo: false }, options)),
+      rm: async (cids, options) =>
+        void (await post('/v1/refused', { cids: cids.map(String), undo: true }, options))
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Admission to a private network: invites, and the expulsion of nodes. */
 import { toText } from './json.ts'
-import type { NodeAt, Nodes } from './nodes.ts'
+import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface InviteLimits {
@@ -39,13 +39,11 @@ export interface AdmissionCalls {
 const forced = (path: string, force: boolean | undefined): string => (force === true ? `${path}?force` : path)
 
 export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: NodeAt): AdmissionCalls {
-  const post = (path: string, body: object, signal: Signalled['signal']) =>
-    nodes.json(first, { method: 'POST', path, body: JSON.stringify(body), type: 'application/json', signal })
   return {
     async invite({ signal, lifetimeMs, once } = {}) {
       const isLimited = lifetimeMs !== undefined || once
       const message = isLimited
-        ? post('/v1/invites', { lifetimeMs, once }, signal)
+        ? nodes.json(first, jsonPost('/v1/invites', { lifetimeMs, once }, signal))
         : nodes.anyJson({ path: '/v1/invite', signal })
       return toText(await message, 'invite')
     },
@@ -56,6 +54,6 @@ export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: No
         signal
       })) as Revocation,
     expel: async (node, { force, signal } = {}) =>
-      (await post(forced('/v1/expulsions', force), { node }, signal)) as Expulsion
+      (await nodes.json(first, jsonPost(forced('/v1/expulsions', force), { node }, signal))) as Expulsion
   }
 }

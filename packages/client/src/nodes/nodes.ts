@@ -60,6 +60,10 @@ export interface Call {
   onProgress?: OnWork
 }
 
+export function jsonPost(path: string, request: object, signal?: AbortSignal): Call {
+  return { method: 'POST', path, type: 'application/json', body: JSON.stringify(request), signal }
+}
+
 /** A JSON request whose caller detects stalls itself. */
 export interface JsonRequest {
   path: string

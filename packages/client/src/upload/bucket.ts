@@ -21,7 +21,7 @@ import type { Reading } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import type { Ref, Refs } from '../names/refs.ts'
 import { type List, listOf } from '../nodes/list.ts'
-import type { Nodes } from '../nodes/nodes.ts'
+import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
@@ -111,8 +111,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
   const name = toRefName(typed)
   const path = `/v1/buckets/${encodeURIComponent(name)}`
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
-    const request = { method: 'POST', path: path + below, type: 'application/json', signal } as const
-    await nodes.anyJson({ ...request, body: JSON.stringify(body) })
+    await nodes.anyJson(jsonPost(path + below, body, signal))
   }
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
@@ -181,8 +180,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     async create({ encrypt, signal } = {}) {
       const secret = secrets.length === 0 ? undefined : await secretFor(encryption, encrypt)()
       if (secret !== undefined) return await (await ciphertext()).create(secret)
-      const body = JSON.stringify({ name: typed, encrypt })
-      const request = { method: 'POST', path: '/v1/buckets', type: 'application/json', body, signal } as const
+      const request = jsonPost('/v1/buckets', { name: typed, encrypt }, signal)
       return ((await nodes.anyJson(request)) as { created: boolean }).created
     },
     usage: async ({ signal } = {}) =>

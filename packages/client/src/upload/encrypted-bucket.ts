@@ -44,7 +44,7 @@ import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
-import { askAny, type Nodes } from '../nodes/nodes.ts'
+import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
 /** Changes that are sent to a node concurrently, so that they share commits. */
@@ -174,9 +174,9 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
 
 /** Has a node with the bucket's key make the change, because the bucket has versioning or a quota. */
 async function delegate({ nodes }: EncryptedBucketDeps, name: string, change: Change, secret: Uint8Array) {
-  const body = JSON.stringify({ request: base64url.baseEncode(await sealRequest(secret, name, change)) })
+  const request = base64url.baseEncode(await sealRequest(secret, name, change))
   const path = `/v1/buckets/${encodeURIComponent(name)}/encrypted`
-  await nodes.anyJson({ method: 'POST', path, type: 'application/json', body }).catch((cause: unknown) => {
+  await nodes.anyJson(jsonPost(path, { request })).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'WRONG_SECRET')) throw cause
     const message = `${fromRefName(name)} has versioning or a quota, and the node lacks its encryption key`
     throw new CairnError('WRONG_SECRET', message, { cause, hint: 'connect to a node that has the key' })
@@ -225,8 +225,7 @@ async function install(
   const path = `/v1/buckets/${encodeURIComponent(name)}/root`
   let sends = 0
   await askAny(nodes, async (node) => {
-    const post = (json: object) =>
-      nodes.json(node, { method: 'POST', path, type: 'application/json', body: JSON.stringify(json) })
+    const post = (json: object) => nodes.json(node, jsonPost(path, json))
     await post({ ...body, step, base: { epoch, sequence }, resent: sends++ > 0 }).catch(
       async (error: unknown) => {
         // Older nodes refuse fields that they do not know, or a base for a name that has never existed.

@@ -17,6 +17,7 @@ import {
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, isMarked, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
+import { jsonPost } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import { type Bucket, type BucketDependencies, createBucket } from './bucket.ts'
@@ -176,11 +177,11 @@ function post(
 ): Promise<unknown> {
   return nodes
     .anyJson({
-      method: 'POST',
-      path: `/v1/buckets/${[toRefName(name), ...rest].map(encodeURIComponent).join('/')}`,
-      type: 'application/json',
-      body: JSON.stringify(body),
-      signal,
+      ...jsonPost(
+        `/v1/buckets/${[toRefName(name), ...rest].map(encodeURIComponent).join('/')}`,
+        body,
+        signal
+      ),
       ...(onProgress && { onProgress: ({ files }) => files === undefined || onProgress(files) })
     })
     .catch(explainOldNode)
