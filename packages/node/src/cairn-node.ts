@@ -52,6 +52,7 @@ import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
+import { readCounters } from './shell/counters.ts'
 import { lockoutText, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
 
@@ -137,6 +138,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     refused: home.refused,
     outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
     flow: () => flowOf(shell),
+    counters: () => readCounters(shell.counters, transport),
     events: (signal) => shell.events.listen(signal),
     leave: leaving(shell, stop),
     stop,

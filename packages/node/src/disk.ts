@@ -41,7 +41,7 @@ const COPIED_STORE =
   'the store was copied or restored from a backup; it will be scrubbed and synchronized with the other ' +
   'nodes. Do not run the original as well'
 
-interface DiskParts extends Pick<Shell, 'home' | 'log'> {
+interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters'> {
   options: Pick<NodeOptions, 'capacity' | 'disks' | 'indexDir'>
   settings: Settings
   /** The network stored by an earlier start. */
@@ -63,6 +63,7 @@ export async function openDisk(parts: DiskParts) {
   let damaged = 0
   const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
+    counters: parts.counters,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
     onLost: (...one) => {
       damaged++

@@ -4,20 +4,13 @@
  * reports through `events`.
  */
 
-import { randomInt } from 'node:crypto'
 import {
   CairnError,
-  type Core,
   type CoreAction,
   type CoreEvent,
   configure,
-  createCore,
   DEFAULTS,
-  isError,
-  type MemberMetadata,
-  type RefOptions,
-  seeded,
-  withFeatures
+  isError
 } from '@cairn/core'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
@@ -25,13 +18,11 @@ import { broadcast } from './base/broadcast.ts'
 import { asCairnError } from './base/errors.ts'
 import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
 import { tuneV8 } from './base/v8-tuning.ts'
-import { VERSION } from './base/version.ts'
 import { bulkServer } from './blocks/block-server.ts'
-import { isOutOfSpace } from './blocks/slot-summaries.ts'
-import { incarnationOf } from './blocks/surplus-replicas.ts'
 import { createCairnNode } from './cairn-node.ts'
 import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
+import { coreOf } from './core-setup.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
 import { serveRoster } from './health/expel.ts'
@@ -44,10 +35,10 @@ import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
 import { createEgress, type Egress, persistEgress } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
-import { cryptoOf } from './home/identity.ts'
+import { cryptoOf, type Identity } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
-import { isPublic, type Network } from './home/network.ts'
+import { isPublic } from './home/network.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
 import {
@@ -63,7 +54,6 @@ import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/siblings.ts'
 import type { BulkServer } from './net/bulk-server.ts'
 import {
-  advertisedAddresses,
   announceAddressChanges,
   foundPeers,
   joinNetwork,
@@ -72,11 +62,10 @@ import {
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
-import type { Transport } from './net/transport-types.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
 import { runningShell } from './running.ts'
-import { monotonicMs } from './shell/loop.ts'
+import { countingCrypto, countingResponder, createCounters } from './shell/counters.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
 
 /** Limit on events buffered before the core exists, from connections made while joining. */
@@ -166,7 +155,9 @@ async function start(
     if (shell !== undefined) return shell
     throw new CairnError('BUSY', 'this node is still starting', { hint: 'try again' })
   }
+  const counters = createCounters()
   const disk = await openDisk({
+    counters,
     options,
     home,
     settings,
@@ -182,7 +173,8 @@ async function start(
   // runs after the transport has closed, so that no new work arrives
   ending.add(async () => shell && withinLimit(shell.drained()))
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
-  const crypto = cryptoOf(home.identity)
+  const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
+  const crypto = cryptoFor(home.identity)
   const privateAdmission = await openPrivateAdmission(credentials, { home, log, there })
   const on = transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell })
   let privateNetwork: PrivateNetwork | undefined
@@ -204,7 +196,7 @@ async function start(
         if (shell !== undefined) shareForgotten(shell, peer)
       }
     },
-    answererOf: (subject) => rpcHandlers.get(subject),
+    answererOf: (subject) => countingResponder(rpcHandlers.get(subject), counters),
     bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
     ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
   })
@@ -227,22 +219,24 @@ async function start(
       shell?.changed()
     }
   })
-  const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog)
+  const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog, counters)
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
-  const claimer = await claimerOf(network, home.identity)
+  const claimer = await claimerOf(network, home.identity, cryptoFor)
   const joins = created === undefined && claimer.shared
   if (known === undefined) settings.expectsDirectory = joins || undefined
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
-  const core = coreOf({ options, settings, network, home, transport, disk, refs: refOptions, founds })
+  const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined) await home.saveNetwork(network)
 
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
     core,
+    crypto,
+    counters,
     home,
     network,
     privateNetwork,
@@ -350,46 +344,4 @@ function secretsOf({ secrets = [] }: NodeOptions): Shell['secrets'] {
     if (known.length === 0 && typeof secrets === 'function') known = await secrets()
     return known
   }
-}
-
-interface CoreParts {
-  options: NodeOptions
-  settings: Settings
-  network: Network
-  home: Home
-  transport: Transport
-  disk: Pick<Awaited<ReturnType<typeof openDisk>>, 'store' | 'identity'>
-  refs: RefOptions
-  /** Whether this start creates the network. */
-  founds: boolean
-}
-
-function coreOf(parts: CoreParts): Core {
-  const { options, settings, network, home, transport, disk, refs, founds } = parts
-  const usage = disk.store.usage()
-  const metadata: MemberMetadata = {
-    addresses: advertisedAddresses(transport),
-    capacity: usage.capacity,
-    // In a permissionless network the zone is derived from the addresses, not taken on trust.
-    zone: network.genesis === undefined ? settings.zone : undefined,
-    name: settings.name,
-    full: isOutOfSpace(usage),
-    http: undefined,
-    version: withFeatures(VERSION)
-  }
-  return createCore(
-    {
-      id: home.identity.id,
-      facts: metadata,
-      incarnation: settings.incarnation + 1,
-      isHidden: settings.hidden === true,
-      life: incarnationOf(disk.identity),
-      config: { ...options.config, replicas: network.replicas },
-      ...(network.genesis && { seats: network.genesis.rules, founds }),
-      random: seeded(randomInt(2 ** 32)),
-      crypto: cryptoOf(home.identity),
-      refs
-    },
-    monotonicMs()
-  )
 }

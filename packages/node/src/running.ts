@@ -12,13 +12,13 @@ import { createClockSkewMonitor } from './health/clock-skew.ts'
 import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
 import type { Claimer } from './home/claim-signer.ts'
-import { cryptoOf } from './home/identity.ts'
 import type { MirrorFiles } from './home/mirror-files.ts'
 import { nameOf } from './home/node-names.ts'
 import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
 import { createSend } from './net/send.ts'
+import { countControlMessage, countingTransport } from './shell/counters.ts'
 import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
@@ -34,6 +34,8 @@ export interface ShellParts
     | 'rpcHandlers'
     | 'secrets'
     | 'core'
+    | 'crypto'
+    | 'counters'
     | 'home'
     | 'egress'
     | 'network'
@@ -66,7 +68,7 @@ export function runningShell({
   savedNames,
   ...parts
 }: ShellParts): Shell {
-  const { core, home, store, transport, log } = parts
+  const { core, home, store, transport, counters, log } = parts
   const uploads = createUploads(there, home.path)
   const reads = createReads(there)
   const refs = explainingExclusion(createNodeRefs(there, refFiles, home.path), there)
@@ -97,8 +99,16 @@ export function runningShell({
   ending.add(outside.close)
   return {
     outside,
-    ...{ ...parts, id: home.identity.id, crypto: cryptoOf(home.identity), uploads, reads },
-    send: createSend({ send: transport.send, log, nowMs: monotonicMs }),
+    ...{ ...parts, id: home.identity.id, uploads, reads },
+    transport: countingTransport(transport, counters),
+    send: createSend({
+      send(to, bytes, message) {
+        countControlMessage(counters, message, bytes.length)
+        transport.send(to, bytes)
+      },
+      log,
+      nowMs: monotonicMs
+    }),
     roundTrips: roundTrips(),
     clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
     ...{

@@ -8,6 +8,7 @@ import { seconds } from './blocks/operations.ts'
 import { type Catalog, newSegment } from './catalog/catalog.ts'
 import { type DiskOptions, DiskStore } from './disk.ts'
 import { type Recovered, type RecoveryProgress, recover, segmentNonce } from './maintenance/recover.ts'
+import type { StoreCounters } from './segments/counters.ts'
 import { storeError } from './segments/disk-errors.ts'
 import { Files } from './segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, segmentPage } from './segments/format.ts'
@@ -27,6 +28,8 @@ export interface OpenOptions extends DiskOptions {
   direct?: boolean
   /** Watches the store's I/O. After a hang the store accepts no writes until it is opened again. */
   watchdog?: Watchdog
+  /** Incremented by the store's work, from recovery on. */
+  counters?: StoreCounters
 }
 
 /** Opens or creates a store. @throws CairnError LOCKED, NEWER_VERSION, BAD_CONFIG, FULL, READ_ONLY… */
@@ -43,6 +46,7 @@ async function open(options: OpenOptions): Promise<DiskStore> {
   const { directory, capacity, index, onProgress, rebuild = false, direct = true } = options
   const freeSpace = new FreeSpace(directory, capacity)
   const files = await Files.open(directory, { direct, watchdog: options.watchdog })
+  if (options.counters !== undefined) files.counters = options.counters
   let catalog: Catalog | undefined
   try {
     const sizes = await files.list()

@@ -4,7 +4,7 @@
  * these sets are bounded.
  */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
-import type { CairnNode, Mirror, NodeStatus, PeerInfo, Verdict } from '@cairn/node'
+import type { CairnNode, Counters, Mirror, NodeStatus, PeerInfo, Verdict } from '@cairn/node'
 import { type RequestTotals, requestTotalsOf } from '../s3/request-records.ts'
 import { backupReports, type NamedReport } from './backup-reports.ts'
 
@@ -50,6 +50,7 @@ export function createMetrics(node: CairnNode): Metrics {
         ...nameMetrics(status),
         ...memberMetrics(node.peers()),
         ...flowMetrics(node),
+        ...workMetrics(node.counters()),
         gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
         ...mirrorMetrics(mirrors),
         ...backupMetrics(backups),
@@ -186,6 +187,22 @@ function flowMetrics(node: CairnNode): Metric[] {
     counter('cairn_read_questions_total', 'Block requests sent to other nodes for reads, by reason.', reads),
     counter('cairn_repaired_blocks_total', 'Blocks fetched by repair.', repaired.blocks),
     counter('cairn_repaired_bytes_total', 'Bytes fetched by repair.', repaired.bytes)
+  ]
+}
+
+function workMetrics(counters: Counters): Metric[] {
+  const by = (label: string, values: Record<string, number>): Sample[] =>
+    Object.entries(values).map(([name, value]) => [{ [label]: name }, value])
+  const rows = by('operation', { read: counters.indexRowsRead, write: counters.indexRowsWritten })
+  const messages = by('kind', { work: counters.messagesSent, periodic: counters.periodicMessagesSent })
+  const signatures = by('operation', { sign: counters.signaturesMade, verify: counters.signaturesVerified })
+  return [
+    counter('cairn_blocks_read_total', 'Blocks read from disk, except by the scrub.', counters.blocksRead),
+    counter('cairn_index_rows_total', 'Index rows read and written.', rows),
+    counter('cairn_appended_bytes_total', 'Bytes appended to segments and logs.', counters.bytesAppended),
+    counter('cairn_messages_total', 'Messages sent to other nodes; idle nodes send periodic ones.', messages),
+    counter('cairn_message_bytes_total', 'Bytes of the messages of kind work.', counters.messageBytesSent),
+    counter('cairn_signatures_total', 'Signatures made and verified.', signatures)
   ]
 }
 

@@ -129,6 +129,8 @@ metrics('metrics agree with status', async () => {
     assert.is(value('cairn_network_short_bytes'), 700)
     assert.is(value('cairn_network_safe_in_seconds'), 12)
     assert.is(value('cairn_damaged_blocks_total'), 4)
+    assert.equal(all('cairn_index_rows_total'), { 'operation=read': 2, 'operation=write': 3 })
+    assert.equal(all('cairn_messages_total'), { 'kind=work': 5, 'kind=periodic': 7 })
     assert.is(all('cairn_members')['state=alive'], status.alive)
     assert.is(all('cairn_members')['state=dead'], 0)
     const of = (name: string) => `owner=${MIRROR.owner},name=${name}`

@@ -254,6 +254,10 @@ export function loneNode({
       ...{ receivedBytes: 0, fetchedBytes: 0, transfers: 0, repaired: { blocks: 0, bytes: 0 } },
       asked: { first: 0, hedged: 0, again: 0 }
     }),
+    counters: () => ({
+      ...{ blocksRead: 1, indexRowsRead: 2, indexRowsWritten: 3, bytesAppended: 4, messagesSent: 5 },
+      ...{ messageBytesSent: 6, periodicMessagesSent: 7, signaturesMade: 8, signaturesVerified: 9 }
+    }),
     events: (signal) => listen(listeners, signal),
     async proofOf(root) {
       const count = { asked: 1, proven: 1, absent: 0, wrong: 0, silent: 0 }

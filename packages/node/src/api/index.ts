@@ -4,6 +4,7 @@ export type {
 } from '@cairn/blocks'
 export type * from './access.ts'
 export type * from './buckets.ts'
+export type * from './counters.ts'
 export type * from './disks.ts'
 export type * from './files.ts'
 export {

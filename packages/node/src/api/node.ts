@@ -28,6 +28,7 @@ import type { CairnError, PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Access, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
+import type { Counters } from './counters.ts'
 import type { NodeDisks } from './disks.ts'
 import type { Files } from './files.ts'
 import type { Flow } from './flow.ts'
@@ -273,6 +274,8 @@ export interface CairnNode {
    */
   forget(id: PeerId): Promise<void>
   flow(): Flow
+  /** The work that this node has done since its start. */
+  counters(): Counters
   /** Storage usage of this disk. */
   stored(): Usage
   /** Storage usage of this node and, in a private network, of the other online nodes. */

@@ -20,11 +20,12 @@ export interface Claimer {
 
 export async function claimerOf(
   { id, secret }: Pick<Network, 'id' | 'secret'>,
-  own: Identity
+  own: Identity,
+  cryptoFor = cryptoOf
 ): Promise<Claimer> {
-  if (secret === undefined) return { id: own.id, crypto: cryptoOf(own), shared: false }
+  if (secret === undefined) return { id: own.id, crypto: cryptoFor(own), shared: false }
   const from = Buffer.from(secret, 'base64url')
   const seed = new Uint8Array(hkdfSync('sha256', from, Buffer.from(id, 'hex'), USE, SEED_BYTES))
   const identity = identityFromSeed(seed)
-  return { id: identity.id, crypto: cryptoOf(identity), shared: true }
+  return { id: identity.id, crypto: cryptoFor(identity), shared: true }
 }

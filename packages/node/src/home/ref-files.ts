@@ -49,7 +49,8 @@ export async function openRefFiles(
   network: string,
   crypto: Crypto,
   log: (level: 'error', text: string) => void,
-  backlog: BlockBacklog
+  backlog: BlockBacklog,
+  counters?: { bytesAppended: number }
 ): Promise<RefFiles> {
   const directory = join(home, 'refs')
   await makeDirectory(directory)
@@ -57,7 +58,7 @@ export async function openRefFiles(
   backlog.add('', replayed.blocks)
   await backlog.flush()
   let { boot, restored } = options
-  const journal = createRefJournal(directory, undefined, replayed.blocks.length > 0 ? replayed.next : 1)
+  const journal = createRefJournal(directory, undefined, replayed.blocks.length > 0 ? replayed.next : 1, counters)
   /** Such a log is rotated soon: replaying old blocks could outlast their tombstones. */
   let hasBlocks = replayed.blocks.length > 0
   /** States that are not in the files yet. */

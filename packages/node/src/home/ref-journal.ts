@@ -88,7 +88,12 @@ interface Waiting {
 }
 
 /** Starts a log. @param first above the numbers of existing files, which the first rotation deletes */
-export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, first = 1): RefJournal {
+export function createRefJournal(
+  directory: string,
+  bytesMax = ALL_BYTES_MAX,
+  first = 1,
+  counters = { bytesAppended: 0 }
+): RefJournal {
   const pathOf = (number: number) => join(directory, `${String(number).padStart(8, '0')}.journal`)
   let number = first
   let file: { number: number; handle: FileHandle } | undefined
@@ -116,6 +121,7 @@ export function createRefJournal(directory: string, bytesMax = ALL_BYTES_MAX, fi
     }
     const { handle, number: present } = file as { number: number; handle: FileHandle }
     const size = sizeOf(present)
+    counters.bytesAppended += bytes.length
     await withDiskReserve(directory, async () => {
       for (let done = 0; done < bytes.length; ) {
         done += (await handle.write(bytes, done, bytes.length - done, size + done)).bytesWritten

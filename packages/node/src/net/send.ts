@@ -11,7 +11,7 @@ const LOG_INTERVAL_MS = 60_000
 export type Send = (to: PeerId, message: Message) => void
 
 export function createSend(by: {
-  send(to: PeerId, bytes: Uint8Array): void
+  send(to: PeerId, bytes: Uint8Array, message: Message): void
   log(level: 'error', text: string): void
   nowMs(): number
 }): Send {
@@ -42,6 +42,6 @@ export function createSend(by: {
   }
   return (to, message) => {
     if (last?.message !== message) last = { message, bytes: bytesOf(message) }
-    if (last.bytes !== undefined) by.send(to, last.bytes)
+    if (last.bytes !== undefined) by.send(to, last.bytes, message)
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
 import type { Store } from '@cairn/store'
+import type { Counters } from '../api/counters.ts'
 import type { NodeEvent } from '../api/node.ts'
 import type { Broadcast } from '../base/broadcast.ts'
 import type { RoundTrips } from '../base/round-trips.ts'
@@ -42,6 +43,8 @@ export interface Shell {
   readonly secrets: () => Promise<readonly Uint8Array[]>
   readonly core: Core
   readonly store: Store
+  /** Incremented by every subsystem that does such work. */
+  readonly counters: Counters
   readonly transport: Transport
   /** Sends a control message to another node. */
   readonly send: Send

@@ -145,6 +145,7 @@ export interface NodeRefs {
   readonly claims: {
     renew(record: RefRecord): Promise<void>
     claimed(): Promise<string[]>
+    due(): Promise<string[]>
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
   }
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */

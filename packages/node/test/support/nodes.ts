@@ -8,6 +8,7 @@ import { type BlockStat, openStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
 import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith, type FaultHooks } from '../../src/node.ts'
+import type { Shell } from '../../src/shell/shell.ts'
 import { until } from './peers.ts'
 
 /** Shortened timeouts, still above the response time of a loaded machine. */
@@ -35,6 +36,15 @@ export interface Nodes extends AsyncDisposable {
   stopAll(): Promise<void>
 }
 
+const shells = new WeakMap<CairnNode, () => Shell>()
+
+/** The internals of a node that `openNodes` started. */
+export function shellOf(node: CairnNode): Shell {
+  const shell = shells.get(node)
+  if (shell === undefined) throw new RangeError('openNodes did not start this node')
+  return shell()
+}
+
 /** @param first the first node's options; all others have its `config` */
 export async function openNodes(count: number, first: Partial<NodeOptions> = {}): Promise<Nodes> {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-nodes-'))
@@ -48,6 +58,7 @@ export async function openNodes(count: number, first: Partial<NodeOptions> = {})
     ways: FaultHooks = {}
   ): Promise<CairnNode> => {
     const { config, ...rest } = options
+    let shell!: () => Shell
     const node = await createNodeWith(
       {
         home: home(i),
@@ -55,8 +66,15 @@ export async function openNodes(count: number, first: Partial<NodeOptions> = {})
         config: { ...FAST, ...config },
         ...rest
       },
-      ways
+      {
+        ...ways,
+        serve(honest, running) {
+          shell = running
+          return ways.serve?.(honest, running) ?? honest
+        }
+      }
     )
+    shells.set(node, shell)
     nodes[i] = node
     running.add(node)
     void node.closed.then(() => running.delete(node))

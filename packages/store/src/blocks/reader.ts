@@ -96,6 +96,7 @@ export class Reader {
       await losing?.done // so that the loss is reported before the caller sees the miss
       if (row?.block === undefined || losing !== undefined) return undefined
       const { block } = row
+      this.#context.files.counters.blocksRead++
       const bytes = await this.#bytesAt(block, block.size, memory, attempt === 1 ? lead : undefined)
       if (bytes !== undefined && (asTheyAre || (await matchesInWorker(key, bytes, isAwaited)))) return bytes
       if (attempt === ATTEMPTS) {

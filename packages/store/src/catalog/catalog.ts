@@ -7,6 +7,7 @@ import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, SLOTS, slotOf } from '@cairn/core'
 import type { ClassicLevel } from 'classic-level'
+import { createStoreCounters } from '../segments/counters.ts'
 import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { InlineReads } from '../segments/inline-reads.ts'
@@ -102,8 +103,9 @@ type Level = ClassicLevel<Buffer, Buffer>
 
 export class Catalog {
   readonly directory: string
-  /** An open store replaces it with that of its disk. */
+  /** An open store replaces these with those of its disk. */
   watchdog = new Watchdog('')
+  counters = createStoreCounters()
   readonly #writeBufferBytes: number
   readonly #atOnce = new InlineReads()
   readonly #summaries = new SavedSummaries()
@@ -191,6 +193,7 @@ export class Catalog {
 
   /** @throws LevelDB's own errors */
   async #values(names: Buffer[]): Promise<(Buffer | undefined)[]> {
+    this.counters.indexRowsRead += names.length
     const few = names.length <= AT_ONCE_ROWS
     const atOnce = () => names.map((name) => this.#level.getSync(name))
     const values = few && !this.watchdog.isStalled ? this.#atOnce.read(atOnce) : undefined
@@ -221,6 +224,7 @@ export class Catalog {
       }
       this.#summaries.remove(batch, changedSlots)
       this.#summaries.add(batch, summaries)
+      this.counters.indexRowsWritten += batch.length
       await this.watchdog.watch(batch.write({ sync }))
       if (state) this.#lookups.blocks = state.blocks
       this.#summaries.removed(changedSlots.filter((slot) => !summaries.has(slot)))
@@ -248,7 +252,10 @@ export class Catalog {
 
   /** The saved summaries of those of the slots that have one. */
   async summaries(slots: readonly number[]): Promise<SlotSummaries> {
-    return this.#isGone ? new Map() : this.watchdog.watch(this.#summaries.read(this.#level, slots))
+    if (this.#isGone) return new Map()
+    const found = await this.watchdog.watch(this.#summaries.read(this.#level, slots))
+    this.counters.indexRowsRead += found.size
+    return found
   }
 
   async segments(): Promise<Map<number, SegmentRow>> {
@@ -313,6 +320,7 @@ export class Catalog {
       let atOnce = isDense ? Math.min(SCAN_ROWS_MAX, SEEK_ROWS_MIN * slots.length) : SEEK_ROWS_MIN
       for (;;) {
         const entries = await reading(this.watchdog.watch(iterator.nextv(atOnce)))
+        this.counters.indexRowsRead += entries.length
         const first = entries[0]?.[0].readUInt16BE(SLOT_AT) ?? SLOTS
         let slot = -1
         for (const [key, value] of entries) {
@@ -346,6 +354,7 @@ export class Catalog {
       for (;;) {
         const entries = await reading(this.watchdog.watch(iterator.nextv(atOnce)))
         if (entries.length === 0) return
+        this.counters.indexRowsRead += entries.length
         for (const [key, value] of entries) {
           yield [key.toString('hex', 1) as BlockKey, decodeRow(value)]
         }

@@ -91,6 +91,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
   }
   await writeFile(inUse, '')
   let catalog = await openCatalog(directory, writeBufferBytes)
+  catalog.counters = files.counters
   try {
     const sizes = await usableSegments(recovery)
     const recovered = await catchUp(recovery, catalog, sizes)
@@ -98,6 +99,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
     await catalog.close()
     await Catalog.destroy(directory)
     catalog = await Catalog.open(directory, writeBufferBytes)
+    catalog.counters = files.counters
     const anew = await replayAllSegments(recovery, catalog, sizes)
     if (marked) await rm(mark)
     return anew

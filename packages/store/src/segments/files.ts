@@ -7,6 +7,7 @@ import { access, mkdir, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CacheBypass, type Readable } from './cache-bypass.ts'
+import { createStoreCounters } from './counters.ts'
 import { after, type DirectWriter, directWriter } from './direct-io.ts'
 import { isErrno, storeError } from './disk-errors.ts'
 import { ALIGN_BYTES, IDENTITY_NAME } from './format.ts'
@@ -50,6 +51,8 @@ export interface Lead {
 export class Files {
   readonly directory: string
   readonly watchdog: Watchdog
+  /** An open store replaces them with its caller's. */
+  counters = createStoreCounters()
   /** When a segment was last read or written, on the monotonic clock. The scrub does not count. */
   usedAtMs = performance.now()
   readonly #open = new Map<number, OpenFile>()
@@ -178,6 +181,7 @@ export class Files {
 
   /** Like `write`, for groups: one at a time, with page-aligned offset and length. */
   async append(segment: number, offset: number, buffers: readonly Buffer[]): Promise<void> {
+    for (const { length } of buffers) this.counters.bytesAppended += length
     try {
       const direct = this.#direct?.write(this.path(segment), offset, buffers)
       if (direct !== undefined && (await this.watchdog.watch(direct))) return

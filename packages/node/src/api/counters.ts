@@ -1,0 +1,16 @@
+/** Work counters of a node since its start. They measure cost without depending on the machine's speed. */
+import type { StoreCounters } from '@cairn/store'
+
+export interface Counters extends StoreCounters {
+  /** Bytes appended to segments and to the write-ahead log of names. */
+  bytesAppended: number
+  /** Control messages, RPC requests and responses, and block transfers. Periodic messages are excluded. */
+  messagesSent: number
+  /** The size of these messages, and of the blocks and claims that were sent. */
+  messageBytesSent: number
+  /** Messages that an idle node sends too: probes, gossip, and the root hashes of anti-entropy. */
+  periodicMessagesSent: number
+  signaturesMade: number
+  /** Includes those whose result was cached. */
+  signaturesVerified: number
+}

@@ -1,0 +1,56 @@
+/** Creation of the core from a node's settings, disk and transport. */
+import { randomInt } from 'node:crypto'
+import { type Core, type Crypto, createCore, type MemberMetadata, type RefOptions, seeded, withFeatures } from '@cairn/core'
+import type { NodeOptions } from './api/options.ts'
+import { VERSION } from './base/version.ts'
+import { isOutOfSpace } from './blocks/slot-summaries.ts'
+import { incarnationOf } from './blocks/surplus-replicas.ts'
+import type { openDisk } from './disk.ts'
+import type { Home, Settings } from './home/home.ts'
+import type { Network } from './home/network.ts'
+import { advertisedAddresses } from './net/joining.ts'
+import type { Transport } from './net/transport-types.ts'
+import { monotonicMs } from './shell/loop.ts'
+
+interface CoreParts {
+  options: NodeOptions
+  settings: Settings
+  network: Network
+  home: Home
+  transport: Transport
+  disk: Pick<Awaited<ReturnType<typeof openDisk>>, 'store' | 'identity'>
+  crypto: Crypto
+  refs: RefOptions
+  /** Whether this start creates the network. */
+  founds: boolean
+}
+
+export function coreOf(parts: CoreParts): Core {
+  const { options, settings, network, home, transport, disk, crypto, refs, founds } = parts
+  const usage = disk.store.usage()
+  const metadata: MemberMetadata = {
+    addresses: advertisedAddresses(transport),
+    capacity: usage.capacity,
+    // In a permissionless network the zone is derived from the addresses, not taken on trust.
+    zone: network.genesis === undefined ? settings.zone : undefined,
+    name: settings.name,
+    full: isOutOfSpace(usage),
+    http: undefined,
+    version: withFeatures(VERSION)
+  }
+  return createCore(
+    {
+      id: home.identity.id,
+      facts: metadata,
+      incarnation: settings.incarnation + 1,
+      isHidden: settings.hidden === true,
+      life: incarnationOf(disk.identity),
+      config: { ...options.config, replicas: network.replicas },
+      ...(network.genesis && { seats: network.genesis.rules, founds }),
+      random: seeded(randomInt(2 ** 32)),
+      crypto,
+      refs
+    },
+    monotonicMs()
+  )
+}

@@ -1,0 +1,72 @@
+/** Wrappers that count a node's messages and signatures. */
+import { type Crypto, isGossip, type Message } from '@cairn/core'
+import { createStoreCounters } from '@cairn/store'
+import type { Counters } from '../api/counters.ts'
+import type { RpcResponder } from '../net/rpc.ts'
+import type { Transport } from '../net/transport-types.ts'
+
+/** Besides gossip, the messages with which idle nodes confirm that they are in sync. */
+const PERIODIC: ReadonlySet<Message['type']> = new Set(['compare', 'agree', 'ref-compare'])
+
+export function createCounters(): Counters {
+  const messages = { messagesSent: 0, messageBytesSent: 0, periodicMessagesSent: 0 }
+  return { ...createStoreCounters(), ...messages, signaturesMade: 0, signaturesVerified: 0 }
+}
+
+/** A copy of the counters, with the bytes of block transfers, which the transport counts. */
+export function readCounters(counters: Counters, transport: Pick<Transport, 'flow'>): Counters {
+  const { pushedBytes, servedBytes } = transport.flow()
+  return { ...counters, messageBytesSent: counters.messageBytesSent + pushedBytes + servedBytes }
+}
+
+export function countControlMessage(counters: Counters, message: Message, bytes: number): void {
+  if (isGossip(message) || PERIODIC.has(message.type)) counters.periodicMessagesSent++
+  else countMessage(counters, bytes)
+}
+
+function countMessage(counters: Counters, bytes = 0): void {
+  counters.messagesSent++
+  counters.messageBytesSent += bytes
+}
+
+/** Counts RPC requests and block transfers. */
+export function countingTransport(transport: Transport, counters: Counters): Transport {
+  return {
+    ...transport,
+    ask(peer, subject, content) {
+      countMessage(counters, content.length)
+      return transport.ask(peer, subject, content)
+    },
+    sendBlocks(...request) {
+      countMessage(counters)
+      return transport.sendBlocks(...request)
+    },
+    fetchBlocks(...request) {
+      countMessage(counters)
+      return transport.fetchBlocks(...request)
+    }
+  }
+}
+
+export function countingResponder(respond: RpcResponder | undefined, counters: Counters) {
+  if (respond === undefined) return undefined
+  return async (...request: Parameters<RpcResponder>) => {
+    const response = await respond(...request)
+    countMessage(counters, response.length)
+    return response
+  }
+}
+
+export function countingCrypto(crypto: Crypto, counters: Counters): Crypto {
+  return {
+    sha256: crypto.sha256,
+    sign(bytes) {
+      counters.signaturesMade++
+      return crypto.sign(bytes)
+    },
+    verify(peer, bytes, signature) {
+      counters.signaturesVerified++
+      return crypto.verify(peer, bytes, signature)
+    }
+  }
+}

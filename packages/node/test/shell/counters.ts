@@ -1,0 +1,36 @@
+// limit: 180 s
+import { randomBytes } from 'node:crypto'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { costOf } from '../support/cost.ts'
+import { eventually, openNodes } from '../support/nodes.ts'
+import { putObjects } from '../support/objects.ts'
+import { scoped } from '../support/scope.ts'
+
+const counters = suite('counters')
+
+counters(
+  'a put and a delete count on all nodes, and idle nodes count only periodic messages',
+  scoped(async (use) => {
+    const { nodes, at } = use(await openNodes(3))
+    const BYTES = 300_000
+    await at(0).buckets.create('photos')
+    const put = await costOf(nodes, () => putObjects(at(0), 'photos', { a: randomBytes(BYTES) }))
+    for (const [name, count] of Object.entries(put)) assert.ok(count > 0, name)
+    assert.ok(put.bytesAppended > 3 * BYTES, 'three replicas')
+    assert.ok(put.messageBytesSent > 2 * BYTES, 'two of them on other nodes')
+
+    await costOf(nodes, () => at(1).buckets.change('photos', [{ key: 'a' }]))
+    for (const node of nodes) assert.ok(node.stored().bytes < BYTES, 'the cost includes the collection')
+
+    const periodic = () => at(0).counters().periodicMessagesSent
+    const idle = await costOf(nodes, () => {
+      const before = periodic()
+      return eventually(async () => periodic() > before + 20, 'more probes')
+    })
+    console.log(put, idle)
+    assert.equal([idle.bytesAppended, idle.indexRowsWritten, idle.signaturesMade], [0, 0, 0])
+  })
+)
+
+counters.run()

@@ -1,0 +1,127 @@
+/** The cluster-wide cost of an operation, including the work that it defers. */
+import type { Counters } from '../../src/api/counters.ts'
+import type { CairnNode } from '../../src/api/node.ts'
+import type { Shell } from '../../src/shell/shell.ts'
+import { eventually, shellOf } from './nodes.ts'
+
+export type Cost = Omit<Counters, 'periodicMessagesSent'>
+
+const QUIET_MS_MAX = 120_000
+
+/**
+ * Runs the operation between two quiet states, and returns the work of all nodes in between.
+ * @param nodes the running nodes, from `openNodes`. The operation may replace one by restarting it.
+ */
+export async function costOf(nodes: readonly CairnNode[], operation: () => Promise<unknown>): Promise<Cost> {
+  await quiet(nodes)
+  const before = new Map(nodes.map((node) => [node, node.counters()]))
+  await operation()
+  await quiet(nodes)
+  return workOf([...new Set([...before.keys(), ...nodes])], before)
+}
+
+/** The counters by which `large` exceeds 1.5 times `small` plus the slack, as text. */
+export function excessCost(small: Cost, large: Cost, slack: Partial<Cost> = {}): string[] {
+  return (Object.keys(small) as (keyof Cost)[])
+    .filter((name) => large[name] > 1.5 * small[name] + (slack[name] ?? 0))
+    .map((name) => `${name}: ${small[name]}, then ${large[name]}`)
+}
+
+/** Waits until no node has work left. Work that waits for a timer or for the grace period starts at once. */
+export async function quiet(nodes: readonly CairnNode[]): Promise<void> {
+  let pending: string | undefined
+  let last = ''
+  const isQuiet = async (): Promise<boolean> => {
+    pending = await pendingWork(nodes)
+    const previous = last
+    last = pending ?? JSON.stringify(workOf(nodes))
+    return pending === undefined && last === previous
+  }
+  await eventually(isQuiet, () => `a quiet cluster (${pending ?? 'the counters still grow'})`, QUIET_MS_MAX)
+}
+
+function workOf(nodes: readonly CairnNode[], before?: ReadonlyMap<CairnNode, Counters>): Cost {
+  const total: Partial<Cost> = {}
+  for (const node of nodes) {
+    const { periodicMessagesSent: _, ...now } = node.counters()
+    for (const name of Object.keys(now) as (keyof Cost)[]) {
+      total[name] = (total[name] ?? 0) + now[name] - (before?.get(node)?.[name] ?? 0)
+    }
+  }
+  return total as Cost
+}
+
+/** Each step returns whether its work is done on one node. Earlier steps cause work for later ones. */
+const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[]) => Promise<boolean>> = {
+  async transfers({ uploads, drained, transport }) {
+    await uploads.sweep()
+    await drained()
+    return uploads.held().puts === 0 && transport.flow().transfers === 0
+  },
+  async 'replication of names'({ core }, _, all) {
+    return [...core.refs.table.stored].every(([id, { entry }]) =>
+      all.every((other) => {
+        const theirs = other.core.refs.table.stored.get(id)?.entry
+        return theirs === undefined || theirs.best?.record.hash === entry.best?.record.hash
+      })
+    )
+  },
+  async folds({ core, refs }, node) {
+    const unchecked = [...core.refs.table.stored.values()]
+      .flatMap(({ entry }) => entry.best?.record ?? [])
+      .filter((record) => !foldedRecords.has(record))
+    for (const record of unchecked) {
+      const view = refs.local(record)
+      if (view !== undefined) await node.buckets.folded(view)
+      foldedRecords.add(record)
+    }
+    return unchecked.length === 0
+  },
+  async 'release of old roots'({ core }, _, all) {
+    // Only a scan after the last change notices the latest records.
+    const { table, upkeep } = core.refs
+    if (scans.get(core)?.version !== table.version) scans.set(core, { version: table.version, atMs: upkeep.pollAtMs })
+    if (scans.get(core)?.atMs === upkeep.pollAtMs) return false
+    return [...upkeep.seen].every(([id, { hash }]) => {
+      const best = table.stored.get(id)?.entry.best?.record
+      const states = all.flatMap((other) => other.core.refs.upkeep.seen.get(id) ?? [])
+      const isReleased = states.some((seen) => seen.hash === hash && seen.done !== 'no')
+      return isReleased || best?.hash !== hash || best.root === undefined // the remover has released it
+    })
+  },
+  async 'claims of superseded proposals'({ refs }) {
+    const due = await refs.claims.due()
+    for (const id of due) {
+      const { best, forks = [] } = (await refs.finalEntry(id)) ?? {}
+      const forked = forks.map(({ record }) => record)
+      if (best !== undefined) await refs.claims.check(best.record, forked)
+    }
+    return due.length === 0
+  },
+  async collection({ store, summariesDelivered, dispatch }) {
+    await summariesDelivered()
+    if (store.endedTotal().blocks === 0) return true
+    dispatch({ type: 'collect-now' })
+    return false
+  },
+  async 'anti-entropy'({ core: { reconciler }, eventsProcessed }, _, all) {
+    await eventsProcessed()
+    return all.every(({ id }) => {
+      const peer = reconciler.peers.get(id)
+      return peer?.shares !== true || peer.agreedVersion === reconciler.version
+    })
+  }
+}
+
+const foldedRecords = new WeakSet<object>()
+/** Per core: the last version of its names, and the scan that was next when that was first seen. */
+const scans = new WeakMap<object, { version: number; atMs: number }>()
+
+async function pendingWork(nodes: readonly CairnNode[]): Promise<string | undefined> {
+  const all = nodes.map(shellOf)
+  for (const [name, step] of Object.entries(STEPS)) {
+    const done = await Promise.all(nodes.map((node) => step(shellOf(node), node, all)))
+    if (done.includes(false)) return name
+  }
+  return undefined
+}
