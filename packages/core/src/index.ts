@@ -106,6 +106,7 @@ export {
 } from './core.ts'
 export { createCore } from './create.ts'
 export * from './deprecated.ts'
+export * from './gc/fsck.ts'
 export type { Copy } from './gc/release.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'

@@ -202,7 +202,12 @@ function readPart(bytes: Uint8Array) {
 
 /** The owner of an already verified claim. */
 export function ownerOfClaim(proof: Uint8Array): PeerId {
-  return header.read({ bytes: proof, offset: 0 }).owner
+  return changeOfClaim(proof).owner
+}
+
+/** The change that an already verified claim is part of. */
+export function changeOfClaim(proof: Uint8Array): Change {
+  return header.read({ bytes: proof, offset: 0 })
 }
 
 /** A verified header, with the bytes that every part of the change starts with. */
@@ -304,7 +309,12 @@ export function outranks(
   return known.live && !next.live
 }
 
-/** The first byte of every mirror's claimant. */
+export function isRefClaim({ claimant }: Pick<HeldClaim, 'claimant'>): boolean {
+  return claimant.startsWith(REF_KIND)
+}
+
+/** The first byte of the claimant of every ref, and of every mirror. */
+const REF_KIND = toHex(Uint8Array.of(CLAIMANT_KINDS.indexOf('ref')))
 const MIRROR_KIND = toHex(Uint8Array.of(CLAIMANT_KINDS.indexOf('mirror')))
 
 /**

@@ -109,6 +109,7 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
     finish: journal.finish,
     abandon: journal.abandon,
     sweep: () => sweep(state),
+    unswept: async () => (await journal.list()).map(({ upload, begun }) => idOf(shell(), upload, begun)),
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),
     claim: (upload, keys, options) => putBlocks(state, { upload, blocks: [], keys }, options),

@@ -34,6 +34,8 @@ export interface UploadJournal {
   abandon(idleMs: number): Promise<string[]>
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
   sweep(end: EndBatch): Promise<void>
+  /** The uploads that are open, or finished and not swept yet. */
+  list(): Promise<{ upload: string; begun: number }[]>
 }
 
 export type EndBatch = (
@@ -121,6 +123,16 @@ export function openUploadJournal(home: string): UploadJournal {
       }
       return finished
     },
+    list: () =>
+      serialUnlessHung(async () => {
+        const uploads: { upload: string; begun: number }[] = []
+        for (const name of await namesIn(directory)) {
+          const upload = (OPEN.exec(name) ?? ENDING.exec(name))?.[1]
+          const head = upload && (await headOf(join(directory, name)))
+          if (head) uploads.push({ upload, begun: head.begun })
+        }
+        return uploads
+      }),
     sweep(end) {
       sweeping = sweeping.catch(() => undefined).then(() => sweep(end)) // its caller handled it
       return sweeping

@@ -63,7 +63,7 @@ export async function claimKnownForks({ shell, claims }: State): Promise<void> {
   }
 }
 
-function isCollectorOf({ shell }: State, record: RefRecord): boolean {
+export function isCollectorOf({ shell }: State, record: RefRecord): boolean {
   const { refs, holders } = shell().core
   return isRefCollector(refs.upkeep, refs.table, { holders }, record)
 }

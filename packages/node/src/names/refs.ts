@@ -9,7 +9,7 @@ import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { NodeRefs, RefName } from '../shell/subsystems.ts'
 import { admitInline, canInline, reportSpace } from './inline-commit.ts'
-import { latestNames, namesIn } from './listing.ts'
+import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
 import { checkClaims, claimForks, claimKnownForks, finalEntry, pruneIndexes, tidy } from './ref-gc.ts'
@@ -18,6 +18,7 @@ import { type ActionOf, ask, background, type RefsDeps, type State } from './ref
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
 import { openReferenceIndexes } from './reference-indexes.ts'
+import { releaseNow } from './release-now.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -63,6 +64,10 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       if (!latest) return namesIn(shell(), await list())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
+    async records() {
+      const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner: undefined })
+      return { records: recordsIn(shell(), listed), responders: listed.responders }
+    },
     local(ref) {
       const record = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell(), record))
@@ -91,6 +96,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best)) await ending.end(one)
     },
     claims,
+    releaseNow: (scope) => releaseNow(state, scope),
     claimForks: () => claimKnownForks(state),
     finalEntry: (id) => finalEntry(state, id, true),
     start() {

@@ -65,6 +65,8 @@ export interface Uploads {
   finish(upload: string): Promise<void>
   /** Ends the claims of finished uploads. @throws TOO_FEW_REPLICAS while their holders are offline */
   sweep(): Promise<void>
+  /** The claim ids of the uploads that are open, or whose claims have yet to end. */
+  unswept(): Promise<string[]>
   /** Finishes uploads that have been idle for this long. Returns their ids. */
   abandon(idleMs: number): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void
@@ -131,6 +133,8 @@ export interface NodeRefs {
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
   list(owner?: PeerId, options?: { latest?: boolean }): Promise<RefRecordView[]>
+  /** The records of all names, removed ones included, and the nodes that listed theirs in full. */
+  records(): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** The latest committed record in this node's memory. */
   local(ref: RefName): RefRecordView | undefined
   /** Whether an update that adds these blocks can be an inline commit now. */
@@ -145,9 +149,13 @@ export interface NodeRefs {
   readonly claims: {
     renew(record: RefRecord): Promise<void>
     claimed(): Promise<string[]>
-    due(): Promise<string[]>
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<void>
   }
+  /**
+   * Ends unneeded claims at once: those of the names that this node collects or, with `all`, also those that
+   * it has made. The latter are cheap once the collectors are done. Returns the refs that may have more.
+   */
+  releaseNow(scope: 'collector' | 'all'): Promise<string[]>
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
   claimForks(): Promise<void>
   /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */

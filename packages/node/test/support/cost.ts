@@ -80,7 +80,8 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
   async 'release of old roots'({ core }, _, all) {
     // Only a scan after the last change notices the latest records.
     const { table, upkeep } = core.refs
-    if (scans.get(core)?.version !== table.version) scans.set(core, { version: table.version, atMs: upkeep.pollAtMs })
+    if (scans.get(core)?.version !== table.version)
+      scans.set(core, { version: table.version, atMs: upkeep.pollAtMs })
     if (scans.get(core)?.atMs === upkeep.pollAtMs) return false
     return [...upkeep.seen].every(([id, { hash }]) => {
       const best = table.stored.get(id)?.entry.best?.record
@@ -89,15 +90,7 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
       return isReleased || best?.hash !== hash || best.root === undefined // the remover has released it
     })
   },
-  async 'claims of superseded proposals'({ refs }) {
-    const due = await refs.claims.due()
-    for (const id of due) {
-      const { best, forks = [] } = (await refs.finalEntry(id)) ?? {}
-      const forked = forks.map(({ record }) => record)
-      if (best !== undefined) await refs.claims.check(best.record, forked)
-    }
-    return due.length === 0
-  },
+  'claims of superseded proposals': async ({ refs }) => (await refs.releaseNow('all')).length === 0,
   async collection({ store, summariesDelivered, dispatch }) {
     await summariesDelivered()
     if (store.endedTotal().blocks === 0) return true

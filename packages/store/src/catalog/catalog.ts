@@ -23,6 +23,8 @@ export interface SegmentRow {
   size: number
   /** Live bytes: blocks, claims and deletion markers that are still needed. */
   live: number
+  /** Bytes of blocks that were deleted or moved, and are still in the file. Releases up to 0.2.0 omit it. */
+  dead?: number
   /** Number of deletion markers in the segment. */
   deletions?: number
   sealed: boolean

@@ -10,7 +10,7 @@ import type { GroupRecord, Position } from '../segments/record.ts'
 import type { ScannedGroup } from '../segments/scan.ts'
 import type { Catalog, SegmentRow } from './catalog.ts'
 import { type Row, type RowClaim, without } from './row.ts'
-import { CLAIM_WEIGHT_BYTES, count, DELETION_WEIGHT_BYTES, type Totals, weigh } from './space-accounting.ts'
+import { CLAIM_WEIGHT_BYTES, count, countDead, DELETION_WEIGHT_BYTES, type Totals, weigh } from './space-accounting.ts'
 
 /** Changed rows buffered before they are written as one batch. */
 const BATCH_ROWS = 4096
@@ -60,6 +60,7 @@ export class Replay {
     for (const [key, after] of changed) {
       const before = this.#rows.get(key)
       weigh({ key, before, after }, at, (segment, weight) => this.#add(segment, weight))
+      countDead({ key, before, after }, this.#segments)
       count({ key, before, after }, this.#totals)
       if (after !== undefined && after.block === undefined) this.orphans = true
       this.#rows.set(key, after)

@@ -42,6 +42,13 @@ export function weigh(change: RowChange, at: Position, add: (segment: number, we
   if (deletion !== undefined) add(at.segment, DELETION_WEIGHT_BYTES)
 }
 
+/** Adds a block that has left its position to the dead bytes of that segment. */
+export function countDead({ before, after }: RowChange, segments: ReadonlyMap<number, { dead?: number }>): void {
+  const block = before?.block
+  const row = block !== after?.block ? block && segments.get(block.segment) : undefined
+  if (block !== undefined && row !== undefined) row.dead = (row.dead ?? 0) + block.size
+}
+
 const NONE: readonly RowClaim[] = []
 /** Most blocks have a claim or two, for which a linear search beats a set. */
 const SEARCHED_MAX = 8

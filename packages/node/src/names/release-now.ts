@@ -1,0 +1,34 @@
+/** Immediate release of the claims that names no longer need, ahead of the collector's schedule. */
+import { type RefRecord, toEnd } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import { finalEntry, isCollectorOf } from './ref-gc.ts'
+import type { RefsDeps, State } from './ref-state.ts'
+import { release } from './ref-updates.ts'
+
+/** See `NodeRefs.releaseNow`. */
+export async function releaseNow(state: State, scope: 'collector' | 'all'): Promise<string[]> {
+  const { shell, claims } = state
+  const records = [...shell().core.refs.table.stored.values()]
+    .flatMap(({ entry }) => entry.best?.record ?? [])
+    .filter((record) => isCollectorOf(state, record))
+  const owed = new Set(records.filter((record) => hasOldRoots(shell(), record)).map(({ id }) => id))
+  for (const id of new Set([...owed, ...(scope === 'all' ? await claims.due() : [])])) {
+    try {
+      const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
+      if (best === undefined) continue
+      const forked = forks.map(({ record }) => record)
+      if (owed.has(id)) await release(state, best.record, { expired: false })
+      await claims.check(best.record, forked)
+      owed.delete(id)
+    } catch (error) {
+      shell().usable()
+      shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
+    }
+  }
+  return [...new Set([...owed, ...(await claims.due())])]
+}
+
+function hasOldRoots({ core }: RefsDeps, record: RefRecord): boolean {
+  const seen = core.refs.upkeep.seen.get(record.id)
+  return (seen?.hash !== record.hash || seen.done === 'no') && toEnd(record, false).roots.length > 0
+}
