@@ -1,6 +1,14 @@
 /** Creation of the core from a node's settings, disk and transport. */
 import { randomInt } from 'node:crypto'
-import { type Core, type Crypto, createCore, type MemberMetadata, type RefOptions, seeded, withFeatures } from '@cairn/core'
+import {
+  type Core,
+  type Crypto,
+  createCore,
+  type MemberMetadata,
+  type RefOptions,
+  seeded,
+  withFeatures
+} from '@cairn/core'
 import type { NodeOptions } from './api/options.ts'
 import { VERSION } from './base/version.ts'
 import { isOutOfSpace } from './blocks/slot-summaries.ts'

@@ -4,14 +4,7 @@
  * reports through `events`.
  */
 
-import {
-  CairnError,
-  type CoreAction,
-  type CoreEvent,
-  configure,
-  DEFAULTS,
-  isError
-} from '@cairn/core'
+import { CairnError, type CoreAction, type CoreEvent, configure, DEFAULTS, isError } from '@cairn/core'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
@@ -53,12 +46,7 @@ import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/siblings.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import {
-  announceAddressChanges,
-  foundPeers,
-  joinNetwork,
-  otherSeeds
-} from './net/joining.ts'
+import { announceAddressChanges, foundPeers, joinNetwork, otherSeeds } from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutsOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'

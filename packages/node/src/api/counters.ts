@@ -8,7 +8,7 @@ export interface Counters extends StoreCounters {
   messagesSent: number
   /** The size of these messages, and of the blocks and claims that were sent. */
   messageBytesSent: number
-  /** Messages that an idle node sends too: probes, gossip, and the root hashes of anti-entropy. */
+  /** Messages that a timer sends: probes, gossip, voters' marks, and the root hashes of anti-entropy. */
   periodicMessagesSent: number
   signaturesMade: number
   /** Includes those whose result was cached. */

@@ -58,7 +58,12 @@ export async function openRefFiles(
   backlog.add('', replayed.blocks)
   await backlog.flush()
   let { boot, restored } = options
-  const journal = createRefJournal(directory, undefined, replayed.blocks.length > 0 ? replayed.next : 1, counters)
+  const journal = createRefJournal(
+    directory,
+    undefined,
+    replayed.blocks.length > 0 ? replayed.next : 1,
+    counters
+  )
   /** Such a log is rotated soon: replaying old blocks could outlast their tombstones. */
   let hasBlocks = replayed.blocks.length > 0
   /** States that are not in the files yet. */

@@ -57,7 +57,10 @@ export async function latestNames(shell: ListingDeps, list: () => Promise<Listed
 }
 
 /** The listed records, including those of removed names. */
-export function recordsIn({ network, crypto }: Pick<Shell, 'network' | 'crypto'>, { records }: Listed): RefRecord[] {
+export function recordsIn(
+  { network, crypto }: Pick<Shell, 'network' | 'crypto'>,
+  { records }: Listed
+): RefRecord[] {
   const verified = { ...crypto, verify: () => true } // the core lists only verified records
   return records.map(({ bytes, record }) => record ?? readRef(bytes, network.id, verified))
 }

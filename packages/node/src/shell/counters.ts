@@ -5,8 +5,14 @@ import type { Counters } from '../api/counters.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Transport } from '../net/transport-types.ts'
 
-/** Besides gossip, the messages with which idle nodes confirm that they are in sync. */
-const PERIODIC: ReadonlySet<Message['type']> = new Set(['compare', 'agree', 'ref-compare'])
+/** Besides gossip, the messages that a timer sends however little has changed. */
+const PERIODIC: ReadonlySet<Message['type']> = new Set([
+  'compare',
+  'agree',
+  'ref-compare',
+  'ref-mark',
+  'ref-marked'
+])
 
 export function createCounters(): Counters {
   const messages = { messagesSent: 0, messageBytesSent: 0, periodicMessagesSent: 0 }

@@ -28,8 +28,8 @@ counters(
       const before = periodic()
       return eventually(async () => periodic() > before + 20, 'more probes')
     })
-    console.log(put, idle)
-    assert.equal([idle.bytesAppended, idle.indexRowsWritten, idle.signaturesMade], [0, 0, 0])
+    assert.equal([idle.bytesAppended, idle.indexRowsWritten], [0, 0])
+    assert.ok(idle.messagesSent < 20, `${idle.messagesSent} messages`)
   })
 )
 

@@ -10,7 +10,14 @@ import type { GroupRecord, Position } from '../segments/record.ts'
 import type { ScannedGroup } from '../segments/scan.ts'
 import type { Catalog, SegmentRow } from './catalog.ts'
 import { type Row, type RowClaim, without } from './row.ts'
-import { CLAIM_WEIGHT_BYTES, count, countDead, DELETION_WEIGHT_BYTES, type Totals, weigh } from './space-accounting.ts'
+import {
+  CLAIM_WEIGHT_BYTES,
+  count,
+  countDead,
+  DELETION_WEIGHT_BYTES,
+  type Totals,
+  weigh
+} from './space-accounting.ts'
 
 /** Changed rows buffered before they are written as one batch. */
 const BATCH_ROWS = 4096

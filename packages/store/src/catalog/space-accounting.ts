@@ -43,7 +43,10 @@ export function weigh(change: RowChange, at: Position, add: (segment: number, we
 }
 
 /** Adds a block that has left its position to the dead bytes of that segment. */
-export function countDead({ before, after }: RowChange, segments: ReadonlyMap<number, { dead?: number }>): void {
+export function countDead(
+  { before, after }: RowChange,
+  segments: ReadonlyMap<number, { dead?: number }>
+): void {
   const block = before?.block
   const row = block !== after?.block ? block && segments.get(block.segment) : undefined
   if (block !== undefined && row !== undefined) row.dead = (row.dead ?? 0) + block.size
