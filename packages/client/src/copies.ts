@@ -46,9 +46,9 @@ export async function changeCopies(
   })
   const refs = all.filter(({ owner, name }) => own.has(`${owner}/${name}`))
   const pins = (await client.pins.list({ signal })).filter((pin) => pin.replicas !== replicas)
-  const of = refs.length + pins.length
+  const total = refs.length + pins.length
   let done = 0
-  const report = (): void => onProgress?.({ done, of })
+  const report = (): void => onProgress?.({ done, of: total })
   report()
   for (const { name } of refs) {
     await client.refs.set(name, 'same', { replicas, signal })

@@ -21,9 +21,9 @@ export function keyvStore(client: Pick<Client, 'bucket'>, bucket: string): KeyvS
       return true
     },
     async delete(key) {
-      const isThere = (await values.info(key)) !== undefined
-      if (isThere) await values.rm(key)
-      return isThere
+      const exists = (await values.info(key)) !== undefined
+      if (exists) await values.rm(key)
+      return exists
     },
     async clear() {
       for (const { key } of await values.list()) await values.rm(key)

@@ -1,12 +1,12 @@
 /** Lazy proxy for the mirrors API, to keep the browser bundle small. */
 
-import type { By, Mirrors } from './names/mirrors.ts'
+import type { Caller, Mirrors } from './names/mirrors.ts'
 import type { Refs } from './names/refs.ts'
 import { listOf } from './nodes/list.ts'
 import type { Nodes } from './nodes/nodes.ts'
 
-export function lazyMirrors(nodes: Nodes, refs: Refs, by: By): Mirrors {
-  const load = async () => (await import('./lazy-calls.ts')).createMirrors(nodes, refs, by)
+export function lazyMirrors(nodes: Nodes, refs: Refs, caller: Caller): Mirrors {
+  const load = async () => (await import('./lazy-calls.ts')).createMirrors(nodes, refs, caller)
   return {
     list: (...args) =>
       listOf(async function* () {

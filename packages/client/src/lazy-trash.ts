@@ -3,8 +3,8 @@
 import type { BucketDependencies } from './upload/bucket.ts'
 import type { Trash } from './upload/trash.ts'
 
-export function lazyTrash(means: BucketDependencies): Trash {
-  const load = async () => (await import('./upload/trash.ts')).createTrash(means)
+export function lazyTrash(deps: BucketDependencies): Trash {
+  const load = async () => (await import('./upload/trash.ts')).createTrash(deps)
   return {
     delete: async (...args) => (await load()).delete(...args),
     move: async (...args) => (await load()).move(...args),

@@ -120,10 +120,10 @@ function formatOutcome({ seed, hash, broken, lost, acknowledged, repaired, atMs 
 function explain(values: Values, settings: Settings, scenario: Scenario): void {
   const { nodes, minutes } = settings
   const size = `--nodes ${nodes} --minutes ${minutes}${settings.whole ? ' --whole' : ''}`
-  const isDrawn = values.trace === undefined && values.scenario === undefined
+  const isGenerated = values.trace === undefined && values.scenario === undefined
   const short = shrink(scenario, (smaller) => play(smaller).broken !== undefined)
   const again = play(short)
-  const replay = isDrawn
+  const replay = isGenerated
     ? `npm run simulate -- --first-seed ${scenario.seed} --seeds 1 ${size}`
     : 'the same command again'
   process.stderr.write(
@@ -224,7 +224,7 @@ async function playBucketSeeds(values: Values, { first, seeds }: Settings): Prom
   return sum.broken
 }
 
-function sameTwice(values: Values, { first, nodes, minutes, whole }: Settings): number {
+function checkDeterminism(values: Values, { first, nodes, minutes, whole }: Settings): number {
   const scenario = drawScenario({ seed: first, nodes, minutes, whole })
   const [one, two] = [play(scenario), play(scenario)]
   if (one.hash === two.hash) return 0
@@ -273,7 +273,7 @@ async function main(): Promise<void> {
   }
   let broken = 0
   if (!values.teeth) broken += await playSeeds(values, settings, scenariosOf(values, settings))
-  if (values.ci) broken += sameTwice(values, settings)
+  if (values.ci) broken += checkDeterminism(values, settings)
   if (values.ci || values.teeth) broken += await playMutants(values, settings)
   process.exitCode = broken > 0 ? 1 : 0
 }

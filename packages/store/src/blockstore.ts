@@ -81,12 +81,12 @@ export function blockstoreOf(
     },
 
     async *putMany(pairs, options) {
-      const under: Promise<CID>[] = []
+      const inFlight: Promise<CID>[] = []
       for await (const { cid, bytes } of pairs) {
-        under.push(settled(put(cid, bytes, options)))
-        if (under.length >= PUTS_AT_ONCE) yield (await under.shift()) as CID
+        inFlight.push(settled(put(cid, bytes, options)))
+        if (inFlight.length >= PUTS_AT_ONCE) yield (await inFlight.shift()) as CID
       }
-      for (const done of under) yield await done
+      for (const done of inFlight) yield await done
     },
 
     async *getMany(cids, options) {

@@ -86,12 +86,12 @@ async function applyEdits(tree: Tree, top: TreeNode, first: readonly Edit[]): Pr
     edits = await editLevel(tree, level, edits)
   }
   if (edits.length === 0) return { root, blocks: [], nodes: [], gone: [] }
-  const heads = merged([entryFor(top.entries[0]?.key ?? '', root, 0)], edits)
-  const newRoot = await lowestRoot(tree, grown(tree, heads, top.level + 1))
+  const heads = mergeEdits([entryFor(top.entries[0]?.key ?? '', root, 0)], edits)
+  const newRoot = await collapseRoot(tree, addLevels(tree, heads, top.level + 1))
   if (newRoot.equals(root)) return { root, blocks: [], nodes: [], gone: [] }
-  const made = [...tree.made.values()]
-  const blocks = made.map(({ block }) => block)
-  return { root: newRoot, blocks, nodes: made.map(({ node }) => node), gone: [...tree.gone.values()] }
+  const created = [...tree.created.values()]
+  const blocks = created.map(({ block }) => block)
+  return { root: newRoot, blocks, nodes: created.map(({ node }) => node), gone: [...tree.removed.values()] }
 }
 
 /** Replaces or deletes the entry of a key. */
@@ -100,19 +100,19 @@ interface Edit {
   readonly entry: NodeEntry | undefined
 }
 
-/** @param isOver the bucket has a base, so a deleted object needs a tombstone */
-function editsOf(changes: readonly ObjectChange[], isOver: boolean): Edit[] {
+/** @param isOverlay the bucket has a base, so a deleted object needs a tombstone */
+function editsOf(changes: readonly ObjectChange[], isOverlay: boolean): Edit[] {
   const edits = new Map<string, Edit>()
   for (const { key, object } of changes) {
     checkKey(key)
-    const gone = isOver && !key.startsWith(HIDDEN) ? removedEntry(key) : undefined
-    const entry = object ? entryFor(key, object.cid, object.size, encodeObjectAttributes(object)) : gone
+    const tombstone = isOverlay && !key.startsWith(HIDDEN) ? removedEntry(key) : undefined
+    const entry = object ? entryFor(key, object.cid, object.size, encodeObjectAttributes(object)) : tombstone
     edits.set(key, { key, entry })
   }
-  return inOrder(edits.values())
+  return sortEdits(edits.values())
 }
 
-function inOrder(edits: Iterable<Edit>): Edit[] {
+function sortEdits(edits: Iterable<Edit>): Edit[] {
   return [...edits].sort((a, b) => compareKeys(a.key, b.key))
 }
 
@@ -121,14 +121,14 @@ interface Tree {
   readonly root: NodePosition
   readonly getBlock: GetBlock
   /** The last node read at each depth. The next lookup is usually nearby. */
-  readonly last: { cid: CID; node: TreeNode }[]
+  readonly lastRead: { cid: CID; node: TreeNode }[]
   /** The new nodes, by their CIDs. */
-  readonly made: Map<string, { block: Block; node: TreeNode }>
-  readonly gone: Map<string, CID>
+  readonly created: Map<string, { block: Block; node: TreeNode }>
+  readonly removed: Map<string, CID>
 }
 
 function openTree(root: CID, getBlock: GetBlock): Tree {
-  return { root: { cid: root }, getBlock, last: [], made: new Map(), gone: new Map() }
+  return { root: { cid: root }, getBlock, lastRead: [], created: new Map(), removed: new Map() }
 }
 
 interface Located {
@@ -149,11 +149,15 @@ async function locate(tree: Tree, level: number, isNotAfter: (key: string) => bo
   }
 }
 
-async function readAt({ last, getBlock }: Tree, position: NodePosition, depth: number): Promise<TreeNode> {
-  const known = last[depth]
+async function readAt(
+  { lastRead, getBlock }: Tree,
+  position: NodePosition,
+  depth: number
+): Promise<TreeNode> {
+  const known = lastRead[depth]
   if (known?.cid.equals(position.cid) === true) return known.node
   const node = nodeAt(position, await getBlock(position.cid))
-  last[depth] = { cid: position.cid, node }
+  lastRead[depth] = { cid: position.cid, node }
   return node
 }
 
@@ -167,9 +171,9 @@ async function editLevel(tree: Tree, level: number, edits: readonly Edit[]): Pro
     if (removes(edits[done], at.node.entries[0]?.key)) {
       at = await locate(tree, level, (first) => compareKeys(first, key) < 0)
     }
-    done = await cutAnew(tree, at, { edits, done, above })
+    done = await rechunk(tree, at, { edits, done, above })
   }
-  return inOrder(above.values())
+  return sortEdits(above.values())
 }
 
 function removes(edit: Edit | undefined, key: string | undefined): boolean {
@@ -180,19 +184,19 @@ function removes(edit: Edit | undefined, key: string | undefined): boolean {
  * Re-chunks a node with its edits, and its successors until a boundary is unchanged.
  * @returns the number of edits applied
  */
-async function cutAnew(
+async function rechunk(
   tree: Tree,
   start: Located,
   { edits, done: from, above }: { edits: readonly Edit[]; done: number; above: Map<string, Edit> }
 ): Promise<number> {
-  const cutter = new NodeChunker(start.node.level)
+  const chunker = new NodeChunker(start.node.level)
   const collect = (node: TreeNode | undefined): void => {
     if (node === undefined) return
     const entry = entryOf(tree, node)
     above.set(entry.key, { key: entry.key, entry })
     const cid = `${CID.decode(entry.link.cid)}`
-    if (!tree.gone.delete(cid)) return
-    tree.made.delete(cid) // unchanged
+    if (!tree.removed.delete(cid)) return
+    tree.created.delete(cid) // unchanged
     above.delete(entry.key)
   }
   let done = from
@@ -200,14 +204,14 @@ async function cutAnew(
     const { to } = position
     const first = node.entries[0]?.key ?? ''
     above.set(first, { key: first, entry: undefined })
-    tree.gone.set(`${position.cid}`, position.cid)
+    tree.removed.set(`${position.cid}`, position.cid)
     const next = to === undefined ? edits.length : countEdits(edits, to, done)
-    for (const entry of merged(node.entries, edits.slice(done, next))) collect(cutter.add(entry))
+    for (const entry of mergeEdits(node.entries, edits.slice(done, next))) collect(chunker.add(entry))
     done = next
-    if (to === undefined || (cutter.beginsWith(to) && !removes(edits[done], to))) break
+    if (to === undefined || (chunker.startsNode(to) && !removes(edits[done], to))) break
     ;({ position, node } = await locate(tree, node.level, (key) => compareKeys(key, to) <= 0))
   }
-  collect(cutter.end())
+  collect(chunker.end())
   return done
 }
 
@@ -219,7 +223,7 @@ function countEdits(edits: readonly Edit[], to: string, start: number): number {
 }
 
 /** Merges entries and edits, both sorted by key. */
-function merged(entries: readonly NodeEntry[], edits: readonly Edit[]): NodeEntry[] {
+function mergeEdits(entries: readonly NodeEntry[], edits: readonly Edit[]): NodeEntry[] {
   if (edits.length === 0) return [...entries]
   const out: NodeEntry[] = []
   let at = 0
@@ -236,29 +240,29 @@ function merged(entries: readonly NodeEntry[], edits: readonly Edit[]): NodeEntr
 /** The entry for a new node in the level above it. */
 function entryOf(tree: Tree, node: TreeNode): NodeEntry {
   const block = nodeBlock(node)
-  tree.made.set(`${block.cid}`, { block, node })
+  tree.created.set(`${block.cid}`, { block, node })
   const size = node.entries.reduce((sum, { link }) => sum + link.size, 0)
   return entryFor(node.entries[0]?.key ?? '', block.cid, size)
 }
 
 /** Adds levels until a single root remains. */
-function grown(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number): CID {
+function addLevels(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number): CID {
   let heads = nodes
   for (let level = firstLevel; heads.length > 1; level++) {
-    const cutter = new NodeChunker(level)
-    const done = heads.flatMap((head) => cutter.add(head) ?? [])
-    heads = [...done, cutter.end() as TreeNode].map((node) => entryOf(tree, node))
+    const chunker = new NodeChunker(level)
+    const done = heads.flatMap((head) => chunker.add(head) ?? [])
+    heads = [...done, chunker.end() as TreeNode].map((node) => entryOf(tree, node))
   }
   return CID.decode((heads[0] ?? entryOf(tree, { level: 0, entries: [] })).link.cid)
 }
 
 /** Collapses a root that has a single child. */
-async function lowestRoot(tree: Tree, top: CID): Promise<CID> {
+async function collapseRoot(tree: Tree, top: CID): Promise<CID> {
   for (let root = top; ; ) {
     const { level, entries } =
-      tree.made.get(`${root}`)?.node ?? decodeTreeNode(root, await tree.getBlock(root))
+      tree.created.get(`${root}`)?.node ?? decodeTreeNode(root, await tree.getBlock(root))
     if (level === 0 || entries.length > 1) return root
-    if (!tree.made.delete(`${root}`)) tree.gone.set(`${root}`, root)
+    if (!tree.created.delete(`${root}`)) tree.removed.set(`${root}`, root)
     root = CID.decode((entries[0] as NodeEntry).link.cid)
   }
 }

@@ -84,9 +84,9 @@ async function compact(
   { pace, limits }: Required<WriteOptions>
 ): Promise<Written> {
   let { entries: runs = [], folding = 0, cursor = '' } = manifest ?? {}
-  let made: Block[] = []
+  let created: Block[] = []
   const getBlock: GetBlock = async (cid) =>
-    made.find((block) => block.cid.equals(cid))?.bytes ?? (await getStored(cid))
+    created.find((block) => block.cid.equals(cid))?.bytes ?? (await getStored(cid))
   if (added.count > 0) {
     const merging = runsToMerge(added, runs.slice(0, runs.length - folding).map(volumeOfRun), limits)
     const deltas = [...logs, ...(await openRuns(runs.slice(0, merging), getStored))]
@@ -94,7 +94,7 @@ async function compact(
       mergeDeltas(deltas, () => false, getStored),
       limits
     )
-    made = blocks
+    created = blocks
     runs = [run, ...runs.slice(merging)]
   }
   let treeTop: Block = { cid: tree, bytes: await getStored(tree) }
@@ -116,26 +116,26 @@ async function compact(
       runs = runs.slice(0, -folding)
       folding = 0
     }
-    made = [...(runs.length === 0 ? [] : made), ...changed.blocks]
+    created = [...(runs.length === 0 ? [] : created), ...changed.blocks]
     treeTop = { cid: changed.root, bytes: await getBlock(changed.root) }
   }
-  if (runs.length === 0) return { root: treeTop.cid, blocks: made, hasFolded }
+  if (runs.length === 0) return { root: treeTop.cid, blocks: created, hasFolded }
   const top = encodeDelta({ kind: 'manifest', below: linkTo(treeTop), entries: runs, folding, cursor })
-  return { root: top.cid, blocks: [...made, top], hasFolded }
+  return { root: top.cid, blocks: [...created, top], hasFolded }
 }
 
 /** The entries of the runs that follow the cursor, up to a size. */
 async function nextEntries(
   runs: readonly NodeEntry[],
   cursor: string,
-  most: Pick<Volume, 'count' | 'bytes'>,
+  limit: Pick<Volume, 'count' | 'bytes'>,
   getBlock: GetBlock
 ): Promise<{ entries: NodeEntry[]; isLast: boolean }> {
   const entries: NodeEntry[] = []
   let bytes = 0
   const isFolded = (key: string) => compareKeys(key, cursor) <= 0
   for await (const entry of mergeDeltas(await openRuns(runs, getBlock), isFolded, getBlock)) {
-    if (entries.length >= most.count || bytes >= most.bytes) return { entries, isLast: false }
+    if (entries.length >= limit.count || bytes >= limit.bytes) return { entries, isLast: false }
     entries.push(entry)
     bytes += bytesOf(entry)
   }

@@ -24,7 +24,7 @@ export interface DirectoryIndex {
 /** LRU cache of directory indexes. */
 const directories = new Map<string, Packed>()
 /** Size limit of the cache: about 400,000 entries. */
-const REMEMBERED_BYTES_MAX = 32 * 1024 * 1024
+const CACHED_BYTES_MAX = 32 * 1024 * 1024
 
 export async function indexDirectory(
   cid: CID,
@@ -32,31 +32,31 @@ export async function indexDirectory(
   leaveOut: LeaveOut
 ): Promise<DirectoryIndex> {
   const id = `${cid}`
-  const before = directories.get(id)
-  if (before !== undefined) {
+  const cached = directories.get(id)
+  if (cached !== undefined) {
     directories.delete(id) // re-inserted as the most recent
-    directories.set(id, before)
-    return before
+    directories.set(id, cached)
+    return cached
   }
   let isComplete = true
-  const left: LeaveOut = (name, why) => {
+  const onSkipped: LeaveOut = (name, why) => {
     isComplete = false
     leaveOut(name, why)
   }
   const packer = createPacker()
-  for await (const entry of directoryEntries(cid, getBlock, { leaveOut: left })) packer.add(entry)
+  for await (const entry of directoryEntries(cid, getBlock, { leaveOut: onSkipped })) packer.add(entry)
   const positions = packer.done()
   // an incomplete index is not cached, so the next reader also sees the skipped entries
-  if (isComplete) remember(id, positions)
+  if (isComplete) cacheIndex(id, positions)
   return positions
 }
 
-function remember(id: string, positions: Packed): void {
+function cacheIndex(id: string, positions: Packed): void {
   directories.set(id, positions)
   let total = 0
   for (const { bytes } of directories.values()) total += bytes
   for (const [oldest, { bytes }] of directories) {
-    if (total <= REMEMBERED_BYTES_MAX) break
+    if (total <= CACHED_BYTES_MAX) break
     directories.delete(oldest)
     total -= bytes
   }
@@ -68,43 +68,43 @@ interface Packed extends DirectoryIndex {
 }
 
 /** Header before an entry's CID and name: the size of its blocks, and the length of its CID. */
-const HEAD_BYTES = 8 + 2
+const HEADER_BYTES = 8 + 2
 /** Estimated memory overhead per directory, bytes. */
 const DIRECTORY_BYTES = 512
-const FIRST_BYTES = 4_096
+const INITIAL_BYTES = 4_096
 
 function createPacker(): { add(entry: Entry): void; done(): Packed } {
-  let bytes = new Uint8Array(FIRST_BYTES)
+  let bytes = new Uint8Array(INITIAL_BYTES)
   let end = 0
   /** The offset of each entry. */
   const starts: number[] = []
   /** The key of each position, and twice its entry's index, plus one for a folder. */
-  const keys: { key: string; of: number }[] = []
+  const keys: { key: string; code: number }[] = []
   return {
     add({ name, cid, dagSize, type }) {
       const text = toUtf8(name)
-      const next = end + HEAD_BYTES + cid.bytes.length + text.length
+      const next = end + HEADER_BYTES + cid.bytes.length + text.length
       if (next > bytes.length) {
         const larger = new Uint8Array(2 * next)
         larger.set(bytes)
         bytes = larger
       }
-      const head = new DataView(bytes.buffer, end)
-      head.setFloat64(0, dagSize)
-      head.setUint16(8, cid.bytes.length)
-      bytes.set(cid.bytes, end + HEAD_BYTES)
-      bytes.set(text, end + HEAD_BYTES + cid.bytes.length)
-      const of = 2 * starts.length
+      const header = new DataView(bytes.buffer, end)
+      header.setFloat64(0, dagSize)
+      header.setUint16(8, cid.bytes.length)
+      bytes.set(cid.bytes, end + HEADER_BYTES)
+      bytes.set(text, end + HEADER_BYTES + cid.bytes.length)
+      const code = 2 * starts.length
       starts.push(end)
-      keys.push({ key: name, of })
-      if (type !== 'file') keys.push({ key: `${name}/`, of: of + 1 })
+      keys.push({ key: name, code })
+      if (type !== 'file') keys.push({ key: `${name}/`, code: code + 1 })
       end = next
     },
     done() {
       keys.sort((a, b) => compareKeys(a.key, b.key))
       return packed(bytes.slice(0, end), {
         starts: Uint32Array.from([...starts, end]),
-        order: Uint32Array.from(keys, ({ of }) => of)
+        order: Uint32Array.from(keys, ({ code }) => code)
       })
     }
   }
@@ -113,21 +113,21 @@ function createPacker(): { add(entry: Entry): void; done(): Packed } {
 function packed(bytes: Uint8Array, { starts, order }: { starts: Uint32Array; order: Uint32Array }): Packed {
   const entryAt = (n: number): Entry => {
     const from = starts[n] as number
-    const head = new DataView(bytes.buffer, from)
-    const cidEnd = from + HEAD_BYTES + head.getUint16(8)
+    const header = new DataView(bytes.buffer, from)
+    const cidEnd = from + HEADER_BYTES + header.getUint16(8)
     // copied, so that a retained CID does not keep the directory in memory
-    const cid = CID.decode(bytes.slice(from + HEAD_BYTES, cidEnd))
+    const cid = CID.decode(bytes.slice(from + HEADER_BYTES, cidEnd))
     const name = fromUtf8(bytes.subarray(cidEnd, starts[n + 1])) as string
     const type = cid.code === CODECS.raw ? 'file' : undefined
-    return { name, cid, dagSize: head.getFloat64(0), type }
+    return { name, cid, dagSize: header.getFloat64(0), type }
   }
   return {
     length: order.length,
     bytes: DIRECTORY_BYTES + bytes.length + starts.byteLength + order.byteLength,
     at(i) {
-      const of = order[i] as number
-      const entry = entryAt(of >>> 1)
-      return { key: of % 2 === 0 ? entry.name : `${entry.name}/`, entry }
+      const code = order[i] as number
+      const entry = entryAt(code >>> 1)
+      return { key: code % 2 === 0 ? entry.name : `${entry.name}/`, entry }
     }
   }
 }

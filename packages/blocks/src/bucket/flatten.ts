@@ -11,7 +11,7 @@ import { type Base, baseOf } from './overlay.ts'
 import { objectsOfBase, ownChanges } from './read.ts'
 
 /** Objects added per step, which blocks the event loop for about 20 ms. */
-const LOT = 256
+const BATCH_SIZE = 256
 /** Limit on flattened objects. Their nodes take about 40 MB of memory until the commit. */
 const OBJECTS_MAX = 500_000
 
@@ -36,7 +36,7 @@ export async function treeOfBase(
   if (base === undefined) return undefined
   let count = 0
   const objects = async function* (): AsyncGenerator<ObjectChange, void> {
-    for await (const { key, ...object } of objectsOfBase(base, getBlock, isNone)) {
+    for await (const { key, ...object } of objectsOfBase(base, getBlock, rejectEntry)) {
       if (++count > OBJECTS_MAX)
         throw new CairnError('TOO_LARGE', `the directory has over ${OBJECTS_MAX} files`)
       yield { key, object }
@@ -44,11 +44,11 @@ export async function treeOfBase(
   }
   const empty = emptyBucket()
   const start = { root: empty.cid, nodes: new Map([[`${empty.cid}`, empty]]) }
-  return { base, ...(await changed(start, objects(), { getBlock, pause })) }
+  return { base, ...(await applyInBatches(start, objects(), { getBlock, pause })) }
 }
 
 /** Fails on an entry that flattening would lose. */
-function isNone(name: string, why: string): void {
+function rejectEntry(name: string, why: string): void {
   throw new CairnError('UNSAFE_PATH', `${JSON.stringify(name)} cannot be an object: ${why}`)
 }
 
@@ -63,14 +63,14 @@ export async function withoutBase(
 ): Promise<{ root: CID; blocks: readonly Block[] } | undefined> {
   const base = await baseOf({ cid: root }, getBlock)
   if (base === undefined || !base.cid.equals(tree.base.cid)) return undefined
-  const { root: after, nodes } = await changed(tree, ownChanges(root, getBlock), {
+  const { root: after, nodes } = await applyInBatches(tree, ownChanges(root, getBlock), {
     getBlock,
     pause: async () => {}
   })
   return { root: after, blocks: [...nodes.values()] }
 }
 
-async function changed(
+async function applyInBatches(
   { root: from, nodes: known }: Pick<BaseTree, 'root' | 'nodes'>,
   changes: AsyncIterable<ObjectChange>,
   { getBlock, pause }: { getBlock: GetBlock; pause(): Promise<void> }
@@ -78,19 +78,19 @@ async function changed(
   const nodes = new Map(known)
   const get: GetBlock = async (cid) => nodes.get(`${cid}`)?.bytes ?? (await getBlock(cid))
   let root = from
-  let lot: ObjectChange[] = []
-  const make = async (): Promise<void> => {
-    const { gone, blocks, root: after } = await applyChanges(root, lot, get)
+  let batch: ObjectChange[] = []
+  const flush = async (): Promise<void> => {
+    const { gone, blocks, root: after } = await applyChanges(root, batch, get)
     for (const cid of gone) nodes.delete(`${cid}`)
     for (const block of blocks) nodes.set(`${block.cid}`, block)
     root = after
-    lot = []
+    batch = []
     await pause()
   }
   for await (const change of changes) {
-    lot.push(change)
-    if (lot.length === LOT) await make()
+    batch.push(change)
+    if (batch.length === BATCH_SIZE) await flush()
   }
-  await make()
+  await flush()
   return { root, nodes }
 }

@@ -47,10 +47,10 @@ function badKey(key: string): string | undefined {
 /** The link name of a key: usually the key itself, with `%2F` for each slash. */
 export function nameOfKey(key: string): string {
   if (key === '.' || key === '..') return key.replaceAll('.', '%2E')
-  return /[%/\0]/.test(key) ? key.replace(/[%/\0]/g, (char) => SPELLED[char] as string) : key
+  return /[%/\0]/.test(key) ? key.replace(/[%/\0]/g, (char) => ESCAPES[char] as string) : key
 }
 
-const SPELLED: Readonly<Record<string, string>> = { '%': '%25', '/': '%2F', '\0': '%00' }
+const ESCAPES: Readonly<Record<string, string>> = { '%': '%25', '/': '%2F', '\0': '%00' }
 
 /** @throws CairnError BAD_DAG unless the name is the canonical encoding of a key */
 export function keyOfName(name: string): string {

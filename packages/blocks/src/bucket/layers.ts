@@ -60,11 +60,11 @@ async function leafAt(index: readonly NodeEntry[], i: number, getBlock: GetBlock
   const cid = targetOf(link)
   const { kind, entries } = decodeDelta(cid, await getBlock(cid))
   const to = index[i + 1]?.key
-  const isRight =
+  const isInPosition =
     kind === 'leaf' &&
     entries[0]?.key === key &&
     (to === undefined || compareKeys((entries.at(-1) as NodeEntry).key, to) < 0)
-  return isRight ? entries : badDag(`${cid} is in the wrong place of its run`)
+  return isInPosition ? entries : badDag(`${cid} is in the wrong place of its run`)
 }
 
 /** The newest entry of a key. Undefined if the tree decides. */
@@ -100,19 +100,19 @@ interface Cursor {
 
 /**
  * K-way merge: the newest entry of each key, in order, deletions included. Skipped leaves are not read.
- * @param isPassed selects the leading keys to skip. It may select more as the iteration goes on.
+ * @param isSkipped selects the leading keys to skip. It may select more as the iteration goes on.
  */
 export async function* mergeDeltas(
   deltas: readonly DeltaBlock[],
-  isPassed: (key: string) => boolean,
+  isSkipped: (key: string) => boolean,
   getBlock: GetBlock
 ): AsyncGenerator<NodeEntry, void> {
   const seek = async (cursor: Cursor): Promise<void> => {
     for (;;) {
       const { index, entries, nextLeaf } = cursor
-      cursor.at = countBefore(entries, isPassed, cursor.at)
+      cursor.at = countBefore(entries, isSkipped, cursor.at)
       if (cursor.at < entries.length || nextLeaf >= index.length) return
-      const leaf = Math.max(nextLeaf, countBefore(index, isPassed, nextLeaf) - 1)
+      const leaf = Math.max(nextLeaf, countBefore(index, isSkipped, nextLeaf) - 1)
       Object.assign(cursor, { entries: await leafAt(index, leaf, getBlock), at: 0, nextLeaf: leaf + 1 })
     }
   }
@@ -126,10 +126,10 @@ export async function* mergeDeltas(
   let last: string | undefined
   for (let cursor = queue.pop(); cursor !== undefined; cursor = queue.pop()) {
     const entry = cursor.entries[cursor.at++] as NodeEntry
-    if (entry.key !== last && !isPassed(entry.key)) yield entry
+    if (entry.key !== last && !isSkipped(entry.key)) yield entry
     last = entry.key
     const next = cursor.entries[cursor.at]
-    if (next === undefined || isPassed(next.key)) await seek(cursor)
+    if (next === undefined || isSkipped(next.key)) await seek(cursor)
     enqueue(queue, cursor)
   }
 }

@@ -16,12 +16,12 @@ export const LIFECYCLE_MARK = 'bucket.lifecycle'
 /** Interval at which each node looks for buckets to sweep, ms. */
 export const LIFECYCLE_SWEEP_MS = 3_600_000
 /** A sweep this soon after the last one is left to the node that made that one, ms. */
-const APART_MS = 0.9 * LIFECYCLE_SWEEP_MS
+const SWEEP_GAP_MIN_MS = 0.9 * LIFECYCLE_SWEEP_MS
 /** How far a sweep follows a clock that no other node confirms, ms. Downtime is caught up at this pace. */
 const UNCONFIRMED_STEP_MS = 4 * LIFECYCLE_SWEEP_MS
 const DAY_MS = 86_400_000
 
-type Judged = Pick<StoredObject, 'key' | 'size' | 'tags' | 'modifiedMs' | 'deleteMarker'>
+type LifecycleObject = Pick<StoredObject, 'key' | 'size' | 'tags' | 'modifiedMs' | 'deleteMarker'>
 
 export interface Expiry {
   readonly atMs: number
@@ -36,7 +36,7 @@ export interface ExpiryChange {
   readonly ifSole?: boolean
 }
 
-function selects(rule: LifecycleRule, object: Judged): boolean {
+function selects(rule: LifecycleRule, object: LifecycleObject): boolean {
   const { enabled, prefix = '', tags = {}, largerThan, smallerThan } = rule
   const hasSizeFilter = largerThan !== undefined || smallerThan !== undefined
   return (
@@ -57,7 +57,11 @@ const daysAfter = (timeMs: number, days: number): number => (Math.ceil(timeMs / 
  * @param sinceMs when the bucket got its first objects. Ages count from then at the earliest, because a file
  * of a directory may have any older date.
  */
-export function expiryOf(rules: readonly LifecycleRule[], object: Judged, sinceMs = 0): Expiry | undefined {
+export function expiryOf(
+  rules: readonly LifecycleRule[],
+  object: LifecycleObject,
+  sinceMs = 0
+): Expiry | undefined {
   const storedMs = Math.max(object.modifiedMs, sinceMs)
   let first: Expiry | undefined
   for (const rule of rules) {
@@ -98,9 +102,9 @@ export function expiryChange(
   const some = (isDue: (rule: LifecycleRule) => boolean) =>
     rules.some((rule) => selects(rule, version) && isDue(rule))
   if (replacedMs !== undefined) {
-    const isDue = ({ noncurrentDays: days, noncurrentKept: kept }: LifecycleRule) =>
-      (days ?? kept) !== undefined &&
-      newer >= (kept ?? 0) &&
+    const isDue = ({ noncurrentDays: days, noncurrentKept: retained }: LifecycleRule) =>
+      (days ?? retained) !== undefined &&
+      newer >= (retained ?? 0) &&
       daysAfter(Math.max(replacedMs, modifiedMs, sinceMs), days ?? 0) <= nowMs
     return some(isDue) ? { key, versionId, ifUnchanged: fingerprintOf(version) } : undefined
   }
@@ -165,6 +169,6 @@ export function nextSweep(
   const stepMs = isConfirmed ? Number.POSITIVE_INFINITY : UNCONFIRMED_STEP_MS
   const agreedMs = Math.min(Math.max(lastMs, time.earliestMs), time.latestMs)
   const clockMs = Math.min(Math.max(lastMs - stepMs, agreedMs), lastMs + stepMs)
-  if (Math.abs(clockMs - lastMs) < APART_MS) return undefined
+  if (Math.abs(clockMs - lastMs) < SWEEP_GAP_MIN_MS) return undefined
   return { clockMs, judgeMs: Math.min(lastMs, time.earliestMs) }
 }

@@ -39,7 +39,7 @@ export type MergeLimits = typeof MERGE_LIMITS
 const NODE_ENTRIES = 45
 
 export function totalOf(volumes: readonly Volume[]): Volume {
-  const sum = (of: keyof Volume) => volumes.reduce((total, one) => total + one[of], 0)
+  const sum = (field: keyof Volume) => volumes.reduce((total, one) => total + one[field], 0)
   return { count: sum('count'), bytes: sum('bytes'), removals: sum('removals') }
 }
 
@@ -69,8 +69,8 @@ export function runsToMerge(changes: Volume, runs: readonly Volume[], limits: Me
 
 export function isFoldDue(runs: readonly Volume[], objects: number, limits: MergeLimits): boolean {
   const { count, removals } = totalOf(runs)
-  const enough = Math.min(limits.foldCountMax, Math.max(limits.foldCountMin, objects))
-  return count >= enough || runs.length >= limits.foldRuns || removals >= limits.foldRemovals
+  const threshold = Math.min(limits.foldCountMax, Math.max(limits.foldCountMin, objects))
+  return count >= threshold || runs.length >= limits.foldRuns || removals >= limits.foldRemovals
 }
 
 export interface FoldState {
@@ -89,8 +89,8 @@ export interface FoldState {
  */
 export function stepOf({ added, folding, runs, objects }: FoldState, limits: MergeLimits) {
   const perLeaf = Math.max(1, (NODE_ENTRIES * folding.count) / Math.max(1, objects))
-  const own = Math.min(limits.stepCount, Math.ceil(limits.stepLeaves * perLeaf))
+  const baseCount = Math.min(limits.stepCount, Math.ceil(limits.stepLeaves * perLeaf))
   // Large new entries can make runs faster than small old ones are folded.
-  const haste = runs >= 2 * limits.foldRuns ? 8 : 1
-  return { count: haste * own + 2 * added.count, bytes: haste * limits.runBytes + 2 * added.bytes }
+  const speedup = runs >= 2 * limits.foldRuns ? 8 : 1
+  return { count: speedup * baseCount + 2 * added.count, bytes: speedup * limits.runBytes + 2 * added.bytes }
 }

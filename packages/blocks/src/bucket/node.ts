@@ -15,7 +15,7 @@ const ENTRIES_MIN = 16
 /** Maximum entries per node. */
 export const ENTRIES_MAX = 128
 /** Between these limits, one key in this many is a chunk boundary. */
-const ENDS_BEFORE_ONE_IN = 32
+const BOUNDARY_ONE_IN = 32
 /**
  * A node is closed once its keys and metadata reach this size. A typical node has 7 KB, and a put into
  * 100,000 objects writes four nodes (18 KB); with twice the entries it would write three (30 KB).
@@ -27,7 +27,7 @@ export const LEVEL_MAX = 10
 /** The field that replaces all others in an encrypted node. `encryption/node.ts` reads it. */
 export const ENCRYPTED_FIELD = 3
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 export interface NodeEntry {
   readonly key: string
@@ -40,7 +40,7 @@ export interface NodeEntry {
   readonly facts: Uint8Array
 }
 
-export function entryFor(key: string, cid: CID, size: number, attributes: Uint8Array = NOTHING): NodeEntry {
+export function entryFor(key: string, cid: CID, size: number, attributes: Uint8Array = NO_BYTES): NodeEntry {
   return { key, link: { name: nameOfKey(key), cid: cid.bytes, size }, facts: attributes }
 }
 
@@ -72,16 +72,16 @@ export function nodeBlock({ level, entries }: TreeNode): Block {
 const leaves = createLru<Uint8Array, TreeNode>({ max: 128 })
 const inner = createLru<Uint8Array, TreeNode>({ max: 768 })
 /** Larger nodes are rare and are not cached. */
-const LATEST_BYTES_MAX = 32 * 1024
+const CACHED_NODE_BYTES_MAX = 32 * 1024
 
 /** @throws CairnError BAD_DAG */
 export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
-  const known = inner.get(bytes) ?? leaves.get(bytes)
-  if (known !== undefined) return known
+  const cached = inner.get(bytes) ?? leaves.get(bytes)
+  if (cached !== undefined) return cached
   const part = readNode(cid, bytes)
   if (part.type !== 'bucket') return badDag(`${cid} is a ${part.type}, not a bucket node`)
   const node = treeNodeOf(part)
-  if (bytes.length <= LATEST_BYTES_MAX) (node.level === 0 ? leaves : inner).set(bytes, node)
+  if (bytes.length <= CACHED_NODE_BYTES_MAX) (node.level === 0 ? leaves : inner).set(bytes, node)
   return node
 }
 
@@ -99,7 +99,7 @@ function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Arra
     badDag('a bucket node whose objects and metadata do not match')
   if (level > 0 && links.length === 0) badDag('an empty inner node of a bucket')
   const entries = links.map((link, i): NodeEntry => {
-    return { key: keyOfName(link.name), link, facts: attributes[i] ?? NOTHING }
+    return { key: keyOfName(link.name), link, facts: attributes[i] ?? NO_BYTES }
   })
   return { level, entries: entries.sort((a, b) => compareKeys(a.key, b.key)) }
 }
@@ -128,9 +128,9 @@ export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array
   const node = decodeTreeNode(cid, bytes)
   if (level === undefined) return node
   const last = node.entries.at(-1)?.key ?? ''
-  const isRight =
+  const isInPosition =
     node.level === level && node.entries[0]?.key === from && (to === undefined || compareKeys(last, to) < 0)
-  return isRight ? node : badDag(`${cid} is in the wrong place of its bucket`)
+  return isInPosition ? node : badDag(`${cid} is in the wrong place of its bucket`)
 }
 
 /** Position of the `i`th child. */
@@ -166,15 +166,15 @@ export class NodeChunker {
   }
 
   /** True if the next key starts a new node. */
-  beginsWith(key: string): boolean {
+  startsNode(key: string): boolean {
     const { length } = this.#entries
     if (length < ENTRIES_MIN && this.#bytes < FULL_BYTES) return length === 0
-    return length >= ENTRIES_MAX || this.#bytes >= FULL_BYTES || isBorder(this.#level, key)
+    return length >= ENTRIES_MAX || this.#bytes >= FULL_BYTES || isBoundary(this.#level, key)
   }
 
   /** Adds an entry. Returns the node that it closed, if any. */
   add(entry: NodeEntry): TreeNode | undefined {
-    const done = this.beginsWith(entry.key) ? this.end() : undefined
+    const done = this.startsNode(entry.key) ? this.end() : undefined
     this.#entries.push(entry)
     this.#bytes += 2 * entry.key.length + entry.facts.length
     return done
@@ -193,10 +193,10 @@ export class NodeChunker {
  * FNV-1a over the level and the key's UTF-16 code units, with the murmur3 finalizer. Using code units avoids
  * encoding every key of a changed node as UTF-8.
  */
-function isBorder(level: number, key: string): boolean {
+function isBoundary(level: number, key: string): boolean {
   let hash = Math.imul(0x811c9dc5 ^ level, 0x01000193)
   for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x01000193)
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
-  return ((hash ^ (hash >>> 16)) >>> 0) % ENDS_BEFORE_ONE_IN === 0
+  return ((hash ^ (hash >>> 16)) >>> 0) % BOUNDARY_ONE_IN === 0
 }

@@ -138,7 +138,7 @@ export function decodeObjectAttributes(bytes: Uint8Array): ObjectAttributes {
     else if (field >= 5 && field <= 10) {
       const pairs = field < 7 ? headers : field < 9 ? metadata : tags
       if (field % 2 === 1) pairs.push([text.decode(value), ''])
-      else giveValue(pairs, value)
+      else setLastValue(pairs, value)
     }
   })
   if (!ETAG.test(attributes.etag)) badDag('an object of a bucket without an etag')
@@ -165,7 +165,7 @@ function readFlags(attributes: ObjectAttributes, flags: number): void {
   if (flags & (FLAGS.holdOn | FLAGS.holdOff)) attributes.legalHold = (flags & FLAGS.holdOn) !== 0
 }
 
-function giveValue(pairs: [string, string][], value: Uint8Array): void {
+function setLastValue(pairs: [string, string][], value: Uint8Array): void {
   const last = pairs.at(-1) ?? badDag('object metadata with a value but no name')
   last[1] = text.decode(value)
 }

@@ -43,7 +43,7 @@ const BASE_KEY = HIDDEN
 /** The latest valid date, ms. Some file systems store later ones, which a listing could not format. */
 const DATE_MS_MAX = 8.64e15
 /** Entries whose blocks are prefetched to learn their type. */
-const ENTRIES_AHEAD = 8
+const PREFETCH_ENTRIES = 8
 
 export interface Base {
   /** A directory, or a single file. */
@@ -115,9 +115,9 @@ type EntryType =
 
 export async function findInBase(base: Base, key: string, getBlock: GetBlock): Promise<InBase | undefined> {
   const top = rootOf(base)
-  const what = await entryType(top, getBlock)
-  if (what.type === 'file')
-    return key === base.name ? objectIn(base, key, { cid: base.cid, what, getBlock }) : undefined
+  const info = await entryType(top, getBlock)
+  if (info.type === 'file')
+    return key === base.name ? objectIn(base, key, { cid: base.cid, info, getBlock }) : undefined
   const path = key.split('/')
   let { cid } = base
   for (const [depth, name] of path.entries()) {
@@ -137,14 +137,14 @@ export async function findInBase(base: Base, key: string, getBlock: GetBlock): P
     if (depth < path.length - 1) continue
     const type = cid.code === CODECS.raw ? ('file' as const) : undefined
     const found = await entryType({ name, cid, dagSize: link.size, type }, getBlock)
-    return found.type === 'file' ? objectIn(base, key, { cid, what: found, getBlock }) : undefined
+    return found.type === 'file' ? objectIn(base, key, { cid, info: found, getBlock }) : undefined
   }
   return undefined
 }
 
 interface Found {
   readonly cid: CID
-  readonly what: Extract<EntryType, { type: 'file' }>
+  readonly info: Extract<EntryType, { type: 'file' }>
   readonly getBlock: GetBlock
 }
 
@@ -152,22 +152,22 @@ interface Found {
 async function markerOf(
   base: Base,
   key: string,
-  { cid, getBlock }: Omit<Found, 'what'>
+  { cid, getBlock }: Omit<Found, 'info'>
 ): Promise<InBase | undefined> {
   if ((await entryType({ name: '', cid, dagSize: 0, type: undefined }, getBlock)).type !== 'directory')
     return undefined
   const entries = await indexDirectory(cid, getBlock, () => {})
-  return entries.length === 0 ? objectIn(base, key, { cid: EMPTY_FILE, what: NO_BYTES, getBlock }) : undefined
+  return entries.length === 0 ? objectIn(base, key, { cid: EMPTY_FILE, info: NO_BYTES, getBlock }) : undefined
 }
 
 const NO_BYTES = { type: 'file', size: 0 } as const
 
-function objectIn({ modifiedMs, digests }: Base, key: string, { cid, what, getBlock }: Found): InBase {
+function objectIn({ modifiedMs, digests }: Base, key: string, { cid, info, getBlock }: Found): InBase {
   return {
     key,
     async object() {
       const md5 = digests && (await md5sIn(digests, getBlock)).get(`${cid}`)
-      return { key, cid, size: what.size, etag: md5 ?? etagOf(cid), modifiedMs, ...what.attributes }
+      return { key, cid, size: info.size, etag: md5 ?? etagOf(cid), modifiedMs, ...info.attributes }
     }
   }
 }
@@ -190,19 +190,19 @@ export async function* entriesInBase(
   { range, leaveOut = () => {} }: { range: Range; leaveOut?: LeaveOut | undefined }
 ): AsyncGenerator<InBase, void> {
   const top = rootOf(base)
-  const what = await entryType(top, getBlock)
-  if (what.type !== 'file') yield* below(top.cid, '', 0)
+  const info = await entryType(top, getBlock)
+  if (info.type !== 'file') yield* entriesBelow(top.cid, '', 0)
   else if (!isBefore(base.name, range) && !isPast(base.name, range))
-    yield objectIn(base, base.name, { cid: base.cid, what, getBlock })
+    yield objectIn(base, base.name, { cid: base.cid, info, getBlock })
 
-  async function* below(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
+  async function* entriesBelow(cid: CID, path: string, depth: number): AsyncGenerator<InBase, void> {
     if (depth > NESTING_MAX) badDag(`directories nested more than ${NESTING_MAX} deep`)
     const positions = await indexDirectory(cid, getBlock, (name, why) => leaveOut(path + name, why)).catch(
       (error: unknown) => skipUnreadable(range, keysBelow(path), error)
     )
     if (positions === undefined) return
     if (positions.length === 0 && path !== '' && !isBefore(path, range))
-      yield objectIn(base, path, { cid: EMPTY_FILE, what: NO_BYTES, getBlock })
+      yield objectIn(base, path, { cid: EMPTY_FILE, info: NO_BYTES, getBlock })
     const start = startOf(positions, path, range)
     for (let i = start, prefetched = start; i < positions.length; i++) {
       const { key: name, entry } = positions.at(i)
@@ -211,19 +211,19 @@ export async function* entriesInBase(
       const isFolder = name.endsWith('/')
       if (isFolder ? isAllBefore(key, range) : isBefore(key, range)) continue
       if (entry.type !== 'file') {
-        const end = Math.min(i + ENTRIES_AHEAD, positions.length)
+        const end = Math.min(i + PREFETCH_ENTRIES, positions.length)
         for (prefetched = Math.max(prefetched, i); prefetched < end; prefetched++)
           // The later await reports the error.
           entryType(positions.at(prefetched).entry, getBlock).catch(() => {})
       }
-      const what = await entryType(entry, getBlock).catch((error) =>
+      const info = await entryType(entry, getBlock).catch((error) =>
         skipUnreadable(range, keysBelow(key), error)
       )
-      if (what === undefined) continue
-      if (what.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
-      if (what.type === 'file' && !isFolder) yield objectIn(base, key, { cid: entry.cid, what, getBlock })
-      else if (what.type === 'bucket' && isFolder) yield { key, bucket: entry.cid }
-      else if (what.type === 'directory' && isFolder) yield* below(entry.cid, key, depth + 1)
+      if (info === undefined) continue
+      if (info.type === 'other' && !isFolder) leaveOut(key, 'it is not a file')
+      if (info.type === 'file' && !isFolder) yield objectIn(base, key, { cid: entry.cid, info, getBlock })
+      else if (info.type === 'bucket' && isFolder) yield { key, bucket: entry.cid }
+      else if (info.type === 'directory' && isFolder) yield* entriesBelow(entry.cid, key, depth + 1)
     }
   }
 }
@@ -241,18 +241,18 @@ function rootOf({ cid, name }: Base): Entry {
 }
 
 /** Cache of entry types by CID, at about 300 bytes each. */
-const known = createLru<string, Promise<EntryType>>({ max: 10_000 })
+const entryTypes = createLru<string, Promise<EntryType>>({ max: 10_000 })
 
 function entryType(entry: Entry, getBlock: GetBlock): Promise<EntryType> {
   if (isPlainFile(entry)) return readEntryType(entry, getBlock)
   const id = `${entry.cid}`
-  const before = known.get(id)
+  const cached = entryTypes.get(id)
   // A read that one caller cancelled must not fail the next.
-  if (before !== undefined) return before.catch(() => readEntryType(entry, getBlock))
-  const what = readEntryType(entry, getBlock)
-  known.set(id, what)
-  what.catch(() => known.delete(id))
-  return what
+  if (cached !== undefined) return cached.catch(() => readEntryType(entry, getBlock))
+  const info = readEntryType(entry, getBlock)
+  entryTypes.set(id, info)
+  info.catch(() => entryTypes.delete(id))
+  return info
 }
 
 /** True if the entry can be classified without reading its block. */
@@ -292,13 +292,13 @@ function startOf(positions: DirectoryIndex, path: string, { prefix, after = '' }
 }
 
 /** The MD5s of the last record read, by CID. About 20 MB for 100,000 files. */
-let latest: { id: string; md5s: Promise<ReadonlyMap<string, string>> } | undefined
+let lastMd5s: { id: string; md5s: Promise<ReadonlyMap<string, string>> } | undefined
 
 function md5sIn(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, string>> {
   const id = `${digests}`
-  if (latest?.id === id) return latest.md5s.catch(() => readMd5s(digests, getBlock))
+  if (lastMd5s?.id === id) return lastMd5s.md5s.catch(() => readMd5s(digests, getBlock))
   const md5s = readMd5s(digests, getBlock)
-  latest = { id, md5s }
+  lastMd5s = { id, md5s }
   return md5s
 }
 
@@ -306,11 +306,11 @@ function md5sIn(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, s
 async function readMd5s(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, string>> {
   const md5s = new Map<string, string>()
   try {
-    for await (const { cid, digests: has } of readRecord(readFile(digests, getBlock))) {
-      if (has.md5 !== undefined) md5s.set(`${cid}`, has.md5)
+    for await (const { cid, digests: hashes } of readRecord(readFile(digests, getBlock))) {
+      if (hashes.md5 !== undefined) md5s.set(`${cid}`, hashes.md5)
     }
   } catch (error) {
-    latest = undefined // retry on the next call
+    lastMd5s = undefined // retry on the next call
     if (!CairnError.is(error)) throw error
   }
   return md5s

@@ -17,7 +17,7 @@ export type PathEntry =
  */
 const NAME_BYTES_MAX = 255
 /** Maximum skipped keys listed in the error. */
-const NAMED_MAX = 10
+const LISTED_MAX = 10
 
 /** @param objects by key, without the prefix of the folder */
 export async function* pathsOf(
@@ -26,21 +26,21 @@ export async function* pathsOf(
 ): AsyncGenerator<PathEntry, void> {
   const open: string[] = []
   // Objects that may still collide with a later folder of the same name. Each key is a prefix of the next.
-  const waiting: StoredObject[] = []
+  const pending: StoredObject[] = []
   for await (const object of objects) {
-    yield* passed(object.key)
-    waiting.push(object)
+    yield* release(object.key)
+    pending.push(object)
   }
-  yield* passed(undefined)
+  yield* release(undefined)
 
   /** Releases the pending objects that can no longer collide with a folder, because `next` sorts after it. */
-  function* passed(next: string | undefined): Generator<PathEntry, void> {
-    for (let last = waiting.at(-1); last !== undefined; last = waiting.at(-1)) {
+  function* release(next: string | undefined): Generator<PathEntry, void> {
+    for (let last = pending.at(-1); last !== undefined; last = pending.at(-1)) {
       const folder = `${last.key}/`
       if (next?.startsWith(folder)) leaveOut(last.key, 'a directory has the same name')
       else if (next !== undefined && compareKeys(next, folder) < 0) return
       else yield* pathEntries(last)
-      waiting.pop()
+      pending.pop()
     }
   }
 
@@ -71,17 +71,17 @@ function isName(name: string): boolean {
 
 /** Collects skipped keys, to report them after all others were delivered. */
 export function leftOut(): { add: LeaveOut; check(): void } {
-  const named: string[] = []
+  const listed: string[] = []
   let count = 0
   return {
     add(key, why) {
-      if (count++ < NAMED_MAX) named.push(`${JSON.stringify(key)} (${why})`)
+      if (count++ < LISTED_MAX) listed.push(`${JSON.stringify(key)} (${why})`)
     },
     /** @throws CairnError UNSAFE_PATH if any key was skipped */
     check() {
       if (count === 0) return
-      const more = count > named.length ? `, and ${count - named.length} more` : ''
-      const message = `left out: ${named.join(', ')}${more}`
+      const more = count > listed.length ? `, and ${count - listed.length} more` : ''
+      const message = `left out: ${listed.join(', ')}${more}`
       throw new CairnError('UNSAFE_PATH', message, {
         hint: 'all other objects were read; fetch a skipped one by its key: cairn cat NAME/KEY'
       })

@@ -34,22 +34,22 @@ export async function settle(
   callers: readonly (readonly Change[])[],
   get: (key: string) => Promise<StoredObject | undefined>
 ): Promise<Settled> {
-  const made = new Map<string, MadeChange>()
+  const accepted = new Map<string, MadeChange>()
   const refused: (CairnError | undefined)[] = []
   for (const changes of callers) {
     const own = new Map<string, MadeChange>()
     let why: CairnError | undefined
     for (const { key, object, bytes, ...condition } of changes) {
       if (condition.ifMatch !== undefined || condition.ifNoneMatch !== undefined) {
-        const before = own.get(key) ?? made.get(key)
+        const before = own.get(key) ?? accepted.get(key)
         why ??= failure(key, condition, (before === undefined ? await get(key) : before.object)?.etag)
       }
       own.set(key, { key, object, ...(bytes === undefined ? {} : { bytes }) })
     }
     refused.push(why)
-    if (why === undefined) for (const [key, change] of own) made.set(key, change)
+    if (why === undefined) for (const [key, change] of own) accepted.set(key, change)
   }
-  return { changes: [...made.values()], refused }
+  return { changes: [...accepted.values()], refused }
 }
 
 /** Why the condition does not hold, if so. @param etag the object's ETag, if it exists */

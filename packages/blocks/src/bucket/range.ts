@@ -68,7 +68,7 @@ export function skipUnreadable({ onUnreadable }: Range, keys: KeyRange, error: u
 
 /** Whether all keys that begin with `folder` come before the range. */
 export function isAllBefore(folder: string, { prefix, after, group }: Range): boolean {
-  const isPassed = (key: string) => compareKeys(folder, key) < 0 && !key.startsWith(folder)
-  if (after !== undefined && isPassed(after)) return true
-  return (group !== undefined && folder.startsWith(group)) || isPassed(prefix)
+  const isSkipped = (key: string) => compareKeys(folder, key) < 0 && !key.startsWith(folder)
+  if (after !== undefined && isSkipped(after)) return true
+  return (group !== undefined && folder.startsWith(group)) || isSkipped(prefix)
 }

@@ -62,8 +62,8 @@ export interface Page {
 }
 
 /** The result of a lookup that found no entry in a bucket that may have lost key ranges. */
-const DOUBTFUL = 'doubtful'
-type Lookup = StoredObject | undefined | typeof DOUBTFUL
+const MAYBE_LOST = 'doubtful'
+type Lookup = StoredObject | undefined | typeof MAYBE_LOST
 
 /** @throws CairnError BAD_DAG if `root` is not a bucket, DATA_LOST; any error of `getBlock` */
 export async function getObject(
@@ -72,7 +72,7 @@ export async function getObject(
   getBlock: GetBlock
 ): Promise<StoredObject | undefined> {
   const found = await lookUp(root, key, getBlock)
-  if (found !== DOUBTFUL) return found
+  if (found !== MAYBE_LOST) return found
   if (!canBeLost(key) || !(await lostRangesOf(root, getBlock)).some((range) => contains(range, key)))
     return undefined
   if ((await findObject(root, DELETED_PREFIX + key, getBlock)) !== undefined) return undefined
@@ -86,7 +86,7 @@ export async function findObject(
   getBlock: GetBlock
 ): Promise<StoredObject | undefined> {
   const found = await lookUp(root, key, getBlock)
-  return found === DOUBTFUL ? undefined : found
+  return found === MAYBE_LOST ? undefined : found
 }
 
 /** Sorted by their first keys. Only a recovery changes them, and it writes no deltas. */
@@ -118,15 +118,15 @@ async function lookUp(root: CID, key: string, getBlock: GetBlock): Promise<Looku
 async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: GetBlock): Promise<Lookup> {
   let position: NodePosition = { cid: root }
   let absent: Lookup
-  let mayBeBelow = false
+  let mayBeInBase = false
   for (;;) {
     const block = position.level === undefined ? bytes : await getBlock(position.cid)
-    if (position.level === 0 && !mayBeBelow && isLeafWithout(block, key, position.from as string))
+    if (position.level === 0 && !mayBeInBase && isLeafWithout(block, key, position.from as string))
       return absent
     const node = nodeAt(position, block)
     if (position.level === undefined) {
-      mayBeBelow = hasBase(node) && !key.startsWith(HIDDEN)
-      if (mayHaveLostRanges(node)) absent = DOUBTFUL
+      mayBeInBase = hasBase(node) && !key.startsWith(HIDDEN)
+      if (mayHaveLostRanges(node)) absent = MAYBE_LOST
     }
     const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
     const entry = node.entries[found]
@@ -135,7 +135,7 @@ async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: G
       continue
     }
     if (entry?.key === key) return isRemoved(entry) ? undefined : objectOf(entry)
-    return (mayBeBelow ? await getFromBase(root, key, getBlock) : undefined) ?? absent
+    return (mayBeInBase ? await getFromBase(root, key, getBlock) : undefined) ?? absent
   }
 }
 
@@ -181,10 +181,10 @@ export async function* listedEntries(
   const { tree, entries } = await entriesOf(root, getBlock, range, readAhead)
   // The rules of versioning need a key's latest version, and `getObject` reports its loss.
   const isChecked = !ignoreLost && canBeLost(prefix) && !isVersionsOfOneKey(prefix)
-  const ahead = isChecked ? (await rangesInTree(tree, getBlock)).reverse() : []
+  const lostAhead = isChecked ? (await rangesInTree(tree, getBlock)).reverse() : []
   /** Handles the lost ranges that begin before this entry. A common prefix covers those inside it. */
-  const passRanges = (key?: string, group?: string): void => {
-    for (let lost = ahead.at(-1); lost !== undefined; ahead.pop(), lost = ahead.at(-1)) {
+  const reportLostRanges = (key?: string, group?: string): void => {
+    for (let lost = lostAhead.at(-1); lost !== undefined; lostAhead.pop(), lost = lostAhead.at(-1)) {
       const { from, to } = lost
       if (key !== undefined && compareKeys(from, key) > 0) return
       const isCovered = group !== undefined && from.startsWith(group) && to?.startsWith(group)
@@ -194,11 +194,11 @@ export async function* listedEntries(
   }
   for await (const entry of entries) {
     const group = groupOf(entry.key)
-    passRanges(entry.key, group)
+    reportLostRanges(entry.key, group)
     yield group === undefined ? await entry.object() : { prefix: group }
     if (group !== undefined) Object.assign(range, { after: group, group })
   }
-  passRanges()
+  reportLostRanges()
 }
 
 /** All objects with the prefix, in order. Includes internal keys only if the prefix selects them. */
@@ -240,7 +240,7 @@ async function entriesOf(
     }
   }
   const tree = { cid: layers.tree, bytes }
-  return { tree, entries: laidOver(recent(), inTree(tree, getBlock, range, readAhead), range) }
+  return { tree, entries: mergeLayers(recent(), inTree(tree, getBlock, range, readAhead), range) }
 }
 
 async function* inTree(
@@ -253,13 +253,13 @@ async function* inTree(
   const own = ownEntries(root, get, range, readAhead)
   const base = range.prefix.startsWith(HIDDEN) ? undefined : await baseOf({ cid: root }, get)
   if (base === undefined) for await (const entry of own) yield foundOf(entry)
-  else yield* laidOver(own, inBase(base, getBlock, range), range)
+  else yield* mergeLayers(own, inBase(base, getBlock, range), range)
 }
 
 const foundOf = (entry: NodeEntry): Found => ({ key: entry.key, object: () => objectOf(entry) })
 
 /** Merges both in key order. The entries of `own` shadow those below. */
-async function* laidOver(
+async function* mergeLayers(
   own: AsyncGenerator<NodeEntry, void>,
   below: AsyncGenerator<Found, void>,
   range: Range
@@ -352,13 +352,14 @@ async function* ownEntries(
     const { level, entries = [] } = nodes.get(item) ?? {}
     nodes.delete(item)
     if (level !== 0) continue
-    const passed = (key: string) => isBefore(key, range)
-    for (let i = countBefore(entries, passed); i < entries.length; ) {
+    const isSkipped = (key: string) => isBefore(key, range)
+    for (let i = countBefore(entries, isSkipped); i < entries.length; ) {
       const entry = entries[i] as NodeEntry
       if (isPast(entry.key, range)) return
       yield entry
       i++
-      if (i < entries.length && passed((entries[i] as NodeEntry).key)) i = countBefore(entries, passed, i)
+      if (i < entries.length && isSkipped((entries[i] as NodeEntry).key))
+        i = countBefore(entries, isSkipped, i)
     }
   }
 }

@@ -53,7 +53,7 @@ import { createWriteSet, Refusal } from './write-set.ts'
 export type { BucketView }
 
 /** Entries that one request counts. Other writers wait meanwhile, for some 50 ms. */
-const COUNTED_AT_ONCE = 10_000
+const COUNT_BATCH_ENTRIES = 10_000
 
 /** New attributes of an existing version. */
 export interface Amendment {
@@ -124,7 +124,10 @@ export async function decide(
 /** @param object the encrypted empty file, if the bucket is encrypted */
 async function count({ entries, counters, emptyFile }: Bucket, { object, bytes }: RequestedChange) {
   if (counters !== undefined && counters.cursor === undefined) return
-  const change = countersChange(await countMore(entries, counters, COUNTED_AT_ONCE), object?.cid ?? emptyFile)
+  const change = countersChange(
+    await countMore(entries, counters, COUNT_BATCH_ENTRIES),
+    object?.cid ?? emptyFile
+  )
   entries.write(bytes === undefined ? change : { ...change, bytes })
 }
 

@@ -61,10 +61,10 @@ export async function transact(
       view.write(change)
   }
   const changes = view.changes()
-  const brought = new Set(
+  const supplied = new Set(
     callers.flatMap((requested) => requested.flatMap(({ object }) => object?.cid ?? []))
   )
-  const added = changes.filter(({ object }) => object !== undefined && brought.has(object.cid))
+  const added = changes.filter(({ object }) => object !== undefined && supplied.has(object.cid))
   return { changes, added, outcomes, marks: await refMarksOf(view) }
 }
 

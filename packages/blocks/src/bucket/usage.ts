@@ -92,14 +92,14 @@ export async function countMore(
 ): Promise<Counters> {
   let { usage, cursor } = from ?? { usage: NO_USAGE, cursor: HIDDEN }
   if (cursor === undefined) return { usage }
-  let left = limit
+  let remaining = limit
   for (const prefix of cursor.startsWith(HIDDEN) ? [HIDDEN, ''] : ['']) {
-    for (const entry of await view.range({ prefix, after: cursor, limit: left })) {
+    for (const entry of await view.range({ prefix, after: cursor, limit: remaining })) {
       usage = add(usage, entry.key, entry, 1)
       cursor = entry.key
-      left--
+      remaining--
     }
-    if (left === 0) return { usage, cursor }
+    if (remaining === 0) return { usage, cursor }
   }
   return { usage }
 }
@@ -117,13 +117,13 @@ export function quotaUsage(usage: BucketUsage): Required<BucketQuota> {
 
 /** A bucket that is over its quota may still shrink. @throws Refusal QUOTA_EXCEEDED */
 export function checkQuota(quota: BucketQuota, before: BucketUsage, after: BucketUsage): void {
-  const [was, is] = [quotaUsage(before), quotaUsage(after)]
+  const [previous, next] = [quotaUsage(before), quotaUsage(after)]
   for (const unit of ['bytes', 'objects'] as const) {
     const limit = quota[unit]
-    if (limit === undefined || is[unit] <= limit || is[unit] <= was[unit]) continue
+    if (limit === undefined || next[unit] <= limit || next[unit] <= previous[unit]) continue
     throw new Refusal(
       'QUOTA_EXCEEDED',
-      `the bucket would hold ${is[unit]} ${unit}, and its quota is ${limit}`,
+      `the bucket would hold ${next[unit]} ${unit}, and its quota is ${limit}`,
       {
         hint: 'delete objects or old versions, or raise the quota'
       }

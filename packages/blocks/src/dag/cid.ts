@@ -82,23 +82,23 @@ const CID_HINT = 'a CID looks like bafkreicouv3sksjuzxb3rbb6rziy6duakk2aikegsmtq
 /**
  * Further multibase decoders by prefix, besides base58btc, base32 and base36. Some systems use upper case.
  */
-const SPELLINGS = new Map(
+const DECODERS = new Map(
   [base16, base16upper, base32upper, base36upper].map((base) => [base.prefix as string, base.decoder])
 )
 
 function fromText(input: string): CID {
   const text = input.trim()
-  const shown = text.length > 60 ? `${text.slice(0, 60)}…` : text
+  const excerpt = text.length > 60 ? `${text.slice(0, 60)}…` : text
   if (text.length > CID_TEXT_MAX)
-    throw new CairnError('BAD_CID', `too long for a CID: ${shown}`, { hint: CID_HINT })
+    throw new CairnError('BAD_CID', `too long for a CID: ${excerpt}`, { hint: CID_HINT })
   try {
-    const cid: CID = CID.parse(text, SPELLINGS.get(text[0] ?? ''))
+    const cid: CID = CID.parse(text, DECODERS.get(text[0] ?? ''))
     // Decoders accept non-minimal varints, so encode again: a block must have one canonical CID.
     return cid.version === 0
       ? cid
       : CID.createV1(cid.code, Digest.create(cid.multihash.code, cid.multihash.digest))
   } catch (cause) {
-    throw new CairnError('BAD_CID', `not a CID: ${shown === '' ? 'it is empty' : shown}`, {
+    throw new CairnError('BAD_CID', `not a CID: ${excerpt === '' ? 'it is empty' : excerpt}`, {
       cause,
       hint: CID_HINT
     })

@@ -202,18 +202,18 @@ function textOf(bytes: Uint8Array): string {
  */
 export function eachField(
   bytes: Uint8Array,
-  take: (field: number, value: number | Uint8Array) => void
+  onField: (field: number, value: number | Uint8Array) => void
 ): void {
   const at = { offset: 0 }
   while (at.offset < bytes.length) {
     const key = readVarint(bytes, at)
     const value = readVarint(bytes, at)
     if ((key & 7) === 0) {
-      take(key >>> 3, value)
+      onField(key >>> 3, value)
     } else if ((key & 7) === 2) {
       const end = at.offset + value
       if (end > bytes.length) badDag('not protobuf: truncated')
-      take(key >>> 3, bytes.subarray(at.offset, end))
+      onField(key >>> 3, bytes.subarray(at.offset, end))
       at.offset = end
     } else badDag(`not dag-pb or UnixFS: protobuf wire type ${key & 7}`)
   }

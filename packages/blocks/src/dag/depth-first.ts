@@ -52,16 +52,16 @@ export async function* depthFirst<T, V>(
   for (let slot = pop(stack); slot !== undefined; slot = pop(stack)) {
     const { item } = slot
     if (walk.skip?.(item) === true) continue
-    const value = (await (slot.value ?? fetched(walk, item))) as V
-    const below = walk.expand(item, value)
-    push(stack, below)
-    if (below.some((one) => walk.isBare?.(one) !== true) || stack.slots.length <= stack.scanAt)
-      askAhead(stack, walk, readAhead)
+    const value = (await (slot.value ?? fetchItem(walk, item))) as V
+    const children = walk.expand(item, value)
+    push(stack, children)
+    if (children.some((one) => walk.isBare?.(one) !== true) || stack.slots.length <= stack.scanAt)
+      prefetch(stack, walk, readAhead)
     yield { item, value }
   }
 }
 
-function fetched<T, V>(walk: Walk<T, V>, item: T): Promise<V> | undefined {
+function fetchItem<T, V>(walk: Walk<T, V>, item: T): Promise<V> | undefined {
   return walk.isBare?.(item) === true ? undefined : walk.fetch(item)
 }
 
@@ -82,11 +82,11 @@ function push<T, V>(stack: Stack<T, V>, items: readonly T[]): void {
  * Fetches the next `readAhead` items. At most as many earlier fetches are retained below them; the deepest
  * are dropped and fetched again later.
  */
-function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number): void {
+function prefetch<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number): void {
   const { slots } = stack
   const lowest = Math.max(0, slots.length - SCANNED_MAX)
   let at = slots.length
-  for (let ahead = 0; ahead < readAhead && at > lowest; ) {
+  for (let count = 0; count < readAhead && at > lowest; ) {
     const slot = slots[--at] as Slot<T, V>
     if (slot.value === undefined) {
       const isLeftOut = walk.isBare?.(slot.item) === true || walk.skip?.(slot.item) === true
@@ -96,7 +96,7 @@ function askAhead<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number)
       slot.value.catch(() => {})
       stack.prefetched++
     }
-    ahead++
+    count++
   }
   stack.scanAt = Math.floor((slots.length + at) / 2)
   stack.floor = Math.min(stack.floor, at)

@@ -24,13 +24,13 @@ function multiply(aHigh: number, aLow: number, bHigh: number, bLow: number): voi
   const a1 = aLow >>> 16
   const b0 = bLow & 0xffff
   const b1 = bLow >>> 16
-  const least = a0 * b0
+  const lowProduct = a0 * b0
   const cross0 = a0 * b1
   const cross1 = a1 * b0
-  const middle = (least >>> 16) + (cross0 & 0xffff) + (cross1 & 0xffff)
-  const inlined = a1 * b1 + (cross0 >>> 16) + (cross1 >>> 16) + (middle >>> 16)
-  high = (inlined + Math.imul(aHigh, bLow) + Math.imul(aLow, bHigh)) | 0
-  low = (middle << 16) | (least & 0xffff)
+  const middle = (lowProduct >>> 16) + (cross0 & 0xffff) + (cross1 & 0xffff)
+  const highProduct = a1 * b1 + (cross0 >>> 16) + (cross1 >>> 16) + (middle >>> 16)
+  high = (highProduct + Math.imul(aHigh, bLow) + Math.imul(aLow, bHigh)) | 0
+  low = (middle << 16) | (lowProduct & 0xffff)
 }
 
 function add(aHigh: number, aLow: number, bHigh: number, bLow: number): void {
@@ -40,9 +40,9 @@ function add(aHigh: number, aLow: number, bHigh: number, bLow: number): void {
 }
 
 /** To the left, by 1 to 31 bits. */
-function rotate(aHigh: number, aLow: number, by: number): void {
-  high = (aHigh << by) | (aLow >>> (32 - by))
-  low = (aLow << by) | (aHigh >>> (32 - by))
+function rotate(aHigh: number, aLow: number, bits: number): void {
+  high = (aHigh << bits) | (aLow >>> (32 - bits))
+  low = (aLow << bits) | (aHigh >>> (32 - bits))
 }
 
 function mix1(aHigh: number, aLow: number): void {

@@ -23,12 +23,12 @@ const DAG_JSON = 0x0129
 export function linksOf({ code }: CID, bytes: Uint8Array): Linked[] {
   // Walks over missing data substitute an empty block.
   if (bytes.length === 0) return []
-  return linked(code, bytes).flatMap((link) =>
+  return decodeAnyLinks(code, bytes).flatMap((link) =>
     isInlined(link.cid) ? linksOf(link.cid, link.cid.multihash.digest) : [link]
   )
 }
 
-function linked(code: number, bytes: Uint8Array): Linked[] {
+function decodeAnyLinks(code: number, bytes: Uint8Array): Linked[] {
   switch (code) {
     case CODECS['dag-pb']:
       return decodeLinks(bytes).map(({ cid, size }) => ({ cid: cidIn(cid), size }))
@@ -87,13 +87,13 @@ function headAt(bytes: Uint8Array, at: number): { major: number; value: number; 
 /** `{"/": "CID"}` is a link; `{"/": {"bytes": …}}` is not. */
 function linksInJson(bytes: Uint8Array): Linked[] {
   const links: Linked[] = []
-  const open: unknown[] = [parseJson(bytes)]
-  for (let value = open.pop(); value !== undefined; value = open.pop()) {
+  const pending: unknown[] = [parseJson(bytes)]
+  for (let value = pending.pop(); value !== undefined; value = pending.pop()) {
     if (typeof value !== 'object' || value === null) continue
     const members = Object.values(value)
     const link = members.length === 1 ? (value as { '/'?: unknown })['/'] : undefined
     if (typeof link === 'string') links.push({ cid: cidOfText(link), size: undefined })
-    else for (let i = members.length - 1; i >= 0; i--) open.push(members[i])
+    else for (let i = members.length - 1; i >= 0; i--) pending.push(members[i])
   }
   return links
 }

@@ -73,7 +73,7 @@ export async function* directoryEntries(
 /** The entries and child shards in one directory block. Bad entries are skipped. */
 export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): Listing {
   if (node.type === 'directory' && part.depth === 0)
-    return { entries: goodEntries(node.links, leaveOut), shards: [] }
+    return { entries: validEntries(node.links, leaveOut), shards: [] }
   if (node.type !== 'shard')
     return badDag(`${part.cid} is a ${TYPE_NAMES[node.type]}, not ${part.depth ? 'a shard' : 'a directory'}`)
   checkShard(part, node)
@@ -89,15 +89,15 @@ export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): 
       links.push({ ...link, name })
     }
   }
-  return { entries: goodEntries(links, leaveOut), shards }
+  return { entries: validEntries(links, leaveOut), shards }
 }
 
-function goodEntries(links: readonly Link[], leaveOut: LeaveOut): Entry[] {
+function validEntries(links: readonly Link[], leaveOut: LeaveOut): Entry[] {
   const names = new Set<string>()
-  const twice = new Set<string>()
-  for (const { name } of links) (names.has(name) ? twice : names).add(name)
+  const duplicates = new Set<string>()
+  for (const { name } of links) (names.has(name) ? duplicates : names).add(name)
   return links.flatMap((link) => {
-    const why = badName(link.name) ?? (twice.has(link.name) ? 'duplicate entry name' : undefined)
+    const why = badName(link.name) ?? (duplicates.has(link.name) ? 'duplicate entry name' : undefined)
     const entry = why ?? entryOf(link)
     if (typeof entry !== 'string') return [entry]
     leaveOut(link.name, entry)

@@ -87,7 +87,7 @@ export const TYPE_NAMES = {
   symlink: 'symlink'
 } as const
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 /**
  * Decodes a block as a UnixFS node. Entry names are not validated here; `listing` does that.
@@ -127,8 +127,8 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
 
 /** A link's CID, validated before its block is requested. @throws CairnError BAD_DAG, BAD_CID */
 export function cidOfLink(link: Link): CID {
-  const usual = link.cid.length === DEFAULT_CID_BYTES ? defaultCid(link.cid) : undefined
-  if (usual !== undefined) return usual
+  const common = link.cid.length === DEFAULT_CID_BYTES ? defaultCid(link.cid) : undefined
+  if (common !== undefined) return common
   let cid: CID
   try {
     cid = CID.decode(link.cid)
@@ -164,7 +164,7 @@ interface Message {
 function decodeMessage({ data, links }: PbNode): Message {
   const message: Message = {
     type: -1,
-    data: NOTHING,
+    data: NO_BYTES,
     fileSize: undefined,
     blockSizes: [],
     hashType: undefined,

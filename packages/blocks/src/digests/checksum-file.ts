@@ -28,29 +28,29 @@ const INDENTED = /^ {12}(.*)$/
 export function parseSums(text: string): Sum[] {
   const sums: Sum[] = []
   /** The pending `certutil` header, or the list fields read so far. */
-  let open: Fields = {}
+  let pending: Fields = {}
   let field: keyof Fields | undefined
   const close = (): void => {
-    if (open.hash !== undefined) sums.push(sumOf(open))
-    open = {}
+    if (pending.hash !== undefined) sums.push(sumOf(pending))
+    pending = {}
     field = undefined
   }
   for (const [i, line] of linesOf(text)) {
     const more = field === undefined ? undefined : INDENTED.exec(line)?.[1]
     const [, label, value = ''] = FIELD.exec(line) ?? []
     const certutil = CERTUTIL.exec(line.trim())
-    if (more !== undefined && field !== undefined) open[field] += more
+    if (more !== undefined && field !== undefined) pending[field] += more
     else if (label !== undefined) {
       field = label.toLowerCase() as keyof Fields
-      if (open[field] !== undefined) close()
+      if (pending[field] !== undefined) close()
       field = label.toLowerCase() as keyof Fields
-      open[field] = value
-    } else if (certutil !== null) open = { algorithm: certutil[1] as string, path: certutil[2] as string }
+      pending[field] = value
+    } else if (certutil !== null) pending = { algorithm: certutil[1] as string, path: certutil[2] as string }
     else if (IGNORED_LINES.some((pattern) => pattern.test(line))) continue
-    else if (open.path !== undefined && open.hash === undefined) {
-      open.hash = line.replaceAll(' ', '')
+    else if (pending.path !== undefined && pending.hash === undefined) {
+      pending.hash = line.replaceAll(' ', '')
       close()
-    } else sums.push(rowOf(line) ?? bareOf(line) ?? parseSum(line) ?? notOne(line, i))
+    } else sums.push(rowOf(line) ?? bareOf(line) ?? parseSum(line) ?? invalidChecksum(line, i))
   }
   close()
   if (sums.length > 0) return sums
@@ -83,7 +83,7 @@ function* linesOf(text: string): Generator<[number, string]> {
 function sumOf({ algorithm = '', hash = '', path = '' }: Fields): Sum {
   const hex = hash.trim().toLowerCase()
   const name = algorithm === '' ? digestOfLength(hex.length) : digestNamed(algorithm.trim())
-  if (name === undefined || !isDigest(name, hex)) return notOne(`${algorithm} ${hash} ${path}`)
+  if (name === undefined || !isDigest(name, hex)) return invalidChecksum(`${algorithm} ${hash} ${path}`)
   return { path: untruncated(path.trim()), name, hex }
 }
 
@@ -112,7 +112,7 @@ function bareOf(line: string): Sum | undefined {
   return name === undefined ? undefined : { path: '', name, hex: hex.toLowerCase() }
 }
 
-function notOne(line: string, index?: number): never {
+function invalidChecksum(line: string, index?: number): never {
   const where = index === undefined ? 'this' : `line ${index + 1}`
   throw new CairnError('BAD_REQUEST', `${where} is not a checksum: ${JSON.stringify(line.slice(0, 60))}`, {
     hint: 'use the format of sha256sum: 64 hexadecimal digits, two spaces, a name'

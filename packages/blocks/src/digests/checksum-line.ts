@@ -36,21 +36,21 @@ export function parseSum(text: string): Sum | undefined {
   const tagged = /^([A-Za-z0-9-]+) ?\(([\s\S]+)\) ?= ([0-9a-f]+)\s*$/i.exec(line)
   // coreutils write two spaces, or a space and a star; `md5 -r` writes one space, others a tab
   const plain = tagged === null ? /^([0-9a-f]{8,})(?: [ *]|[ \t])([\s\S]+)$/i.exec(line) : null
-  const [label, written, hex] = tagged === null ? [undefined, plain?.[2], plain?.[1]] : tagged.slice(1)
-  if (written === undefined || hex === undefined) return undefined
+  const [label, rawPath, hex] = tagged === null ? [undefined, plain?.[2], plain?.[1]] : tagged.slice(1)
+  if (rawPath === undefined || hex === undefined) return undefined
   const name = label === undefined ? digestOfLength(hex.length) : digestNamed(label.replace('SHA2-', 'SHA'))
   if (name === undefined || hex.length !== 2 * DIGESTS[name]) throw unknown(label ?? `${hex.length} digits`)
-  const path = escaped ? unescaped(written) : written
+  const path = escaped ? unescaped(rawPath) : rawPath
   return path === undefined ? undefined : { path, name, hex: hex.toLowerCase() }
 }
 
-function unescaped(written: string): string | undefined {
-  let bad = false
-  const path = written.replace(/\\([\s\S]?)/g, (_, char: string) => {
-    bad ||= UNESCAPED[char] === undefined
+function unescaped(rawPath: string): string | undefined {
+  let isInvalid = false
+  const path = rawPath.replace(/\\([\s\S]?)/g, (_, char: string) => {
+    isInvalid ||= UNESCAPED[char] === undefined
     return UNESCAPED[char] ?? ''
   })
-  return bad ? undefined : path
+  return isInvalid ? undefined : path
 }
 
 function unknown(what: string): CairnError {

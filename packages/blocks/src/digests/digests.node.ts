@@ -33,10 +33,10 @@ const THREADS_MAX = 3
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
 /** Added to the threads' nice value, so that they yield to the event loop. */
-const NICER = 5
+const NICE_INCREMENT = 5
 let costs: ReadonlyMap<DigestName, number> | undefined
 
-function measured(): ReadonlyMap<DigestName, number> {
+function measureCosts(): ReadonlyMap<DigestName, number> {
   const sample = new Uint8Array(SAMPLE_BYTES)
   const best = (name: DigestName): number => {
     const times = Array.from({ length: SAMPLES }, () => {
@@ -62,14 +62,14 @@ export function groupsOf(
     cost: 0
   }))
   for (const name of names.toSorted((a, b) => costOf(b) - costOf(a))) {
-    const least = groups.reduce((best, group) => (group.cost < best.cost ? group : best))
-    least.names.push(name)
-    least.cost += costOf(name)
+    const leastLoaded = groups.reduce((best, group) => (group.cost < best.cost ? group : best))
+    leastLoaded.names.push(name)
+    leastLoaded.cost += costOf(name)
   }
   return groups.map((group) => group.names)
 }
 
-interface Filling {
+interface OpenPiece {
   piece: number
   length: number
   ends: { at: number; result: PromiseWithResolvers<Digests> }[]
@@ -110,15 +110,15 @@ class ThreadDigester implements Digester {
   readonly #names: readonly DigestName[]
   /** The shared ring, allocated lazily. Until then, short input stays in `#few`. */
   #ring: SharedArrayBuffer | undefined
-  #few = new Uint8Array(INLINE_BYTES_MAX)
+  #smallBuffer = new Uint8Array(INLINE_BYTES_MAX)
   /** Which pieces of the ring are being hashed. */
   readonly #busy = new Array<boolean>(PIECES).fill(false)
-  readonly #pool = new HashPool(THREADS_MAX, { nicer: NICER })
+  readonly #pool = new HashPool(THREADS_MAX, { niceIncrement: NICE_INCREMENT })
   #workers: { worker: HashWorker; names: readonly DigestName[] }[] = []
   #failure: Error | undefined
   /** Resolves once a piece is free. */
   #freed = Promise.withResolvers<void>()
-  #current: Filling | undefined
+  #current: OpenPiece | undefined
   /** The offset of the current file in the current piece. Undefined if it began in an earlier one. */
   #begin: number | undefined = 0
   /** The bytes that were hashed without threads. */
@@ -133,7 +133,7 @@ class ThreadDigester implements Digester {
     for (let at = 0; at < bytes.length; ) {
       this.#current ??= { piece: await this.#free(), length: 0, ends: [] }
       const part = bytes.subarray(at, at + PIECE_BYTES - this.#current.length)
-      this.#take(this.#current, part)
+      this.#append(this.#current, part)
       at += part.length
     }
   }
@@ -143,14 +143,14 @@ class ThreadDigester implements Digester {
     if (this.#failure !== undefined || piece < 0) return false
     this.#current ??= { piece, length: 0, ends: [] }
     if (this.#current.length + bytes.length > PIECE_BYTES) return false
-    this.#take(this.#current, bytes)
+    this.#append(this.#current, bytes)
     return true
   }
 
-  #take(current: Filling, part: Uint8Array): void {
+  #append(current: OpenPiece, part: Uint8Array): void {
     copyInto(this.#memory(current.piece * PIECE_BYTES + current.length, part.length), part)
     current.length += part.length
-    if (current.length === PIECE_BYTES) this.#handOver()
+    if (current.length === PIECE_BYTES) this.#submit()
   }
 
   end(): Promise<Digests> {
@@ -174,8 +174,8 @@ class ThreadDigester implements Digester {
     if (current === undefined) void this.#hash(new Uint8Array(), [{ at: 0, result }])
     else {
       current.ends.push({ at: current.length, result })
-      if (current.ends.length === ENDS_MAX || current.length === PIECE_BYTES) this.#handOver()
-      else this.#timer ??= setTimeout(() => this.#handOver(), FLUSH_MS)
+      if (current.ends.length === ENDS_MAX || current.length === PIECE_BYTES) this.#submit()
+      else this.#timer ??= setTimeout(() => this.#submit(), FLUSH_MS)
     }
     this.#begin = this.#current?.length ?? 0
     return result.promise
@@ -185,8 +185,8 @@ class ThreadDigester implements Digester {
   #inline(): Digests | undefined {
     const begin = this.#begin
     const length = (this.#current?.length ?? 0) - (begin ?? 0)
-    const isFew = length <= INLINE_BYTES_MAX && this.#inlined + length <= INLINE_TOTAL_BYTES_MAX
-    if (this.#workers.length > 0 || begin === undefined || !isFew) return undefined
+    const isSmall = length <= INLINE_BYTES_MAX && this.#inlined + length <= INLINE_TOTAL_BYTES_MAX
+    if (this.#workers.length > 0 || begin === undefined || !isSmall) return undefined
     this.#inlined += length
     const at = (this.#current?.piece ?? 0) * PIECE_BYTES + begin
     if (this.#current !== undefined) this.#current.length = begin
@@ -194,21 +194,21 @@ class ThreadDigester implements Digester {
   }
 
   #memory(at: number, length: number): Uint8Array {
-    if (this.#ring === undefined && at + length <= this.#few.length)
-      return this.#few.subarray(at, at + length)
+    if (this.#ring === undefined && at + length <= this.#smallBuffer.length)
+      return this.#smallBuffer.subarray(at, at + length)
     return new Uint8Array(this.#shared(), at, length)
   }
 
   #shared(): SharedArrayBuffer {
     if (this.#ring !== undefined) return this.#ring
     this.#ring = new SharedArrayBuffer(PIECES * PIECE_BYTES)
-    new Uint8Array(this.#ring).set(this.#few)
-    this.#few = new Uint8Array()
+    new Uint8Array(this.#ring).set(this.#smallBuffer)
+    this.#smallBuffer = new Uint8Array()
     return this.#ring
   }
 
   /** Gives the current piece to the threads. */
-  #handOver(): void {
+  #submit(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
     if (this.#current === undefined) return
@@ -233,7 +233,7 @@ class ThreadDigester implements Digester {
   }
 
   /** Hashes the bytes in every thread, and settles the files that end in them. Never rejects. */
-  async #hash(bytes: Uint8Array, ends: Filling['ends']): Promise<void> {
+  async #hash(bytes: Uint8Array, ends: OpenPiece['ends']): Promise<void> {
     try {
       if (this.#failure !== undefined) throw this.#failure
       const isFirst = this.#workers.length === 0
@@ -275,5 +275,5 @@ function sorted(digests: Digests): Digests {
 function startWorkers(pool: HashPool, all: readonly DigestName[]) {
   // There may be more threads than cores: one that waits for a piece leaves its core to another.
   const threads = availableParallelism() === 1 ? 1 : THREADS_MAX
-  return groupsOf(all, threads, measured()).map((names, index) => ({ names, worker: pool.thread(index) }))
+  return groupsOf(all, threads, measureCosts()).map((names, index) => ({ names, worker: pool.thread(index) }))
 }

@@ -62,11 +62,11 @@ export function parseDigest(text: string): NamedDigest {
   const [, label, hex = ''] = /^(?:([a-z0-9-]+?)\s*[:= ]\s*)?([0-9a-f]+)$/i.exec(text.trim()) ?? []
   const name = label === undefined ? digestOfLength(hex.length) : digestNamed(label)
   if (name !== undefined && hex.length === 2 * DIGESTS[name]) return { name, hex: hex.toLowerCase() }
-  const [shown, digits] = [JSON.stringify(text.slice(0, 40)), name && 2 * DIGESTS[name]]
+  const [excerpt, digits] = [JSON.stringify(text.slice(0, 40)), name && 2 * DIGESTS[name]]
   throw new CairnError(
     'BAD_REQUEST',
     name === undefined
-      ? `${shown} is not a digest`
+      ? `${excerpt} is not a digest`
       : `${name} has ${digits} hexadecimal digits, not ${hex.length}`,
     { hint: `write it as md5:…, sha1:…, sha256:… or sha512:… with hexadecimal digits` }
   )

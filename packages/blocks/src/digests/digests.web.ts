@@ -13,17 +13,17 @@ const load = async (names: readonly DigestName[]) => {
 
 export function openDigester(names: readonly DigestName[]): Digester {
   let started: ReturnType<typeof load> | undefined
-  const now = () => {
+  const loaded = () => {
     started ??= load(names)
     return started
   }
   return {
     async update(bytes) {
-      for (const { hash } of await now()) hash.update(bytes)
+      for (const { hash } of await loaded()) hash.update(bytes)
     },
     updateNow: () => false, // the hashes may have to be loaded
     async end() {
-      const done = now()
+      const done = loaded()
       started = undefined // the next piece belongs to another file
       return Object.fromEntries((await done).map(({ name, hash }) => [name, toHex(hash.digest())]))
     },

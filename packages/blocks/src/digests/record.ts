@@ -51,23 +51,23 @@ export function encodeDigested({ path, cid, size, digests }: Digested): string {
 export async function* readRecord(
   source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 ): AsyncGenerator<Digested, void> {
-  let open: { cid: CID; size: number; sums: Sum[] } | undefined
+  let pending: { cid: CID; size: number; sums: Sum[] } | undefined
   let first = true
   for await (const line of linesOf(source)) {
     if (first) {
       if (`${line}\n` !== RECORD_HEADER) badDag('not a digest record that this version can read')
       first = false
     } else if (line.startsWith('# ')) {
-      if (open !== undefined) yield digestedOf(open)
-      open = { ...headOf(line), sums: [] }
+      if (pending !== undefined) yield digestedOf(pending)
+      pending = { ...headOf(line), sums: [] }
     } else {
       const sum = parseSum(line)
-      if (open === undefined || sum === undefined) return badDag('a digest record has an invalid line')
-      open.sums.push(sum)
+      if (pending === undefined || sum === undefined) return badDag('a digest record has an invalid line')
+      pending.sums.push(sum)
     }
   }
   if (first) badDag('an empty digest record')
-  if (open !== undefined) yield digestedOf(open)
+  if (pending !== undefined) yield digestedOf(pending)
 }
 
 function headOf(line: string): { cid: CID; size: number } {

@@ -2,7 +2,7 @@
 import { constants } from 'node:os'
 import { CairnError, type ErrorCode, isError } from '@cairn/core'
 
-const MEANINGS: Readonly<Record<string, readonly [ErrorCode, string, string]>> = {
+const TRANSLATIONS: Readonly<Record<string, readonly [ErrorCode, string, string]>> = {
   ENOENT: ['NOT_FOUND', 'there is no such file', 'check the path'],
   ENOTDIR: ['FILE_EXISTS', 'a part of the path is not a directory', 'move it away, or choose another target'],
   EISDIR: ['FILE_EXISTS', 'a directory is in the way', 'move it away, or choose another target'],
@@ -38,12 +38,12 @@ export function systemErrorText({ message }: Error): string {
 export function diskError(cause: unknown, path: string): unknown {
   if (CairnError.is(cause)) return cause
   if (!isError(cause) || !('syscall' in cause)) return cause
-  const [ours, why, hint] = MEANINGS[systemCode(cause) ?? ''] ?? [
+  const [code, why, hint] = TRANSLATIONS[systemCode(cause) ?? ''] ?? [
     'DISK_FAILED',
     systemErrorText(cause),
     'check the disk'
   ]
-  return new CairnError(ours, `${path}: ${why}`, { cause, hint })
+  return new CairnError(code, `${path}: ${why}`, { cause, hint })
 }
 
 /** Runs `action`, and turns what the filesystem throws into an error about `path`. */

@@ -13,13 +13,13 @@ export async function setMode(fsPath: string | Buffer, mode: number, change = ch
     return true
   } catch (cause) {
     const code = isError(cause) ? systemCode(cause) : undefined
-    if (code === undefined || !WITHOUT_MODES.includes(code) || !(await isOurs(fsPath))) throw cause
+    if (code === undefined || !WITHOUT_MODES.includes(code) || !(await isOwnedByUser(fsPath))) throw cause
     return false
   }
 }
 
 /** Whether this user may change the file's mode: its owner and the administrator may. */
-async function isOurs(fsPath: string | Buffer): Promise<boolean> {
+async function isOwnedByUser(fsPath: string | Buffer): Promise<boolean> {
   const self = process.getuid?.()
   return self === undefined || self === 0 || (await stat(fsPath)).uid === self
 }

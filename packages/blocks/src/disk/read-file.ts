@@ -32,35 +32,35 @@ const SMALL_TRIES_MAX = 3
  * A file modified within this time, plus the time a slow disk needs to read it, may change again. Only then
  * is the checksum worth its half millisecond per MiB.
  */
-const LATELY_MS = 10_000
+const RECENT_MS = 10_000
 const SLOW_BYTES_PER_MS = 10_000
 
 /**
  * Yields a file in chunks, reading one ahead.
  * @throws CairnError FILE_CHANGED if its original content cannot be established
  */
-export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uint8Array, void> {
+export async function* contentOf(path: string, options: Reading): AsyncGenerator<Uint8Array, void> {
   let file: FileHandle | undefined
   let next: Promise<Buffer> | undefined
   try {
     const openedMs = Date.now()
-    file = await open(how.fsPath, READ | how.flags)
+    file = await open(options.fsPath, READ | options.flags)
     const before = await file.stat({ bigint: true })
     if (!before.isFile()) throw changed(path)
     const size = Number(before.size)
     let sum = wasRecentlyModified(before, openedMs) ? 0 : undefined
-    next = readPiece(file, how.memory(pieceBytes(size)), 0)
+    next = readPiece(file, options.memory(pieceBytes(size)), 0)
     for (let offset = 0; offset < size; ) {
       const piece = await next
       if (piece.length === 0) throw changed(path)
       offset += piece.length
-      next = readPiece(file, how.memory(pieceBytes(size - offset)), offset)
+      next = readPiece(file, options.memory(pieceBytes(size - offset)), offset)
       next.catch(() => {}) // the loop awaits it, unless the consumer leaves early
       if (sum !== undefined) sum = crc32(piece, sum)
       yield piece
     }
-    await checkEnd(file, path, { before, sum, beyond: (await next).length })
-    how.onRead(before, openedMs)
+    await checkEnd(file, path, { before, sum, extraBytes: (await next).length })
+    options.onRead(before, openedMs)
   } catch (cause) {
     throw diskError(cause, path)
   } finally {
@@ -70,18 +70,18 @@ export async function* contentOf(path: string, how: Reading): AsyncGenerator<Uin
 }
 
 function wasRecentlyModified({ mtimeMs, size }: BigIntStats, nowMs: number): boolean {
-  return nowMs - Number(mtimeMs) < LATELY_MS + Number(size) / SLOW_BYTES_PER_MS
+  return nowMs - Number(mtimeMs) < RECENT_MS + Number(size) / SLOW_BYTES_PER_MS
 }
 
-/** @param beyond bytes that were found after the expected end */
+/** @param extraBytes bytes that were found after the expected end */
 async function checkEnd(
   file: FileHandle,
   path: string,
-  { before, sum, beyond }: { before: BigIntStats; sum: number | undefined; beyond: number }
+  { before, sum, extraBytes }: { before: BigIntStats; sum: number | undefined; extraBytes: number }
 ): Promise<void> {
   const after = await file.stat({ bigint: true })
   const isSame = after.size === before.size && after.mtimeNs === before.mtimeNs
-  if (isSame && beyond === 0) return
+  if (isSame && extraBytes === 0) return
   if (isSame) {
     throw new CairnError('BAD_NAME', `${path} is longer than its reported size, like the files in /proc`, {
       hint: 'pipe its content instead: cat FILE | cairn put -'
@@ -104,26 +104,29 @@ async function sumOf(file: FileHandle, size: number): Promise<number> {
 }
 
 /** As `contentOf`, but a small file is read synchronously and comes in one piece. */
-export function contentAtOnce(path: string, how: Reading): SmallSource {
-  return { readSmall: () => readSmall(path, how), [Symbol.asyncIterator]: () => piecesAtOnce(path, how) }
+export function contentSync(path: string, options: Reading): SmallSource {
+  return {
+    readSmall: () => readSmall(path, options),
+    [Symbol.asyncIterator]: () => piecesSync(path, options)
+  }
 }
 
-async function* piecesAtOnce(path: string, how: Reading): AsyncGenerator<Uint8Array, void> {
-  const bytes = readSmall(path, how)
-  if (bytes === undefined) yield* contentOf(path, how)
+async function* piecesSync(path: string, options: Reading): AsyncGenerator<Uint8Array, void> {
+  const bytes = readSmall(path, options)
+  if (bytes === undefined) yield* contentOf(path, options)
   else if (bytes.length > 0) yield bytes
 }
 
 /** Reads a small file whole. Undefined if it is too large or changes on every attempt. */
-function readSmall(path: string, how: Reading): Buffer | undefined {
+function readSmall(path: string, options: Reading): Buffer | undefined {
   try {
-    return readAtOnce(path, how)
+    return readSmallSync(path, options)
   } catch (cause) {
     throw diskError(cause, path)
   }
 }
 
-function readAtOnce(path: string, { fsPath, flags, memory, onRead }: Reading): Buffer | undefined {
+function readSmallSync(path: string, { fsPath, flags, memory, onRead }: Reading): Buffer | undefined {
   const file = openSync(fsPath, READ | flags)
   try {
     for (let tries = 0; tries < SMALL_TRIES_MAX; tries++) {
@@ -133,14 +136,14 @@ function readAtOnce(path: string, { fsPath, flags, memory, onRead }: Reading): B
       if (before.size > SMALL_BYTES) return undefined
       const size = Number(before.size)
       const buffer = memory(size + 1) // one byte more, to see whether the file grows
-      let have = readSync(file, buffer, 0, buffer.length, 0)
-      for (let more = have; more > 0 && have < size; have += more) {
-        more = readSync(file, buffer, have, buffer.length - have, have)
+      let filled = readSync(file, buffer, 0, buffer.length, 0)
+      for (let more = filled; more > 0 && filled < size; filled += more) {
+        more = readSync(file, buffer, filled, buffer.length - filled, filled)
       }
       const after = fstatSync(file, { bigint: true })
-      if (after.mtimeNs !== before.mtimeNs || after.size !== before.size || have !== size) continue
+      if (after.mtimeNs !== before.mtimeNs || after.size !== before.size || filled !== size) continue
       onRead(before, openedMs)
-      return buffer.subarray(0, have)
+      return buffer.subarray(0, filled)
     }
     return undefined
   } finally {
@@ -166,13 +169,13 @@ function pieceBytes(left: number): number {
 
 /** Fills the buffer. The result is empty only at the end of the file. */
 async function readPiece(file: FileHandle, buffer: Buffer, offset: number): Promise<Buffer> {
-  let have = 0
-  while (have < buffer.length) {
-    const { bytesRead } = await file.read(buffer, have, buffer.length - have, offset + have)
+  let filled = 0
+  while (filled < buffer.length) {
+    const { bytesRead } = await file.read(buffer, filled, buffer.length - filled, offset + filled)
     if (bytesRead === 0) break
-    have += bytesRead
+    filled += bytesRead
   }
-  return buffer.subarray(0, have)
+  return buffer.subarray(0, filled)
 }
 
 function changed(path: string): CairnError {

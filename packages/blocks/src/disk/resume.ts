@@ -25,10 +25,10 @@ export async function statOf(path: string): Promise<Stats | undefined> {
 }
 
 export async function openPart(part: string, mode: number): Promise<FileHandle> {
-  const there = await statOf(part)
+  const existing = await statOf(part)
   const fsPath = diskPath(part)
   // A hard link, symlink or pipe is not a partial download: unlink it instead of writing through it.
-  if (there !== undefined && (!there.isFile() || there.nlink !== 1)) await unlink(fsPath)
+  if (existing !== undefined && (!existing.isFile() || existing.nlink !== 1)) await unlink(fsPath)
   return await open(fsPath, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
 }
 
@@ -43,8 +43,8 @@ export async function finishPart(
     await setAttributes(part, attributes)
     await onDisk(path, () => rename(diskPath(part), diskPath(path)))
   } catch (error) {
-    const there = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
-    if (there?.isFile() !== true || !(await sameContent(job, path, cid, there.size))) throw error
+    const existing = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
+    if (existing?.isFile() !== true || !(await sameContent(job, path, cid, existing.size))) throw error
   }
 }
 
@@ -86,7 +86,7 @@ export async function sameContent(
     const getPart = async (part: FilePart): Promise<Uint8Array> => {
       if (part.cid.code !== CODECS.raw) return await job.getBlock(part.cid)
       const local = await localPart(file, part, length)
-      if (local === undefined) throw new Differs()
+      if (local === undefined) throw new MismatchError()
       return local
     }
     let end = 0
@@ -97,7 +97,7 @@ export async function sameContent(
     }
     return end === length
   } catch (error) {
-    if (error instanceof Differs) return false
+    if (error instanceof MismatchError) return false
     throw error
   } finally {
     await file.close()
@@ -105,4 +105,4 @@ export async function sameContent(
 }
 
 /** Ends a comparison early. It is never thrown out of this file. */
-class Differs extends Error {}
+class MismatchError extends Error {}

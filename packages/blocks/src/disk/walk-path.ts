@@ -13,7 +13,7 @@ import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
 import { onDisk } from './error.ts'
 import { diskPath } from './path.ts'
-import { contentAtOnce, contentOf, doubleBuffer, type Memory, type Reading } from './read-file.ts'
+import { contentOf, contentSync, doubleBuffer, type Memory, type Reading } from './read-file.ts'
 
 export interface LeftOut {
   readonly path: string
@@ -74,9 +74,9 @@ export async function* walkPath(
     const file = fileAt(root, [], 0, { ...options, memory })
     yield { size, ...(needsStats(options) ? await withStats(file, root, options) : file) }
   } else if (stats.isDirectory()) {
-    const how = { ...options, memory }
-    yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], how)), how)
-    await checkStillThere(root, stats, options)
+    const readOptions = { ...options, memory }
+    yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], readOptions)), readOptions)
+    await checkStillMounted(root, stats, options)
   } else {
     throw new CairnError('BAD_NAME', `${path} is neither a file nor a directory`, {
       hint: 'pipe its content instead: cat FILE | cairn put -'
@@ -85,7 +85,7 @@ export async function* walkPath(
 }
 
 /** Detects an unmount during the walk, which would otherwise look like removed files. */
-async function checkStillThere(
+async function checkStillMounted(
   root: string,
   before: BigIntStats,
   { onUnread }: WalkPathOptions
@@ -123,30 +123,31 @@ async function* walkDirectory(
   yield { type: 'directory', path, ...attributes }
   for (const entry of entries) {
     const below = [...path, textOfName(entry.name)]
-    const full = join(root, ...below)
+    const fullPath = join(root, ...below)
     if (ignores?.(below.at(-1) as string, entry.isDirectory()) === true) continue
-    if (entry.name[0] === DOT && options.hidden !== true) options.onLeftOut?.({ path: full, why: 'hidden' })
+    if (entry.name[0] === DOT && options.hidden !== true)
+      options.onLeftOut?.({ path: fullPath, why: 'hidden' })
     else if (entry.isDirectory()) {
-      const listed = await tried(full, options, () => list(full, below, options))
+      const listed = await tryOrSkip(fullPath, options, () => list(fullPath, below, options))
       if (listed !== undefined) yield* walkDirectory(root, below, listed, options)
     } else if (entry.isSymbolicLink()) {
-      const link = await tried(full, options, () => linkAt(full, below, options))
+      const link = await tryOrSkip(fullPath, options, () => linkAt(fullPath, below, options))
       if (link !== undefined) yield link
     } else if (entry.isFile()) {
-      const file = fileAt(full, below, constants.O_NOFOLLOW, options)
+      const file = fileAt(fullPath, below, constants.O_NOFOLLOW, options)
       if (!needsStats(options)) yield file
       else {
-        const entry = await tried(full, options, () => withStats(file, full, options))
+        const entry = await tryOrSkip(fullPath, options, () => withStats(file, fullPath, options))
         if (entry !== undefined) yield entry
       }
-    } else options.onLeftOut?.({ path: full, why: 'not a file, directory or symlink' })
+    } else options.onLeftOut?.({ path: fullPath, why: 'not a file, directory or symlink' })
   }
 }
 
 const DOT = 0x2e
 
 /** Runs `action` for a path. Returns undefined if it fails and the walk continues without that path. */
-async function tried<T>(path: string, options: Walk, action: () => Promise<T>): Promise<T | undefined> {
+async function tryOrSkip<T>(path: string, options: Walk, action: () => Promise<T>): Promise<T | undefined> {
   try {
     return await onDisk(path, action)
   } catch (cause) {
@@ -162,8 +163,8 @@ function isLeftOut(path: string, cause: unknown, { onUnread }: WalkPathOptions):
   return true
 }
 
-async function linkAt(full: string, path: readonly string[], { preserve }: Walk): Promise<TreeEntry> {
-  const fsPath = diskPath(full)
+async function linkAt(fullPath: string, path: readonly string[], { preserve }: Walk): Promise<TreeEntry> {
+  const fsPath = diskPath(fullPath)
   const target = await readlink(fsPath, 'buffer')
   if (preserve !== true) return { type: 'symlink', path, target }
   const { mtime } = attributesOf(await lstat(fsPath, { bigint: true }))
@@ -172,15 +173,20 @@ async function linkAt(full: string, path: readonly string[], { preserve }: Walk)
 
 type FileEntry = TreeEntry & { type: 'file' }
 
-function fileAt(full: string, path: readonly string[], flags: number, options: Walk): FileEntry {
+function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk): FileEntry {
   const { onRead, onUnread, memory, atOnce } = options
-  const fsPath = diskPath(full)
-  const how: Reading = { fsPath, flags, memory, onRead: (stats, openedMs) => onRead?.(path, stats, openedMs) }
-  const content = atOnce === true ? contentAtOnce(full, how) : contentOf(full, how)
+  const fsPath = diskPath(fullPath)
+  const readOptions: Reading = {
+    fsPath,
+    flags,
+    memory,
+    onRead: (stats, openedMs) => onRead?.(path, stats, openedMs)
+  }
+  const content = atOnce === true ? contentSync(fullPath, readOptions) : contentOf(fullPath, readOptions)
   const skip =
     onUnread === undefined || path.length === 0
       ? {}
-      : { skip: (cause: unknown) => isLeftOut(full, cause, options) }
+      : { skip: (cause: unknown) => isLeftOut(fullPath, cause, options) }
   return { type: 'file', path, content, ...skip }
 }
 
@@ -191,12 +197,12 @@ function needsStats({ known, preserve }: WalkPathOptions): boolean {
 /** Adds the file's attributes, and its cached root if there is one. */
 async function withStats(
   entry: FileEntry,
-  full: string,
+  fullPath: string,
   { known, preserve, atOnce }: WalkPathOptions
 ): Promise<FileEntry> {
   const { path } = entry
-  const [now, soon] = path.length === 0 ? [statSync, stat] : [lstatSync, lstat]
-  const stats = await (atOnce === true ? now : soon)(diskPath(full), { bigint: true })
+  const [statNow, statAsync] = path.length === 0 ? [statSync, stat] : [lstatSync, lstat]
+  const stats = await (atOnce === true ? statNow : statAsync)(diskPath(fullPath), { bigint: true })
   const root = stats.isFile() ? known?.(path, stats) : undefined
   return {
     ...entry,

@@ -8,13 +8,13 @@ import { diskPath } from './path.ts'
 
 export async function readAt(file: FileHandle, start: number, length: number): Promise<Uint8Array> {
   const buffer = Buffer.allocUnsafeSlow(length)
-  let have = 0
-  while (have < length) {
-    const { bytesRead } = await file.read(buffer, have, length - have, start + have)
+  let filled = 0
+  while (filled < length) {
+    const { bytesRead } = await file.read(buffer, filled, length - filled, start + filled)
     if (bytesRead === 0) break
-    have += bytesRead
+    filled += bytesRead
   }
-  return buffer.subarray(0, have)
+  return buffer.subarray(0, filled)
 }
 
 export async function writeAll(file: FileHandle, bytes: Uint8Array, start: number): Promise<void> {

@@ -26,17 +26,17 @@ import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
 
 /** Concurrent file writes: enough to hide network latency and to batch requests. */
-const FILES_AT_ONCE = 64
+const CONCURRENT_FILES = 64
 /**
  * Limit on the total size of these files. Each counts for at most its read-ahead, so two large files fit.
  * Both numbers are estimates.
  */
-const BYTES_AT_ONCE = 32 * 1024 * 1024
+const CONCURRENT_BYTES = 32 * 1024 * 1024
 const FILE_BYTES_COUNTED = 16 * 1024 * 1024
 /** The limit for small files written synchronously, which hold no descriptor while they wait. */
-const SMALL_FILES_AT_ONCE = 512
+const CONCURRENT_SMALL_FILES = 512
 /** Memory limit for deferred symlinks and directory attributes: about 500,000 of them. */
-const LAST_BYTES_MAX = 64 * 1024 * 1024
+const DEFERRED_BYTES_MAX = 64 * 1024 * 1024
 
 export interface WriteProgress {
   /** The path on disk. */
@@ -95,8 +95,8 @@ export async function writeTree(
     throw error
   }
   // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
-  for (const { path, attributes } of job.last.reverse()) await setAttributes(path, attributes)
-  job.left.check()
+  for (const { path, attributes } of job.deferred.reverse()) await setAttributes(path, attributes)
+  job.skipped.check()
   return job.written
 }
 
@@ -104,7 +104,7 @@ async function writeEntries(job: Job, cid: CID): Promise<void> {
   const { getBlock, options } = job
   try {
     let skipped: readonly string[] | undefined
-    for await (const entry of walk(cid, getBlock, { ...options, onLeftOut: job.left.add })) {
+    for await (const entry of walk(cid, getBlock, { ...options, onLeftOut: job.skipped.add })) {
       if (skipped?.every((name, i) => entry.path[i] === name)) continue
       try {
         await startEntry(job, entry)
@@ -118,7 +118,8 @@ async function writeEntries(job: Job, cid: CID): Promise<void> {
     await Promise.allSettled(job.running)
   }
   if (job.failure !== undefined) throw job.failure.error
-  for (const last of job.last) if (last.target !== undefined) await makeSymlink(job, last.path, last.target)
+  for (const deferred of job.deferred)
+    if (deferred.target !== undefined) await makeSymlink(job, deferred.path, deferred.target)
 }
 
 /** @throws CairnError BAD_NAME if the name cannot be created, UNSAFE_PATH, FILE_EXISTS */
@@ -131,8 +132,8 @@ async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
 }
 
 /** Leaves out an entry whose name can't be written, with everything below it. */
-function leaveOut({ left }: Job, { path }: WalkEntry, why: Error): void {
-  left.add(path.join('/'), why.message)
+function leaveOut({ skipped }: Job, { path }: WalkEntry, why: Error): void {
+  skipped.add(path.join('/'), why.message)
 }
 
 /** Work deferred until all files are written: a symlink, or a directory's attributes. */
@@ -150,15 +151,15 @@ interface Job {
   runningBytes: number
   /** Called when a running write ends. */
   onWriteEnd: () => void
-  readonly last: DeferredEntry[]
-  lastBytes: number
+  readonly deferred: DeferredEntry[]
+  deferredBytes: number
   /** Existing read-only directories with their original modes, which a failure must leave unchanged. */
   readonly unlocked: DeferredEntry[]
   readonly claimInode: ReturnType<typeof inodeClaims>
   /** Case-folded names in each directory on the current path. */
   readonly names: Map<string, string>[]
   readonly written: { -readonly [K in keyof Written]: Written[K] }
-  readonly left: ReturnType<typeof leftOut>
+  readonly skipped: ReturnType<typeof leftOut>
   /** The error of the first file that could not be written. It ends the others. */
   failure: { error: unknown } | undefined
 }
@@ -171,13 +172,13 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     running: new Set(),
     runningBytes: 0,
     onWriteEnd() {},
-    last: [],
-    lastBytes: 0,
+    deferred: [],
+    deferredBytes: 0,
     unlocked: [],
     claimInode: inodeClaims(options.separateLinks === true),
     names: [],
     written: { files: 0, directories: 0, symlinks: 0, bytes: 0, kept: 0 },
-    left: leftOut(),
+    skipped: leftOut(),
     failure: undefined
   }
 }
@@ -219,11 +220,11 @@ async function makeDirectory(job: Job, path: string, stored: Attributes | undefi
   } catch (cause) {
     // This checks the target itself too: an earlier tree may have left a symlink there, which would lead
     // outside.
-    const there = await statOf(path)
-    if (there?.isSymbolicLink()) throw conflictError('UNSAFE_PATH', path, 'a symlink')
-    if (there !== undefined && !there.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a file')
-    if (there === undefined) throw diskError(cause, path)
-    const mode = await unlockDirectory(path, there)
+    const existing = await statOf(path)
+    if (existing?.isSymbolicLink()) throw conflictError('UNSAFE_PATH', path, 'a symlink')
+    if (existing !== undefined && !existing.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a file')
+    if (existing === undefined) throw diskError(cause, path)
+    const mode = await unlockDirectory(path, existing)
     if (mode !== undefined) {
       job.unlocked.push({ path, attributes: { mode } })
       attributes = { mode, ...stored }
@@ -245,8 +246,8 @@ async function startFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   const bytes = Math.min(entry.size, FILE_BYTES_COUNTED)
   const { running } = job
   const { onUnreadable } = job.options
-  const most = isSmall(job, entry) ? SMALL_FILES_AT_ONCE : FILES_AT_ONCE
-  while (running.size >= most || (running.size > 0 && job.runningBytes + bytes > BYTES_AT_ONCE)) {
+  const limit = isSmall(job, entry) ? CONCURRENT_SMALL_FILES : CONCURRENT_FILES
+  while (running.size >= limit || (running.size > 0 && job.runningBytes + bytes > CONCURRENT_BYTES)) {
     await new Promise<void>((resolve) => {
       job.onWriteEnd = resolve
     })
@@ -274,7 +275,7 @@ function isSmall({ options }: Job, { cid, size, attributes }: WalkEntry & { type
 }
 
 /** Returns false if the file, or a partial download of it, already exists. */
-async function writeAtOnce(job: Job, path: string, cid: CID): Promise<boolean> {
+async function writeSmallSync(job: Job, path: string, cid: CID): Promise<boolean> {
   if (!isFree(path)) return false
   const bytes = await bytesAt(cid, job.getBlock)
   if (job.failure !== undefined) throw job.failure.error
@@ -286,20 +287,20 @@ async function writeAtOnce(job: Job, path: string, cid: CID): Promise<boolean> {
 }
 
 async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'file' }): Promise<void> {
-  if (isSmall(job, entry) && (await writeAtOnce(job, path, entry.cid))) return
+  if (isSmall(job, entry) && (await writeSmallSync(job, path, entry.cid))) return
   const { cid, attributes } = entry
-  const there = await statOf(path)
-  if (there?.isSymbolicLink() && job.options.overwrite !== true)
+  const existing = await statOf(path)
+  if (existing?.isSymbolicLink() && job.options.overwrite !== true)
     throw conflictError('UNSAFE_PATH', path, 'a symlink')
-  if (there?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
-  const isSame = there?.isFile() === true && (await sameContent(job, path, cid, there.size))
-  if (isSame && job.claimInode(there, attributes)) {
+  if (existing?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
+  const isSame = existing?.isFile() === true && (await sameContent(job, path, cid, existing.size))
+  if (isSame && job.claimInode(existing, attributes)) {
     await setAttributes(path, attributes)
     job.written.files++
-    report(job, path, there.size, there.size, true)
+    report(job, path, existing.size, existing.size, true)
     return
   }
-  if (there !== undefined && !isSame && job.options.overwrite !== true) {
+  if (existing !== undefined && !isSame && job.options.overwrite !== true) {
     throw new CairnError('FILE_EXISTS', `${path} exists and has different content`, {
       hint: 'move it away, choose another target (-o), or replace it with --force'
     })
@@ -321,42 +322,42 @@ async function writeFile(job: Job, path: string, entry: WalkEntry & { type: 'fil
   report(job, path, 0, 0, true)
 }
 
-function report(job: Job, path: string, bytes: number, kept: number, done: boolean): void {
+function report(job: Job, path: string, bytes: number, reused: number, done: boolean): void {
   job.written.bytes += bytes
-  job.written.kept += kept
-  job.options.onProgress?.({ path, type: 'file', bytes, kept, done })
+  job.written.kept += reused
+  job.options.onProgress?.({ path, type: 'file', bytes, kept: reused, done })
 }
 
 /** Writes the blocks that `file` lacks. @returns the file's full length */
 async function fill(job: Job, path: string, file: FileHandle, cid: CID): Promise<number> {
   const { size: length } = await onDisk(path, () => file.stat())
-  const kept = new Set<FilePart>()
+  const reused = new Set<FilePart>()
   const getPart = async (part: FilePart): Promise<Uint8Array> => {
     const local = await onDisk(path, () => localPart(file, part, length))
     if (local === undefined) return await job.getBlock(part.cid)
-    kept.add(part)
+    reused.add(part)
     return local
   }
   let end = 0
-  const how = { readAhead: READ_AHEAD_PER_FILE, done: job.options.done }
-  for await (const { start, bytes, part } of readParts(cid, getPart, how)) {
+  const options = { readAhead: READ_AHEAD_PER_FILE, done: job.options.done }
+  for await (const { start, bytes, part } of readParts(cid, getPart, options)) {
     if (job.failure !== undefined) throw job.failure.error
     const isHole = start >= length && isZeros(bytes)
-    if (!kept.has(part) && !isHole) await onDisk(path, () => writeAll(file, bytes, start))
-    report(job, path, bytes.length, kept.delete(part) ? bytes.length : 0, false)
+    if (!reused.has(part) && !isHole) await onDisk(path, () => writeAll(file, bytes, start))
+    report(job, path, bytes.length, reused.delete(part) ? bytes.length : 0, false)
     end = start + bytes.length
   }
   return end
 }
 
-function deferEntry(job: Job, last: DeferredEntry): void {
-  job.lastBytes += 2 * last.path.length + (last.target?.length ?? 0)
-  if (job.lastBytes > LAST_BYTES_MAX) {
+function deferEntry(job: Job, deferred: DeferredEntry): void {
+  job.deferredBytes += 2 * deferred.path.length + (deferred.target?.length ?? 0)
+  if (job.deferredBytes > DEFERRED_BYTES_MAX) {
     throw new CairnError('BAD_DAG', 'too many symlinks and directories in one tree', {
       hint: 'get its directories one by one'
     })
   }
-  job.last.push(last)
+  job.deferred.push(deferred)
 }
 
 function deferSymlink(job: Job, path: string, { target, attributes }: WalkEntry & { type: 'symlink' }): void {
@@ -368,15 +369,16 @@ function deferSymlink(job: Job, path: string, { target, attributes }: WalkEntry 
 }
 
 async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<void> {
-  const there = await statOf(path)
+  const existing = await statOf(path)
   const same =
-    there?.isSymbolicLink() && (await onDisk(path, () => readlink(diskPath(path), 'buffer'))).equals(target)
+    existing?.isSymbolicLink() &&
+    (await onDisk(path, () => readlink(diskPath(path), 'buffer'))).equals(target)
   if (same !== true) {
-    if (there?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
-    if (there !== undefined && job.options.overwrite !== true)
+    if (existing?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
+    if (existing !== undefined && job.options.overwrite !== true)
       throw conflictError('FILE_EXISTS', path, 'another file')
     await onDisk(path, async () => {
-      if (there !== undefined) await unlink(diskPath(path))
+      if (existing !== undefined) await unlink(diskPath(path))
       await symlink(Buffer.from(target), diskPath(path))
     })
   }

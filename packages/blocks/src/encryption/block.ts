@@ -6,27 +6,27 @@ import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { decryptKnown, encrypt } from '#cipher'
 import { type Block, cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
-import { keyed } from './keys.ts'
+import { hmacOf } from './keys.ts'
 
 /** Size of an access, the capability to read an encrypted block: its SHA-256 and its key. */
 export const ACCESS_BYTES = 64
 export const HASH_BYTES = 32
 /** The trailer after the padding: the block's length and the number of accesses. */
-export const TAIL_BYTES = 8
+export const TRAILER_BYTES = 8
 const TAG_BYTES = 16
 /** The overhead of an encrypted block beyond its text and padding. */
-const OVERHEAD_BYTES = TAIL_BYTES + TAG_BYTES
+const OVERHEAD_BYTES = TRAILER_BYTES + TAG_BYTES
 const PLAINTEXT_BYTES_MAX = BLOCK_BYTES_MAX - OVERHEAD_BYTES
 /** Minimum padded length, so that short texts are indistinguishable. */
 const TEXT_BYTES_MIN = 256
 /** Significant bits of a padded length, which reveals the true length to within 1/32. */
-const SEEN_BITS = 6
+const SIGNIFICANT_BITS = 6
 /** A fixed nonce is safe, because each key encrypts only one text. */
 const NONCE = new Uint8Array(12)
 
 /** Rounds up to a number with at most six significant bits. */
 export function roundedUp(number: number): number {
-  const step = 2 ** Math.max(0, Math.floor(Math.log2(Math.max(1, number))) + 1 - SEEN_BITS)
+  const step = 2 ** Math.max(0, Math.floor(Math.log2(Math.max(1, number))) + 1 - SIGNIFICANT_BITS)
   return Math.ceil(number / step) * step
 }
 
@@ -42,12 +42,12 @@ export function ciphertextLength(length: number): number {
 
 export const paddedLength = (bytes: number): number => Math.max(TEXT_BYTES_MIN, roundedUp(bytes))
 
-export interface Text {
+export interface Plaintext {
   /** Key derivation input besides the length. It must determine the whole text. */
   keyInfo: readonly Uint8Array[]
   bytes: Uint8Array
   /** The accesses of its links, in order. */
-  below: Uint8Array
+  accesses: Uint8Array
   /** The padded length. */
   length: number
 }
@@ -63,9 +63,9 @@ export function newScratch(): Scratch {
 }
 
 /** Encrypts a block into `scratch`, which the next call overwrites. @throws CairnError BLOCK_TOO_LARGE */
-export async function sealBlock(
+export async function encryptBlock(
   key: Uint8Array,
-  { keyInfo, bytes, below, length: wanted }: Text,
+  { keyInfo, bytes, accesses, length: wanted }: Plaintext,
   scratch: Scratch
 ): Promise<{ block: Block; access: Uint8Array }> {
   const length = ciphertextLength(wanted) - OVERHEAD_BYTES
@@ -74,8 +74,8 @@ export async function sealBlock(
       hint: 'put the bytes as a file, which is split into blocks'
     })
   }
-  const text = writeText(scratch.text.subarray(0, length + TAIL_BYTES), { bytes, below })
-  const own = keyed(key, uint32(length), ...keyInfo, below)
+  const text = writeText(scratch.text.subarray(0, length + TRAILER_BYTES), { bytes, below: accesses })
+  const own = hmacOf(key, uint32(length), ...keyInfo, accesses)
   const ciphertext = await encrypt({ key: own, nonce: NONCE }, text, scratch.ciphertext)
   const cid = cidOf(ciphertext)
   const access = new Uint8Array(ACCESS_BYTES)
@@ -89,7 +89,7 @@ export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Arra
   text.set(bytes)
   text.set(below, bytes.length)
   text.fill(0, bytes.length + below.length)
-  const view = new DataView(text.buffer, text.byteOffset + text.length - TAIL_BYTES)
+  const view = new DataView(text.buffer, text.byteOffset + text.length - TRAILER_BYTES)
   view.setUint32(0, bytes.length)
   view.setUint32(4, below.length / ACCESS_BYTES)
   return text
@@ -97,7 +97,7 @@ export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Arra
 
 /** @throws CairnError BAD_DAG */
 export function readText(text: Uint8Array): Opened {
-  const length = text.length - TAIL_BYTES
+  const length = text.length - TRAILER_BYTES
   if (length < 0) return badDag('an encrypted block is truncated')
   const view = new DataView(text.buffer, text.byteOffset + length)
   const end = view.getUint32(0)
@@ -122,7 +122,7 @@ export interface Opened {
  * @param into a buffer as long as `ciphertext`, or `ciphertext` itself
  * @throws CairnError BAD_DAG
  */
-export async function openBlock(
+export async function decryptBlock(
   access: Uint8Array,
   ciphertext: Uint8Array,
   into: Uint8Array

@@ -14,7 +14,7 @@ import type { Condition } from '../bucket/preconditions.ts'
 import { utf8 } from '../dag/dag-pb.ts'
 import { ACCESS_BYTES } from './block.ts'
 import { accessAt, cidWith } from './decrypt-tree.ts'
-import { openSmall, sealSmall } from './keys.ts'
+import { decryptSmall, encryptSmall } from './keys.ts'
 import { NO_ACCESS } from './node.ts'
 
 const CID_BYTES_MAX = 100
@@ -50,7 +50,7 @@ export function sealRequest(
     size: object.size,
     attributes: encodeObjectAttributes(object)
   }
-  return sealSmall(secret, encode(requestCodec, { key, ifMatch, ifNoneMatch, file }), context(name))
+  return encryptSmall(secret, encode(requestCodec, { key, ifMatch, ifNoneMatch, file }), context(name))
 }
 
 /**
@@ -63,10 +63,10 @@ export async function openRequest(
   ciphertext: Uint8Array,
   nowMs: number
 ): Promise<ObjectChange & Condition> {
-  const opened = await openSmall(secret, ciphertext, context(name))
-  if (opened === undefined)
+  const decrypted = await decryptSmall(secret, ciphertext, context(name))
+  if (decrypted === undefined)
     throw new CairnError('WRONG_SECRET', "the request is not encrypted with this bucket's key")
-  const { key, file, ...condition } = decode(requestCodec, opened)
+  const { key, file, ...condition } = decode(requestCodec, decrypted)
   checkUserKey(key)
   if (file === undefined) return { key, ...omitUndefined(condition) }
   const { etag, type } = decodeObjectAttributes(file.attributes)

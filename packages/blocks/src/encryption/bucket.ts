@@ -4,8 +4,8 @@ import { CID } from 'multiformats/cid'
 import { type Changed, emptyBucket } from '../bucket/change.ts'
 import { inOrderOfLinks, type NodeEntry, nodeBlock } from '../bucket/node.ts'
 import type { Block } from '../dag/cid.ts'
-import { accessAt, remember } from './decrypt-tree.ts'
-import { NO_ACCESS, sealNode } from './node.ts'
+import { accessAt, registerAccesses } from './decrypt-tree.ts'
+import { encryptNode, NO_ACCESS } from './node.ts'
 
 export interface EncryptedChange {
   readonly root: CID
@@ -23,25 +23,27 @@ export async function sealBucket(
   secret: Uint8Array,
   { root, blocks, nodes }: Pick<Changed, 'root' | 'blocks' | 'nodes'>
 ): Promise<EncryptedChange> {
-  const moved = new Map<string, CID>()
-  const made: Block[] = []
+  const remapped = new Map<string, CID>()
+  const created: Block[] = []
   const plain: Block[] = []
   for (const [i, { level, entries }] of nodes.entries()) {
-    const ordered = inOrderOfLinks(entries).map((entry) => (level === 0 ? entry : at(entry, moved)))
-    const below = ordered.map((entry) => (level === 0 ? accessOf(entry) : NO_ACCESS))
+    const ordered = inOrderOfLinks(entries).map((entry) =>
+      level === 0 ? entry : redirected(entry, remapped)
+    )
+    const accesses = ordered.map((entry) => (level === 0 ? accessOf(entry) : NO_ACCESS))
     const { bytes } = nodeBlock({ level, entries: ordered })
-    const block = await sealNode(secret, bytes, below)
-    remember(bytes, concat([...below]))
-    made.push(block)
+    const block = await encryptNode(secret, bytes, accesses)
+    registerAccesses(bytes, concat([...accesses]))
+    created.push(block)
     plain.push({ cid: block.cid, bytes })
-    moved.set(`${(blocks[i] as Block).cid}`, block.cid)
+    remapped.set(`${(blocks[i] as Block).cid}`, block.cid)
   }
-  return { root: moved.get(`${root}`) ?? root, blocks: made, plain }
+  return { root: remapped.get(`${root}`) ?? root, blocks: created, plain }
 }
 
 /** Redirects an entry to its child's ciphertext CID, if the child was just encrypted. */
-function at(entry: NodeEntry, moved: ReadonlyMap<string, CID>): NodeEntry {
-  const cid = moved.get(`${CID.decode(entry.link.cid)}`)
+function redirected(entry: NodeEntry, remapped: ReadonlyMap<string, CID>): NodeEntry {
+  const cid = remapped.get(`${CID.decode(entry.link.cid)}`)
   return cid === undefined ? entry : { ...entry, link: { ...entry.link, cid: cid.bytes } }
 }
 

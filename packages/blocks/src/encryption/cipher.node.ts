@@ -23,7 +23,7 @@ export interface Box {
 export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Promise<Uint8Array> {
   const cipher = createCipheriv(CIPHER, box.key, box.nonce)
   if (box.aad !== undefined) cipher.setAAD(box.aad)
-  pass(cipher, bytes, into)
+  runCipher(cipher, bytes, into)
   cipher.final()
   into.set(cipher.getAuthTag(), bytes.length)
   return into.subarray(0, bytes.length + TAG_BYTES)
@@ -40,7 +40,7 @@ export async function decrypt(
   const decipher = createDecipheriv(CIPHER, box.key, box.nonce)
   if (box.aad !== undefined) decipher.setAAD(box.aad)
   decipher.setAuthTag(ciphertext.subarray(length))
-  pass(decipher, ciphertext.subarray(0, length), into)
+  runCipher(decipher, ciphertext.subarray(0, length), into)
   try {
     decipher.final()
   } catch {
@@ -61,12 +61,12 @@ export async function decryptKnown(
   const length = ciphertext.length - TAG_BYTES
   if (length < 0) return undefined
   const decipher = createDecipheriv('aes-256-ctr', key, Uint8Array.of(...nonce, ...FIRST_COUNT))
-  pass(decipher, ciphertext.subarray(0, length), into)
+  runCipher(decipher, ciphertext.subarray(0, length), into)
   return into.subarray(0, length)
 }
 
 /** Runs the cipher into `into`. Freeing OpenSSL's output buffers at once saves a third of the time. */
-function pass(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): void {
+function runCipher(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     const output = cipher.update(bytes.subarray(at, at + SLICE_BYTES))
     into.set(output, at)

@@ -2,14 +2,16 @@
 import type { Box } from './cipher.node.ts'
 
 const TAG_BYTES = 16
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 export async function encrypt(box: Box, bytes: Uint8Array, into: Uint8Array): Promise<Uint8Array> {
   const { subtle } = globalThis.crypto
   const ciphertext =
     subtle === undefined
-      ? (await plain(box)).encrypt(bytes)
-      : new Uint8Array(await subtle.encrypt(how(box), await keyOf(box, 'encrypt'), bytes as BufferSource))
+      ? (await fallbackCipher(box)).encrypt(bytes)
+      : new Uint8Array(
+          await subtle.encrypt(gcmParams(box), await keyOf(box, 'encrypt'), bytes as BufferSource)
+        )
   into.set(ciphertext)
   return into.subarray(0, ciphertext.length)
 }
@@ -21,7 +23,7 @@ export async function decrypt(
 ): Promise<Uint8Array | undefined> {
   if (ciphertext.length < TAG_BYTES) return undefined
   // both report only that authentication failed
-  const bytes = await opened(box, ciphertext).catch(() => undefined)
+  const bytes = await decryptBytes(box, ciphertext).catch(() => undefined)
   if (bytes === undefined) return undefined
   into.set(bytes)
   return into.subarray(0, bytes.length)
@@ -33,24 +35,24 @@ export function decryptKnown(
   ciphertext: Uint8Array,
   _into: Uint8Array
 ): Promise<Uint8Array | undefined> {
-  return opened(box, ciphertext).catch(() => undefined)
+  return decryptBytes(box, ciphertext).catch(() => undefined)
 }
 
-async function opened(box: Box, ciphertext: Uint8Array): Promise<Uint8Array> {
+async function decryptBytes(box: Box, ciphertext: Uint8Array): Promise<Uint8Array> {
   const { subtle } = globalThis.crypto
-  if (subtle === undefined) return (await plain(box)).decrypt(ciphertext)
+  if (subtle === undefined) return (await fallbackCipher(box)).decrypt(ciphertext)
   return new Uint8Array(
-    await subtle.decrypt(how(box), await keyOf(box, 'decrypt'), ciphertext as BufferSource)
+    await subtle.decrypt(gcmParams(box), await keyOf(box, 'decrypt'), ciphertext as BufferSource)
   )
 }
 
 /** The JavaScript fallback, loaded lazily. */
-async function plain({ key, nonce, aad }: Box) {
+async function fallbackCipher({ key, nonce, aad }: Box) {
   const { gcm } = await import('@noble/ciphers/aes.js')
   return gcm(key, nonce, aad)
 }
 
-function how({ nonce, aad = NOTHING }: Box): AesGcmParams {
+function gcmParams({ nonce, aad = NO_BYTES }: Box): AesGcmParams {
   return { name: 'AES-GCM', iv: nonce as BufferSource, additionalData: aad as BufferSource }
 }
 

@@ -8,21 +8,21 @@ import type { ObjectChange } from '../bucket/change.ts'
 import { CODECS, cidOfDigest } from '../dag/cid.ts'
 import { decodeNode } from '../dag/dag-pb.ts'
 import { encodeFile } from '../dag/unixfs.ts'
-import { ACCESS_BYTES, HASH_BYTES, openBlock } from './block.ts'
-import { NO_ACCESS, type OpenedNode, openNode } from './node.ts'
-import { type BlockAccess, type EncryptedRoot, encryptedRoot, type Head, openHead } from './root.ts'
+import { ACCESS_BYTES, decryptBlock, HASH_BYTES } from './block.ts'
+import { type DecryptedNode, decryptNode, NO_ACCESS } from './node.ts'
+import { type BlockAccess, decryptHead, type EncryptedRoot, encryptedRoot, type Head } from './root.ts'
 
 /** Size of the root cache. One command fetches the same root several times. */
 const ROOTS_MAX = 16
 
 /** The accesses of a block's links, keyed by the end offset of each CID in the block's buffer. */
-type Below = ReadonlyMap<number, Uint8Array>
+type LinkAccesses = ReadonlyMap<number, Uint8Array>
 
 /**
  * Accesses by the buffer of the decrypted block. A CID read from a link is a view of that buffer, so its
  * access lives exactly as long as the CID.
  */
-const known = new WeakMap<ArrayBufferLike, Below>()
+const accessesByBuffer = new WeakMap<ArrayBufferLike, LinkAccesses>()
 
 /** The access for this CID, if the CID was read from an encrypted block. */
 export function accessTo({ multihash: { digest } }: CID): Uint8Array | undefined {
@@ -34,7 +34,7 @@ export function accessTo({ multihash: { digest } }: CID): Uint8Array | undefined
 const NODE = new Uint8Array(0)
 
 function accessOf(bytes: Uint8Array): Uint8Array | undefined {
-  return known.get(bytes.buffer)?.get(bytes.byteOffset + bytes.length)
+  return accessesByBuffer.get(bytes.buffer)?.get(bytes.byteOffset + bytes.length)
 }
 
 /** Whether the CID came from an encrypted bucket or tree. */
@@ -57,8 +57,11 @@ export function keptAs(cid: CID): CID {
 /** Copies a CID into its own buffer and registers its access. @param access `NO_ACCESS` for a node */
 export function cidWith(bytes: Uint8Array, access: Uint8Array): CID {
   const cid = CID.decode(new Uint8Array(bytes))
-  rememberAccess({ cid, access })
-  known.set(cid.bytes.buffer, new Map([[cid.bytes.byteOffset + cid.bytes.length, accessOrNode(access)]]))
+  registerAccess({ cid, access })
+  accessesByBuffer.set(
+    cid.bytes.buffer,
+    new Map([[cid.bytes.byteOffset + cid.bytes.length, accessOrNode(access)]])
+  )
   return cid
 }
 
@@ -102,22 +105,22 @@ export function createOpener<Options>(
   const open = async (cid: CID, access: Uint8Array, options?: Options): Promise<Uint8Array> => {
     const ciphertext = await fetch(cidOfDigest(access.slice(0, ACCESS_BYTES / 2), CODECS.raw), options)
     const isLeaf = cid.code === CODECS.raw
-    if (isLeaf && memory.has(ciphertext)) return (await openBlock(access, ciphertext, ciphertext)).bytes
+    if (isLeaf && memory.has(ciphertext)) return (await decryptBlock(access, ciphertext, ciphertext)).bytes
     const into = isLeaf ? memory.take(ciphertext.length) : newMemory(ciphertext.length)
-    const { bytes, below } = await openBlock(access, ciphertext, into)
+    const { bytes, below } = await decryptBlock(access, ciphertext, into)
     memory.give(ciphertext)
-    if (!isLeaf) remember(bytes, below)
+    if (!isLeaf) registerAccesses(bytes, below)
     return bytes
   }
   const headOf = async (cid: CID, { head }: EncryptedRoot, options?: Options): Promise<Head> => {
     const ciphertext = await fetch(head, options)
     for (const secret of secrets) {
-      const opened = await openHead(secret, ciphertext)
-      if (opened === undefined) continue
-      if (opened.endsMs > 0 && opened.endsMs <= Date.now()) throw expired(opened.endsMs)
-      rememberAccess(opened.root)
-      if (opened.digests !== undefined) rememberAccess(opened.digests)
-      return opened
+      const decrypted = await decryptHead(secret, ciphertext)
+      if (decrypted === undefined) continue
+      if (decrypted.endsMs > 0 && decrypted.endsMs <= Date.now()) throw expired(decrypted.endsMs)
+      registerAccess(decrypted.root)
+      if (decrypted.digests !== undefined) registerAccess(decrypted.digests)
+      return decrypted
     }
     throw new CairnError('WRONG_SECRET', `${cid} is encrypted, and no available key decrypts it`, {
       hint: 'restore the key with cairn key recover, or ask the owner for a link: cairn share'
@@ -154,9 +157,9 @@ export async function openPart(
   secrets: readonly Uint8Array[],
   cid: CID,
   bytes: Uint8Array
-): Promise<OpenedNode | undefined> {
-  const node = await openNode(secrets, cid, bytes)
-  if (node !== undefined) remember(node.bytes, node.below)
+): Promise<DecryptedNode | undefined> {
+  const node = await decryptNode(secrets, cid, bytes)
+  if (node !== undefined) registerAccesses(node.bytes, node.below)
   return node
 }
 
@@ -170,24 +173,24 @@ function expired(endsMs: number): CairnError {
 /** Wraps a single-leaf file in a node, because the root CID promises dag-pb. */
 function nodeAbove({ cid, access }: BlockAccess, size: number): Uint8Array {
   const node = encodeFile([{ name: '', cid: cid.bytes, size }], [size])
-  remember(node, access)
+  registerAccesses(node, access)
   return node
 }
 
 /** Registers the access of a CID that has its own buffer. */
-function rememberAccess({ cid: { multihash }, access }: BlockAccess): void {
+function registerAccess({ cid: { multihash }, access }: BlockAccess): void {
   const { buffer, byteOffset, length } = multihash.digest
-  known.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
+  accessesByBuffer.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
 }
 
 /** An unpooled buffer, because accesses are looked up by buffer identity. */
 const newMemory = (length: number): Uint8Array => new Uint8Array(length)
 
-export function remember(bytes: Uint8Array, below: Uint8Array): void {
+export function registerAccesses(bytes: Uint8Array, children: Uint8Array): void {
   const accesses = new Map<number, Uint8Array>()
   for (const [i, { cid }] of decodeNode(bytes).links.entries()) {
-    const access = below.subarray(i * ACCESS_BYTES, (i + 1) * ACCESS_BYTES)
+    const access = children.subarray(i * ACCESS_BYTES, (i + 1) * ACCESS_BYTES)
     accesses.set(cid.byteOffset + cid.length, accessOrNode(access))
   }
-  known.set(bytes.buffer, accesses)
+  accessesByBuffer.set(bytes.buffer, accesses)
 }

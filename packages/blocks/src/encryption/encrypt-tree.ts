@@ -9,11 +9,11 @@ import { decodeNode, type Link } from '../dag/dag-pb.ts'
 import { CHUNK_BYTES, type Root } from '../tree/file.ts'
 import {
   ciphertextLength,
+  encryptBlock,
   HASH_BYTES,
   newScratch,
   paddedLength,
   roundedUp,
-  sealBlock,
   uint32
 } from './block.ts'
 import { bytesIn, hashIn, newBlockSet, setBlocks } from './block-set.ts'
@@ -22,7 +22,7 @@ import { headBlock, rootBlock } from './root.ts'
 
 /** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
 const SHORT_FILE_BYTES = 64 * 1024 * 1024
-const NOTHING: Uint8Array = new Uint8Array(0)
+const NO_BYTES: Uint8Array = new Uint8Array(0)
 /** The key derivation input of a padding block, in place of a plaintext CID. */
 const EMPTY = Uint8Array.of(0)
 
@@ -59,68 +59,68 @@ export function createSealer(
   const scratch = newScratch()
   const set = newBlockSet()
   /** Blocks awaiting a parent, with the number of links still expected. */
-  const open = new Map<string, { access: Uint8Array; times: number }>()
+  const unlinked = new Map<string, { access: Uint8Array; linksLeft: number }>()
 
   const record = (cid: CID, access: Uint8Array): void => {
     const id = idOf(cid.bytes)
-    open.set(id, { access, times: (open.get(id)?.times ?? 0) + 1 })
+    unlinked.set(id, { access, linksLeft: (unlinked.get(id)?.linksLeft ?? 0) + 1 })
   }
-  const take = (cid: Uint8Array): Uint8Array => {
+  const claimChild = (cid: Uint8Array): Uint8Array => {
     const id = idOf(cid)
-    const found = open.get(id)
+    const found = unlinked.get(id)
     if (found === undefined) throw new RangeError('a block links to a block that was not supplied before it')
-    if (--found.times === 0) open.delete(id)
+    if (--found.linksLeft === 0) unlinked.delete(id)
     return found.access
   }
-  const seal = async (
+  const encryptAndRecord = async (
     keyInfo: readonly Uint8Array[],
     text: { bytes: Uint8Array; length: number },
-    below = NOTHING
+    accesses = NO_BYTES
   ) => {
-    const encrypted = await sealBlock(key, { keyInfo, below, ...text }, scratch)
+    const encrypted = await encryptBlock(key, { keyInfo, accesses, ...text }, scratch)
     set.add(encrypted.block.cid.multihash.digest, encrypted.block.bytes.length)
     return encrypted
   }
-  const sealEmpty = async (length: number, ...keyInfo: readonly Uint8Array[]): Promise<Block> =>
-    (await seal([EMPTY, ...keyInfo], { bytes: NOTHING, length })).block
+  const encryptPadding = async (length: number, ...keyInfo: readonly Uint8Array[]): Promise<Block> =>
+    (await encryptAndRecord([EMPTY, ...keyInfo], { bytes: NO_BYTES, length })).block
 
   return {
     async *seal({ cid, bytes, start = 0 }) {
       const isLeaf = cid.code === CODECS.raw
-      const below = isLeaf ? NOTHING : concat(decodeNode(bytes).links.map((link) => take(link.cid)))
-      const { length, more } = isLeaf
+      const accesses = isLeaf ? NO_BYTES : concat(decodeNode(bytes).links.map((link) => claimChild(link.cid)))
+      const { length, extraPadding } = isLeaf
         ? leafLength(start, bytes.length)
-        : { length: paddedLength(bytes.length + below.length), more: 0 }
-      const { block, access } = await seal([cid.bytes], { bytes, length }, below)
+        : { length: paddedLength(bytes.length + accesses.length), extraPadding: 0 }
+      const { block, access } = await encryptAndRecord([cid.bytes], { bytes, length }, accesses)
       record(cid, access)
       yield block
-      if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
+      if (extraPadding > 0) yield encryptPadding(paddedLength(extraPadding), cid.bytes)
     },
     async *keep({ cid, access, start, bytes }) {
-      const { length, more } = leafLength(start, bytes)
+      const { length, extraPadding } = leafLength(start, bytes)
       set.add(access.subarray(0, HASH_BYTES), ciphertextLength(length))
       record(cid, access)
-      if (more > 0) yield sealEmpty(paddedLength(more), cid.bytes)
+      if (extraPadding > 0) yield encryptPadding(paddedLength(extraPadding), cid.bytes)
     },
     missing(node) {
       const wanted = new Map<string, number>()
       return decodeNode(node).links.filter(({ cid }) => {
         const id = idOf(cid)
-        const times = (wanted.get(id) ?? 0) + 1
-        wanted.set(id, times)
-        return times > (open.get(id)?.times ?? 0)
+        const links = (wanted.get(id) ?? 0) + 1
+        wanted.set(id, links)
+        return links > (unlinked.get(id)?.linksLeft ?? 0)
       })
     },
     async *end({ cid, size }, digests) {
       const locations = {
-        root: { cid, access: take(cid.bytes) },
-        digests: digests === undefined ? undefined : { cid: digests, access: take(digests.bytes) }
+        root: { cid, access: claimChild(cid.bytes) },
+        digests: digests === undefined ? undefined : { cid: digests, access: claimChild(digests.bytes) }
       }
       const fullChunks = set.entries().filter((entry) => bytesIn(entry) >= CHUNK_BYTES)
       // derive the padding from a block that most updates leave unchanged, so that it deduplicates too
-      const name = fullChunks[0] === undefined ? NOTHING : hashIn(fullChunks[0])
+      const name = fullChunks[0] === undefined ? NO_BYTES : hashIn(fullChunks[0])
       for (let i = fullChunks.length; i < roundedUp(fullChunks.length); i++) {
-        yield sealEmpty(CHUNK_BYTES, name, uint32(i - fullChunks.length))
+        yield encryptPadding(CHUNK_BYTES, name, uint32(i - fullChunks.length))
       }
       const head = await headBlock(headSecret, { ...locations, size, endsMs })
       const all = yield* setBlocks(set.entries())
@@ -138,10 +138,10 @@ const idOf = (cid: Uint8Array): string => String.fromCharCode(...cid)
  * Pads a file to a rounded-up length: the last leaf's padded length, and that of an extra empty block, if
  * needed.
  */
-export function leafLength(start: number, bytes: number): { length: number; more: number } {
-  if (start === 0) return { length: paddedLength(bytes), more: 0 }
+export function leafLength(start: number, bytes: number): { length: number; extraPadding: number } {
+  if (start === 0) return { length: paddedLength(bytes), extraPadding: 0 }
   const end = start + bytes
-  if (end > SHORT_FILE_BYTES) return { length: CHUNK_BYTES, more: 0 }
-  const left = roundedUp(end) - start
-  return { length: Math.min(CHUNK_BYTES, left), more: Math.max(0, left - CHUNK_BYTES) }
+  if (end > SHORT_FILE_BYTES) return { length: CHUNK_BYTES, extraPadding: 0 }
+  const remaining = roundedUp(end) - start
+  return { length: Math.min(CHUNK_BYTES, remaining), extraPadding: Math.max(0, remaining - CHUNK_BYTES) }
 }

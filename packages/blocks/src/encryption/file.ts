@@ -6,64 +6,64 @@ import type { CID } from 'multiformats/cid'
 import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, encodeNode } from '../dag/dag-pb.ts'
 import { joinFiles, type Root } from '../tree/file.ts'
-import { ciphertextLength, newScratch, paddedLength, sealBlock } from './block.ts'
+import { ciphertextLength, encryptBlock, newScratch, paddedLength } from './block.ts'
 import { accessAt, cidWith } from './decrypt-tree.ts'
 import { leafLength } from './encrypt-tree.ts'
 import { keyFor } from './keys.ts'
-import { NO_ACCESS, sealNode } from './node.ts'
+import { encryptNode, NO_ACCESS } from './node.ts'
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 /** An encrypted block that is waiting for its parent. */
-interface Open {
+interface UnlinkedBlock {
   /** The plaintext CID for a leaf, the ciphertext CID for a node. */
   readonly cid: Uint8Array
   readonly access: Uint8Array
   /** The number of links still expected. */
-  times: number
+  linksLeft: number
 }
 
-interface FileSealer {
-  seal(block: Block): Promise<Block>
+interface FileEncryptor {
+  encrypt(block: Block): Promise<Block>
   /** Registers a file that is already stored encrypted. */
   reuse(cid: CID): void
   /** The root with a CID that carries its access, so that this process can read it. */
   root(root: Root): Root
 }
 
-function fileSealer(secret: Uint8Array): FileSealer {
+function fileEncryptor(secret: Uint8Array): FileEncryptor {
   const key = keyFor(secret, 'blocks')
   const { text } = newScratch()
-  const open = new Map<string, Open>()
+  const unlinked = new Map<string, UnlinkedBlock>()
   const record = (plain: CID, cid: Uint8Array, access: Uint8Array): void => {
     const id = idOf(plain.bytes)
-    open.set(id, { cid, access, times: (open.get(id)?.times ?? 0) + 1 })
+    unlinked.set(id, { cid, access, linksLeft: (unlinked.get(id)?.linksLeft ?? 0) + 1 })
   }
-  const take = (cid: Uint8Array): Open => {
+  const claimChild = (cid: Uint8Array): UnlinkedBlock => {
     const id = idOf(cid)
-    const found = open.get(id)
+    const found = unlinked.get(id)
     if (found === undefined) throw new RangeError('a block links to a block that was not supplied before it')
-    if (--found.times === 0) open.delete(id)
+    if (--found.linksLeft === 0) unlinked.delete(id)
     return found
   }
   return {
-    async seal({ cid, bytes, start = 0 }) {
+    async encrypt({ cid, bytes, start = 0 }) {
       if (cid.code === CODECS.raw) {
         const length = start === 0 ? paddedLength(bytes.length) : leafLength(start, bytes.length).length
         const scratch = { text, ciphertext: new Uint8Array(ciphertextLength(length)) }
-        const { block, access } = await sealBlock(
+        const { block, access } = await encryptBlock(
           key,
-          { keyInfo: [cid.bytes], bytes, below: NOTHING, length },
+          { keyInfo: [cid.bytes], bytes, accesses: NO_BYTES, length },
           scratch
         )
         record(cid, cid.bytes, access)
         return block
       }
       const { links, data } = decodeNode(bytes)
-      const below = links.map((link) => take(link.cid))
-      const moved = links.map((link, i) => ({ ...link, cid: (below[i] as Open).cid }))
-      const accesses = below.map(({ access }) => access)
-      const block = await sealNode(secret, encodeNode(moved, data), accesses)
+      const children = links.map((link) => claimChild(link.cid))
+      const remapped = links.map((link, i) => ({ ...link, cid: (children[i] as UnlinkedBlock).cid }))
+      const accesses = children.map(({ access }) => access)
+      const block = await encryptNode(secret, encodeNode(remapped, data), accesses)
       record(cid, block.cid.bytes, NO_ACCESS)
       return block
     },
@@ -73,7 +73,7 @@ function fileSealer(secret: Uint8Array): FileSealer {
       record(cid, cid.bytes, access)
     },
     root(root) {
-      const { cid, access } = take(root.cid.bytes)
+      const { cid, access } = claimChild(root.cid.bytes)
       return { ...root, cid: cidWith(cid, access) }
     }
   }
@@ -86,11 +86,11 @@ export async function* sealFile(
   secret: Uint8Array,
   blocks: AsyncGenerator<Block, Root>
 ): AsyncGenerator<Block, Root> {
-  const sealer = fileSealer(secret)
+  const encryptor = fileEncryptor(secret)
   try {
     let next = await blocks.next()
-    for (; next.done !== true; next = await blocks.next()) yield await sealer.seal(next.value)
-    return sealer.root(next.value)
+    for (; next.done !== true; next = await blocks.next()) yield await encryptor.encrypt(next.value)
+    return encryptor.root(next.value)
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
   }
@@ -101,10 +101,10 @@ export async function joinEncrypted(
   secret: Uint8Array,
   files: readonly Pick<Root, 'cid' | 'size'>[]
 ): Promise<{ blocks: Block[]; root: Root }> {
-  const sealer = fileSealer(secret)
+  const encryptor = fileEncryptor(secret)
   const { blocks, root } = joinFiles(files)
-  for (const { cid, size } of files) if (size > 0) sealer.reuse(cid)
+  for (const { cid, size } of files) if (size > 0) encryptor.reuse(cid)
   const encrypted: Block[] = []
-  for (const block of blocks) encrypted.push(await sealer.seal(block))
-  return { blocks: encrypted, root: sealer.root(root) }
+  for (const block of blocks) encrypted.push(await encryptor.encrypt(block))
+  return { blocks: encrypted, root: encryptor.root(root) }
 }

@@ -17,28 +17,28 @@ export function keyFor(secret: Uint8Array, use: string): Uint8Array {
   return hkdf(sha256, secret, undefined, utf8.encode(`cairn encryption 1 ${use}`), SECRET_BYTES)
 }
 
-export function keyed(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
+export function hmacOf(key: Uint8Array, ...parts: readonly Uint8Array[]): Uint8Array {
   return hmac(sha256, key, concat(parts))
 }
 
-export interface Small {
+export interface SmallContext {
   use: string
   /** Additional authenticated data. */
   aad: Uint8Array
 }
 
 /** Deterministic encryption: the nonce is derived from the text and the associated data. */
-export async function sealSmall(secret: Uint8Array, text: Uint8Array, { use, aad }: Small) {
-  const nonce = keyed(keyFor(secret, `${use} nonce`), aad, text).subarray(0, NONCE_BYTES)
+export async function encryptSmall(secret: Uint8Array, text: Uint8Array, { use, aad }: SmallContext) {
+  const nonce = hmacOf(keyFor(secret, `${use} nonce`), aad, text).subarray(0, NONCE_BYTES)
   const box = { key: keyFor(secret, use), nonce, aad }
   return concat([nonce, await encrypt(box, text, new Uint8Array(text.length + TAG_BYTES))])
 }
 
 /** Undefined for what was encrypted with another secret, or is damaged. */
-export async function openSmall(
+export async function decryptSmall(
   secret: Uint8Array,
   ciphertext: Uint8Array,
-  { use, aad }: Small
+  { use, aad }: SmallContext
 ): Promise<Uint8Array | undefined> {
   if (ciphertext.length < NONCE_BYTES + TAG_BYTES) return undefined
   const box = { key: keyFor(secret, use), nonce: ciphertext.subarray(0, NONCE_BYTES), aad }

@@ -3,7 +3,7 @@ import { concat } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
-import { openSmall, sealSmall } from './keys.ts'
+import { decryptSmall, encryptSmall } from './keys.ts'
 
 /** The prefix of an encrypted name or label. */
 export const HIDDEN_PREFIX = 'encrypted:'
@@ -13,20 +13,20 @@ const STEP_BYTES = 32
 export async function sealLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
   const text = utf8.encode(label)
   const padding = new Uint8Array(STEP_BYTES - (text.length % STEP_BYTES))
-  const ciphertext = await sealSmall(secret, concat([text, padding]), { use: 'label', aad: root.bytes })
+  const ciphertext = await encryptSmall(secret, concat([text, padding]), { use: 'label', aad: root.bytes })
   return HIDDEN_PREFIX + base64url.baseEncode(ciphertext)
 }
 
 /** Decrypts a label. Returns it unchanged if it is not encrypted, or uses another secret. */
 export async function openLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
   const ciphertext = bytesOf(label)
-  const text = ciphertext && (await openSmall(secret, ciphertext, { use: 'label', aad: root.bytes }))
+  const text = ciphertext && (await decryptSmall(secret, ciphertext, { use: 'label', aad: root.bytes }))
   return text === undefined ? label : new TextDecoder().decode(text).replace(/\0+$/, '')
 }
 
 /** Size limit of a name that can be encrypted, bytes. Its ciphertext reaches the limit for names. */
 const NAME_BYTES_MAX = 155
-const OF_NAME = { use: 'ref', aad: new Uint8Array(0) }
+const NAME_CONTEXT = { use: 'ref', aad: new Uint8Array(0) }
 
 /** Encrypts a name deterministically, so that it can be looked up. Undefined if it is too long. */
 export async function hideName(secret: Uint8Array, name: string): Promise<string | undefined> {
@@ -35,13 +35,13 @@ export async function hideName(secret: Uint8Array, name: string): Promise<string
   const steps = Math.floor(text.length / STEP_BYTES) + 1
   const padded = new Uint8Array(Math.min(NAME_BYTES_MAX, steps * STEP_BYTES))
   padded.set(text)
-  return HIDDEN_PREFIX + base64url.baseEncode(await sealSmall(secret, padded, OF_NAME))
+  return HIDDEN_PREFIX + base64url.baseEncode(await encryptSmall(secret, padded, NAME_CONTEXT))
 }
 
 /** Decrypts a name. Undefined if it is not encrypted, or uses another secret. */
 export async function openName(secret: Uint8Array, hidden: string): Promise<string | undefined> {
   const ciphertext = bytesOf(hidden)
-  const text = ciphertext && (await openSmall(secret, ciphertext, OF_NAME))
+  const text = ciphertext && (await decryptSmall(secret, ciphertext, NAME_CONTEXT))
   return text && new TextDecoder().decode(text).replace(/\0+$/, '')
 }
 

@@ -15,11 +15,11 @@ import {
   type Opened,
   paddedLength,
   readText,
-  TAIL_BYTES,
+  TRAILER_BYTES,
   writeText
 } from './block.ts'
 import { NAME_DIGITS } from './block-set.ts'
-import { openSmall, sealSmall } from './keys.ts'
+import { decryptSmall, encryptSmall } from './keys.ts'
 
 const CONTEXT = { use: 'node', aad: new Uint8Array(0) }
 /** Placeholder for the access to a node, which the secret alone decrypts. */
@@ -29,47 +29,47 @@ export const NO_ACCESS: Uint8Array = new Uint8Array(ACCESS_BYTES)
  * @param bytes a dag-pb block whose links to nodes use ciphertext CIDs
  * @param below an access for each linked leaf, `NO_ACCESS` for each linked node
  */
-export async function sealNode(
+export async function encryptNode(
   secret: Uint8Array,
   bytes: Uint8Array,
-  below: readonly Uint8Array[]
+  children: readonly Uint8Array[]
 ): Promise<Block> {
-  const accesses = concat([...below])
+  const accesses = concat([...children])
   const length = paddedLength(bytes.length + accesses.length)
-  const text = writeText(new Uint8Array(length + TAIL_BYTES), { bytes, below: accesses })
-  const extension = new Fields().bytes(ENCRYPTED_FIELD, await sealSmall(secret, text, CONTEXT)).end()
-  const encrypted = encodeBucketPart(shownLinks(decodeNode(bytes).links, below), extension)
+  const text = writeText(new Uint8Array(length + TRAILER_BYTES), { bytes, below: accesses })
+  const extension = new Fields().bytes(ENCRYPTED_FIELD, await encryptSmall(secret, text, CONTEXT)).end()
+  const encrypted = encodeBucketPart(visibleLinks(decodeNode(bytes).links, children), extension)
   return { cid: cidOf(encrypted, { codec: 'dag-pb' }), bytes: encrypted }
 }
 
 /** The visible links: deduplicated, sorted by hash to hide names and order, and with padded sizes. */
-function shownLinks(links: readonly Link[], below: readonly Uint8Array[]): Link[] {
-  const shown = new Map<string, Link>()
+function visibleLinks(links: readonly Link[], accesses: readonly Uint8Array[]): Link[] {
+  const visible = new Map<string, Link>()
   for (const [i, { cid: bytes, size }] of links.entries()) {
     const cid = CID.decode(bytes)
     const isLeaf = cid.code === CODECS.raw
-    const hash = isLeaf ? (below[i] as Uint8Array).slice(0, HASH_BYTES) : cid.multihash.digest
+    const hash = isLeaf ? (accesses[i] as Uint8Array).slice(0, HASH_BYTES) : cid.multihash.digest
     const name = toHex(hash).slice(0, NAME_DIGITS)
-    shown.set(name, { name, cid: cidOfDigest(hash, cid.code).bytes, size: paddedLength(size) })
+    visible.set(name, { name, cid: cidOfDigest(hash, cid.code).bytes, size: paddedLength(size) })
   }
-  return [...shown.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+  return [...visible.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-export interface OpenedNode extends Opened {
+export interface DecryptedNode extends Opened {
   /** The secret that decrypted it. */
   readonly secret: Uint8Array
 }
 
 /** Decrypts a node into its own buffer. Undefined for other blocks. @throws CairnError WRONG_SECRET */
-export async function openNode(
+export async function decryptNode(
   secrets: readonly Uint8Array[],
   cid: CID,
   bytes: Uint8Array
-): Promise<OpenedNode | undefined> {
+): Promise<DecryptedNode | undefined> {
   const encrypted = ciphertextIn(cid, bytes)
   if (encrypted === undefined) return undefined
   for (const secret of secrets) {
-    const text = await openSmall(secret, encrypted, CONTEXT)
+    const text = await decryptSmall(secret, encrypted, CONTEXT)
     if (text !== undefined) return { ...readText(text), secret }
   }
   throw noKey()

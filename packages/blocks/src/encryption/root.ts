@@ -9,7 +9,7 @@ import { badDag } from '../dag/dag-pb.ts'
 import { cidOfLink, encodeDirectory, readNode } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { ACCESS_BYTES } from './block.ts'
-import { openSmall, sealSmall } from './keys.ts'
+import { decryptSmall, encryptSmall } from './keys.ts'
 
 /** The last digit is the version of the format. */
 const HEAD_NAME = 'cairn-encrypted-1'
@@ -19,7 +19,7 @@ const HEAD_BYTES = 512
 /** A root has only two links, so a larger directory is not one. */
 const ROOT_BYTES_MAX = 256
 const NUMBERS_BYTES = 16
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 /** The CID of a plain block, and its access. */
 export interface BlockAccess {
@@ -43,7 +43,7 @@ export async function headBlock(secret: Uint8Array, { root, size, endsMs, digest
   view.setBigUint64(0, BigInt(size))
   view.setBigUint64(8, BigInt(endsMs))
   bytes.set(concat([accessBytes(root), accessBytes(digests)]), NUMBERS_BYTES)
-  const ciphertext = await sealSmall(secret, bytes, { use: 'head', aad: NOTHING })
+  const ciphertext = await encryptSmall(secret, bytes, { use: 'head', aad: NO_BYTES })
   return { cid: cidOf(ciphertext), bytes: ciphertext }
 }
 
@@ -53,8 +53,8 @@ function accessBytes(block: BlockAccess | undefined): Uint8Array {
 }
 
 /** Returns undefined for a wrong secret. @throws CairnError BAD_DAG */
-export async function openHead(secret: Uint8Array, ciphertext: Uint8Array): Promise<Head | undefined> {
-  const bytes = await openSmall(secret, ciphertext, { use: 'head', aad: NOTHING })
+export async function decryptHead(secret: Uint8Array, ciphertext: Uint8Array): Promise<Head | undefined> {
+  const bytes = await decryptSmall(secret, ciphertext, { use: 'head', aad: NO_BYTES })
   if (bytes === undefined) return undefined
   if (bytes.length !== HEAD_BYTES) return badDag(`the head of an encrypted tree has ${bytes.length} bytes`)
   const view = new DataView(bytes.buffer, bytes.byteOffset)
@@ -64,15 +64,15 @@ export async function openHead(secret: Uint8Array, ciphertext: Uint8Array): Prom
   return { root, size, endsMs, digests: accessIn(bytes, at) }
 }
 
-function accessIn(bytes: Uint8Array, at: { offset: number }): BlockAccess | undefined {
-  const length = bytes[at.offset++] as number
+function accessIn(bytes: Uint8Array, redirected: { offset: number }): BlockAccess | undefined {
+  const length = bytes[redirected.offset++] as number
   if (length === 0) return undefined
-  const end = at.offset + length
+  const end = redirected.offset + length
   const block = {
-    cid: CID.decode(bytes.slice(at.offset, end)),
+    cid: CID.decode(bytes.slice(redirected.offset, end)),
     access: bytes.slice(end, end + ACCESS_BYTES)
   }
-  at.offset = end + ACCESS_BYTES
+  redirected.offset = end + ACCESS_BYTES
   return block
 }
 

@@ -11,7 +11,7 @@ import { copyInto } from '../memory/copy.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
 import { HashPool } from './pool.ts'
 import { SimdBatchQueue } from './simd-batch.ts'
-import { type Chosen, chooseLanes } from './simd-sha256.ts'
+import { chooseLanes, type SimdVariant } from './simd-sha256.ts'
 import type { HashWorker } from './worker.ts'
 import type { BlockJob } from './worker-main.ts'
 
@@ -25,9 +25,9 @@ export const OFF_THREAD_BYTES_MIN = 64 * 1024
 /** One thread would leave half of two cores unused. A third would compete with the event loop. */
 const THREADS_MAX = 2
 /** Added to the threads' nice value, so that the event loop never waits for a core. */
-const NICER = 10
+const NICE_INCREMENT = 10
 /** Batches queued per thread, so that it stays busy when the event loop is late. */
-const BATCHES_A_THREAD = 2
+const BATCHES_PER_THREAD = 2
 /** Foreground reads use a full-priority thread while fewer than this many are queued for it. */
 const READS_WAITING_MAX = 8
 /** Queue limit; further jobs are refused. The callers already hold the bytes. */
@@ -47,7 +47,7 @@ interface Pool {
 
 interface Pools {
   /** The multi-buffer variant, whose width is the batch size. Undefined if OpenSSL is as fast. */
-  chosen: Chosen | undefined
+  simd: SimdVariant | undefined
   reads: Pool
   others: Pool
 }
@@ -89,17 +89,21 @@ export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<str
 
 /** The batch size of a thread, or 1 before the pools exist. */
 export function batchBlocks(): number {
-  return pools?.chosen?.lanes.width ?? 1
+  return pools?.simd?.lanes.width ?? 1
 }
 
 function createPools(): Pools {
-  const chosen = chooseLanes()
-  const poolOf = (threadsMax: number, nicer: number): Pool => {
-    const waiting = new SimdBatchQueue<Job>(chosen?.lanes.width ?? 1, () => dispatch(pool))
-    const pool: Pool = { threads: new HashPool(threadsMax, { nicer, simd: chosen }), waiting }
+  const simd = chooseLanes()
+  const poolOf = (threadsMax: number, niceIncrement: number): Pool => {
+    const waiting = new SimdBatchQueue<Job>(simd?.lanes.width ?? 1, () => dispatch(pool))
+    const pool: Pool = { threads: new HashPool(threadsMax, { niceIncrement, simd }), waiting }
     return pool
   }
-  return { chosen, reads: poolOf(1, 0), others: poolOf(Math.min(THREADS_MAX, availableParallelism()), NICER) }
+  return {
+    simd,
+    reads: poolOf(1, 0),
+    others: poolOf(Math.min(THREADS_MAX, availableParallelism()), NICE_INCREMENT)
+  }
 }
 
 function dispatch(pool: Pool): void {
@@ -108,7 +112,7 @@ function dispatch(pool: Pool): void {
     // A partial batch costs as much as a full one, and may fill up while a thread is busy.
     if (!waiting.isComplete && threads.isBusy) return
     const thread = threads.leastBusy()
-    if (thread.pending === BATCHES_A_THREAD) return
+    if (thread.pending === BATCHES_PER_THREAD) return
     void runBatch(pool, thread, waiting.take())
   }
 }

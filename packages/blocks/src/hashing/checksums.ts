@@ -42,10 +42,10 @@ export function openSum(name: SumName = 'md5'): RunningSum {
   const stream = lastStream++
   let inline: Sum | undefined
   let thread: HashWorker | undefined
-  let isOver = false
+  let isClosed = false
   return {
     async add(bytes) {
-      if (isOver) return // the upload was abandoned while more data arrived
+      if (isClosed) return // the upload was abandoned while more data arrived
       if (thread === undefined && bytes.length < OFF_THREAD_BYTES_MIN) inline ??= createSum(name)
       if (inline !== undefined) return inline.update(bytes)
       const algorithms = thread === undefined ? [{ name, program: programOf(name) }] : undefined
@@ -53,7 +53,7 @@ export function openSum(name: SumName = 'md5'): RunningSum {
       await thread.run({ stream, algorithms, bytes, ends: [] })
     },
     async end() {
-      isOver = true
+      isClosed = true
       if (thread === undefined) return (inline ?? createSum(name)).digest()
       const [digest] = await thread.run({ stream, bytes: new Uint8Array(), ends: [0], isLast: true })
       return digest as string

@@ -67,7 +67,7 @@ const LOAD_BYTE: Code = [0x2d, 0, 0]
 const until = (condition: Code, steps: Code): Code => {
   return [0x02, 0x40, 0x03, 0x40, ...condition, 0x0d, 1, ...steps, 0x0c, 0, 0x0b, 0x0b]
 }
-const goOn = (bytes: number): Code => [...get(AT), ...constant(bytes), ADD, ...set(AT)]
+const advance = (bytes: number): Code => [...get(AT), ...constant(bytes), ADD, ...set(AT)]
 
 /** The table lookup for one of the eight bytes. The first byte uses the last table. */
 function lookUp(byte: number): Code {
@@ -83,11 +83,11 @@ function assemble(): Uint8Array<ArrayBuffer> {
     ...[...get(AT), ...load(0), ...get(CRC), LONG_XOR, ...tee(WORD), LOW_HALF, ...set(LOW)],
     ...[...get(WORD), ...long(32), LONG_RIGHT, LOW_HALF, ...set(HIGH), ...lookUp(0)],
     ...[1, 2, 3, 4, 5, 6, 7].flatMap((byte) => [...lookUp(byte), LONG_XOR]),
-    ...[...set(CRC), ...goOn(8)]
+    ...[...set(CRC), ...advance(8)]
   ]
   const one = [
     ...[...get(CRC), LOW_HALF, ...get(AT), ...LOAD_BYTE, XOR, ...constant(255), AND, ...constant(3), LEFT],
-    ...[...load(0), ...get(CRC), ...long(8), LONG_RIGHT, LONG_XOR, ...set(CRC), ...goOn(1)]
+    ...[...load(0), ...get(CRC), ...long(8), LONG_RIGHT, LONG_XOR, ...set(CRC), ...advance(1)]
   ]
   const locals = list([
     [3, I32],
@@ -99,7 +99,7 @@ function assemble(): Uint8Array<ArrayBuffer> {
     ...until([...get(AT), ...get(END), IS_NOT_LESS], one),
     ...[...get(CRC), 0x0b]
   ]
-  return program({ pages: 1, takes: [I64, I32], gives: [I64], body })
+  return program({ pages: 1, params: [I64, I32], results: [I64], body })
 }
 
 const tables = new Map<CrcKind, BigUint64Array>()
@@ -108,18 +108,18 @@ const tables = new Map<CrcKind, BigUint64Array>()
 function tablesOf(kind: CrcKind): BigUint64Array {
   const known = tables.get(kind)
   if (known !== undefined) return known
-  const made = new BigUint64Array(2_048)
+  const created = new BigUint64Array(2_048)
   for (let i = 0; i < 2_048; i++) {
     let value = BigInt(i)
     if (i < 256) for (let bit = 0; bit < 8; bit++) value = timesX(value, kind)
     else {
-      const before = made[i - 256] as bigint
-      value = (before >> 8n) ^ (made[Number(before & 0xffn)] as bigint)
+      const before = created[i - 256] as bigint
+      value = (before >> 8n) ^ (created[Number(before & 0xffn)] as bigint)
     }
-    made[i] = value
+    created[i] = value
   }
-  tables.set(kind, made)
-  return made
+  tables.set(kind, created)
+  return created
 }
 
 function timesX(value: bigint, { polynomial }: CrcKind): bigint {
@@ -141,8 +141,8 @@ export function joinCrcs(kind: CrcKind, parts: readonly { crc: bigint; size: num
 function powerOfX(kind: CrcKind, exponent: bigint): bigint {
   let power = 1n << BigInt(kind.bits - 1) // 1
   let square = power >> 1n // x
-  for (let left = exponent; left > 0n; left >>= 1n) {
-    if ((left & 1n) === 1n) power = multiply(kind, power, square)
+  for (let remaining = exponent; remaining > 0n; remaining >>= 1n) {
+    if ((remaining & 1n) === 1n) power = multiply(kind, power, square)
     square = multiply(kind, square, square)
   }
   return power

@@ -5,18 +5,18 @@
  */
 
 /** Wait for the next block, ms. A gigabit link delivers one every 9 ms. */
-const NEXT_MS = 12
+const WAIT_MS = 12
 /** Number of batches that skip the wait after a fruitless one. */
-export const IMPATIENT_BATCHES = 8
+export const SKIP_WAIT_BATCHES = 8
 /** A shorter block is hashed in far less time than a wait would take. */
-const WORTH_BYTES_MIN = 256 * 1024
+const WAIT_BYTES_MIN = 256 * 1024
 
 export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
   readonly #width: number
   readonly #onDue: () => void
   readonly #waiting: T[] = []
   #timer: NodeJS.Timeout | undefined
-  #impatient = 0
+  #skippedWaits = 0
 
   /** @param onDue is called when a wait has ended */
   constructor(width: number, onDue: () => void) {
@@ -40,19 +40,19 @@ export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
   add(one: T): void {
     this.#waiting.push(one)
     clearTimeout(this.#timer)
-    const mayWait = this.#impatient === 0 && one.bytes.length >= WORTH_BYTES_MIN
+    const mayWait = this.#skippedWaits === 0 && one.bytes.length >= WAIT_BYTES_MIN
     this.#timer =
-      mayWait && this.length % this.#width !== 0 ? setTimeout(() => this.#giveUp(), NEXT_MS) : undefined
+      mayWait && this.length % this.#width !== 0 ? setTimeout(() => this.#endWait(), WAIT_MS) : undefined
   }
 
   take(): T[] {
-    if (this.#impatient > 0) this.#impatient = this.isComplete ? 0 : this.#impatient - 1
+    if (this.#skippedWaits > 0) this.#skippedWaits = this.isComplete ? 0 : this.#skippedWaits - 1
     return this.#waiting.splice(0, this.#width)
   }
 
-  #giveUp(): void {
+  #endWait(): void {
     this.#timer = undefined
-    if (this.length < this.#width / 2) this.#impatient = IMPATIENT_BATCHES
+    if (this.length < this.#width / 2) this.#skippedWaits = SKIP_WAIT_BATCHES
     this.#onDue()
   }
 }

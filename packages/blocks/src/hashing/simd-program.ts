@@ -67,9 +67,13 @@ const store = (from: Code, at: number, value: Code): Code => [
   ...[...from, ...value],
   ...vector(0x0b, [4], unsigned(at))
 ]
-const right = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xad)]
-const left = (of: number, bits: number): Code => [...get(of), ...constant(bits), ...vector(0xab)]
-const rotated = (of: number, bits: number): Code => [...right(of, bits), ...left(of, 32 - bits), ...OR]
+const shiftRight = (local: number, bits: number): Code => [...get(local), ...constant(bits), ...vector(0xad)]
+const shiftLeft = (local: number, bits: number): Code => [...get(local), ...constant(bits), ...vector(0xab)]
+const rotated = (local: number, bits: number): Code => [
+  ...shiftRight(local, bits),
+  ...shiftLeft(local, 32 - bits),
+  ...OR
+]
 const sum = (first: Code, ...others: Code[]): Code => [...first, ...others.flatMap((one) => [...one, ...ADD])]
 
 /** Runs the body with the local at 0, at `step`, and so on while it is below `until`. */
@@ -79,9 +83,9 @@ const loop = (local: number, step: number, until: Code, body: Code): Code => [
 ]
 
 /** The large sigmas end with a third rotation, the small ones with a shift. */
-const sigma = (of: number, [x, y, z]: readonly [number, number, number], last = rotated): Code => [
-  ...[...rotated(of, x), ...rotated(of, y), ...XOR],
-  ...[...last(of, z), ...XOR]
+const sigma = (local: number, [x, y, z]: readonly [number, number, number], last = rotated): Code => [
+  ...[...rotated(local, x), ...rotated(local, y), ...XOR],
+  ...[...last(local, z), ...XOR]
 ]
 
 /** Shuffles two vectors: 0 … 3 are the words of the first, 4 … 7 those of the second. */
@@ -131,14 +135,14 @@ function readWords(width: Width): Code {
 /** Computes the word of W that is 16 after the current one. */
 function nextWord(width: Width): Code {
   const at = (n: number, half: number): number => SCHEDULE_AT + wordAt(width, n, half)
-  const made = (half: number): Code => {
+  const computed = (half: number): Code => {
     const w = (n: number): Code => load(get(WORD), at(n, half))
     const [x, y] = [SCRATCH, SCRATCH + 1]
-    const word = sum(w(0), sigma(x, [7, 18, 3], right), w(9), sigma(y, [17, 19, 10], right))
+    const word = sum(w(0), sigma(x, [7, 18, 3], shiftRight), w(9), sigma(y, [17, 19, 10], shiftRight))
     return [...w(1), ...set(x), ...w(14), ...set(y), ...word, ...set(SCRATCH + 2 + half)]
   }
   const stored = (half: number): Code => store(get(WORD), at(16, half), get(SCRATCH + 2 + half))
-  return [...eachHalf(width, made), ...eachHalf(width, stored)]
+  return [...eachHalf(width, computed), ...eachHalf(width, stored)]
 }
 
 /** One of the 64 rounds. It renames the locals instead of shifting a … h. */
@@ -188,5 +192,5 @@ export function lanesProgram(width: Width): Uint8Array<ArrayBuffer> {
     [16 + SCRATCH_LOCALS, V128]
   ])
   const body = [...locals, ...loop(OFFSET, 64, get(UNTIL), compress(width)), END]
-  return program({ pages: MEMORY_PAGES, takes: [I32], gives: [], body })
+  return program({ pages: MEMORY_PAGES, params: [I32], results: [], body })
 }

@@ -11,17 +11,17 @@ import { LAYOUT, lanesProgram, type MemoryLayout, type Width } from './simd-prog
 const SHA_INSTRUCTIONS_RATE = 800
 /** Repetitions and size of each measurement. The fastest run counts. */
 const TRIES = 6
-const TRIED_BYTES = 131_072
+const SAMPLE_BYTES = 131_072
 
 /** V8 fuses vector pairs into AVX2 only with an experimental flag, set while this module compiles. */
-const WIDENS = process.arch === 'x64'
-const WIDE_FLAGS = WIDENS ? ['experimental-wasm-revectorize'] : []
+const CAN_WIDEN = process.arch === 'x64'
+const WIDE_FLAGS = CAN_WIDEN ? ['experimental-wasm-revectorize'] : []
 /**
  * Tiered and lazy compilation are disabled meanwhile: they would prevent fusing and distort the measurement.
  */
-const LATE_FLAGS = ['liftoff', 'wasm-lazy-compilation']
+const TIERING_FLAGS = ['liftoff', 'wasm-lazy-compilation']
 
-function leastMs(work: () => unknown): number {
+function fastestMs(work: () => unknown): number {
   const once = (): number => {
     const startedMs = performance.now()
     work()
@@ -32,8 +32,8 @@ function leastMs(work: () => unknown): number {
 
 /** Detects SHA instructions by timing, since there is no portable query. Takes about a millisecond. */
 export function hasShaInstructions(digest: typeof hash = hash): boolean {
-  const bytes = new Uint8Array(TRIED_BYTES)
-  return (1_000 / leastMs(() => digest('sha256', bytes))) * (TRIED_BYTES / 2 ** 20) > SHA_INSTRUCTIONS_RATE
+  const bytes = new Uint8Array(SAMPLE_BYTES)
+  return (1_000 / fastestMs(() => digest('sha256', bytes))) * (SAMPLE_BYTES / 2 ** 20) > SHA_INSTRUCTIONS_RATE
 }
 
 /** The compiled module and initial memory contents, as passed to workers. */
@@ -64,35 +64,35 @@ function compile(bytes: Uint8Array<ArrayBuffer>): WebAssembly.Module {
   if (!isV8TuningEnabled()) return new WebAssembly.Module(bytes)
   const set = (on: readonly string[], off: readonly string[]): void =>
     setFlagsFromString([...on.map((flag) => `--${flag}`), ...off.map((flag) => `--no-${flag}`)].join(' '))
-  set(WIDE_FLAGS, LATE_FLAGS)
+  set(WIDE_FLAGS, TIERING_FLAGS)
   try {
     return new WebAssembly.Module(bytes)
   } finally {
-    set(LATE_FLAGS, WIDE_FLAGS)
+    set(TIERING_FLAGS, WIDE_FLAGS)
   }
 }
 
-export interface Chosen {
+export interface SimdVariant {
   lanes: Lanes
   /** The smallest batch that beats hashing the blocks one by one. */
   least: number
 }
 
 /** Undefined if OpenSSL is as fast, or if V8 has no SIMD (before SSE4.1). Takes tens of milliseconds. */
-export function chooseLanes(digest: typeof hash = hash): Chosen | undefined {
+export function chooseLanes(digest: typeof hash = hash): SimdVariant | undefined {
   if (hasShaInstructions(digest) || !WebAssembly.validate(lanesProgram(4))) return undefined
-  const blocks = Array.from({ length: 8 }, () => randomBytes(TRIED_BYTES / 4))
-  const aloneMs = leastMs(() => digest('sha256', blocks[0] as Uint8Array))
-  let best: (Chosen & { msPerBlock: number }) | undefined
-  for (const width of WIDENS && isV8TuningEnabled() ? ([8, 4] as const) : ([4] as const)) {
-    const [lanes, some] = [createLanes(width), blocks.slice(0, width)]
-    const beside = hashBeside(lanes)
-    if (`${beside(some)}` !== `${some.map((bytes) => digest('sha256', bytes))}`) continue
-    const ms = leastMs(() => beside(some))
-    if (ms / width < (best?.msPerBlock ?? aloneMs))
-      best = { lanes, least: Math.max(2, Math.floor(ms / aloneMs) + 1), msPerBlock: ms / width }
+  const blocks = Array.from({ length: 8 }, () => randomBytes(SAMPLE_BYTES / 4))
+  const singleMs = fastestMs(() => digest('sha256', blocks[0] as Uint8Array))
+  let best: (SimdVariant & { msPerBlock: number }) | undefined
+  for (const width of CAN_WIDEN && isV8TuningEnabled() ? ([8, 4] as const) : ([4] as const)) {
+    const [lanes, batch] = [createLanes(width), blocks.slice(0, width)]
+    const hashBatch = hashBeside(lanes)
+    if (`${hashBatch(batch)}` !== `${batch.map((bytes) => digest('sha256', bytes))}`) continue
+    const ms = fastestMs(() => hashBatch(batch))
+    if (ms / width < (best?.msPerBlock ?? singleMs))
+      best = { lanes, least: Math.max(2, Math.floor(ms / singleMs) + 1), msPerBlock: ms / width }
     // Four lanes cannot be twice as fast as OpenSSL.
-    if (best !== undefined && 2 * best.msPerBlock < aloneMs) break
+    if (best !== undefined && 2 * best.msPerBlock < singleMs) break
   }
   return best && { lanes: best.lanes, least: best.least }
 }

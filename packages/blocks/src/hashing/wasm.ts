@@ -26,15 +26,15 @@ interface Program {
   /** Memory size in pages of 64 KiB. */
   pages: number
   /** The parameter and result types of `run`. */
-  takes: Code
-  gives: Code
+  params: Code
+  results: Code
   /** Its locals and instructions. */
   body: Code
 }
 
 /** Exports `memory` and `run`. */
-export function program({ pages, takes, gives, body }: Program): Uint8Array<ArrayBuffer> {
-  const type = [FUNCTION, ...list(takes.map((one) => [one])), ...list(gives.map((one) => [one]))]
+export function program({ pages, params, results, body }: Program): Uint8Array<ArrayBuffer> {
+  const type = [FUNCTION, ...list(params.map((one) => [one])), ...list(results.map((one) => [one]))]
   return Uint8Array.from([
     ...[0, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
     ...section(1, [type]),

@@ -89,9 +89,10 @@ export function jobRunner(
     if ('blocks' in job) {
       // All blocks of a file but the last have the same length.
       const longest = Math.max(...job.blocks.map(({ bytes }) => bytes.length))
-      const alike = job.blocks.filter(({ name, bytes }) => name === 'sha256' && bytes.length === longest)
-      const found = multi && alike.length >= multi.least ? multi.hash(alike.map(({ bytes }) => bytes)) : []
-      return job.blocks.map((one) => found[alike.indexOf(one)] ?? hash(one.name, one.bytes))
+      const sameLength = job.blocks.filter(({ name, bytes }) => name === 'sha256' && bytes.length === longest)
+      const found =
+        multi && sameLength.length >= multi.least ? multi.hash(sameLength.map(({ bytes }) => bytes)) : []
+      return job.blocks.map((one) => found[sameLength.indexOf(one)] ?? hash(one.name, one.bytes))
     }
     if (job.algorithms !== undefined) streams.set(job.stream, { algorithms: job.algorithms })
     const stream = streams.get(job.stream)

@@ -6,13 +6,13 @@ import { Worker } from 'node:worker_threads'
 import { CairnError } from '@cairn/core'
 import { limitYoungGeneration } from '#young'
 import { crcBy } from './crc.ts'
-import { type Chosen, hashBeside } from './simd-sha256.ts'
+import { hashBeside, type SimdVariant } from './simd-sha256.ts'
 import { type Job, jobRunner, sumFactory } from './worker-main.ts'
 
 export interface HashWorkerOptions {
   /** Added to the thread's nice value, so that it yields to the event loop. Linux only. */
-  nicer?: number
-  simd?: Chosen | undefined
+  niceIncrement?: number
+  simd?: SimdVariant | undefined
 }
 
 export class HashWorker {
@@ -67,13 +67,13 @@ export class HashWorker {
   }
 }
 
-function sourceOf({ nicer = 0, simd }: HashWorkerOptions): string {
+function sourceOf({ niceIncrement = 0, simd }: HashWorkerOptions): string {
   const modules = ['worker_threads', 'crypto', 'zlib', 'os'].map((name) => `require('node:${name}')`)
   const multi = simd && `{ least: ${simd.least}, hash: (${hashBeside})(threads.workerData) }`
   // On Linux, process id 0 means the calling thread; elsewhere it would be the whole process.
-  const isNicer = nicer > 0 && process.platform === 'linux'
+  const isNicer = niceIncrement > 0 && process.platform === 'linux'
   return `((threads, crypto, zlib, os) => {
-    if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${nicer}))
+    if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${niceIncrement}))
     const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}), ${multi})
     threads.parentPort.on('message', (job) => threads.parentPort.postMessage(run(job)))
   })(${modules})`

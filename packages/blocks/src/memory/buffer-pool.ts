@@ -36,7 +36,7 @@ interface FreeList {
    */
   readonly dropped: WeakRef<ArrayBufferLike>[]
   /** Low-water mark of the free list since the last trim. */
-  least: number
+  lowWater: number
 }
 
 function uncollected({ dropped }: FreeList, size: number): Uint8Array | undefined {
@@ -48,53 +48,57 @@ function uncollected({ dropped }: FreeList, size: number): Uint8Array | undefine
 }
 
 export function createBuffers({ sizes, bytesMin, keptBytesMax, make }: BuffersOptions): Buffers {
-  const shelves = new Map<number, FreeList>(sizes.map((size) => [size, { free: [], dropped: [], least: 0 }]))
+  const freeLists = new Map<number, FreeList>(
+    sizes.map((size) => [size, { free: [], dropped: [], lowWater: 0 }])
+  )
   /** Reference counts. They keep a double release from lending one buffer to two blocks. */
-  const borrowed = new WeakMap<ArrayBufferLike, number>()
-  let kept = 0
-  let watched = false
+  const refCounts = new WeakMap<ArrayBufferLike, number>()
+  let pooledBytes = 0
+  let isTrimScheduled = false
 
-  const letGo = (): void => {
-    watched = false
-    for (const [size, shelf] of shelves) {
-      for (const { buffer } of shelf.free.splice(0, shelf.least)) shelf.dropped.push(new WeakRef(buffer))
-      kept -= shelf.least * size
-      shelf.least = shelf.free.length
+  const trim = (): void => {
+    isTrimScheduled = false
+    for (const [size, freeList] of freeLists) {
+      for (const { buffer } of freeList.free.splice(0, freeList.lowWater))
+        freeList.dropped.push(new WeakRef(buffer))
+      pooledBytes -= freeList.lowWater * size
+      freeList.lowWater = freeList.free.length
     }
-    if (kept > 0) watch()
+    if (pooledBytes > 0) scheduleTrim()
   }
-  const watch = (): void => {
-    if (watched) return
-    watched = true
-    setTimeout(letGo, UNUSED_MS).unref()
+  const scheduleTrim = (): void => {
+    if (isTrimScheduled) return
+    isTrimScheduled = true
+    setTimeout(trim, UNUSED_MS).unref()
   }
   return {
     take(length) {
       const size = length < bytesMin ? undefined : sizes.find((one) => length <= one)
       if (size === undefined) return make(length)
-      const shelf = shelves.get(size) as FreeList
-      const known = shelf.free.pop()
-      if (known !== undefined) kept -= size
-      shelf.least = Math.min(shelf.least, shelf.free.length)
-      const buffer = known ?? uncollected(shelf, size) ?? make(size)
-      borrowed.set(buffer.buffer, 1)
+      const freeList = freeLists.get(size) as FreeList
+      const known = freeList.free.pop()
+      if (known !== undefined) pooledBytes -= size
+      freeList.lowWater = Math.min(freeList.lowWater, freeList.free.length)
+      const buffer = known ?? uncollected(freeList, size) ?? make(size)
+      refCounts.set(buffer.buffer, 1)
       return buffer.subarray(0, length)
     },
     give({ buffer }) {
-      const others = (borrowed.get(buffer) ?? 0) - 1
-      if (others > 0) borrowed.set(buffer, others)
+      const others = (refCounts.get(buffer) ?? 0) - 1
+      if (others > 0) refCounts.set(buffer, others)
       if (others !== 0) return
-      borrowed.delete(buffer)
+      refCounts.delete(buffer)
       const size = buffer.byteLength
-      if (kept + size > keptBytesMax) return void shelves.get(size)?.dropped.push(new WeakRef(buffer))
-      shelves.get(size)?.free.push(new Uint8Array(buffer, 0, size))
-      kept += size
-      watch()
+      if (pooledBytes + size > keptBytesMax)
+        return void freeLists.get(size)?.dropped.push(new WeakRef(buffer))
+      freeLists.get(size)?.free.push(new Uint8Array(buffer, 0, size))
+      pooledBytes += size
+      scheduleTrim()
     },
     share({ buffer }) {
-      const users = borrowed.get(buffer)
-      if (users !== undefined) borrowed.set(buffer, users + 1)
+      const users = refCounts.get(buffer)
+      if (users !== undefined) refCounts.set(buffer, users + 1)
     },
-    has: ({ buffer }) => borrowed.has(buffer)
+    has: ({ buffer }) => refCounts.has(buffer)
   }
 }

@@ -12,8 +12,8 @@ const { Buffer: NodeBuffer } = globalThis as { Buffer?: typeof Buffer }
 /** Like `target.set(source, at)`, for arrays that do not overlap. */
 export function copyInto(target: Uint8Array, source: Uint8Array, at = 0): void {
   const { length } = source
-  const isWorth = length >= LONG_BYTES && at + length <= target.length
-  if (isWorth && NodeBuffer !== undefined && ('growable' in target.buffer || 'growable' in source.buffer))
+  const isLarge = length >= LONG_BYTES && at + length <= target.length
+  if (isLarge && NodeBuffer !== undefined && ('growable' in target.buffer || 'growable' in source.buffer))
     NodeBuffer.from(target.buffer, target.byteOffset + at, length).fill(source)
   else target.set(source, at)
 }

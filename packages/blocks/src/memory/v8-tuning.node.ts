@@ -9,14 +9,14 @@ import { runInNewContext } from 'node:vm'
 import { enableV8Tuning, isV8TuningEnabled } from './v8-opt-in.ts'
 
 /** Bytes between forced collections. At 8 MiB, full collections only halve; at 16 MiB there is no gain. */
-const BETWEEN_BYTES = 4 * 1024 * 1024
+const COLLECT_EVERY_BYTES = 4 * 1024 * 1024
 
 type Collect = (options: { type: 'minor' }) => void
 
 let collect: Collect | undefined
 let bytes = 0
 /** Target semi-space size in bytes; 0 while V8 decides. */
-let wanted = 0
+let targetBytes = 0
 
 /**
  * Accounts for short-lived off-heap bytes, and forces a minor collection as they add up. Only after opt-in.
@@ -24,7 +24,7 @@ let wanted = 0
 export function recordGarbage(length: number): void {
   if (!isV8TuningEnabled()) return
   bytes += length
-  if (bytes < BETWEEN_BYTES) return
+  if (bytes < COLLECT_EVERY_BYTES) return
   bytes = 0
   collect ??= collector()
   collect({ type: 'minor' })
@@ -54,8 +54,8 @@ const GROWTH_PERCENT_MAX = 100
 export function setYoung(semiSpaceBytes: number): void {
   enableV8Tuning()
   if (!isV8TuningEnabled()) return
-  if (wanted === 0) watchCollections()
-  wanted = semiSpaceBytes
+  if (targetBytes === 0) watchCollections()
+  targetBytes = semiSpaceBytes
   grow()
   setFlagsFromString('--no-parallel-scavenge')
   boundOld()
@@ -81,7 +81,7 @@ function grow(): void {
     collect({ type: 'minor' })
   }
   // Give up if V8 does not follow, because these collections would trigger the next attempt.
-  if (isTooSmall()) wanted = 0
+  if (isTooSmall()) targetBytes = 0
   limitYoungGeneration()
 }
 
@@ -106,13 +106,15 @@ function watchCollections(): void {
 
 /** Call when a new worker thread is online: starting one resets V8's growth factor for all threads. */
 export function limitYoungGeneration(): void {
-  if (wanted > 0) setFlagsFromString('--semi-space-growth-factor=1')
+  if (targetBytes > 0) setFlagsFromString('--semi-space-growth-factor=1')
 }
 
 /** Compares the capacity of a semi-space, not `space_size`: on Node 26 that counts only pages in use. */
 function isTooSmall(): boolean {
   const space = getHeapSpaceStatistics().find(({ space_name }) => space_name === 'new_space')
-  return space !== undefined && space.space_used_size + space.space_available_size < USABLE_SHARE * wanted
+  return (
+    space !== undefined && space.space_used_size + space.space_available_size < USABLE_SHARE * targetBytes
+  )
 }
 
 /** Obtains V8's `gc` function. */

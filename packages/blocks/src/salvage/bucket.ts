@@ -36,7 +36,7 @@ import { createDraft, type Draft } from './draft.ts'
 import { type BucketRemains, rebuildIndex } from './index-blocks.ts'
 
 /** Entries that are counted per step. */
-const COUNTED_AT_ONCE = 10_000
+const COUNT_BATCH_ENTRIES = 10_000
 /** The first key after all entries of versions. */
 const VERSIONS_END = `${VERSIONS_PREFIX.slice(0, -1)}\x01`
 
@@ -65,7 +65,7 @@ export interface Salvaged {
 }
 
 interface Salvage extends SalvageOptions {
-  readonly remains: BucketRemains
+  readonly surviving: BucketRemains
   readonly draft: Draft
   readonly losses: Losses
   /** The current state. */
@@ -75,16 +75,16 @@ interface Salvage extends SalvageOptions {
 
 export async function salvageBucket(
   root: CID,
-  remains: BucketRemains,
+  surviving: BucketRemains,
   options: SalvageOptions
 ): Promise<Salvaged> {
-  const draft = createDraft(remains.getBlock, options.secret, options.pause)
-  const { tree, ranges: found } = await rebuildIndex(root, remains, draft)
-  const state: Salvage = { ...options, remains, draft, losses: noLosses(), tree, isNew: found.length > 0 }
+  const draft = createDraft(surviving.getBlock, options.secret, options.pause)
+  const { tree, ranges: found } = await rebuildIndex(root, surviving, draft)
+  const state: Salvage = { ...options, surviving, draft, losses: noLosses(), tree, isNew: found.length > 0 }
   const recorded = await lostRangesOf(tree, draft.getBlock)
   const lost = [...found]
   for (const range of recorded)
-    lost.push(...(remains.isLost(range.cid) ? [range] : await restoreRange(state, range)))
+    lost.push(...(surviving.isLost(range.cid) ? [range] : await restoreRange(state, range)))
   const marks = found.some((range) => contains(range, SETTINGS_KEY)) ? await resetSettings(state) : {}
   const isVersioned = decodeSettings(await find(state, SETTINGS_KEY)).versioning !== undefined
   const ranges = lost.flatMap((range) => visiblePart(range, isVersioned))
@@ -107,8 +107,8 @@ async function write(state: Salvage, changes: Parameters<Draft['apply']>[1]): Pr
 
 /** Adds the objects below a block that has returned, unless written since. Returns what is still lost. */
 async function restoreRange(state: Salvage, { cid, outdated }: LostRange): Promise<readonly LostRange[]> {
-  const { draft, remains } = state
-  const { tree, ranges } = await rebuildIndex(cid, remains, draft)
+  const { draft, surviving } = state
+  const { tree, ranges } = await rebuildIndex(cid, surviving, draft)
   const restored = async function* (): AsyncGenerator<ObjectChange, void> {
     for await (const change of ownChanges(tree, draft.getBlock)) {
       // Other internal entries leave no record when they are deleted.
@@ -178,7 +178,7 @@ async function* markObjects(
   state: Salvage,
   ranges: readonly LostRange[]
 ): AsyncGenerator<ObjectChange, void> {
-  const { remains, draft, losses } = state
+  const { surviving, draft, losses } = state
   let lastVersioned: string | undefined
   for await (const { key, object } of ownChanges(state.tree, draft.getBlock)) {
     if (object === undefined || key.startsWith(RANGES_PREFIX)) continue
@@ -190,7 +190,7 @@ async function* markObjects(
     if (versioned !== undefined && versioned !== lastVersioned) yield* lostLatest(state, versioned, object)
     lastVersioned = versioned
     const { lost = false, ...intact } = object
-    const isLost = isPlaceholder(object) || (await isDamagedFile(remains, object.cid))
+    const isLost = isPlaceholder(object) || (await isDamagedFile(surviving, object.cid))
     if (isLost && versioned !== undefined) addLost(losses, { key: versioned, versionId: versionIdOf(object) })
     else if (isLost && !key.startsWith(HIDDEN)) addLost(losses, { key })
     // Other internal entries, such as the parts of uploads, are read for their attributes.
@@ -231,7 +231,7 @@ async function recount(state: Salvage): Promise<void> {
     page: (options) => pageOf(tree, draft.getBlock, { ...options, ignoreLost: true })
   })
   let counters: Counters | undefined
-  do counters = await countMore(view, counters, COUNTED_AT_ONCE)
+  do counters = await countMore(view, counters, COUNT_BATCH_ENTRIES)
   while (counters.cursor !== undefined)
   await write(state, [countersChange(counters, state.emptyFile)])
 }

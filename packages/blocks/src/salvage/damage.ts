@@ -54,24 +54,24 @@ export function addLost(losses: Losses, object: LostObject): void {
 }
 
 /** Whether a file has a lost block. Its leaves are not read. */
-export async function isDamagedFile(remains: Remains, cid: CID): Promise<boolean> {
+export async function isDamagedFile(surviving: Remains, cid: CID): Promise<boolean> {
   if (isInlined(cid)) return false
-  if (remains.isLost(keptAs(cid))) return true
+  if (surviving.isLost(keptAs(cid))) return true
   if (cid.code === CODECS.raw) return false
-  for (const link of linksOf(cid, await remains.getBlock(cid)))
-    if (await isDamagedFile(remains, link.cid)) return true
+  for (const link of linksOf(cid, await surviving.getBlock(cid)))
+    if (await isDamagedFile(surviving, link.cid)) return true
   return false
 }
 
 /** The lost files and directories of a plain tree. The path of its root is a dot. */
-export async function lossesOfTree(root: CID, remains: Remains): Promise<Losses> {
+export async function lossesOfTree(root: CID, surviving: Remains): Promise<Losses> {
   const losses = noLosses()
   const add = (path: string) => addLost(losses, { key: path || '.' })
-  if (remains.isLost(root)) add('')
+  if (surviving.isLost(root)) add('')
   else {
-    const entries = walk(root, remains.getBlock, { onLeftOut() {}, onUnreadable: ({ path }) => add(path) })
+    const entries = walk(root, surviving.getBlock, { onLeftOut() {}, onUnreadable: ({ path }) => add(path) })
     for await (const { type, cid, path } of entries)
-      if (type === 'file' && (await isDamagedFile(remains, cid))) add(path.join('/'))
+      if (type === 'file' && (await isDamagedFile(surviving, cid))) add(path.join('/'))
   }
   return losses
 }

@@ -29,17 +29,17 @@ export interface Rebuilt {
   readonly ranges: readonly LostRange[]
 }
 
-export async function rebuildIndex(root: CID, remains: BucketRemains, draft: Draft): Promise<Rebuilt> {
+export async function rebuildIndex(root: CID, surviving: BucketRemains, draft: Draft): Promise<Rebuilt> {
   const ranges: LostRange[] = []
   const headless: LostRange[] = []
-  const { deltas, tree } = await readableLayers(root, remains, ranges)
+  const { deltas, tree } = await readableLayers(root, surviving, ranges)
   if (tree === undefined) headless.push(...ranges.filter(({ outdated }) => !outdated))
-  const pruned = tree && (await prune({ cid: tree }, { remains, draft, ranges, headless }))
+  const pruned = tree && (await prune({ cid: tree }, { surviving, draft, ranges, headless }))
   const orphans =
-    headless.length === 0 ? [] : await objectsOfOrphans(await remains.orphans(), remains.getBlock)
+    headless.length === 0 ? [] : await objectsOfOrphans(await surviving.orphans(), surviving.getBlock)
   const adopted = orphans.filter(({ key }) => headless.some((range) => contains(range, key)))
   const changes = async function* (): AsyncGenerator<ObjectChange, void> {
-    for await (const entry of mergeDeltas(deltas, () => false, remains.getBlock)) {
+    for await (const entry of mergeDeltas(deltas, () => false, surviving.getBlock)) {
       const { key } = entry
       if (isRemoved(entry)) yield* [{ key }, ...deletionRecords(ranges, [key])]
       else yield { key, object: objectOf(entry) }
@@ -65,40 +65,40 @@ export async function rebuildIndex(root: CID, remains: BucketRemains, draft: Dra
  */
 async function readableLayers(
   root: CID,
-  remains: BucketRemains,
+  surviving: BucketRemains,
   ranges: LostRange[]
 ): Promise<{ deltas: DeltaBlock[]; tree: CID | undefined }> {
   const deltas: DeltaBlock[] = []
   for (let cid: CID | undefined = root; cid !== undefined; ) {
-    if (remains.isLost(cid)) {
-      const earlier: CID | undefined = await remains.rootBefore(cid)
+    if (surviving.isLost(cid)) {
+      const earlier: CID | undefined = await surviving.rootBefore(cid)
       ranges.push({ from: '', cid, outdated: earlier !== undefined })
       cid = earlier
       continue
     }
-    const bytes = await remains.getBlock(cid)
+    const bytes = await surviving.getBlock(cid)
     if (!isDeltaBlock({ cid, bytes })) return { deltas, tree: cid }
     const block = decodeDelta(cid, bytes)
-    if (block.kind !== 'manifest') deltas.push(...(await readableRun(cid, remains, ranges)))
+    if (block.kind !== 'manifest') deltas.push(...(await readableRun(cid, surviving, ranges)))
     else
       for (const { link } of block.entries)
-        deltas.push(...(await readableRun(targetOf(link), remains, ranges)))
+        deltas.push(...(await readableRun(targetOf(link), surviving, ranges)))
     cid = block.below && targetOf(block.below)
   }
   return { deltas, tree: undefined }
 }
 
 /** A run without its lost leaves. A log counts as a run of one leaf. */
-async function readableRun(cid: CID, remains: Remains, ranges: LostRange[]): Promise<DeltaBlock[]> {
-  if (remains.isLost(cid)) {
+async function readableRun(cid: CID, surviving: Remains, ranges: LostRange[]): Promise<DeltaBlock[]> {
+  if (surviving.isLost(cid)) {
     ranges.push({ from: '', cid, outdated: true })
     return []
   }
-  const run = decodeDelta(cid, await remains.getBlock(cid))
+  const run = decodeDelta(cid, await surviving.getBlock(cid))
   if (run.kind !== 'index') return [run]
   const entries = run.entries.filter(({ key, link }, i) => {
     const leaf = targetOf(link)
-    if (!remains.isLost(leaf)) return true
+    if (!surviving.isLost(leaf)) return true
     ranges.push({ from: key, to: run.entries[i + 1]?.key, cid: leaf, outdated: true })
     return false
   })
@@ -106,7 +106,7 @@ async function readableRun(cid: CID, remains: Remains, ranges: LostRange[]): Pro
 }
 
 interface Pruning {
-  readonly remains: Remains
+  readonly surviving: Remains
   readonly draft: Draft
   readonly ranges: LostRange[]
   /** Those of the ranges whose lost node may have left orphans. */
@@ -121,9 +121,9 @@ async function prune(
   position: NodePosition,
   pruning: Pruning
 ): Promise<{ cid: CID; entry?: NodeEntry } | undefined> {
-  const { remains, draft, ranges, headless } = pruning
+  const { surviving, draft, ranges, headless } = pruning
   const { cid, from = '', to } = position
-  if (remains.isLost(cid)) {
+  if (surviving.isLost(cid)) {
     // The entries of a base and of earlier ranges concern keys anywhere in the bucket.
     const isAll = from === HIDDEN || from.startsWith(RANGES_PREFIX)
     const range = { ...(isAll ? { from: '' } : { from, to }), cid, outdated: false }
@@ -132,7 +132,7 @@ async function prune(
     return undefined
   }
   if (position.level === 0) return { cid }
-  const node = nodeAt(position, await remains.getBlock(cid))
+  const node = nodeAt(position, await surviving.getBlock(cid))
   if (node.level === 0) return { cid }
   const before = ranges.length
   const entries: NodeEntry[] = []

@@ -88,8 +88,8 @@ async function plan(
 }
 
 function otherEncryption({ name, encrypted }: TrashEntry): CairnError {
-  const how = encrypted ? 'without' : 'with'
-  return new CairnError('BAD_REQUEST', `nothing was restored: ${name} was re-created ${how} encryption`, {
+  const options = encrypted ? 'without' : 'with'
+  return new CairnError('BAD_REQUEST', `nothing was restored: ${name} was re-created ${options} encryption`, {
     hint: 'copy its current files elsewhere, remove the name, and restore again'
   })
 }

@@ -19,9 +19,9 @@ export const CAR_ROOTS_MAX = 1024
 const CID_BYTES_MAX = 128
 const SECTION_BYTES_MAX = BLOCK_BYTES_MAX + CID_BYTES_MAX
 /** Smaller blocks are coalesced into writes of this size. Larger ones are not copied. */
-const GATHER_BYTES = 64 * 1024
-/** The length prefix of a section below `GATHER_BYTES` takes at most three bytes. */
-const LENGTH_BYTES_HERE = 3
+const COALESCE_BYTES = 64 * 1024
+/** The length prefix of a section below `COALESCE_BYTES` takes at most three bytes. */
+const SMALL_PREFIX_BYTES_MAX = 3
 
 /** The first section of a version 2 file: a header with only the version. */
 const V2_PRAGMA = Uint8Array.of(0xa1, 0x67, 0x76, 0x65, 0x72, 0x73, 0x69, 0x6f, 0x6e, 0x02)
@@ -36,20 +36,20 @@ export async function* carOf(
   if (roots.length > CAR_ROOTS_MAX) throw new RangeError(`${roots.length} roots`)
   const header = encodeHeader(roots)
   let parts: Uint8Array[] = [varintBytes(header.length), header]
-  let gathered = header.length
+  let buffered = header.length
   for await (const { cid, bytes } of blocks) {
     const prefix = [varintBytes(cid.bytes.length + bytes.length), cid.bytes]
     parts.push(...prefix)
-    gathered += cid.bytes.length
-    if (bytes.length < GATHER_BYTES) {
+    buffered += cid.bytes.length
+    if (bytes.length < COALESCE_BYTES) {
       parts.push(bytes)
-      gathered += bytes.length
-      if (gathered < GATHER_BYTES) continue
+      buffered += bytes.length
+      if (buffered < COALESCE_BYTES) continue
     }
     yield concat(parts)
     parts = []
-    gathered = 0
-    if (bytes.length >= GATHER_BYTES) yield bytes
+    buffered = 0
+    if (bytes.length >= COALESCE_BYTES) yield bytes
   }
   if (parts.length > 0) yield concat(parts)
 }
@@ -99,7 +99,7 @@ export async function readCar(source: ByteSource, options: ReadCarOptions = {}):
     if (skip < 0n || size < 1n || offset + size > BigInt(Number.MAX_SAFE_INTEGER))
       badCar('its header has an invalid data offset')
     await input.skip(Number(skip))
-    input.left = Number(size)
+    input.remaining = Number(size)
     return { version: 2, roots: decodeHeader(await input.header()), blocks: sections(input, verify) }
   } catch (error) {
     await input.close()
@@ -113,7 +113,7 @@ async function* sections(
 ): AsyncGenerator<Block, void> {
   try {
     while (!(await input.isAtEnd())) {
-      const block = input.blockHere() ?? (await nextBlock(input))
+      const block = input.bufferedBlock() ?? (await nextBlock(input))
       if (block.cid.multihash.code !== HASHES['sha2-256']) await loadHashOf(block.cid)
       verify(block.cid, block.bytes)
       yield block
@@ -132,8 +132,8 @@ async function nextBlock(input: Input): Promise<Block> {
 
 function blockIn(section: Uint8Array): Block {
   // Copy, because a CID retains the buffer that it was parsed from. `Buffer.slice` would not copy.
-  const usual = defaultCid(new Uint8Array(section.subarray(0, DEFAULT_CID_BYTES)))
-  if (usual !== undefined) return { cid: usual, bytes: section.subarray(DEFAULT_CID_BYTES) }
+  const common = defaultCid(new Uint8Array(section.subarray(0, DEFAULT_CID_BYTES)))
+  if (common !== undefined) return { cid: common, bytes: section.subarray(DEFAULT_CID_BYTES) }
   const start = new Uint8Array(section.subarray(0, CID_BYTES_MAX))
   let cid: CID
   let rest: Uint8Array
@@ -166,12 +166,12 @@ class Input {
   /** Blocks from this length on are copied out of the pieces into memory of their own. */
   readonly #copied: number
   /** The number of bytes that may still be read. */
-  left = Number.POSITIVE_INFINITY
+  remaining = Number.POSITIVE_INFINITY
 
   constructor(source: ByteSource, { memory, reused = false }: ReadCarOptions) {
     this.#memory = memory
     this.#reused = reused
-    this.#copied = memory === undefined && !reused ? Number.POSITIVE_INFINITY : GATHER_BYTES
+    this.#copied = memory === undefined && !reused ? Number.POSITIVE_INFINITY : COALESCE_BYTES
     this.#pieces = Symbol.asyncIterator in source ? source[Symbol.asyncIterator]() : source[Symbol.iterator]()
   }
 
@@ -193,7 +193,7 @@ class Input {
   }
 
   /** Advances to the next non-empty piece. Returns false at the end. */
-  async #more(): Promise<boolean> {
+  async #fill(): Promise<boolean> {
     while (this.#piece.length === 0) {
       const next = this.#next ?? (await this.#read())
       this.#next = undefined
@@ -204,25 +204,25 @@ class Input {
   }
 
   async isAtEnd(): Promise<boolean> {
-    if (this.left === 0) return true
-    if (await this.#more()) return false
-    return this.left === Number.POSITIVE_INFINITY || badCar('it is truncated')
+    if (this.remaining === 0) return true
+    if (await this.#fill()) return false
+    return this.remaining === Number.POSITIVE_INFINITY || badCar('it is truncated')
   }
 
   /** Synchronous fast path for a small block that is completely buffered. */
-  blockHere(): Block | undefined {
+  bufferedBlock(): Block | undefined {
     const piece = this.#piece
     let length = 0
     let at = 0
     for (let scale = 1; ; scale *= 128) {
       const byte = piece[at++]
-      if (byte === undefined || at > LENGTH_BYTES_HERE) return undefined
+      if (byte === undefined || at > SMALL_PREFIX_BYTES_MAX) return undefined
       length += (byte & 127) * scale
       if (byte < 128) break
     }
     const end = at + length
-    if (length >= GATHER_BYTES || end > piece.length || end > this.left) return undefined
-    this.left -= end
+    if (length >= COALESCE_BYTES || end > piece.length || end > this.remaining) return undefined
+    this.remaining -= end
     this.#piece = piece.subarray(end)
     return blockIn(this.#reused ? new Uint8Array(piece.subarray(at, end)) : piece.subarray(at, end))
   }
@@ -231,25 +231,25 @@ class Input {
   async block(length: number): Promise<Block> {
     if (length < this.#copied) return blockIn(await this.take(length))
     const start = await this.take(Math.min(length, CID_BYTES_MAX))
-    const { cid, bytes: begun } = blockIn(start)
-    const bytes = this.#memoryFor(length - start.length + begun.length)
-    if (length - start.length > this.left) badCar('it is truncated')
-    this.left -= length - start.length
-    bytes.set(begun)
-    await this.#into(bytes, begun.length)
+    const { cid, bytes: head } = blockIn(start)
+    const bytes = this.#memoryFor(length - start.length + head.length)
+    if (length - start.length > this.remaining) badCar('it is truncated')
+    this.remaining -= length - start.length
+    bytes.set(head)
+    await this.#readInto(bytes, head.length)
     return { cid, bytes }
   }
 
   async take(length: number): Promise<Uint8Array> {
-    if (length > this.left) badCar('it is truncated')
-    this.left -= length
-    if (this.#reused) return this.#into(new Uint8Array(length))
+    if (length > this.remaining) badCar('it is truncated')
+    this.remaining -= length
+    if (this.#reused) return this.#readInto(new Uint8Array(length))
     while (this.#piece.length < length && (await this.#join())) {}
-    if (this.#piece.length >= length) return this.#cut(length)
+    if (this.#piece.length >= length) return this.#consume(length)
     const parts: Uint8Array[] = []
     for (let missing = length; missing > 0; ) {
-      if (!(await this.#more())) badCar('it is truncated')
-      const part = this.#cut(Math.min(missing, this.#piece.length))
+      if (!(await this.#fill())) badCar('it is truncated')
+      const part = this.#consume(Math.min(missing, this.#piece.length))
       parts.push(part)
       missing -= part.length
     }
@@ -257,20 +257,20 @@ class Input {
   }
 
   #memoryFor(length: number): Uint8Array {
-    return (length < GATHER_BYTES ? undefined : this.#memory?.(length)) ?? new Uint8Array(length)
+    return (length < COALESCE_BYTES ? undefined : this.#memory?.(length)) ?? new Uint8Array(length)
   }
 
-  async #into(target: Uint8Array, from = 0): Promise<Uint8Array> {
+  async #readInto(target: Uint8Array, from = 0): Promise<Uint8Array> {
     for (let at = from; at < target.length; ) {
-      if (!(await this.#more())) badCar('it is truncated')
-      const part = this.#cut(Math.min(target.length - at, this.#piece.length))
+      if (!(await this.#fill())) badCar('it is truncated')
+      const part = this.#consume(Math.min(target.length - at, this.#piece.length))
       copyInto(target, part, at)
       at += part.length
     }
     return target
   }
 
-  #cut(length: number): Uint8Array {
+  #consume(length: number): Uint8Array {
     const part = this.#piece.subarray(0, length)
     this.#piece = this.#piece.subarray(length)
     return part
@@ -278,8 +278,8 @@ class Input {
 
   async skip(length: number): Promise<void> {
     for (let missing = length; missing > 0; ) {
-      if (!(await this.#more())) badCar('it is truncated')
-      missing -= this.#cut(Math.min(missing, this.#piece.length)).length
+      if (!(await this.#fill())) badCar('it is truncated')
+      missing -= this.#consume(Math.min(missing, this.#piece.length)).length
     }
   }
 
@@ -288,9 +288,9 @@ class Input {
     let scale = 1
     for (let i = 0; i < 5; i++) {
       // Reads without awaiting each byte, which would cost more than the hash.
-      const inPiece = this.left > 0 && this.#piece.length > 0
-      if (inPiece) this.left--
-      const byte = (inPiece ? this.#cut(1) : await this.take(1))[0] as number
+      const inPiece = this.remaining > 0 && this.#piece.length > 0
+      if (inPiece) this.remaining--
+      const byte = (inPiece ? this.#consume(1) : await this.take(1))[0] as number
       value += (byte & 127) * scale
       if (byte < 128) return value
       scale *= 128

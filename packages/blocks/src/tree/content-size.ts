@@ -10,7 +10,7 @@ interface Part {
   /** File bytes that are known without reading another block. */
   bytes: number
   /** The directory's other children. */
-  readonly below: readonly string[]
+  readonly children: readonly string[]
 }
 
 export interface ContentSize {
@@ -33,10 +33,10 @@ export function contentSize(): ContentSize {
   const sumOf = (id: string): number => {
     const part = parts.get(id)
     if (part === undefined) return Number.NaN
-    const { below, bytes } = part
-    if (below.length === 0) return bytes
-    const sum = below.reduce((sum, one) => sum + sumOf(one), bytes)
-    parts.set(id, { bytes: sum, below: [] }) // memoized for shared subtrees
+    const { children, bytes } = part
+    if (children.length === 0) return bytes
+    const sum = children.reduce((sum, one) => sum + sumOf(one), bytes)
+    parts.set(id, { bytes: sum, children: [] }) // memoized for shared subtrees
     return sum
   }
   return {
@@ -49,16 +49,16 @@ export function contentSize(): ContentSize {
 }
 
 function partOf(node: UnixfsNode, add: ContentSize['add']): Part | undefined {
-  if (node.type === 'file') return { bytes: node.size, below: [] }
-  if (node.type === 'symlink') return { bytes: 0, below: [] }
+  if (node.type === 'file') return { bytes: node.size, children: [] }
+  if (node.type === 'symlink') return { bytes: 0, children: [] }
   if (node.type !== 'directory' && node.type !== 'shard') return undefined
-  const below: string[] = []
+  const children: string[] = []
   let bytes = 0
   for (const link of node.links) {
     const cid = cidOfLink(link)
     if (isInlined(cid)) add(cid, cid.multihash.digest)
     if (cid.code === CODECS.raw && !isInlined(cid)) bytes += link.size
-    else below.push(`${cid}`)
+    else children.push(`${cid}`)
   }
-  return { bytes, below }
+  return { bytes, children }
 }

@@ -73,39 +73,41 @@ type Memory = (length: number) => Uint8Array
 export function chunks(bytes: number, memory?: Memory): (source: ByteSource) => AsyncGenerator<Uint8Array> {
   return async function* (source) {
     let part: Uint8Array = new Uint8Array(0) // a copy, since the piece may be overwritten
-    let have = 0
+    let filled = 0
     let none = true
     for await (const chunk of source) {
       let piece = pieceBytes(chunk)
-      while (have + piece.length >= bytes) {
-        const cut = piece.subarray(0, bytes - have)
-        yield have === 0 && memory === undefined ? cut : filled({ part, have }, cut, { bytes, memory })
+      while (filled + piece.length >= bytes) {
+        const slice = piece.subarray(0, bytes - filled)
+        yield filled === 0 && memory === undefined
+          ? slice
+          : appendTo({ part, length: filled }, slice, { bytes, memory })
         none = false
-        have = 0
-        piece = piece.subarray(cut.length)
+        filled = 0
+        piece = piece.subarray(slice.length)
       }
       if (piece.length === 0) continue
       // The first bytes may be the whole file, so do not allocate a full chunk yet.
-      const isSmall = have === 0 && (none || memory === undefined)
-      part = isSmall ? new Uint8Array(piece) : filled({ part, have }, piece, { bytes, memory })
-      have += piece.length
+      const isSmall = filled === 0 && (none || memory === undefined)
+      part = isSmall ? new Uint8Array(piece) : appendTo({ part, length: filled }, piece, { bytes, memory })
+      filled += piece.length
     }
-    if (have > 0 || none) yield part.subarray(0, have)
+    if (filled > 0 || none) yield part.subarray(0, filled)
   }
 }
 
 /** Appends `more` to the first `have` bytes of the part, growing it to a full chunk. */
-function filled(
-  { part, have }: { part: Uint8Array; have: number },
+function appendTo(
+  { part, length: filled }: { part: Uint8Array; length: number },
   more: Uint8Array,
   { bytes, memory = (length) => new Uint8Array(length) }: { bytes: number; memory: Memory | undefined }
 ): Uint8Array {
   let chunk = part
-  if (have === 0 || part.length < bytes) {
+  if (filled === 0 || part.length < bytes) {
     chunk = memory(bytes)
-    chunk.set(part.subarray(0, have))
+    chunk.set(part.subarray(0, filled))
   }
-  copyInto(chunk, more, have)
+  copyInto(chunk, more, filled)
   return chunk
 }
 
@@ -160,7 +162,7 @@ function balanced(
   }
 
   function* reduce(levels: Part[][], level: number): Generator<Block> {
-    const { block, part } = over(levels[level] as Part[], hash)
+    const { block, part } = parentOf(levels[level] as Part[], hash)
     levels[level] = []
     yield block
     yield* add(levels, level + 1, part)
@@ -168,7 +170,7 @@ function balanced(
 }
 
 /** Makes the node above these parts. */
-function over(parts: readonly Part[], hash: HashName): { block: Block; part: Part } {
+function parentOf(parts: readonly Part[], hash: HashName): { block: Block; part: Part } {
   const links = parts.map(({ link }) => link)
   const sizes = parts.map(({ size }) => size)
   const block = makeBlock(encodeFile(links, sizes), 'dag-pb', hash)
@@ -193,7 +195,7 @@ export function joinFiles(
   while (parts.length > 1) {
     const next: Part[] = []
     for (let at = 0; at < parts.length; at += linksPerNode) {
-      const { block, part } = over(parts.slice(at, at + linksPerNode), hash)
+      const { block, part } = parentOf(parts.slice(at, at + linksPerNode), hash)
       blocks.push(block)
       next.push(part)
     }

@@ -8,7 +8,7 @@ import { blockBuffers } from '../hashing/buffers.ts'
 import { type ByteSource, CHUNK_BYTES, chunks } from './file.ts'
 
 /** Chunks hashed concurrently, so that the workers stay busy when the event loop is late. */
-const AHEAD = 4
+const HASHING_MIN = 4
 
 export interface LeavesOptions {
   /** The SHA-256 of a chunk, in hex. */
@@ -30,7 +30,7 @@ export async function* leavesAhead(
     const [digest] = await Promise.all([sha256(bytes), beside?.(bytes, start)])
     return { cid: cidOfDigest(Buffer.from(digest, 'hex'), CODECS.raw), bytes, start }
   }
-  async function* first(): AsyncGenerator<Block> {
+  async function* yieldOldest(): AsyncGenerator<Block> {
     const block = await (hashed.shift() as Promise<Block>)
     yield block
     if (reuse) blockBuffers.give(block.bytes)
@@ -42,7 +42,7 @@ export async function* leavesAhead(
     leaf.catch(() => {}) // awaited below, unless the source fails first
     hashed.push(leaf)
     start += bytes.length
-    while (hashed.length >= Math.min(Math.max(AHEAD, 2 * batchBlocks()), ahead())) yield* first()
+    while (hashed.length >= Math.min(Math.max(HASHING_MIN, 2 * batchBlocks()), ahead())) yield* yieldOldest()
   }
-  while (hashed.length > 0) yield* first()
+  while (hashed.length > 0) yield* yieldOldest()
 }

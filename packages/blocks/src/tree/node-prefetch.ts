@@ -10,16 +10,16 @@ import { cidOfLink, readNode } from '../dag/unixfs.ts'
 /** Maximum fetches in flight. Refilled when half have arrived, so that they share requests. */
 export const IN_FLIGHT_MAX = 64
 /** Prefetching pauses while this many nodes or bytes await the walk. */
-export const HELD_MAX = 1_024
-const HELD_BYTES_MAX = 8 * 1024 * 1024
+export const BUFFERED_MAX = 1_024
+const BUFFERED_BYTES_MAX = 8 * 1024 * 1024
 /** Limit on discovered but unfetched nodes. The furthest are left for the walk to fetch. */
-const KNOWN_MAX = 4_096
+const QUEUED_MAX = 4_096
 
-interface Ahead {
+interface DiscoveredNode {
   readonly key: string
   readonly cid: CID
   /** The link indexes from the root to this node, which give the walk's order. */
-  readonly way: readonly number[]
+  readonly position: readonly number[]
   bytes: Promise<Uint8Array> | undefined
 }
 
@@ -31,64 +31,68 @@ export interface NodePrefetch {
 
 export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
   /** The discovered nodes that the walk has not requested yet. */
-  const ahead = new Map<string, Ahead>()
+  const discovered = new Map<string, DiscoveredNode>()
   /** The nodes not yet fetched, nearest first. */
-  const known: Ahead[] = []
-  const held = { count: 0, bytes: 0 }
+  const queued: DiscoveredNode[] = []
+  const buffered = { count: 0, bytes: 0 }
   let inFlight = 0
-  let isOver = false
+  let isStopped = false
 
-  const ask = async ({ cid, way }: Pick<Ahead, 'cid' | 'way'>): Promise<Uint8Array> => {
+  const fetchNode = async ({
+    cid,
+    position
+  }: Pick<DiscoveredNode, 'cid' | 'position'>): Promise<Uint8Array> => {
     const bytes = await getBlock(cid)
-    const below: Ahead[] = []
-    for (const [i, one] of nodesBelow(cid, bytes).slice(0, KNOWN_MAX).entries()) {
-      const next = { key: keyOf(one), cid: one, way: [...way, i], bytes: undefined }
-      if (ahead.has(next.key)) continue
-      ahead.set(next.key, next)
-      below.push(next)
+    const children: DiscoveredNode[] = []
+    for (const [i, one] of nodesBelow(cid, bytes).slice(0, QUEUED_MAX).entries()) {
+      const next = { key: keyOf(one), cid: one, position: [...position, i], bytes: undefined }
+      if (discovered.has(next.key)) continue
+      discovered.set(next.key, next)
+      children.push(next)
     }
-    const at = below.length === 0 ? 0 : known.findIndex((other) => isBefore(way, other.way))
-    known.splice(at < 0 ? known.length : at, 0, ...below)
-    for (const one of known.splice(KNOWN_MAX)) if (ahead.get(one.key) === one) ahead.delete(one.key)
+    const at = children.length === 0 ? 0 : queued.findIndex((other) => isBefore(position, other.position))
+    queued.splice(at < 0 ? queued.length : at, 0, ...children)
+    for (const one of queued.splice(QUEUED_MAX))
+      if (discovered.get(one.key) === one) discovered.delete(one.key)
     return bytes
   }
-  const askEarly = async (one: Ahead): Promise<Uint8Array> => {
+  const prefetch = async (one: DiscoveredNode): Promise<Uint8Array> => {
     inFlight++
-    held.count++
+    buffered.count++
     try {
-      const bytes = await ask(one)
-      held.bytes += bytes.length
+      const bytes = await fetchNode(one)
+      buffered.bytes += bytes.length
       return bytes
     } finally {
       inFlight--
-      askMore()
+      refill()
     }
   }
-  const askMore = (): void => {
-    const available = Math.min(IN_FLIGHT_MAX - inFlight, HELD_MAX - held.count)
-    if (isOver || 2 * available < IN_FLIGHT_MAX || held.bytes > HELD_BYTES_MAX) return
-    for (let left = available; left > 0 && known.length > 0; ) {
-      const one = known.shift() as Ahead
-      if (ahead.get(one.key) !== one) continue
-      left--
-      one.bytes = askEarly(one)
+  const refill = (): void => {
+    const available = Math.min(IN_FLIGHT_MAX - inFlight, BUFFERED_MAX - buffered.count)
+    if (isStopped || 2 * available < IN_FLIGHT_MAX || buffered.bytes > BUFFERED_BYTES_MAX) return
+    for (let remaining = available; remaining > 0 && queued.length > 0; ) {
+      const one = queued.shift() as DiscoveredNode
+      if (discovered.get(one.key) !== one) continue
+      remaining--
+      one.bytes = prefetch(one)
       one.bytes.catch(() => {}) // the walk gets the error when it reaches this node
     }
   }
   return {
     async getBlock(cid) {
-      const found = ahead.get(keyOf(cid))
+      const found = discovered.get(keyOf(cid))
       // The same bytes may occur in a tree both as a node and as a file.
       const one = found?.cid.code === cid.code ? found : undefined
-      if (one !== undefined) ahead.delete(one.key)
-      if (one?.bytes !== undefined) held.count--
-      const bytes = await (one?.bytes ?? ask({ cid, way: one?.way ?? [] }))
-      if (one?.bytes !== undefined) held.bytes -= bytes.length
-      askMore()
+      if (one !== undefined) discovered.delete(one.key)
+      if (one?.bytes !== undefined) buffered.count--
+      const bytes = await (one?.bytes ?? fetchNode({ cid, position: one?.position ?? [] }))
+      if (one?.bytes !== undefined) buffered.bytes -= bytes.length
+      refill()
       return bytes
     },
     end() {
-      isOver = true
+      isStopped = true
     }
   }
 }

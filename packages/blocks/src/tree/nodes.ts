@@ -47,9 +47,9 @@ export async function* dagNodes(
       fetch: ({ cid }) => (cid.code === CODECS.raw ? undefined : getBlock(cid)),
       expand(step, bytes) {
         seen.add(nameOf(step.cid))
-        const below = bytes === undefined ? [] : nodesBelow(step, bytes)
-        step.isTwig = below.length === 0
-        return below
+        const children = bytes === undefined ? [] : childNodes(step, bytes)
+        step.isTwig = children.length === 0
+        return children
       },
       skip: (step) => seen.has(nameOf(step.cid)) || skip?.(step.cid) === true,
       readAhead
@@ -64,13 +64,13 @@ function nameOf(cid: CID): string {
 }
 
 /** Moves a node's leaf links to `leaves`, and returns its child nodes. */
-function nodesBelow({ cid, depth, leaves }: Step, bytes: Uint8Array): Step[] {
-  const below: Step[] = []
+function childNodes({ cid, depth, leaves }: Step, bytes: Uint8Array): Step[] {
+  const children: Step[] = []
   for (const { cid: child } of linksOf(cid, bytes)) {
     checkDepth(depth)
     if (!canName(child)) continue
     if (child.code === CODECS.raw) leaves.push(child)
-    else below.push({ cid: child, depth: depth + 1, leaves: [], isTwig: false })
+    else children.push({ cid: child, depth: depth + 1, leaves: [], isTwig: false })
   }
-  return below
+  return children
 }

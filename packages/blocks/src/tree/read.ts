@@ -53,10 +53,10 @@ export async function* readDirectory(
 ): AsyncGenerator<Entry, void> {
   const folder = folderOf(cid)
   if (folder !== undefined) return yield* entriesInFolder(folder, getBlock)
-  const left = leftOut()
-  const kind = yield* directoryEntries(cid, getBlock, { readAhead, leaveOut: onLeftOut ?? left.add })
+  const skipped = leftOut()
+  const kind = yield* directoryEntries(cid, getBlock, { readAhead, leaveOut: onLeftOut ?? skipped.add })
   if (kind === 'bucket') yield* entriesInFolder({ bucket: cid, prefix: '' }, getBlock)
-  left.check()
+  skipped.check()
 }
 
 async function* entriesInFolder(folder: Folder, getBlock: GetBlock): AsyncGenerator<Entry, void> {
@@ -81,8 +81,8 @@ export async function resolvePath(
     if (link === 'bucket' || 'bucket' in link) {
       const folder = link === 'bucket' ? { bucket: at, prefix: '' } : link
       // A bucket key need not be a normalized path (`a//b`), so the literal text is tried first.
-      const written = typeof path === 'string' && depth === 0 ? [path] : []
-      for (const key of new Set([...written, names.slice(depth).join('/')])) {
+      const literal = typeof path === 'string' && depth === 0 ? [path] : []
+      for (const key of new Set([...literal, names.slice(depth).join('/')])) {
         const found = await findIn(folder, key, getBlock)
         if (found !== undefined) return found
       }

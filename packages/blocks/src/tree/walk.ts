@@ -26,7 +26,7 @@ const DAG_DEPTH_MAX = 4 * NESTING_MAX + FILE_DEPTH_MAX
 /** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be yielded twice. */
 const LEAVES_REMEMBERED_MAX = 500_000
 /** Objects of a bucket whose root nodes are read at once, so that each does not cost a round trip. */
-const OBJECTS_AHEAD = 32
+const PREFETCH_OBJECTS = 32
 
 export interface WalkOptions {
   readAhead?: number
@@ -72,17 +72,17 @@ export async function* walk(
 ): AsyncGenerator<WalkEntry, void> {
   const entriesMax = options.entriesMax ?? TREE_ENTRIES_MAX
   const folder = folderOf(cid)
-  const left = leftOut()
-  const onLeftOut = options.onLeftOut ?? left.add
+  const skipped = leftOut()
+  const onLeftOut = options.onLeftOut ?? skipped.add
   const { onUnreadable } = options
-  const below = { getBlock, onLeftOut, onUnreadable }
+  const shared = { getBlock, onLeftOut, onUnreadable }
   if (folder !== undefined) {
-    yield* walkFolder({ ...below, cid, folder, path: [] })
-    return left.check()
+    yield* walkFolder({ ...shared, cid, folder, path: [] })
+    return skipped.check()
   }
   const nodes = new Map<Step, UnixfsNode | 'no file'>()
   checkReadable(cid)
-  const ahead = prefetchNodes(getBlock)
+  const prefetch = prefetchNodes(getBlock)
   const steps = depthFirst<Step, Uint8Array | CairnError | undefined>(
     { path: [], part: { cid, depth: 0, bits: undefined, slotPath: [] }, dagSize: undefined },
     {
@@ -90,15 +90,15 @@ export async function* walk(
         part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined
           ? undefined
           : onUnreadable === undefined || (path.length === 0 && part.depth === 0)
-            ? bytesAt(part.cid, ahead.getBlock)
-            : bytesAt(part.cid, ahead.getBlock).catch(unreadableOnly),
+            ? bytesAt(part.cid, prefetch.getBlock)
+            : bytesAt(part.cid, prefetch.getBlock).catch(unreadableOnly),
       expand(step, bytes) {
         if (bytes === undefined || CairnError.is(bytes)) return []
         const node = nodeAt(step, bytes)
         nodes.set(step, node)
         if (node === 'no file') return []
         return step.part.depth > 0 || node.type === 'directory' || node.type === 'shard'
-          ? stepsBelow(step, node, onLeftOut)
+          ? childSteps(step, node, onLeftOut)
           : []
       },
       readAhead: options.readAhead
@@ -118,12 +118,12 @@ export async function* walk(
       const { path, part } = step
       if (node === 'no file') onLeftOut(path.join('/'), 'it is not a file')
       else if (node?.type !== 'bucket') yield entryOf(step, node)
-      else yield* walkFolder({ ...below, cid: part.cid, folder: { bucket: part.cid, prefix: '' }, path })
+      else yield* walkFolder({ ...shared, cid: part.cid, folder: { bucket: part.cid, prefix: '' }, path })
     }
   } finally {
-    ahead.end()
+    prefetch.end()
   }
-  left.check()
+  skipped.check()
 }
 
 function unreadableOnly(error: unknown): CairnError {
@@ -178,7 +178,7 @@ async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
     resolved.catch(() => {}) // reported when it is awaited, in order
     pending.push(resolved)
     // Only entries that read a block gain from waiting.
-    yield* drainTo(entry.type === 'object' && hasRootNode(entry.object) ? OBJECTS_AHEAD : 0)
+    yield* drainTo(entry.type === 'object' && hasRootNode(entry.object) ? PREFETCH_OBJECTS : 0)
   }
   yield* drainTo(0)
 }
@@ -216,7 +216,7 @@ function tooMany(cid: CID, entriesMax: number): CairnError {
   })
 }
 
-function stepsBelow({ path, part }: Step, node: UnixfsNode, onLeftOut: LeaveOut): Step[] {
+function childSteps({ path, part }: Step, node: UnixfsNode, onLeftOut: LeaveOut): Step[] {
   const { entries, shards } = listing(part, node, (name, why) => onLeftOut([...path, name].join('/'), why))
   if (entries.length > 0 && path.length === NESTING_MAX)
     badDag(`directories are nested more than ${NESTING_MAX} levels deep`)
@@ -245,12 +245,12 @@ function entryOf({ path, part: { cid }, dagSize }: Step, node: UnixfsNode | unde
   }
 }
 
-interface Below {
+interface DagItem {
   readonly cid: CID
   readonly depth: number
 }
 
-const NOTHING = new Uint8Array()
+const NO_BYTES = new Uint8Array()
 
 export interface DagOptions {
   readAhead?: number
@@ -273,26 +273,26 @@ export async function* dagBlocks(
   keyOf(cid)
   const seen = new Set<string>()
   let leaves = 0
-  const steps = depthFirst<Below, Uint8Array | undefined>(
+  const steps = depthFirst<DagItem, Uint8Array | undefined>(
     { cid, depth: 0 },
     {
-      fetch: (below) => getBlock(below.cid),
+      fetch: (item) => getBlock(item.cid),
       isBare: ({ cid: { code } }) => unread === true && code === CODECS.raw,
-      expand(below, bytes = NOTHING) {
-        const leaf = below.cid.code === CODECS.raw
+      expand(item, bytes = NO_BYTES) {
+        const leaf = item.cid.code === CODECS.raw
         if (leaf) leaves++
-        if (!leaf || leaves <= LEAVES_REMEMBERED_MAX) seen.add(seenAs(below.cid))
-        return linksBelow(below, bytes)
+        if (!leaf || leaves <= LEAVES_REMEMBERED_MAX) seen.add(seenKey(item.cid))
+        return childLinks(item, bytes)
       },
-      skip: (below) => seen.has(seenAs(below.cid)) || skip?.(below.cid) === true,
+      skip: (item) => seen.has(seenKey(item.cid)) || skip?.(item.cid) === true,
       readAhead
     }
   )
-  for await (const { item, value = NOTHING } of steps) yield { cid: item.cid, bytes: value }
+  for await (const { item, value = NO_BYTES } of steps) yield { cid: item.cid, bytes: value }
 }
 
 /** The codec is part of the key: the same bytes have nothing below them as a leaf, but may as a node. */
-function seenAs({ code, multihash }: CID): string {
+function seenKey({ code, multihash }: CID): string {
   return `${code === CODECS.raw ? 'r' : code} ${String.fromCharCode(...multihash.bytes)}`
 }
 
@@ -301,14 +301,14 @@ export function checkDepth(depth: number): void {
   if (depth === DAG_DEPTH_MAX) badDag(`the DAG is more than ${DAG_DEPTH_MAX} levels deep`)
 }
 
-function linksBelow({ cid, depth }: Below, bytes: Uint8Array): Below[] {
+function childLinks({ cid, depth }: DagItem, bytes: Uint8Array): DagItem[] {
   const links = linksOf(cid, bytes)
   if (links.length === 0) return []
   checkDepth(depth)
-  const below = new Map<string, Below>()
+  const children = new Map<string, DagItem>()
   for (const { cid: child } of links) {
-    const key = seenAs(child)
-    if (!below.has(key) && canName(child)) below.set(key, { cid: child, depth: depth + 1 })
+    const key = seenKey(child)
+    if (!children.has(key) && canName(child)) children.set(key, { cid: child, depth: depth + 1 })
   }
-  return [...below.values()]
+  return [...children.values()]
 }

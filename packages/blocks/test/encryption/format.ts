@@ -7,7 +7,7 @@ import { promisify } from 'node:util'
 import { toHex } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { newScratch, paddedLength, sealBlock } from '../../src/encryption/block.ts'
+import { encryptBlock, newScratch, paddedLength } from '../../src/encryption/block.ts'
 import {
   carOf,
   cidOf,
@@ -32,10 +32,10 @@ test('the output matches the test vectors in the format page', async () => {
   const text = {
     keyInfo: [cidOf(bytes).bytes],
     bytes,
-    below: new Uint8Array(0),
+    accesses: new Uint8Array(0),
     length: paddedLength(bytes.length)
   }
-  const { block, access } = await sealBlock(keyFor(SECRET, 'blocks'), text, newScratch())
+  const { block, access } = await encryptBlock(keyFor(SECRET, 'blocks'), text, newScratch())
   const { root } = await putEncrypted([{ type: 'file', path: ['hello.txt'], content: [bytes] }], SECRET)
   const vectors = [
     `secret                         ${toHex(SECRET)}`,

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { IMPATIENT_BATCHES, SimdBatchQueue } from '../../src/hashing/simd-batch.ts'
+import { SimdBatchQueue, SKIP_WAIT_BATCHES } from '../../src/hashing/simd-batch.ts'
 
 const gathering = suite('simd batch')
 const LONG = { bytes: new Uint8Array(1024 * 1024) }
@@ -33,7 +33,7 @@ gathering('a sequential caller is delayed once, and again only after many batche
   const { waiting, add, abandoned } = open(8)
   add(1)
   await abandoned()
-  for (let i = 0; i < IMPATIENT_BATCHES; i++) {
+  for (let i = 0; i < SKIP_WAIT_BATCHES; i++) {
     assert.is(waiting.isDue && waiting.take().length, 1)
     add(1)
   }

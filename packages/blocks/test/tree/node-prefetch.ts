@@ -2,7 +2,7 @@ import { setImmediate as round } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type GetBlock, type TreeEntry, treeBlocks, walk } from '../../src/index.ts'
-import { HELD_MAX, IN_FLIGHT_MAX } from '../../src/tree/node-prefetch.ts'
+import { BUFFERED_MAX, IN_FLIGHT_MAX } from '../../src/tree/node-prefetch.ts'
 import { collect, listed } from '../support/dag.ts'
 
 const ahead = suite('node prefetch')
@@ -55,7 +55,7 @@ ahead('a paused walk buffers a bounded number of nodes, and an ended one fetches
     return seen.requested.length
   }
   const standing = await requestedAfter(false)
-  assert.ok(standing > HELD_MAX / 2 && standing <= HELD_MAX + IN_FLIGHT_MAX, `${standing}`)
+  assert.ok(standing > BUFFERED_MAX / 2 && standing <= BUFFERED_MAX + IN_FLIGHT_MAX, `${standing}`)
   assert.ok((await requestedAfter(true)) <= 1 + IN_FLIGHT_MAX)
 })
 

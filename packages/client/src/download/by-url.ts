@@ -6,17 +6,17 @@ import { reasonOf } from '../nodes/responses.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
 /** Timeout of a request, ms. It is long because the node may have to search for the block. */
-const ANSWER_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 /** @param next the fallback for blocks that the server does not return, if any */
 export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | undefined): FetchBlock {
-  let isAway = false
-  const ask: FetchBlock = async (cid, { signal } = {}) => {
-    const limit = AbortSignal.timeout(ANSWER_MS)
+  let isUnreachable = false
+  const fetchFromServer: FetchBlock = async (cid, { signal } = {}) => {
+    const limit = AbortSignal.timeout(TIMEOUT_MS)
     const own = signal === undefined ? limit : AbortSignal.any([signal, limit])
     const answer = await fetch(`${server}/ipfs/${cid}?format=raw`, { signal: own }).catch((cause) => {
       signal?.throwIfAborted()
-      isAway = next !== undefined
+      isUnreachable = next !== undefined
       throw new CairnError('UNREACHABLE', `${server} can't be reached: ${reasonOf(cause)}`, { cause })
     })
     if (!answer.ok) {
@@ -31,9 +31,9 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
     return bytes
   }
   return async (cid, options) => {
-    if (next === undefined) return ask(cid, options)
-    if (isAway) return next(cid, options)
-    return ask(cid, options).catch((error: unknown) => {
+    if (next === undefined) return fetchFromServer(cid, options)
+    if (isUnreachable) return next(cid, options)
+    return fetchFromServer(cid, options).catch((error: unknown) => {
       options?.signal?.throwIfAborted()
       return next(cid, options).catch(() => {
         throw error // the link's own server gives the most useful error

@@ -93,20 +93,20 @@ export async function digestsByCid(
   cids: readonly CID[],
   root: CID
 ): Promise<Map<string, Digests>> {
-  const wanted = new Set(cids.map(String))
+  const missing = new Set(cids.map(String))
   const found = new Map<string, Digests>()
   let failure: { error: unknown } | undefined
   const first: Pin[] = []
   const others: Pin[] = []
   for await (const pin of records.pins()) (pin.root.equals(root) ? first : others).push(pin)
   for (const pin of [...first, ...others]) {
-    if (wanted.size === 0) break
+    if (missing.size === 0) break
     try {
       for await (const { cid, digests } of filesOf(records, pin)) {
         const key = cid.toString()
-        if (!wanted.delete(key)) continue
+        if (!missing.delete(key)) continue
         found.set(key, digests)
-        if (wanted.size === 0) break
+        if (missing.size === 0) break
       }
     } catch (error) {
       records.signal?.throwIfAborted()
@@ -114,7 +114,7 @@ export async function digestsByCid(
     }
   }
   // An unreadable record must not be reported as "no digests".
-  if (wanted.size > 0 && failure !== undefined) throw failure.error
+  if (missing.size > 0 && failure !== undefined) throw failure.error
   return found
 }
 

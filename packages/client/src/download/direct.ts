@@ -20,11 +20,11 @@ import { AVOID_MS, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { placementMembers } from '../nodes/placement.ts'
 
 /** Blocks requested before holder discovery is worth its cost. */
-const WORTH_BLOCKS = 16
+const DISCOVERY_AFTER_BLOCKS = 16
 /** Refresh interval of the member list, ms. */
 const REFRESH_MS = 60_000
 /** How long blocks wait for the first discovery, ms. */
-const SOON_MS = 200
+const DISCOVERY_WAIT_MS = 200
 /** Timeout for the member list and for identity checks, ms. */
 const LOOKUP_TIMEOUT_MS = 5_000
 const CHECK_MS = 1_000
@@ -34,11 +34,11 @@ const CHECKS_MAX = 8
 const DEPTH = 4
 
 /** A holder is late after this multiple of the usual latency, but not before the minimum, ms. */
-const LATE_TIMES = 4
+const LATE_FACTOR = 4
 const LATE_MS = 500
 
 /** Initial backoff for a failed holder, ms. It doubles up to AVOID_MS. */
-export const REST_MS = 1_000
+export const BACKOFF_MS = 1_000
 
 /** A holder with a confirmed identity, and its statistics. */
 export interface Source {
@@ -59,11 +59,11 @@ export interface Direct {
   /** The slot's directly reachable holders, best first, including those in backoff. */
   holdersOf(slot: number): readonly Source[]
   /** Called for each requested block. Periodically refreshes the member list. */
-  wanted(): void
+  onBlockRequested(): void
   /** The number of sources. */
   readonly size: number
   /** Whether the first discovery is in progress. */
-  readonly soon: boolean
+  readonly isDiscovering: boolean
   /** Stall timeout for a holder, ms. */
   readonly lateMs: number
   /** Records the longest gap in a successful response. */
@@ -74,7 +74,7 @@ export interface Direct {
 
 interface View {
   /** The node that supplied this view. */
-  readonly by: NodeAt
+  readonly node: NodeAt
   readonly self: PeerId
   readonly api: number
   readonly copies: number
@@ -87,13 +87,13 @@ interface View {
 export function createDirect(nodes: Nodes, onChange: () => void): Direct {
   const sources = new Map<PeerId, Source>()
   /** Nodes with a pending or failed identity check, and when to retry. */
-  const doubted = new Map<PeerId, number>()
+  const unconfirmed = new Map<PeerId, number>()
   let view: View | undefined
-  let wanted = 0
+  let requestedBlocks = 0
   let pollAtMs = Number.NEGATIVE_INFINITY
   let isRefreshing = false
-  let soonUntilMs = Number.NEGATIVE_INFINITY
-  let soonTimer: ReturnType<typeof setTimeout> | undefined
+  let discoveryUntilMs = Number.NEGATIVE_INFINITY
+  let discoveryTimer: ReturnType<typeof setTimeout> | undefined
   let checks = 0
   let gapMs = 0
   const hedge = createHedge()
@@ -101,24 +101,24 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
 
   const refresh = async (): Promise<void> => {
     if (view === undefined) {
-      soonUntilMs = performance.now() + SOON_MS
-      soonTimer = setTimeout(onChange, SOON_MS)
+      discoveryUntilMs = performance.now() + DISCOVERY_WAIT_MS
+      discoveryTimer = setTimeout(onChange, DISCOVERY_WAIT_MS)
     }
     isRefreshing = true
     view = (await viewOf(nodes.ranked()[0] as NodeAt, nodes)) ?? view
     for (const [id, { node }] of sources) {
-      const url = view?.self === id ? view.by.url : view?.urls.get(id)
+      const url = view?.self === id ? view.node.url : view?.urls.get(id)
       if (url !== node.url) sources.delete(id) // it has left or moved
     }
-    if (view !== undefined && !sources.has(view.self)) sources.set(view.self, newSource(view.by))
+    if (view !== undefined && !sources.has(view.self)) sources.set(view.self, newSource(view.node))
     isRefreshing = false
     version++
-    if (view === undefined || view.urls.size === 0) clearTimeout(soonTimer)
+    if (view === undefined || view.urls.size === 0) clearTimeout(discoveryTimer)
     onChange()
-    for (const id of doubted.keys()) if (view?.urls.has(id) !== true) doubted.delete(id)
+    for (const id of unconfirmed.keys()) if (view?.urls.has(id) !== true) unconfirmed.delete(id)
   }
   const check = async (id: PeerId, url: string, { api }: View): Promise<void> => {
-    doubted.set(id, Number.POSITIVE_INFINITY)
+    unconfirmed.set(id, Number.POSITIVE_INFINITY)
     checks++
     const node = nodes.all.find((known) => known.url === url) ?? {
       url,
@@ -133,39 +133,39 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
       .catch(() => undefined) // its blocks are then read from other nodes
     checks--
     if (reply?.id === id && reply.api === api) {
-      doubted.delete(id)
+      unconfirmed.delete(id)
       sources.set(id, newSource(node))
       version++
-    } else doubted.set(id, performance.now() + AVOID_MS)
-    if (checks === 0) clearTimeout(soonTimer)
+    } else unconfirmed.set(id, performance.now() + AVOID_MS)
+    if (checks === 0) clearTimeout(discoveryTimer)
     onChange()
   }
   const sourceOf = (id: PeerId, now: number): Source | undefined => {
     const known = sources.get(id)
     if (known !== undefined || view === undefined) return known
     const url = view.urls.get(id)
-    const may = checks < CHECKS_MAX && (doubted.get(id) ?? 0) < now
-    if (url !== undefined && may) void check(id, url, view)
+    const mayCheck = checks < CHECKS_MAX && (unconfirmed.get(id) ?? 0) < now
+    if (url !== undefined && mayCheck) void check(id, url, view)
     return undefined
   }
   return {
     get size() {
       return sources.size
     },
-    get soon() {
-      return (isRefreshing || checks > 0) && performance.now() < soonUntilMs
+    get isDiscovering() {
+      return (isRefreshing || checks > 0) && performance.now() < discoveryUntilMs
     },
     get lateMs() {
-      return Math.max(LATE_MS, LATE_TIMES * gapMs)
+      return Math.max(LATE_MS, LATE_FACTOR * gapMs)
     },
     hedge,
     recordGap(ms) {
       recordFirstReply(hedge, ms)
       gapMs += (ms - gapMs) / 8
     },
-    wanted() {
+    onBlockRequested() {
       const now = performance.now()
-      if (++wanted < WORTH_BLOCKS || now < pollAtMs + REFRESH_MS) return
+      if (++requestedBlocks < DISCOVERY_AFTER_BLOCKS || now < pollAtMs + REFRESH_MS) return
       pollAtMs = now
       void refresh()
     },
@@ -182,37 +182,37 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
 }
 
 function newSource(node: NodeAt): Source {
-  return { node, requests: 0, blocks: 0, msPerBlock: undefined, restUntilMs: 0, restMs: REST_MS }
+  return { node, requests: 0, blocks: 0, msPerBlock: undefined, restUntilMs: 0, restMs: BACKOFF_MS }
 }
 
 /** Undefined on failure; blocks then come through the configured nodes. */
-async function viewOf(by: NodeAt, nodes: Nodes): Promise<View | undefined> {
+async function viewOf(node: NodeAt, nodes: Nodes): Promise<View | undefined> {
   try {
     const signal = AbortSignal.timeout(LOOKUP_TIMEOUT_MS)
     const [info, peers] = await Promise.all([
-      nodes.json(by, { path: '/v1/node', signal, unwatched: true }).then(toNodeInfo),
-      nodes.json(by, { path: '/v1/peers', signal, unwatched: true }).then(toPeers)
+      nodes.json(node, { path: '/v1/node', signal, unwatched: true }).then(toNodeInfo),
+      nodes.json(node, { path: '/v1/peers', signal, unwatched: true }).then(toPeers)
     ])
     const copies = info.network.replicas
     const placement = createPlacement({ depth: Math.max(DEPTH, copies) })
     const urls = new Map<PeerId, string>()
-    const near = isLoopback(new URL(by.url))
+    const isLocal = isLoopback(new URL(node.url))
     for (const member of placementMembers(peers)) placement.add(member)
     for (const { id, http } of peers) {
-      const url = placement.has(id) ? urlOf(http, near) : undefined
+      const url = placement.has(id) ? urlOf(http, isLocal) : undefined
       if (url !== undefined) urls.set(id, url)
     }
-    return { by, self: info.id, api: info.api, copies, placement, urls }
+    return { node, self: info.id, api: info.api, copies, placement, urls }
   } catch {
     return undefined
   }
 }
 
 /** Accepts a loopback address only if the reporting node is on loopback too. */
-function urlOf(http: string | null | undefined, near: boolean): string | undefined {
+function urlOf(http: string | null | undefined, isLocal: boolean): string | undefined {
   const url = URL.parse(http ?? '')
   if (url === null || !/^https?:$/.test(url.protocol) || url.pathname !== '/') return undefined
-  return isLoopback(url) && !near ? undefined : url.origin
+  return isLoopback(url) && !isLocal ? undefined : url.origin
 }
 
 function isLoopback({ hostname }: URL): boolean {

@@ -23,8 +23,8 @@ export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; st
     return { type: 'torn', error }
   }
   if (!at.begun) {
-    const ours = cause.code === 'UNREACHABLE' || cause.code === 'BAD_MESSAGE'
-    return { type: ours ? 'unreachable' : 'refused', error: cause }
+    const isTransport = cause.code === 'UNREACHABLE' || cause.code === 'BAD_MESSAGE'
+    return { type: isTransport ? 'unreachable' : 'refused', error: cause }
   }
   const { code, message, hint } = cause
   return {
@@ -38,7 +38,7 @@ export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; st
 }
 
 /** Error codes that concern one block, not the rest of the request. */
-const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
+const PER_BLOCK_CODES: ReadonlySet<string> = new Set([
   'NO_PROVIDER',
   'NOT_FOUND',
   'TIMEOUT',
@@ -49,42 +49,54 @@ const OF_ONE_BLOCK: ReadonlySet<string> = new Set([
 /** Requeues the blocks that a holder failed to deliver, for the next holder or the configured nodes. */
 export function requeue(
   queue: Queue,
-  { source, failure: { type, error }, left }: { source: Source; failure: Failure; left: PendingBlock[] }
+  {
+    source,
+    failure: { type, error },
+    undelivered
+  }: { source: Source; failure: Failure; undelivered: PendingBlock[] }
 ): void {
-  const ofOne = type === 'refused' && OF_ONE_BLOCK.has(error.code)
+  const isPerBlock = type === 'refused' && PER_BLOCK_CODES.has(error.code)
   if (type === 'refused' && error.code === 'BUSY') source.restUntilMs = performance.now() + waitAfter(error)
-  else if (!ofOne) {
+  else if (!isPerBlock) {
     source.restUntilMs = performance.now() + source.restMs
     source.restMs = Math.min(AVOID_MS, 2 * source.restMs)
   }
-  for (const wanted of ofOne ? left.slice(0, 1) : left) wanted.passed = [...wanted.passed, source]
-  queue.waiting.unshift(...left)
+  for (const pending of isPerBlock ? undelivered.slice(0, 1) : undelivered)
+    pending.failedSources = [...pending.failedSources, source]
+  queue.waiting.unshift(...undelivered)
 }
 
 /** Attributes a failed request to the node and to its undelivered blocks. */
-export function blame(
+export function recordFailure(
   queue: Queue,
-  { node, failure, left, got }: { node: NodeAt; failure: Failure; left: PendingBlock[]; got: number }
+  {
+    node,
+    failure,
+    undelivered,
+    delivered
+  }: { node: NodeAt; failure: Failure; undelivered: PendingBlock[]; delivered: number }
 ): void {
   const { type, error } = failure
   const busy =
-    type === 'refused' && error.code === 'BUSY' && left.every((wanted) => wanted.busy < BUSY_RETRIES_MAX)
+    type === 'refused' &&
+    error.code === 'BUSY' &&
+    undelivered.every((pending) => pending.busy < BUSY_RETRIES_MAX)
   if (busy) {
-    for (const wanted of left) wanted.busy++
-    queue.restUntilMs.set(node, performance.now() + waitAfter(error))
+    for (const pending of undelivered) pending.busy++
+    queue.backoffUntilMs.set(node, performance.now() + waitAfter(error))
   } else {
-    const ofOne = type === 'refused' && OF_ONE_BLOCK.has(error.code)
-    if (!ofOne) queue.nodes.avoid(node)
-    for (const wanted of left.slice(0, blamedOf(type, ofOne, got))) {
-      wanted.failures = new Map(wanted.failures).set(node, error)
+    const isPerBlock = type === 'refused' && PER_BLOCK_CODES.has(error.code)
+    if (!isPerBlock) queue.nodes.avoid(node)
+    for (const pending of undelivered.slice(0, blamedCount(type, isPerBlock, delivered))) {
+      pending.failures = new Map(pending.failures).set(node, error)
     }
   }
-  queue.waiting.unshift(...left)
+  queue.waiting.unshift(...undelivered)
 }
 
 /** How many of the undelivered blocks must not be requested from this node again. */
-function blamedOf(type: Failure['type'], ofOne: boolean, got: number): number {
+function blamedCount(type: Failure['type'], isPerBlock: boolean, delivered: number): number {
   // Truncated after some progress: retry, so that the node can report the error for the next block.
-  if (type === 'torn' && got > 0) return 0
-  return ofOne || type === 'wrong' || got > 0 ? 1 : Number.POSITIVE_INFINITY
+  if (type === 'torn' && delivered > 0) return 0
+  return isPerBlock || type === 'wrong' || delivered > 0 ? 1 : Number.POSITIVE_INFINITY
 }

@@ -6,16 +6,16 @@
 import type { Block } from '@cairn/blocks'
 import { CairnError, recordPrimary } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { createDirect, REST_MS, slotFor } from '#direct'
+import { BACKOFF_MS, createDirect, slotFor } from '#direct'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import { guardProgress } from '../nodes/stall-guard.ts'
 import type { Source } from './direct.ts'
-import { blame, failureOf, requeue } from './failures.ts'
+import { failureOf, recordFailure, requeue } from './failures.ts'
 import { hedgeWhenSlow } from './hedge.ts'
-import { addPending, give, type PendingBlock, type Queue } from './pending-blocks.ts'
-import { type Batch, FIRST_BLOCKS, soonest, sourcesFor, takeBatch } from './source-selection.ts'
-import { takeVerified } from './verified.ts'
+import { addPending, deliver, type PendingBlock, type Queue } from './pending-blocks.ts'
+import { type Batch, FIRST_BLOCKS, fastestSource, sourcesFor, takeBatch } from './source-selection.ts'
+import { deliverVerified } from './verified.ts'
 
 const BLOCKS_PATH = '/v1/blocks'
 
@@ -32,21 +32,24 @@ export interface FetchOptions {
 
 export type FetchBlock = (cid: CID, options?: FetchOptions) => Promise<Uint8Array>
 
-export interface FetchHow {
+export interface FetchBlockOptions {
   stallMs?: number | undefined
   /** Read directly from holders where possible. */
   direct: boolean
 }
 
-export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: FetchHow): FetchBlock {
+export function createFetchBlock(
+  nodes: Nodes,
+  { stallMs = STALL_MS, direct }: FetchBlockOptions
+): FetchBlock {
   const queue: Queue = {
     nodes,
     direct: direct ? createDirect(nodes, () => schedule(queue)) : undefined,
     stallMs,
     waiting: [],
-    ending: new Map(),
-    restUntilMs: new Map(),
-    ...{ requests: 0, straight: 0, soonBlocks: FIRST_BLOCKS, scheduled: false }
+    bySignal: new Map(),
+    backoffUntilMs: new Map(),
+    ...{ requests: 0, directRequests: 0, discoveryBatchBlocks: FIRST_BLOCKS, scheduled: false }
   }
   return (cid, { signal, ref } = {}) => {
     if (signal?.aborted) return Promise.reject(signal.reason)
@@ -54,7 +57,7 @@ export function createFetchBlock(nodes: Nodes, { stallMs = STALL_MS, direct }: F
     // Reads by name go through a node, which knows the mirrors and counts the reads.
     const slot = queue.direct === undefined || ref !== undefined ? undefined : slotFor(cid)
     addPending(queue, { cid, slot, ref, signal, resolve, reject })
-    if (slot !== undefined) queue.direct?.wanted()
+    if (slot !== undefined) queue.direct?.onBlockRequested()
     schedule(queue)
     return promise
   }
@@ -80,16 +83,16 @@ function pump(queue: Queue): void {
 
 function wakeAfterBackoff(queue: Queue, now: number): void {
   // pumped again when a request ends
-  if (queue.waiting.length === 0 || queue.requests + queue.straight > 0) return
-  const next = Math.min(...[...queue.restUntilMs.values()].filter((until) => until > now))
+  if (queue.waiting.length === 0 || queue.requests + queue.directRequests > 0) return
+  const next = Math.min(...[...queue.backoffUntilMs.values()].filter((until) => until > now))
   if (Number.isFinite(next)) setTimeout(() => schedule(queue), next - now)
 }
 
 function start(queue: Queue, batch: Batch): void {
-  const { source, wanted, second } = batch
+  const { source, blocks, isHedge } = batch
   countRequest(queue, source, 1)
-  if (source !== undefined) source.blocks += wanted.length
-  if (queue.direct !== undefined && second !== true) recordPrimary(queue.direct.hedge, wanted.length)
+  if (source !== undefined) source.blocks += blocks.length
+  if (queue.direct !== undefined && isHedge !== true) recordPrimary(queue.direct.hedge, blocks.length)
   void request(queue, batch).finally(() => {
     countRequest(queue, source, -1)
     schedule(queue)
@@ -102,66 +105,67 @@ function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): voi
     queue.requests += by
     return
   }
-  queue.straight += by
+  queue.directRequests += by
   source.requests += by
 }
 
 /** Runs one request to one node: delivers the blocks that arrive and requeues the rest. */
 async function request(queue: Queue, batch: Batch): Promise<void> {
-  const { node, source, wanted, last, second } = batch
-  const timeoutMs = last ? LAST_NODE_TIMEOUT_FACTOR * queue.stallMs : queue.stallMs
+  const { node, source, blocks, isLastNode, isHedge } = batch
+  const timeoutMs = isLastNode ? LAST_NODE_TIMEOUT_FACTOR * queue.stallMs : queue.stallMs
   const lateMs = Math.min(queue.direct?.lateMs ?? timeoutMs, queue.stallMs)
   const guard = guardProgress(node, source === undefined ? timeoutMs : lateMs)
   let startedMs = performance.now()
-  let got = 0
-  let begun = false
+  let delivered = 0
+  let hasResponse = false
   // cancel the response once all remaining blocks are settled
   const onSettled = (): void => {
-    let at = got
-    while (wanted[at]?.settled === true) at++
-    if (got < wanted.length && at === wanted.length) guard.stop()
+    let at = delivered
+    while (blocks[at]?.settled === true) at++
+    if (delivered < blocks.length && at === blocks.length) guard.stop()
   }
-  for (const each of wanted) each.onSettled = [...each.onSettled, onSettled]
-  const left = () => wanted.slice(got).filter(({ settled }) => !settled)
-  const ask = (some: readonly PendingBlock[]) => askAnother(queue, batch, some)
-  const watched = queue.direct !== undefined && source !== undefined && second !== true
-  const over = watched
-    ? hedgeWhenSlow(queue.direct.hedge, { left, quietMs: () => guard.quietMs, ask })
+  for (const each of blocks) each.onSettled = [...each.onSettled, onSettled]
+  const undelivered = () => blocks.slice(delivered).filter(({ settled }) => !settled)
+  const sendHedge = (blocks: readonly PendingBlock[]) => hedgeToNextHolder(queue, batch, blocks)
+  const watched = queue.direct !== undefined && source !== undefined && isHedge !== true
+  const stopHedging = watched
+    ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.quietMs, ask: sendHedge })
     : undefined
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {
       // A holder may skip verification, since it happens here. A configured node must verify.
       path: source === undefined ? BLOCKS_PATH : `${BLOCKS_PATH}?verify=reader`,
-      body: JSON.stringify({ cids: wanted.map(({ cid }) => cid.toString()), ref: wanted[0]?.ref }),
+      body: JSON.stringify({ cids: blocks.map(({ cid }) => cid.toString()), ref: blocks[0]?.ref }),
       signal: guard.signal
     })
-    begun = true
+    hasResponse = true
     startedMs = performance.now() // exclude the fixed request latency from the time per block
-    await takeVerified({ pieces: guard.over(pieces), lasts }, (block) => {
-      check(node, block, wanted[got])
-      const one = wanted[got++] as PendingBlock
+    await deliverVerified({ pieces: guard.over(pieces), isStable: lasts }, (block) => {
+      check(node, block, blocks[delivered])
+      const one = blocks[delivered++] as PendingBlock
       if (!one.settled) receiveBuffers.share(block.bytes)
-      give(queue, one, block.bytes)
+      deliver(queue, one, block.bytes)
       guard.progress()
       if (source !== undefined) source.blocks--
     })
-    if (got < wanted.length) throw new Error(`the response ended after ${got} of ${wanted.length} blocks`)
+    if (delivered < blocks.length)
+      throw new Error(`the response ended after ${delivered} of ${blocks.length} blocks`)
     if (source !== undefined) queue.direct?.recordGap(guard.gapMs)
   } catch (cause) {
-    const left = wanted.slice(got)
-    if (left.length > 0 && left.every(({ settled }) => settled)) return
-    const failure = failureOf(node, cause, { begun, stalled: guard.signal.aborted })
-    if (source === undefined) blame(queue, { node, failure, left, got })
+    const undelivered = blocks.slice(delivered)
+    if (undelivered.length > 0 && undelivered.every(({ settled }) => settled)) return
+    const failure = failureOf(node, cause, { begun: hasResponse, stalled: guard.signal.aborted })
+    if (source === undefined) recordFailure(queue, { node, failure, undelivered, delivered })
     else {
-      const [bad] = left
+      const [bad] = undelivered
       if (failure.type === 'wrong' && bad !== undefined) void triggerReadRepair(queue, node, bad)
-      requeue(queue, { source, failure, left: second === true ? [] : left })
+      requeue(queue, { source, failure, undelivered: isHedge === true ? [] : undelivered })
     }
   } finally {
-    over?.()
+    stopHedging?.()
     guard.stop()
     if (source !== undefined)
-      recordEnd(source, { got, of: wanted.length, tookMs: performance.now() - startedMs })
+      recordEnd(source, { delivered, of: blocks.length, elapsedMs: performance.now() - startedMs })
   }
 }
 
@@ -184,32 +188,35 @@ async function triggerReadRepair(
 }
 
 /** Hedges late blocks to the next best holder. Returns the number of blocks requested. */
-function askAnother(queue: Queue, { source: late }: Batch, some: readonly PendingBlock[]): number {
+function hedgeToNextHolder(queue: Queue, { source: late }: Batch, blocks: readonly PendingBlock[]): number {
   const now = performance.now()
-  const othersFor = (wanted: PendingBlock) =>
-    sourcesFor(queue, wanted, now).filter((source) => source !== late)
-  const other = some[0] && soonest(othersFor(some[0]), Number.POSITIVE_INFINITY)
+  const othersFor = (requested: PendingBlock) =>
+    sourcesFor(queue, requested, now).filter((source) => source !== late)
+  const other = blocks[0] && fastestSource(othersFor(blocks[0]), Number.POSITIVE_INFINITY)
   if (other?.source === undefined) return 0
   const { source, node } = other
-  const wanted = some.filter((one) => othersFor(one).includes(source))
-  start(queue, { node, source, wanted, last: false, second: true })
+  const wanted = blocks.filter((one) => othersFor(one).includes(source))
+  start(queue, { node, source, blocks: wanted, isLastNode: false, isHedge: true })
   return wanted.length
 }
 
-function recordEnd(source: Source, { got, of, tookMs }: { got: number; of: number; tookMs: number }): void {
-  source.blocks -= of - got
-  if (got === of) source.restMs = REST_MS
-  if (got === 0) return
-  const { msPerBlock = tookMs / got } = source
-  source.msPerBlock = msPerBlock + (tookMs / got - msPerBlock) / 4
+function recordEnd(
+  source: Source,
+  { delivered, of, elapsedMs }: { delivered: number; of: number; elapsedMs: number }
+): void {
+  source.blocks -= of - delivered
+  if (delivered === of) source.restMs = BACKOFF_MS
+  if (delivered === 0) return
+  const { msPerBlock = elapsedMs / delivered } = source
+  source.msPerBlock = msPerBlock + (elapsedMs / delivered - msPerBlock) / 4
 }
 
-function check(node: NodeAt, block: Block, wanted: PendingBlock | undefined): void {
-  if (wanted !== undefined && block.cid.equals(wanted.cid)) return
+function check(node: NodeAt, block: Block, requested: PendingBlock | undefined): void {
+  if (requested !== undefined && block.cid.equals(requested.cid)) return
   const hint = 'try another node; this node or a proxy in front of it is faulty'
-  if (wanted === undefined)
+  if (requested === undefined)
     throw new CairnError('BAD_CAR', `${node.url} sent more blocks than requested`, { hint })
-  throw new CairnError('BLOCK_CORRUPT', `${node.url} sent ${block.cid} instead of ${wanted.cid}`, {
+  throw new CairnError('BLOCK_CORRUPT', `${node.url} sent ${block.cid} instead of ${requested.cid}`, {
     hint
   })
 }

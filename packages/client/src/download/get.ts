@@ -17,10 +17,10 @@ import type { FetchBlock } from './fetch-blocks.ts'
 /** Read-ahead in blocks. Half of it keeps three requests in flight to each of five holders. */
 export const READ_AHEAD_BLOCKS = 32
 /** Tree read-ahead: entries, and bytes of the small files among them. */
-const AHEAD_ENTRIES = 1_024
-const AHEAD_BYTES = 8 * 1024 * 1024
+const PREFETCH_ENTRIES = 1_024
+const PREFETCH_BYTES = 8 * 1024 * 1024
 /** Entries whose small files are requested together. */
-const TOGETHER_ENTRIES = 256
+const BATCH_ENTRIES = 256
 
 export interface GetOptions {
   range?: Range
@@ -57,11 +57,11 @@ export interface Range {
 /** The CID at the end of `CID/path/to/it`. */
 export async function locate(
   fetchBlock: FetchBlock,
-  where: CID | string,
+  target: CID | string,
   signal?: AbortSignal | undefined
 ): Promise<CID> {
-  if (typeof where !== 'string') return parseCid(where)
-  const text = where.replace(/^(ipfs:\/\/|\/ipfs\/)/, '')
+  if (typeof target !== 'string') return parseCid(target)
+  const text = target.replace(/^(ipfs:\/\/|\/ipfs\/)/, '')
   const slash = text.indexOf('/')
   if (slash < 0) return parseCid(text)
   return resolvePath(parseCid(text.slice(0, slash)), text.slice(slash + 1), (cid) =>
@@ -71,30 +71,31 @@ export async function locate(
 
 export async function getFile(
   fetchBlock: FetchBlock,
-  where: CID | string,
+  target: CID | string,
   options: GetOptions = {}
 ): Promise<Got> {
   checkRange(options.range)
   const { signal } = options
-  const cid = await locate(fetchBlock, where, signal)
+  const cid = await locate(fetchBlock, target, signal)
   // for a small file, this is the whole content
   const root = await bytesAt(cid, () => fetchBlock(cid, { signal }))
   const info = await stat(cid, async () => root)
-  let isTaken = false
-  const known: FetchBlock = async (of, how) => {
+  let wasRead = false
+  const fetchWithRoot: FetchBlock = async (blockCid, fetchOptions) => {
     // With `reuse`, a leaf's buffer is recycled after the first read, so later reads fetch it again.
-    const isGone = isTaken && options.reuse === true && cid.code === CODECS.raw
-    isTaken = true
-    return of === cid && !isGone ? root : await fetchBlock(of, how)
+    const isRecycled = wasRead && options.reuse === true && cid.code === CODECS.raw
+    wasRead = true
+    return blockCid === cid && !isRecycled ? root : await fetchBlock(blockCid, fetchOptions)
   }
-  if (info.type !== 'file') await readRange(known, cid, options).next() // throws the appropriate error
-  return partOf(known, { cid, size: info.size ?? 0 }, options)
+  // Throws the appropriate error.
+  if (info.type !== 'file') await readRange(fetchWithRoot, cid, options).next()
+  return partOf(fetchWithRoot, { cid, size: info.size ?? 0 }, options)
 }
 
 /** @throws RangeError */
 function checkRange({ start, end = start }: Range = { start: 0 }): void {
-  const good = Number.isSafeInteger(start) && start >= 0 && Number.isSafeInteger(end)
-  if (!good) throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
+  const isValid = Number.isSafeInteger(start) && start >= 0 && Number.isSafeInteger(end)
+  if (!isValid) throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
 }
 
 function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, options: GetOptions): Got {
@@ -102,7 +103,7 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
   const { range } = options
   const length = Math.max(0, Math.min(size, (range?.end ?? size - 1) + 1) - (range?.start ?? 0))
   let read = false
-  const once = (): AsyncGenerator<Uint8Array, void> => {
+  const readOnce = (): AsyncGenerator<Uint8Array, void> => {
     if (read) throw new TypeError('the body of a get can be read only once')
     read = true
     return readRange(fetchBlock, cid, options)
@@ -111,7 +112,7 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
     // one allocation; the reader validates the declared size against the blocks
     const all = new Uint8Array(length)
     let at = 0
-    for await (const piece of once()) {
+    for await (const piece of readOnce()) {
       all.set(piece, at)
       at += piece.length
     }
@@ -123,12 +124,12 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
     size,
     length,
     get body() {
-      return streamOf(once())
+      return streamOf(readOnce())
     },
     bytes,
     async arrayBuffer() {
-      const { buffer, length: got } = await bytes()
-      return got === buffer.byteLength ? buffer : buffer.slice(0, got)
+      const { buffer, length: filled } = await bytes()
+      return filled === buffer.byteLength ? buffer : buffer.slice(0, filled)
     },
     blob: async ({ type = '' } = {}) => new Blob([await bytes()], { type }),
     text,
@@ -137,7 +138,7 @@ function partOf(fetchBlock: FetchBlock, file: { cid: CID; size: number }, option
       checkRange(range)
       return partOf(fetchBlock, file, { ...options, range })
     },
-    [Symbol.asyncIterator]: () => once()
+    [Symbol.asyncIterator]: () => readOnce()
   }
 }
 
@@ -146,29 +147,29 @@ async function* readRange(
   cid: CID,
   { range, signal, reuse = false }: GetOptions
 ): AsyncGenerator<Uint8Array, void> {
-  const left = new AbortController() // cancels the read-ahead when the reader stops
-  const own = signal === undefined ? left.signal : AbortSignal.any([signal, left.signal])
+  const readAheadAbort = new AbortController() // cancels the read-ahead when the reader stops
+  const own = signal === undefined ? readAheadAbort.signal : AbortSignal.any([signal, readAheadAbort.signal])
   const offset = range?.start ?? 0
   const length = range?.end === undefined ? undefined : Math.max(0, range.end - offset + 1)
   try {
-    yield* readFile(cid, (of) => fetchBlock(of, { signal: own }), {
+    yield* readFile(cid, (blockCid) => fetchBlock(blockCid, { signal: own }), {
       offset,
       done: reuse ? receiveBuffers.give : undefined,
       readAhead: READ_AHEAD_BLOCKS,
       ...(length === undefined ? {} : { length })
     })
   } finally {
-    left.abort()
+    readAheadAbort.abort()
   }
 }
 
 /** Walks the tree below a CID, starting with the CID itself. */
 export async function* walkFrom(
   fetchBlock: FetchBlock,
-  where: CID | string,
+  target: CID | string,
   signal?: AbortSignal | undefined
 ): AsyncGenerator<WalkEntry, void> {
-  const root = await locate(fetchBlock, where, signal)
+  const root = await locate(fetchBlock, target, signal)
   const { walk } = await import('./walks.ts')
   yield* walk(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
 }
@@ -179,20 +180,20 @@ export async function* walkFrom(
  */
 export async function* treeFrom(
   fetchBlock: FetchBlock,
-  where: CID | string,
+  target: CID | string,
   { signal, reuse = false }: Pick<GetOptions, 'signal' | 'reuse'> = {}
 ): AsyncGenerator<TreeEntry, void> {
-  const left = new AbortController()
-  const own = signal === undefined ? left.signal : AbortSignal.any([signal, left.signal])
-  const entries = walkFrom(fetchBlock, where, own)
-  const ahead: { entry: WalkEntry; block: Promise<Uint8Array> | undefined; bytes: number }[] = []
+  const readAheadAbort = new AbortController()
+  const own = signal === undefined ? readAheadAbort.signal : AbortSignal.any([signal, readAheadAbort.signal])
+  const entries = walkFrom(fetchBlock, target, own)
+  const prefetched: { entry: WalkEntry; block: Promise<Uint8Array> | undefined; bytes: number }[] = []
   let bytes = 0
   const end: { reached: boolean; error?: unknown } = { reached: false }
   let readingAhead: Promise<void> | undefined
   const readAhead = async (): Promise<void> => {
     const found: WalkEntry[] = []
     try {
-      while (!end.reached && found.length < TOGETHER_ENTRIES && bytes < AHEAD_BYTES) {
+      while (!end.reached && found.length < BATCH_ENTRIES && bytes < PREFETCH_BYTES) {
         const next = await entries.next()
         if (next.done === true) end.reached = true
         else {
@@ -207,15 +208,15 @@ export async function* treeFrom(
       const small = smallBytes(entry)
       const block = small > 0 ? fetchBlock(entry.cid, { signal: own }) : undefined
       block?.catch(() => {}) // the file's reader gets the error
-      ahead.push({ entry, block, bytes: small })
+      prefetched.push({ entry, block, bytes: small })
     }
     readingAhead = undefined
   }
   try {
     for (;;) {
-      const hasCapacity = ahead.length < AHEAD_ENTRIES && bytes < AHEAD_BYTES
+      const hasCapacity = prefetched.length < PREFETCH_ENTRIES && bytes < PREFETCH_BYTES
       if (!end.reached && hasCapacity) readingAhead ??= readAhead()
-      const first = ahead.shift()
+      const first = prefetched.shift()
       if (first !== undefined) {
         bytes -= first.bytes
         yield treeEntry(first.entry, first.block, { fetchBlock, signal: own, reuse })
@@ -224,7 +225,7 @@ export async function* treeFrom(
       else return
     }
   } finally {
-    left.abort()
+    readAheadAbort.abort()
     await entries.return(undefined)
   }
 }
@@ -237,14 +238,15 @@ function smallBytes(entry: WalkEntry): number {
 function treeEntry(
   entry: WalkEntry,
   block: Promise<Uint8Array> | undefined,
-  { fetchBlock, ...how }: Pick<GetOptions, 'signal' | 'reuse'> & { fetchBlock: FetchBlock }
+  { fetchBlock, ...fetchOptions }: Pick<GetOptions, 'signal' | 'reuse'> & { fetchBlock: FetchBlock }
 ): TreeEntry {
   const { path } = entry
   const own = entry.attributes === undefined ? {} : { attributes: entry.attributes }
   if (entry.type === 'directory') return { type: 'directory', path, ...own }
   if (entry.type === 'symlink') return { type: 'symlink', path, target: entry.target, ...own }
   const { cid, size } = entry
-  const content = block === undefined ? readRange(fetchBlock, cid, how) : onlyBlock(block, how)
+  const content =
+    block === undefined ? readRange(fetchBlock, cid, fetchOptions) : onlyBlock(block, fetchOptions)
   return { type: 'file', path, size, content, ...own }
 }
 

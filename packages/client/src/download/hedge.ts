@@ -11,28 +11,28 @@ const BLOCKS_MAX = 8
 
 export interface HedgedRequest<T> {
   /** The undelivered items, in response order. */
-  left(): readonly T[]
+  undelivered(): readonly T[]
   /** Time since the last progress, ms. */
-  quietMs(): number
+  idleMs(): number
   /** Requests these from a second holder, if there is one. Returns the number requested. */
-  ask(some: readonly T[]): number
+  ask(blocks: readonly T[]): number
 }
 
 /** Watches a response until the returned function is called, and hedges it at most once. */
-export function hedgeWhenSlow<T>(hedge: Hedge, late: HedgedRequest<T>): () => void {
+export function hedgeWhenSlow<T>(hedge: Hedge, request: HedgedRequest<T>): () => void {
   let timer: ReturnType<typeof setTimeout>
   const check = (): void => {
-    const left = late.left()
-    if (left.length === 0) return
+    const undelivered = request.undelivered()
+    if (undelivered.length === 0) return
     const afterMs = hedgeAfter(hedge, 1)
-    const waitMs = (afterMs ?? Number.POSITIVE_INFINITY) - late.quietMs()
+    const waitMs = (afterMs ?? Number.POSITIVE_INFINITY) - request.idleMs()
     if (waitMs > 0) {
       timer = setTimeout(check, Math.min(waitMs, POLL_MS))
       return
     }
-    let most = 1
-    while (most < BLOCKS_MAX && hedgeAfter(hedge, most + 1) !== undefined) most++
-    recordHedge(hedge, late.ask(left.slice(0, most)))
+    let max = 1
+    while (max < BLOCKS_MAX && hedgeAfter(hedge, max + 1) !== undefined) max++
+    recordHedge(hedge, request.ask(undelivered.slice(0, max)))
   }
   timer = setTimeout(check, hedgeAfter(hedge, 1) ?? POLL_MS)
   return () => clearTimeout(timer)

@@ -17,7 +17,7 @@ export interface PendingBlock {
   failures: ReadonlyMap<NodeAt, CairnError>
   /** Its directly reachable holders, cached by `Direct.version`, and those that failed or were late. */
   holders: { version: number; all: readonly Source[] }
-  passed: readonly Source[]
+  failedSources: readonly Source[]
   busy: number
   settled: boolean
   /** Called when the request settles: by a result, an error or an abort. */
@@ -30,23 +30,23 @@ export interface Queue {
   readonly stallMs: number
   readonly waiting: PendingBlock[]
   /** Pending blocks by abort signal, so that a signal shared by thousands needs only one listener. */
-  readonly ending: Map<AbortSignal, Ending>
+  readonly bySignal: Map<AbortSignal, AbortGroup>
   /** The end of each busy node's backoff. */
-  readonly restUntilMs: Map<NodeAt, number>
+  readonly backoffUntilMs: Map<NodeAt, number>
   /** Requests in flight: through configured nodes, and directly to holders. */
   requests: number
-  straight: number
+  directRequests: number
   /** Batch size through a configured node while discovery is in progress. */
-  soonBlocks: number
+  discoveryBatchBlocks: number
   scheduled: boolean
 }
 
-interface Ending {
-  readonly wanted: Set<PendingBlock>
+interface AbortGroup {
+  readonly blocks: Set<PendingBlock>
   stop(): void
 }
 
-export const NOBODY = { version: -1, all: [] }
+export const NO_HOLDERS = { version: -1, all: [] }
 /** Shared empty defaults, to avoid allocations per block. */
 const NO_FAILURES: ReadonlyMap<NodeAt, CairnError> = new Map()
 const NONE: readonly never[] = []
@@ -54,49 +54,49 @@ const NONE: readonly never[] = []
 /** Queues a request for a block. */
 export function addPending(
   queue: Queue,
-  wanted: Pick<PendingBlock, 'cid' | 'slot' | 'ref' | 'signal' | 'resolve' | 'reject'>
+  pending: Pick<PendingBlock, 'cid' | 'slot' | 'ref' | 'signal' | 'resolve' | 'reject'>
 ): void {
   const one: PendingBlock = {
-    ...wanted,
+    ...pending,
     failures: NO_FAILURES,
-    holders: NOBODY,
-    passed: NONE,
+    holders: NO_HOLDERS,
+    failedSources: NONE,
     busy: 0,
     settled: false,
     onSettled: NONE
   }
   queue.waiting.push(one)
-  const { signal } = wanted
+  const { signal } = pending
   if (signal === undefined) return
-  const known = queue.ending.get(signal)
-  if (known !== undefined) return void known.wanted.add(one)
+  const known = queue.bySignal.get(signal)
+  if (known !== undefined) return void known.blocks.add(one)
   const all = new Set([one])
   const end = (): void => {
     for (const each of all) fail(queue, each, signal.reason)
   }
   signal.addEventListener('abort', end, { once: true })
-  queue.ending.set(signal, { wanted: all, stop: () => signal.removeEventListener('abort', end) })
+  queue.bySignal.set(signal, { blocks: all, stop: () => signal.removeEventListener('abort', end) })
 }
 
-export function give(queue: Queue, wanted: PendingBlock, bytes: Uint8Array): void {
-  settle(queue, wanted)
-  wanted.resolve(bytes)
+export function deliver(queue: Queue, pending: PendingBlock, bytes: Uint8Array): void {
+  settle(queue, pending)
+  pending.resolve(bytes)
 }
 
-export function fail(queue: Queue, wanted: PendingBlock, error: unknown): void {
-  settle(queue, wanted)
-  wanted.reject(error)
+export function fail(queue: Queue, pending: PendingBlock, error: unknown): void {
+  settle(queue, pending)
+  pending.reject(error)
 }
 
-function settle({ ending }: Queue, wanted: PendingBlock): void {
-  wanted.settled = true
-  const { signal, onSettled } = wanted
-  wanted.onSettled = NONE
+function settle({ bySignal }: Queue, pending: PendingBlock): void {
+  pending.settled = true
+  const { signal, onSettled } = pending
+  pending.onSettled = NONE
   for (const notify of onSettled) notify()
-  const same = signal && ending.get(signal)
+  const same = signal && bySignal.get(signal)
   if (signal === undefined || same === undefined) return
-  same.wanted.delete(wanted)
-  if (same.wanted.size > 0) return
-  ending.delete(signal)
+  same.blocks.delete(pending)
+  if (same.blocks.size > 0) return
+  bySignal.delete(signal)
   same.stop()
 }

@@ -4,17 +4,17 @@
  */
 import { allFailed, type NodeAt } from '../nodes/nodes.ts'
 import type { Source } from './direct.ts'
-import { fail, NOBODY, type PendingBlock, type Queue } from './pending-blocks.ts'
+import { fail, NO_HOLDERS, type PendingBlock, type Queue } from './pending-blocks.ts'
 
 /** Blocks per request. Small blocks must be batched, since a request costs a millisecond at both ends. */
 const BATCH_BLOCKS = 64
 /** The limit for a holder known to be fast, which implies small blocks. `BATCH_MS` bounds the others. */
-const QUICK_BLOCKS = 256
+const FAST_BATCH_BLOCKS = 256
 /** Concurrent requests per client: through configured nodes, and directly to holders. */
 const REQUESTS_MAX = 4
 const DIRECT_MAX = 16
 /** Minimum concurrent requests per holder, for pipelining. */
-const OF_A_HOLDER = 2
+const REQUESTS_PER_HOLDER_MIN = 2
 /** Target duration of one request to a holder, ms. It bounds head-of-line blocking. */
 const BATCH_MS = 50
 /**
@@ -32,114 +32,117 @@ export interface Choice {
 }
 
 export interface Batch extends Choice {
-  readonly wanted: PendingBlock[]
+  readonly blocks: PendingBlock[]
   /** No other node is left for some of it. */
-  readonly last: boolean
+  readonly isLastNode: boolean
   /** This is a hedged request. The first holder stays responsible for undelivered blocks. */
-  readonly second?: true
+  readonly isHedge?: true
 }
 
 /** The holders that may serve it directly, whether or not they are at their request limit. */
-export function sourcesFor({ direct }: Queue, wanted: PendingBlock, now: number): readonly Source[] {
-  const { slot, passed, holders } = wanted
-  if (direct === undefined || slot === undefined) return NOBODY.all
+export function sourcesFor({ direct }: Queue, requested: PendingBlock, now: number): readonly Source[] {
+  const { slot, failedSources, holders } = requested
+  if (direct === undefined || slot === undefined) return NO_HOLDERS.all
   if (holders.version !== direct.version)
-    wanted.holders = { version: direct.version, all: direct.holdersOf(slot) }
-  const { all } = wanted.holders
-  const may = (source: Source): boolean => source.restUntilMs <= now && !passed.includes(source)
-  return all.every(may) ? all : all.filter(may)
+    requested.holders = { version: direct.version, all: direct.holdersOf(slot) }
+  const { all } = requested.holders
+  const isUsable = (source: Source): boolean => source.restUntilMs <= now && !failedSources.includes(source)
+  return all.every(isUsable) ? all : all.filter(isUsable)
 }
 
 /** Takes the next batch for one source, dividing the queue among the available request slots. */
 export function takeBatch(queue: Queue): Batch | undefined {
-  drop(queue)
+  dropSettled(queue)
   const { waiting } = queue
   const ranked = queue.nodes.ranked()
   const now = performance.now()
-  const { each, free } = requestSlots(queue)
-  const rests = (node: NodeAt): boolean => (queue.restUntilMs.get(node) ?? 0) > now
-  const nodeFor = (wanted: PendingBlock): NodeAt | undefined =>
-    ranked.find((node) => !wanted.failures.has(node) && !rests(node))
-  const choose = (wanted: PendingBlock): Choice | undefined => {
-    const sources = sourcesFor(queue, wanted, now)
-    if (sources.length > 0) return free > 0 ? soonest(sources, each) : undefined
+  const { perHolder, free } = requestSlots(queue)
+  const isBackingOff = (node: NodeAt): boolean => (queue.backoffUntilMs.get(node) ?? 0) > now
+  const nodeFor = (requested: PendingBlock): NodeAt | undefined =>
+    ranked.find((node) => !requested.failures.has(node) && !isBackingOff(node))
+  const choose = (requested: PendingBlock): Choice | undefined => {
+    const sources = sourcesFor(queue, requested, now)
+    if (sources.length > 0) return free > 0 ? fastestSource(sources, perHolder) : undefined
     // during discovery, only one request goes through a configured node; the rest waits
-    const most = wanted.slot !== undefined && queue.direct?.soon ? 1 : REQUESTS_MAX
-    const node = queue.requests < most ? nodeFor(wanted) : undefined
+    const max = requested.slot !== undefined && queue.direct?.isDiscovering ? 1 : REQUESTS_MAX
+    const node = queue.requests < max ? nodeFor(requested) : undefined
     return node === undefined ? undefined : { node, source: undefined }
   }
   let chosen: Choice | undefined
-  const at = waiting.findIndex((wanted) => {
-    chosen = choose(wanted)
+  const at = waiting.findIndex((requested) => {
+    chosen = choose(requested)
     return chosen !== undefined
   })
   if (chosen === undefined) return undefined
   const { node, source } = chosen
-  const goesToo = (wanted: PendingBlock): boolean => {
-    const sources = sourcesFor(queue, wanted, now)
-    return source === undefined ? sources.length === 0 && nodeFor(wanted) === node : sources.includes(source)
+  const fitsBatch = (requested: PendingBlock): boolean => {
+    const sources = sourcesFor(queue, requested, now)
+    return source === undefined
+      ? sources.length === 0 && nodeFor(requested) === node
+      : sources.includes(source)
   }
   const first = waiting[at] as PendingBlock
   const requests = source === undefined ? REQUESTS_MAX - queue.requests : free
-  const { least, most } = source === undefined ? ofNode(queue, first) : ofHolder(source)
-  const size = Math.min(most, Math.max(least, Math.ceil(waiting.length / requests)))
+  const { min, max } = source === undefined ? nodeBatchLimits(queue, first) : holderBatchLimits(source)
+  const size = Math.min(max, Math.max(min, Math.ceil(waiting.length / requests)))
   const { ref } = first
   const wanted = [first]
   let end = at
   for (let i = at + 1; i < waiting.length; i++) {
     const next = waiting[i] as PendingBlock
-    if (wanted.length < size && next.ref === ref && goesToo(next)) wanted.push(next)
+    if (wanted.length < size && next.ref === ref && fitsBatch(next)) wanted.push(next)
     else waiting[end++] = next
   }
   waiting.length = end
-  const last = wanted.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
-  return { node, source, wanted, last }
+  const isLastNode = wanted.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
+  return { node, source, blocks: wanted, isLastNode }
 }
 
 /** Batch size limits for a configured node. */
-function ofNode(queue: Queue, { slot }: PendingBlock): { least: number; most: number } {
-  if (slot === undefined || !queue.direct?.soon) return { least: 1, most: BATCH_BLOCKS }
-  const most = queue.soonBlocks
-  queue.soonBlocks = Math.min(BATCH_BLOCKS, 2 * most)
-  return { least: 1, most }
+function nodeBatchLimits(queue: Queue, { slot }: PendingBlock): { min: number; max: number } {
+  if (slot === undefined || !queue.direct?.isDiscovering) return { min: 1, max: BATCH_BLOCKS }
+  const max = queue.discoveryBatchBlocks
+  queue.discoveryBatchBlocks = Math.min(BATCH_BLOCKS, 2 * max)
+  return { min: 1, max }
 }
 
 /** Batch size limits for a holder. */
-function ofHolder({ msPerBlock }: Source): { least: number; most: number } {
-  if (msPerBlock === undefined) return { least: 1, most: FIRST_BLOCKS }
-  const within = (ms: number): number => Math.min(QUICK_BLOCKS, Math.max(1, Math.floor(ms / msPerBlock)))
-  return { least: within(SPLIT_MS), most: within(BATCH_MS) }
+function holderBatchLimits({ msPerBlock }: Source): { min: number; max: number } {
+  if (msPerBlock === undefined) return { min: 1, max: FIRST_BLOCKS }
+  const blocksIn = (ms: number): number =>
+    Math.min(FAST_BATCH_BLOCKS, Math.max(1, Math.floor(ms / msPerBlock)))
+  return { min: blocksIn(SPLIT_MS), max: blocksIn(BATCH_MS) }
 }
 
 /** The request limit per holder, and the number of free request slots. */
-function requestSlots({ direct, straight }: Queue): { each: number; free: number } {
-  if (direct === undefined || direct.size === 0) return { each: 0, free: 0 }
-  const each = Math.max(OF_A_HOLDER, Math.ceil(REQUESTS_MAX / direct.size))
-  return { each, free: Math.min(DIRECT_MAX, each * direct.size) - straight }
+function requestSlots({ direct, directRequests }: Queue): { perHolder: number; free: number } {
+  if (direct === undefined || direct.size === 0) return { perHolder: 0, free: 0 }
+  const perHolder = Math.max(REQUESTS_PER_HOLDER_MIN, Math.ceil(REQUESTS_MAX / direct.size))
+  return { perHolder, free: Math.min(DIRECT_MAX, perHolder * direct.size) - directRequests }
 }
 
 /** The holder expected to deliver first, by its queue and recent speed. */
-export function soonest(sources: readonly Source[], each: number): Choice | undefined {
+export function fastestSource(sources: readonly Source[], perHolder: number): Choice | undefined {
   const dueMs = ({ blocks, msPerBlock = 1 }: Source): number => (blocks + 1) * msPerBlock
   let best: Source | undefined
   for (const source of sources) {
-    if (source.requests < each && (best === undefined || dueMs(source) < dueMs(best))) best = source
+    if (source.requests < perHolder && (best === undefined || dueMs(source) < dueMs(best))) best = source
   }
   return best === undefined ? undefined : { node: best.node, source: best }
 }
 
 /** Removes the blocks that were abandoned, or that every node has failed to deliver. */
-function drop(queue: Queue): void {
+function dropSettled(queue: Queue): void {
   const { waiting } = queue
   let end = 0
   for (let i = 0; i < waiting.length; i++) {
-    const wanted = waiting[i] as PendingBlock
-    const hopeless = wanted.failures.size === queue.nodes.all.length
-    if (hopeless && !wanted.settled) {
-      const failures = [...wanted.failures].map(([node, error]) => ({ node, error }))
-      fail(queue, wanted, allFailed(failures, `no node could serve the block ${wanted.cid}`))
+    const requested = waiting[i] as PendingBlock
+    const hasFailedEverywhere = requested.failures.size === queue.nodes.all.length
+    if (hasFailedEverywhere && !requested.settled) {
+      const failures = [...requested.failures].map(([node, error]) => ({ node, error }))
+      fail(queue, requested, allFailed(failures, `no node could serve the block ${requested.cid}`))
     }
-    if (!wanted.settled) waiting[end++] = wanted
+    if (!requested.settled) waiting[end++] = requested
   }
   waiting.length = end
 }

@@ -10,15 +10,15 @@ export async function storedSpelling(
   getBlock: GetBlock
 ): Promise<string[] | undefined> {
   if (path.every((name) => formsOf(name).length === 1)) return undefined
-  const written: string[] = []
+  const stored: string[] = []
   let at = root
   for (const typed of path) {
     const found = await firstExisting(at, formsOf(typed), getBlock)
     if (found === undefined) return undefined
-    written.push(found.name)
+    stored.push(found.name)
     at = found.cid
   }
-  return path.every((name, i) => name === written[i]) ? undefined : written
+  return path.every((name, i) => name === stored[i]) ? undefined : stored
 }
 
 /** The typed form comes first, because a tree may contain both. */

@@ -10,14 +10,17 @@ const UNVERIFIED_MAX = 8
 interface Answer {
   pieces: AsyncIterable<Uint8Array>
   /** Whether a piece stays valid after the next one is requested. */
-  lasts: boolean
+  isStable: boolean
 }
 
 /**
- * Passes verified blocks to `take` in order, up to the first error.
- * @throws the first error of `readCar` or `take`
+ * Passes verified blocks to `onBlock` in order, up to the first error.
+ * @throws the first error of `readCar` or `onBlock`
  */
-export async function takeVerified({ pieces, lasts }: Answer, take: (block: Block) => void): Promise<void> {
+export async function deliverVerified(
+  { pieces, isStable }: Answer,
+  onBlock: (block: Block) => void
+): Promise<void> {
   let verdict: Promise<void> | undefined
   const verify = (cid: CID, bytes: Uint8Array): void => {
     verdict = verifySoon(cid, bytes)
@@ -31,15 +34,15 @@ export async function takeVerified({ pieces, lasts }: Answer, take: (block: Bloc
     const ends = await Promise.allSettled([before, own])
     try {
       for (const end of ends) if (end.status === 'rejected') throw end.reason
-      take(block)
+      onBlock(block)
     } finally {
       receiveBuffers.give(block.bytes)
     }
   }
   const verifications: Promise<void>[] = []
   try {
-    for await (const block of (await readCar(pieces, { reused: !lasts, verify })).blocks) {
-      if (verdict === undefined && verifications.length === 0) take(block)
+    for await (const block of (await readCar(pieces, { reused: !isStable, verify })).blocks) {
+      if (verdict === undefined && verifications.length === 0) onBlock(block)
       else {
         const verification = verifyInOrder(block, verifications.at(-1), verdict)
         verification.catch(() => {}) // the error propagates to the last block in the chain

@@ -20,34 +20,34 @@ export interface Reading {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
   fetchBlock: FetchBlock
   /** The plaintext CID at a path in an encrypted tree or bucket. Undefined for unencrypted content. */
-  inside(where: CID | string, signal?: AbortSignal): Promise<CID | undefined>
+  inside(target: CID | string, signal?: AbortSignal): Promise<CID | undefined>
   /** The readable CIDs of an encrypted tree's files, by plaintext CID. Undefined for unencrypted content. */
   files(root: CID, signal?: AbortSignal): Promise<ReadonlyMap<string, CID> | undefined>
   /**
    * The pins whose digest records are searched: only the embedded record for an encrypted root, otherwise
    * those of all retained content.
    */
-  records(kept: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
+  records(retained: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
   /**
    * The stored CID for `CID/path`. An encrypted tree is stored only as a whole.
    * @throws CairnError BAD_REQUEST for a part of one
    */
-  stored(where: CID | string, signal?: AbortSignal): Promise<CID>
+  stored(target: CID | string, signal?: AbortSignal): Promise<CID>
 }
 
 /** Browsers always zero new memory, so a buffer pool saves nothing there. */
-const FRESH = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
+const UNPOOLED = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
 
 export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Array[]): Reading {
   const opener = createOpener<FetchOptions>(
     fetchBlock,
     secrets,
-    globalThis.Buffer === undefined ? FRESH : receiveBuffers
+    globalThis.Buffer === undefined ? UNPOOLED : receiveBuffers
   )
   return {
     fetchBlock: opener.fetch,
-    async inside(where, signal) {
-      const cid = await locate(opener.fetch, where, signal)
+    async inside(target, signal) {
+      const cid = await locate(opener.fetch, target, signal)
       if (isEncrypted(cid)) return cid
       const root = folderOf(cid)?.bucket ?? cid
       if (root.code !== CODECS['dag-pb']) return undefined
@@ -61,15 +61,15 @@ export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Arr
         if (type === 'file') files.set(`${cid}`, cid)
       return files
     },
-    async *records(kept, root, options) {
+    async *records(retained, root, options) {
       const head = root && (await opener.head(root, options))
       if (root !== undefined && head !== undefined) return yield pinOf(root, head.digests?.cid)
-      const inAll = root === undefined && secrets.length > 0
-      for await (const pin of kept()) yield inAll ? await withDigests(opener, pin, options) : pin
+      const decryptsAll = root === undefined && secrets.length > 0
+      for await (const pin of retained()) yield decryptsAll ? await withDigests(opener, pin, options) : pin
     },
-    async stored(where, signal) {
-      if (typeof where !== 'string') return checked(parseCid(where))
-      return checked(await locate(opener.fetch, where, signal))
+    async stored(target, signal) {
+      if (typeof target !== 'string') return checkStored(parseCid(target))
+      return checkStored(await locate(opener.fetch, target, signal))
     }
   }
 }
@@ -96,7 +96,7 @@ export function isStored(cid: CID): boolean {
   return accessTo(cid) === undefined
 }
 
-function checked(cid: CID): CID {
+function checkStored(cid: CID): CID {
   if (isStored(cid)) return cid
   throw new CairnError('BAD_REQUEST', 'a path inside an encrypted tree is not stored separately', {
     hint: 'give the name or the CID of the whole tree, without a path'
@@ -105,12 +105,12 @@ function checked(cid: CID): CID {
 
 /** True for encrypted content, whether or not the client has its key. */
 export async function isEncryptedRoot(
-  reading: Pick<Reading, 'inside'>,
+  reader: Pick<Reading, 'inside'>,
   root: CID,
   signal: AbortSignal | undefined
 ): Promise<boolean> {
   try {
-    return (await reading.inside(root, signal)) !== undefined
+    return (await reader.inside(root, signal)) !== undefined
   } catch (error) {
     if (CairnError.is(error, 'WRONG_SECRET')) return true
     throw error

@@ -23,12 +23,12 @@ export function secretOf(phrase: string): Uint8Array {
       .normalize('NFKD')
       .toLowerCase()
       .match(/[a-z]+/g) ?? []
-  if (input.length !== WORDS) throw bad(`a recovery phrase has ${WORDS} words, not ${input.length}`)
+  if (input.length !== WORDS) throw invalidPhrase(`a recovery phrase has ${WORDS} words, not ${input.length}`)
   const words = input.map((word, i) => wordOf(word) ?? unknown(word, i))
   try {
     return mnemonicToEntropy(words.join(' '), wordlist)
   } catch (cause) {
-    throw bad('invalid recovery phrase: a word is wrong, or two are swapped', cause)
+    throw invalidPhrase('invalid recovery phrase: a word is wrong, or two are swapped', cause)
   }
 }
 
@@ -40,12 +40,12 @@ function wordOf(input: string): string | undefined {
 
 function unknown(word: string, i: number): never {
   const start = word.slice(0, UNIQUE_PREFIX_LETTERS - 1)
-  const like = wordlist.filter((one) => one.startsWith(start)).slice(0, 8)
-  const suggestion = like.length === 0 ? '' : `; similar words: ${like.join(', ')}`
-  throw bad(`word ${i + 1}, ${JSON.stringify(word)}, is not in the recovery word list${suggestion}`)
+  const similar = wordlist.filter((one) => one.startsWith(start)).slice(0, 8)
+  const suggestion = similar.length === 0 ? '' : `; similar words: ${similar.join(', ')}`
+  throw invalidPhrase(`word ${i + 1}, ${JSON.stringify(word)}, is not in the recovery word list${suggestion}`)
 }
 
-function bad(what: string, cause?: unknown): CairnError {
+function invalidPhrase(what: string, cause?: unknown): CairnError {
   const hint = 'cairn key phrase shows the phrase on a machine that has the key'
   return new CairnError('BAD_REQUEST', what, { hint, ...(cause === undefined ? {} : { cause }) })
 }

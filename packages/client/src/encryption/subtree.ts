@@ -21,10 +21,10 @@ export interface Part {
  * which yields the same blocks.
  */
 export async function* below(
-  sealing: Sealing,
+  context: Sealing,
   { cid, start, bytes }: Part
 ): AsyncGenerator<UploadBlock, number> {
-  const { reading, sealer, signal } = sealing
+  const { reading, sealer, signal } = context
   if (cid.code === CODECS.raw) {
     yield* sealer.keep({ cid, access: accessTo(cid) as Uint8Array, start, bytes })
     return bytes
@@ -38,7 +38,7 @@ export async function* below(
       node.type === 'file'
         ? { start: start + size, bytes: node.sizes[i] as number }
         : { start: 0, bytes: link.size }
-    size += yield* below(sealing, { cid: cidOfLink(link), ...part })
+    size += yield* below(context, { cid: cidOfLink(link), ...part })
   }
   yield* sealer.seal({ cid, bytes: block })
   return size

@@ -7,8 +7,8 @@ import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core
 import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
-import type { BringingRefs, RefOptions, Refs } from './ref-types.ts'
-import { readingBy } from './refs.ts'
+import type { InliningRefs, RefOptions, Refs } from './ref-types.ts'
+import { readsFrom } from './refs.ts'
 
 export interface Named {
   name: string
@@ -20,9 +20,9 @@ export interface Named {
 }
 
 /** Decrypts a name for its owner. A plain name is unchanged. */
-export type Shown = <T extends Named>(named: T) => Promise<T>
+export type DecryptName = <T extends Named>(named: T) => Promise<T>
 
-export function shownWith(secrets: readonly Uint8Array[]): Shown {
+export function shownWith(secrets: readonly Uint8Array[]): DecryptName {
   return async (named) => {
     for (const secret of secrets) {
       const found = named.kind === 'pin' ? await withLabel(secret, named) : await withName(secret, named)
@@ -43,12 +43,12 @@ async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise
 }
 
 /** Spells out encrypted names in the sentences of a status. Each problem's `name` stays as nodes see it. */
-export async function withPlainNames<T extends Safety>(status: T, shown: Shown): Promise<T> {
+export async function withPlainNames<T extends Safety>(status: T, decryptName: DecryptName): Promise<T> {
   if (status.nameProblems === undefined) return status
   let { reason } = status
   const nameProblems = []
   for (const problem of status.nameProblems) {
-    const { name: title, hiddenAs } = await shown<Named>({ name: problem.name })
+    const { name: title, hiddenAs } = await decryptName<Named>({ name: problem.name })
     if (hiddenAs === undefined) {
       nameProblems.push(problem)
       continue
@@ -66,11 +66,11 @@ export async function withPlainNames<T extends Safety>(status: T, shown: Shown):
 }
 
 /** Wraps the refs API so that it also finds encrypted names. */
-export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[]): BringingRefs {
-  const { bring: _, creator, ...refs } = all
+export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[]): InliningRefs {
+  const { createInline: _, creator, ...refs } = all
   const [first] = secrets
   if (first === undefined) return all
-  const shown = shownWith(secrets)
+  const decryptName = shownWith(secrets)
   /** Returns the encrypted name, and its ref if that exists and was not removed. */
   const find = async (typed: string, options: RefOptions & { latest?: boolean } = {}) => {
     const name = await hideName(first, toRefName(typed))
@@ -93,22 +93,24 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
       if (ref?.root === undefined) throw error
       return { ref }
     })
-    return await shown(hidden?.ref ?? (await refs.get(name, options)))
+    return await decryptName(hidden?.ref ?? (await refs.get(name, options)))
   }
   const set: Refs['set'] = async (name, root, { hide = false, ...options } = {}) => {
     const hidden = await find(name, { signal: options.signal })
     const isHidden = hidden?.ref !== undefined || (hide && !(await isReadable(refs, name, options)))
     if (isHidden && hidden === undefined) throw tooLong(name)
-    return await shown(await refs.set(isHidden && hidden !== undefined ? hidden.name : name, root, options))
+    return await decryptName(
+      await refs.set(isHidden && hidden !== undefined ? hidden.name : name, root, options)
+    )
   }
   return {
     ...refs,
-    ...readingBy(get),
+    ...readsFrom(get),
     get,
     set,
     async rm(name, options = {}) {
       const hidden = await find(name, { signal: options.signal })
-      return await shown(await refs.rm(hidden?.ref === undefined ? name : hidden.name, options))
+      return await decryptName(await refs.rm(hidden?.ref === undefined ? name : hidden.name, options))
     },
     list: ({ name, ...options } = {}) =>
       listOfAll(async () => {
@@ -116,7 +118,7 @@ export function withHiddenNames(all: BringingRefs, secrets: readonly Uint8Array[
         const lists = names.map((one) =>
           refs.list({ ...options, ...(one === undefined ? {} : { name: one }) })
         )
-        return await Promise.all((await Promise.all(lists)).flat().map(shown))
+        return await Promise.all((await Promise.all(lists)).flat().map(decryptName))
       })
   }
 }

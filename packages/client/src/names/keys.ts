@@ -78,8 +78,8 @@ export async function exportKey(seed: Uint8Array): Promise<Uint8Array> {
 /** Extracts the seed from a key in libp2p's format. @throws CairnError BAD_CONFIG */
 export async function importKey(bytes: Uint8Array): Promise<Uint8Array> {
   const seed = bytes.slice(SECRET_PREFIX.length, SECRET_PREFIX.length + SEED_BYTES)
-  const good = seed.length === SEED_BYTES && equalBytes(await exportKey(seed), bytes)
-  if (good) return seed
+  const isValid = seed.length === SEED_BYTES && equalBytes(await exportKey(seed), bytes)
+  if (isValid) return seed
   throw new CairnError('BAD_CONFIG', 'not an Ed25519 key as libp2p writes one', {
     hint: 'cairn key export NAME writes one'
   })
@@ -112,8 +112,8 @@ async function importKeyOf(peer: PeerId): Promise<CryptoKey | undefined> {
 function publicOf(peer: string): Uint8Array | undefined {
   try {
     const bytes = base58btc.baseDecode(peer)
-    const good = bytes.length === ID_PREFIX.length + PUBLIC_BYTES
-    return good && equalBytes(bytes.subarray(0, ID_PREFIX.length), ID_PREFIX)
+    const isValid = bytes.length === ID_PREFIX.length + PUBLIC_BYTES
+    return isValid && equalBytes(bytes.subarray(0, ID_PREFIX.length), ID_PREFIX)
       ? bytes.subarray(ID_PREFIX.length)
       : undefined
   } catch {

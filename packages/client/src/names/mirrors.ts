@@ -19,7 +19,7 @@ import type { CID } from 'multiformats/cid'
 import { type List, listOfAll } from '../nodes/list.ts'
 import { jsonPost, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { wait } from '../nodes/wait.ts'
-import type { Named, Shown } from './encrypted-names.ts'
+import type { DecryptName, Named } from './encrypted-names.ts'
 import type { RefKey } from './keys.ts'
 import { toReceipts, toRef } from './ref-read.ts'
 import type { Refs, RefWithReceipts } from './ref-types.ts'
@@ -67,9 +67,9 @@ export interface Mirrors {
 type Json = Record<string, unknown>
 
 /** The caller's key, and the names that it can read. */
-export interface By {
+export interface Caller {
   key: RefKey | undefined
-  shown: Shown
+  shown: DecryptName
 }
 
 const pathOf = ({ owner, name }: { owner: string; name: string }) =>
@@ -78,7 +78,7 @@ const pathOf = ({ owner, name }: { owner: string; name: string }) =>
 export function createMirrors(
   nodes: Nodes,
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
-  { key, shown }: By
+  { key, shown }: Caller
 ): Mirrors {
   const first = nodes.all[0] as NodeAt
   const listed = async (signal: AbortSignal | undefined): Promise<Mirror[]> => {
@@ -97,15 +97,15 @@ export function createMirrors(
       if (toRefName((await decorate(one)).name) === name && (owner ?? one.owner) === one.owner)
         found.push(one)
     }
-    if (found.length > 0) return only(ref, found)
+    if (found.length > 0) return soleMatch(ref, found)
     throw new CairnError('NOT_FOUND', `this node does not mirror ${ref}`, {
       hint: 'cairn mirror ls lists the mirrors; a promoted mirror is no longer one'
     })
   }
   return {
     async add(ref, { lagMs, auto = false, leaseMs = MIRROR_LEASE_MS, signal } = {}) {
-      const where = await ownerOf(refs, ref, signal)
-      const request = jsonPost(pathOf(where), { lagMs, leaseMs: auto ? leaseMs : undefined }, signal)
+      const target = await ownerOf(refs, ref, signal)
+      const request = jsonPost(pathOf(target), { lagMs, leaseMs: auto ? leaseMs : undefined }, signal)
       return decorate(toMirror((await nodes.json(first, request)) as Json))
     },
     list: ({ signal } = {}) => listOfAll(async () => Promise.all((await listed(signal)).map(decorate))),
@@ -122,10 +122,11 @@ export function createMirrors(
     async waitFor({ owner, name }, { signal, onProgress } = {}) {
       for (;;) {
         signal?.throwIfAborted()
-        const now = await decorate(await find(`${owner}/${name}`, signal))
-        onProgress?.(now)
-        if (now.lag.heardMs !== undefined && now.primary?.root === undefined) throw noRoot(now)
-        if (now.whole !== undefined && now.lag.updates === 0 && now.lag.heardMs !== undefined) return now
+        const mirror = await decorate(await find(`${owner}/${name}`, signal))
+        onProgress?.(mirror)
+        if (mirror.lag.heardMs !== undefined && mirror.primary?.root === undefined) throw noRoot(mirror)
+        if (mirror.whole !== undefined && mirror.lag.updates === 0 && mirror.lag.heardMs !== undefined)
+          return mirror
         await wait(POLL_MS, signal)
       }
     }
@@ -156,10 +157,13 @@ async function promote(
   )
   const from = toPromoted(json.from as Json)
   if (key === undefined) {
-    const made = json.ref as Json
-    return { ref: { ...toRef(made), receipts: toReceipts(made.receipts) }, from }
+    const created = json.ref as Json
+    return { ref: { ...toRef(created), receipts: toReceipts(created.receipts) }, from }
   }
-  const record = await signBody(key, checked(json, { owner: key.id, name: options.name ?? old.name, from }))
+  const record = await signBody(
+    key,
+    checkedDraft(json, { owner: key.id, name: options.name ?? old.name, from })
+  )
   const refPath = `/v1/refs/${key.id}/${encodeURIComponent(record.name)}`
   const outcome = await post(`${refPath}/propose`, { record: toHex(record.bytes) })
   if (outcome.type !== 'acknowledged') {
@@ -205,10 +209,10 @@ async function ownerOf(
     return { owner: one.owner, name: one.hiddenAs ?? name }
   })
   const own = await refs.owner(signal)
-  return found.find((one) => one.owner === own) ?? only(ref, found)
+  return found.find((one) => one.owner === own) ?? soleMatch(ref, found)
 }
 
-function only<T extends { owner: string; name: string }>(ref: string, found: readonly T[]): T {
+function soleMatch<T extends { owner: string; name: string }>(ref: string, found: readonly T[]): T {
   const [one, another] = found
   if (one === undefined) {
     throw new CairnError('NOT_FOUND', `there is no ${ref}`, {
@@ -223,7 +227,7 @@ function only<T extends { owner: string; name: string }>(ref: string, found: rea
 }
 
 /** Decodes the node's draft and checks that it matches the request. @throws BAD_MESSAGE */
-function checked(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
+function checkedDraft(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
   const body = decodeRefBody(fromHex(String(json.body)))
   const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()
   if (same && body.sequence === 1 && standsAlone(body) !== undefined) return body
@@ -236,7 +240,7 @@ function toPromoted(json: Json): Promoted {
     ...(json as unknown as Promoted),
     name: fromRefName(String(json.name)),
     root: parseCid(String(json.root)),
-    behind: { ...behind, beyond: behind.beyond.map(rooted) } as unknown as Promoted['behind']
+    behind: { ...behind, beyond: behind.beyond.map(withParsedRoot) } as unknown as Promoted['behind']
   }
 }
 
@@ -245,11 +249,11 @@ function toMirror(json: Json): Mirror {
   const cids = (texts: unknown): CID[] => ((texts ?? []) as unknown[]).map((text) => parseCid(String(text)))
   return {
     ...rest,
-    ...(whole === undefined ? {} : { whole: { ...rooted(whole), digests: cids(whole.digests) } }),
-    ...(primary === undefined ? {} : { primary: rooted(primary) })
+    ...(whole === undefined ? {} : { whole: { ...withParsedRoot(whole), digests: cids(whole.digests) } }),
+    ...(primary === undefined ? {} : { primary: withParsedRoot(primary) })
   } as unknown as Mirror
 }
 
-function rooted({ root, ...rest }: Json): Json {
+function withParsedRoot({ root, ...rest }: Json): Json {
   return root === undefined ? rest : { ...rest, root: parseCid(String(root)) }
 }

@@ -11,7 +11,7 @@ import type { Reading } from '../encryption/decrypting-reader.ts'
 /** Maximum directories and file nodes read per tree. Unread subtrees count as discarded. A guess. */
 const NODES_MAX = 2_000
 /** Concurrent block reads. */
-const AT_ONCE = 16
+const CONCURRENT_READS = 16
 
 export interface Overlap {
   /** Size of the old tree according to its links, without the inner nodes that were read. */
@@ -25,13 +25,13 @@ interface Part {
   readonly cid: CID
   readonly bytes: number
   /** The new tree's entry at the same position. */
-  readonly now: CID | undefined
+  readonly newCid: CID | undefined
 }
 
-interface Opened {
+interface NodeLinks {
   bytes: number
   /** Size of the node itself, if it has links. Any change below it changes the node, so it is not counted. */
-  own: number
+  ownBytes: number
   links: { name: string; cid: CID; bytes: number }[]
 }
 
@@ -45,10 +45,10 @@ export async function contentOverlap(
   signal: AbortSignal | undefined
 ): Promise<Overlap> {
   const plaintextOf = async (root: CID): Promise<CID | undefined> => {
-    const inside = await reading.inside(root, signal).catch((error: unknown) => {
+    const plaintext = await reading.inside(root, signal).catch((error: unknown) => {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error
     })
-    return inside?.equals(root) === false ? inside : undefined // a bucket has no other root inside
+    return plaintext?.equals(root) === false ? plaintext : undefined // a bucket has no other root inside
   }
   const before = await plaintextOf(stored.before)
   const now = before && (await plaintextOf(stored.now))
@@ -62,35 +62,35 @@ export async function overlapOf(
   { before, now }: { before: CID; now: CID },
   signal?: AbortSignal | undefined
 ): Promise<Overlap> {
-  const open = async (cid: CID): Promise<Opened> => opened(cid, await fetchBlock(cid, { signal }))
-  const [old, next] = await Promise.all([open(before), open(now)])
-  const root = { cid: before, bytes: old.bytes, now }
-  const atSamePosition = await found(root, open, async (part) => {
-    const { links } = part.now === undefined ? { links: [] } : await open(part.now)
+  const readLinks = async (cid: CID): Promise<NodeLinks> => nodeLinks(cid, await fetchBlock(cid, { signal }))
+  const [old, next] = await Promise.all([readLinks(before), readLinks(now)])
+  const root = { cid: before, bytes: old.bytes, newCid: now }
+  const atSamePosition = await countShared(root, readLinks, async (part) => {
+    const { links } = part.newCid === undefined ? { links: [] } : await readLinks(part.newCid)
     const known = new Set(links.map(({ cid }) => `${cid}`))
     const byName = new Map(links.map((link) => [link.name, link.cid]))
     // File chunks have no names, so they are matched by index: files usually grow at the end.
     const counterpart = (name: string, i: number) => (name === '' ? links[i]?.cid : byName.get(name))
     return { has: (cid) => known.has(`${cid}`), counterpart }
   })
-  const newBytes = next.bytes - next.own
+  const newBytes = next.bytes - next.ownBytes
   if (isHalf(atSamePosition)) return { ...atSamePosition, newBytes }
-  const all = await cidsBelow(now, open)
+  const all = await cidsBelow(now, readLinks)
   const anywhere = { has: (cid: CID) => all.has(`${cid}`), counterpart: () => undefined }
-  return { ...(await found(root, open, async () => anywhere)), newBytes }
+  return { ...(await countShared(root, readLinks, async () => anywhere)), newBytes }
 }
 
-type Found = Pick<Overlap, 'bytes' | 'stays'>
+type SharedCount = Pick<Overlap, 'bytes' | 'stays'>
 
-const isHalf = ({ bytes, stays }: Found): boolean => 2 * stays >= bytes
+const isHalf = ({ bytes, stays }: SharedCount): boolean => 2 * stays >= bytes
 
-function opened(cid: CID, block: Uint8Array): Opened {
+function nodeLinks(cid: CID, block: Uint8Array): NodeLinks {
   const below = linksWithNames(cid, block)
   const bytes = below.reduce((sum, { bytes }) => sum + bytes, block.length)
-  return { links: below, bytes, own: below.length === 0 ? 0 : block.length }
+  return { links: below, bytes, ownBytes: below.length === 0 ? 0 : block.length }
 }
 
-function linksWithNames(cid: CID, block: Uint8Array): Opened['links'] {
+function linksWithNames(cid: CID, block: Uint8Array): NodeLinks['links'] {
   if (cid.code !== CODECS['dag-pb'])
     return linksOf(cid, block).map((link) => ({ name: '', cid: link.cid, bytes: link.size ?? 0 }))
   const node = readNode(cid, block)
@@ -104,37 +104,37 @@ interface Counterpart {
 }
 
 /** Counts the old tree's bytes that the new one shares, breadth first and largest parts first. */
-async function found(
+async function countShared(
   root: Part,
-  open: (cid: CID) => Promise<Opened>,
+  readLinks: (cid: CID) => Promise<NodeLinks>,
   counterpart: (part: Part) => Promise<Counterpart>
-): Promise<Found> {
-  const now = { bytes: root.bytes, stays: 0 }
+): Promise<SharedCount> {
+  const count = { bytes: root.bytes, stays: 0 }
   let level = [root]
   let deeper: Part[] = []
-  for (let read = 0; read < NODES_MAX && !isHalf(now); read += AT_ONCE) {
+  for (let read = 0; read < NODES_MAX && !isHalf(count); read += CONCURRENT_READS) {
     if (level.length === 0) [level, deeper] = [deeper.sort((a, b) => b.bytes - a.bytes), []]
     if (level.length === 0) break
-    const parts = level.splice(0, AT_ONCE)
+    const parts = level.splice(0, CONCURRENT_READS)
     const pairs = await Promise.all(
-      parts.map(async (part) => ({ ...(await open(part.cid)), other: await counterpart(part) }))
+      parts.map(async (part) => ({ ...(await readLinks(part.cid)), other: await counterpart(part) }))
     )
-    for (const { links, own, other } of pairs) {
-      now.bytes -= own
+    for (const { links, ownBytes, other } of pairs) {
+      count.bytes -= ownBytes
       for (const [i, { cid, bytes, name }] of links.entries()) {
-        if (other.has(cid)) now.stays += bytes
-        else if (cid.code !== CODECS.raw) deeper.push({ cid, bytes, now: other.counterpart(name, i) })
+        if (other.has(cid)) count.stays += bytes
+        else if (cid.code !== CODECS.raw) deeper.push({ cid, bytes, newCid: other.counterpart(name, i) })
       }
     }
   }
-  return now
+  return count
 }
 
-async function cidsBelow(root: CID, open: (cid: CID) => Promise<Opened>): Promise<Set<string>> {
+async function cidsBelow(root: CID, readLinks: (cid: CID) => Promise<NodeLinks>): Promise<Set<string>> {
   const all = new Set([`${root}`])
   const next = [root]
-  for (let read = 0; next.length > 0 && read < NODES_MAX; read += AT_ONCE) {
-    const nodes = await Promise.all(next.splice(0, AT_ONCE).map(open))
+  for (let read = 0; next.length > 0 && read < NODES_MAX; read += CONCURRENT_READS) {
+    const nodes = await Promise.all(next.splice(0, CONCURRENT_READS).map(readLinks))
     for (const { cid } of nodes.flatMap(({ links }) => links)) {
       if (all.has(`${cid}`)) continue
       all.add(`${cid}`)

@@ -42,7 +42,7 @@ export async function readByName(context: RefContext, name: string, options: Rea
   const others = await othersOf(context, name, options.signal)
   const [only, ...more] = others
   if (only !== undefined && more.length === 0) return read(context, { owner: only, name }, options)
-  if (only !== undefined) throw several(name, others)
+  if (only !== undefined) throw ambiguousName(name, others)
   if (removed === undefined) throw missing
   return removed // the record shows the removal
 }
@@ -106,7 +106,7 @@ async function othersOf(
   return refs.filter(({ owner }) => !owners.includes(owner)).map(({ owner }) => owner)
 }
 
-function several(name: string, owners: readonly PeerId[]): CairnError {
+function ambiguousName(name: string, owners: readonly PeerId[]): CairnError {
   const typed = fromRefName(name)
   return new CairnError(
     'NOT_FOUND',

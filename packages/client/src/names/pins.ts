@@ -41,14 +41,14 @@ export interface Pins {
 
 export function createPins(
   nodes: Nodes,
-  cidAt: (where: CID | string, signal?: AbortSignal) => Promise<CID>,
+  cidAt: (target: CID | string, signal?: AbortSignal) => Promise<CID>,
   secrets: readonly Uint8Array[],
-  reading: Pick<Reading, 'inside'>
+  reader: Pick<Reading, 'inside'>
 ): Pins {
   const labels = labelsOf(secrets)
   const isEncrypted = async (root: CID, signal?: AbortSignal): Promise<boolean> => {
     try {
-      return secrets.length > 0 && (await reading.inside(root, signal)) !== undefined
+      return secrets.length > 0 && (await reader.inside(root, signal)) !== undefined
     } catch (error) {
       if (CairnError.is(error, 'WRONG_SECRET')) return true
       throw error
@@ -59,8 +59,8 @@ export function createPins(
       listOf(async function* () {
         for await (const pin of listPins(nodes, signal)) yield await labels.opened(pin)
       }),
-    async add(where, { signal, hide, ...options } = {}) {
-      const root = await cidAt(where, signal)
+    async add(target, { signal, hide, ...options } = {}) {
+      const root = await cidAt(target, signal)
       const path = `/v1/pins/${root}`
       const { name = '' } = options
       const isHidden = name !== '' && (hide ?? (await isEncrypted(root, signal)))

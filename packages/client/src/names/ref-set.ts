@@ -5,12 +5,15 @@ import { toOutcome } from '../nodes/json.ts'
 import { askAny, type Call, jsonPost, type NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import { type Json, type RefContext, read, register, toReceipts, toRef } from './ref-read.ts'
-import type { Brought, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
+import type { InlineTree, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Updates a ref of the first node's key. Only that node can sign it. */
-export async function setByNode(context: RefContext, { name, root, options }: Own): Promise<RefWithReceipts> {
+export async function setByNode(
+  context: RefContext,
+  { name, root, options }: RefUpdateRequest
+): Promise<RefWithReceipts> {
   const call = callOf('self', { name, root, options })
-  return await wasSet(context, name, await context.nodes.json(context.nodes.all[0] as NodeAt, call))
+  return await onSet(context, name, await context.nodes.json(context.nodes.all[0] as NodeAt, call))
 }
 
 /**
@@ -21,21 +24,21 @@ export async function setByNode(context: RefContext, { name, root, options }: Ow
 export async function createInline(
   context: RefContext,
   owner: PeerId,
-  { name, options, brought }: Omit<Own, 'root'> & { brought: Brought }
+  { name, options, tree }: Omit<RefUpdateRequest, 'root'> & { tree: InlineTree }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
   const [node] = context.nodes.ranked()
   // The first node's own names take precedence over the network's, and only that node knows them.
   if (node === undefined || node !== context.nodes.all[0] || context.olderNodes.has(node)) return undefined
   if (context.seen.has(`${owner} ${name}`)) return undefined // the name already exists
-  const call = callOf(owner, { name, root: brought.root, options })
+  const call = callOf(owner, { name, root: tree.root, options })
   const body = {
     ...JSON.parse(String(call.body)),
-    car: toHex(brought.car),
-    ...omitUndefined({ ack: brought.ack })
+    car: toHex(tree.car),
+    ...omitUndefined({ ack: tree.ack })
   }
   try {
     const json = await context.nodes.json(node, { ...call, body: JSON.stringify(body), repeatable: true })
-    return { ref: await wasSet(context, name, json), stored: toOutcome((json as Json).stored) }
+    return { ref: await onSet(context, name, json), stored: toOutcome((json as Json).stored) }
   } catch (error) {
     options.signal?.throwIfAborted()
     if (!CairnError.is(error)) throw error
@@ -48,7 +51,7 @@ export async function createInline(
 export async function setByNetwork(
   context: RefContext,
   owner: PeerId,
-  { name, root, options }: Own
+  { name, root, options }: RefUpdateRequest
 ): Promise<RefWithReceipts> {
   const call = callOf(owner, { name, root, options })
   let isRepeated = false
@@ -58,31 +61,31 @@ export async function setByNetwork(
     } catch (error) {
       // The failed node may have committed the update, which would then fail its own condition.
       if (isRepeated && CairnError.is(error, 'REF_STALE')) {
-        const now = await read(context, { owner, name }, { latest: true, signal: options.signal })
+        const current = await read(context, { owner, name }, { latest: true, signal: options.signal })
         if (
           options.ifSequence !== undefined &&
-          now.sequence === options.ifSequence + 1 &&
-          pointsTo(now, root)
+          current.sequence === options.ifSequence + 1 &&
+          pointsTo(current, root)
         )
-          return { ...now, isRead: true }
+          return { ...current, isRead: true }
       }
       isRepeated = true
       throw error
     }
   })
-  return isRead(json) ? json : await wasSet(context, name, json)
+  return isRead(json) ? json : await onSet(context, name, json)
 }
 
 const isRead = (json: unknown): json is RefWithReceipts => (json as { isRead?: true }).isRead === true
 
-const pointsTo = (ref: Ref, root: Own['root']): boolean =>
+const pointsTo = (ref: Ref, root: RefUpdateRequest['root']): boolean =>
   root === 'same' || String(ref.root) === String(root)
 
-function callOf(owner: string, { name, root, options: { signal, ...options } }: Own): Call {
+function callOf(owner: string, { name, root, options: { signal, ...options } }: RefUpdateRequest): Call {
   return jsonPost(`/v1/refs/${owner}/${encodeURIComponent(name)}`, requestOf(root, options), signal)
 }
 
-async function wasSet(context: RefContext, name: string, json: unknown): Promise<RefWithReceipts> {
+async function onSet(context: RefContext, name: string, json: unknown): Promise<RefWithReceipts> {
   const set = { ...toRef(json as Json), receipts: toReceipts((json as Json).receipts) }
   await register(context, { owner: set.owner, name }, set)
   return set
@@ -98,7 +101,7 @@ export function requestOf(
 }
 
 /** A requested update, with the name in its escaped record form. */
-export interface Own {
+export interface RefUpdateRequest {
   name: string
   root: CID | string | undefined
   options: RefSetOptions

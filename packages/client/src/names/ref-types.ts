@@ -67,7 +67,7 @@ export interface RefSetOptions
 }
 
 /** A small tree inlined in the request that creates its name. */
-export interface Brought {
+export interface InlineTree {
   root: CID
   /** A CAR of all its blocks, and of the trees that the metadata refers to. */
   car: Uint8Array
@@ -75,16 +75,16 @@ export interface Brought {
 }
 
 /** The refs API, plus creation of a name with inlined content. */
-export interface BringingRefs extends Refs {
+export interface InliningRefs extends Refs {
   /** The owner of a new name. */
   creator?(signal: AbortSignal | undefined): Promise<PeerId>
   /**
    * Creates a name and stores its inlined tree in one request. Undefined after any failure; the ordinary path
    * then reports the cause.
    */
-  bring?(
+  createInline?(
     name: string,
-    brought: Brought,
+    tree: InlineTree,
     options: RefSetOptions
   ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined>
 }
@@ -123,7 +123,7 @@ export interface Refs {
   /** Yields the current state and then each change, until aborted. */
   watch(name: string, options?: RefOptions): AsyncGenerator<RefState, void>
   /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. */
-  resolve(where: string, signal?: AbortSignal): Promise<Resolved>
+  resolve(target: string, signal?: AbortSignal): Promise<Resolved>
   /** The candidate owners of a name given without one, in order of precedence. */
   owners(signal?: AbortSignal): Promise<PeerId[]>
   /** The key that signs for this client: its own, or the first node's. */

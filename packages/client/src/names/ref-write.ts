@@ -47,14 +47,14 @@ import {
   signed,
   understood
 } from './ref-read.ts'
-import { type Own, requestOf } from './ref-set.ts'
+import { type RefUpdateRequest, requestOf } from './ref-set.ts'
 import type { RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Failovers to another node per update. */
-const CHANGES_MAX = 8
-const CHANGE_MS = 250
+const FAILOVERS_MAX = 8
+const FAILOVER_DELAY_MS = 250
 /** Time for a restarted node to learn its peers, ms: a join, with a margin. */
-const UNBORNE_MS = 5_000
+const UNCONFIRMED_VOTERS_MS = 5_000
 
 /**
  * Signs an update locally and proposes it through any node. After a failover another node proposes the same
@@ -63,28 +63,37 @@ const UNBORNE_MS = 5_000
 export async function setByKey(
   context: RefContext,
   key: RefKey,
-  { name, root, options }: Own
+  { name, root, options }: RefUpdateRequest
 ): Promise<RefWithReceipts> {
   const { signal, ...changes } = options
   const network = await networkOf(context, signal)
   const want = wantOf(key.id, name, root, changes)
   const { writer, step } = newRefWriter(want, Math.random)
-  const by: By = { context, key, network, writer, signal, voters: [], failures: new Map(), tries: 0 }
+  const write: WriteContext = {
+    context,
+    key,
+    network,
+    writer,
+    signal,
+    voters: [],
+    failures: new Map(),
+    tries: 0
+  }
   let next: RefStep = step
   while (next.type !== 'end') {
     signal?.throwIfAborted()
-    next = await take(by, next, changes)
+    next = await runStep(write, next, changes)
   }
   if (next.result.type !== 'acknowledged') {
     throw refFailure(name, next.result, (bytes) => `${CID.decode(bytes)}`)
   }
   const { record, receipts } = next.result
-  const ref = { ...refOf(record), receipts: receipts.map((one) => receiptInfo(one, by.voters)) }
+  const ref = { ...refOf(record), receipts: receipts.map((one) => receiptInfo(one, write.voters)) }
   await register(context, record, ref)
   return ref
 }
 
-interface By {
+interface WriteContext {
   context: RefContext
   key: RefKey
   network: string
@@ -96,20 +105,20 @@ interface By {
   failures: Map<NodeAt, CairnError>
   tries: number
   /** When a draft first named voters that another node did not confirm. */
-  unborneMs?: number
+  unconfirmedSinceMs?: number
 }
 
-async function take(
-  by: By,
+async function runStep(
+  write: WriteContext,
   step: Exclude<RefStep, { type: 'end' }>,
   changes: Omit<RefSetOptions, 'signal'>
 ): Promise<RefStep> {
-  const { context, key, writer, signal, network } = by
+  const { context, key, writer, signal, network } = write
   if (step.type === 'sign')
     return onRefWriter(writer, { type: 'signed', record: await signBody(key, step.body) })
   const node = context.nodes.ranked()[0] as NodeAt
   const { owner, name } = writer.want
-  const whose = { network, owner, name }
+  const ref = { network, owner, name }
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}`
   const post = (to: string, body: Json) => context.nodes.json(node, jsonPost(to, body, signal))
   try {
@@ -119,27 +128,29 @@ async function take(
       const text = root === 'same' ? root : root && `${CID.decode(root)}`
       const body = { ...requestOf(text, changes), settle: step.want.settle === true }
       const json = (await post(`${path}/draft`, body)) as Json
-      const draft = await understood(node, () => toDraft(json, whose))
-      if (draft.type === 'draft') await checkDraft(by, node, draft, step.want)
-      if (draft.type === 'finish') await checkBegun(context, node, draft.record)
+      const draft = await understood(node, () => toDraft(json, ref))
+      if (draft.type === 'draft') await checkDraft(write, node, draft, step.want)
+      if (draft.type === 'finish') await checkPending(context, node, draft.record)
       return onRefWriter(writer, { type: 'drafted', draft })
     }
     const json = (await post(`${path}/propose`, { record: toHex(step.record.bytes) })) as Json
     const outcome = await understood(node, () => toOutcome(json, step.record, network))
-    by.voters = json.receipts
+    write.voters = json.receipts
     // A refused draft may come from a dishonest or stale node, so another node makes the next.
     if (outcome.type === 'refused') context.nodes.avoid(node)
     return onRefWriter(writer, { type: 'updated', outcome })
   } catch (error) {
     signal?.throwIfAborted()
     if (!CairnError.is(error) || !elsewhere(error)) throw error
-    by.failures.set(node, error)
-    const isUnborne = by.unborneMs !== undefined && performance.now() < by.unborneMs + UNBORNE_MS
-    if (++by.tries >= Math.min(CHANGES_MAX, 2 * context.nodes.all.length) && !isUnborne)
-      throw allFailed([...by.failures].map(([node, error]) => ({ node, error })))
+    write.failures.set(node, error)
+    const awaitsConfirmation =
+      write.unconfirmedSinceMs !== undefined &&
+      performance.now() < write.unconfirmedSinceMs + UNCONFIRMED_VOTERS_MS
+    if (++write.tries >= Math.min(FAILOVERS_MAX, 2 * context.nodes.all.length) && !awaitsConfirmation)
+      throw allFailed([...write.failures].map(([node, error]) => ({ node, error })))
     context.nodes.avoid(node)
     // The first failover is immediate, because the previous node is probably down.
-    if (by.tries > 1) await wait(CHANGE_MS, signal)
+    if (write.tries > 1) await wait(FAILOVER_DELAY_MS, signal)
     // A failed draft proposed nothing, so nothing was committed and the same request is repeated.
     return step.type === 'draft' ? step : onRefWriter(writer, { type: 'lost' })
   }
@@ -171,24 +182,24 @@ function wantOf(
 /**
  * Parses a node's answer to a draft request and verifies its signatures. @throws BAD_MESSAGE, WRONG_NETWORK
  */
-async function toDraft(json: Json, whose: NetworkName): Promise<Draft | { type: 'unknown' }> {
+async function toDraft(json: Json, ref: NetworkName): Promise<Draft | { type: 'unknown' }> {
   switch (json.type) {
     case 'draft': {
       const records = (json.chain as Json[]).map(knownOf)
-      const chain = await signed((crypto) => readEntry({ records }, whose.network, crypto))
+      const chain = await signed((crypto) => readEntry({ records }, ref.network, crypto))
       return { type: 'draft', body: decodeRefBody(fromHex(String(json.body))), chain }
     }
     case 'finish':
-      return { type: 'finish', record: await recordOf(json.record, whose), chain: [] }
+      return { type: 'finish', record: await recordOf(json.record, ref), chain: [] }
     case 'split': {
-      const rivals = (json.rivals as unknown[]).map((one) => recordOf(one, whose))
+      const rivals = (json.rivals as unknown[]).map((one) => recordOf(one, ref))
       return { type: 'split', rivals: await Promise.all(rivals) }
     }
     case 'moved': {
       if (json.best === undefined) return { type: 'moved', best: undefined }
       const { record: hex, receipts } = json.best as { record: string; receipts: string[] }
-      const record = await recordOf(hex, whose)
-      const votes = await receiptsOf(receipts, record, whose.network)
+      const record = await recordOf(hex, ref)
+      const votes = await receiptsOf(receipts, record, ref.network)
       return { type: 'moved', best: { record, receipts: new Map(votes.map((vote) => [vote.voter, vote])) } }
     }
     case 'absent':
@@ -207,12 +218,12 @@ function knownOf({ record, receipts }: Json): { record: Uint8Array; receipts: Ui
  * Checks that a draft matches the request, follows the committed record, and has the voters that it named.
  */
 async function checkDraft(
-  by: By,
+  write: WriteContext,
   from: NodeAt,
   { body, chain }: Draft & { type: 'draft' },
   want: RefWant
 ): Promise<void> {
-  const { context, network, signal } = by
+  const { context, network, signal } = write
   const refused = (why: string): CairnError =>
     new CairnError('BAD_MESSAGE', `refused to sign the draft from ${from.url}: ${why}`, {
       hint: 'the node is faulty or dishonest: use another node'
@@ -224,19 +235,19 @@ async function checkDraft(
   if (seen !== undefined && compareRefs(body, seen) <= 0) throw behind(from, want.name)
   // Another node must confirm the next voters, and a first record's N.
   const others = context.nodes.ranked().filter((node) => node !== from)
-  const ask = <T>(path: string, read: (json: unknown) => T) =>
+  const queryOthers = <T>(path: string, read: (json: unknown) => T) =>
     firstAnswer(others, async (node) => read(await context.nodes.json(node, { path, signal })))
   const voters = body.electorate.length
-  const members = await ask('/v1/peers', (json) => votersAmong(toPeers(json), voters))
+  const members = await queryOthers('/v1/peers', (json) => votersAmong(toPeers(json), voters))
   if (members !== undefined && !hasExpectedVoters(body, members, sha256)) {
     // Either a lie, or one of the two nodes has just started and will soon know the same peers.
-    by.unborneMs ??= performance.now()
+    write.unconfirmedSinceMs ??= performance.now()
     throw new CairnError('TOO_FEW_REPLICAS', `${from.url} proposed voters that no other node confirms`, {
       hint: 'retry if a node has just started; if this persists, a node is faulty or dishonest: use others'
     })
   }
   if (body.predecessors.length > 0 || want.replicas !== undefined) return
-  const replicas = await ask('/v1/node', (json) => (json as NodeInfo).network.replicas)
+  const replicas = await queryOthers('/v1/node', (json) => (json as NodeInfo).network.replicas)
   if (replicas !== undefined && body.replicas !== replicas)
     throw refused('a replication factor other than that of the network')
 }
@@ -245,7 +256,7 @@ async function checkDraft(
  * Rejects a pending proposal older than the highest record seen, which shows a stale node. Equal rank is
  * valid.
  */
-async function checkBegun(context: RefContext, from: NodeAt, record: RefRecord): Promise<void> {
+async function checkPending(context: RefContext, from: NodeAt, record: RefRecord): Promise<void> {
   const seen = await seenOf(context, record)
   if (seen !== undefined && compareRefs(record, seen) < 0) throw behind(from, record.name)
 }
@@ -253,10 +264,10 @@ async function checkBegun(context: RefContext, from: NodeAt, record: RefRecord):
 /** The first successful answer from these nodes, asked in order. */
 async function firstAnswer<T>(
   nodes: readonly NodeAt[],
-  ask: (node: NodeAt) => Promise<T>
+  queryOthers: (node: NodeAt) => Promise<T>
 ): Promise<T | undefined> {
   for (const node of nodes) {
-    const reply = await ask(node).catch(() => undefined)
+    const reply = await queryOthers(node).catch(() => undefined)
     if (reply !== undefined) return reply
   }
   return undefined

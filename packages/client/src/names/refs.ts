@@ -12,7 +12,7 @@ import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf } from './owners.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import { createInline, setByNetwork, setByNode } from './ref-set.ts'
-import type { BringingRefs, RefSetOptions, RefState, Refs, Resolved } from './ref-types.ts'
+import type { InliningRefs, RefSetOptions, RefState, Refs, Resolved } from './ref-types.ts'
 
 export type * from './ref-types.ts'
 
@@ -21,9 +21,9 @@ const WATCH_MS = 500
 /** Maximum slash-separated segments in a name. */
 const NAME_SEGMENTS_MAX = 8
 /** Matches text that looks like a CID, valid or not. */
-const LIKE_A_CID = /^(b[a-z2-7]{30,}|Qm\w{30,}|z\w{40,}|f01[0-9a-f]{30,})$/
+const CID_LIKE = /^(b[a-z2-7]{30,}|Qm\w{30,}|z\w{40,}|f01[0-9a-f]{30,})$/
 
-export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs {
+export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs {
   const none = { firstId: undefined, network: undefined }
   const context: RefContext = { nodes, key, seen: new Map(), olderNodes: new Set(), ...none }
   const owner = async (signal?: AbortSignal): Promise<PeerId> => key?.id ?? firstId(context, signal)
@@ -39,51 +39,51 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): BringingRefs 
     const request = { name: toRefName(typed), root, options: rest }
     // Rarely used.
     if (key !== undefined) return (await import('./ref-write.ts')).setByKey(context, key, request)
-    const whose = await ownerToSet(context, request.name, options.signal)
-    return whose === 'self' ? setByNode(context, request) : setByNetwork(context, whose, request)
+    const signer = await ownerToSet(context, request.name, options.signal)
+    return signer === 'self' ? setByNode(context, request) : setByNetwork(context, signer, request)
   }
 
   return {
     get,
     set,
     rm: (name, options) => set(name, undefined, options),
-    async bring(typed, brought, { hide: _, ...options }) {
+    async createInline(typed, tree, { hide: _, ...options }) {
       const { owner } = key === undefined ? await networkInfo(context, options.signal) : {}
-      return owner && createInline(context, owner, { name: toRefName(typed), options, brought })
+      return owner && createInline(context, owner, { name: toRefName(typed), options, tree })
     },
     creator: async (signal) =>
       key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
     list: ({ all = false, pins = false, name, metadataKey, owner: requestedOwner, signal } = {}) =>
       listOfAll(async () => {
         const named = name === undefined ? {} : { name: toRefName(name) }
-        const whose = requestedOwner ?? (all ? undefined : key?.id)
+        const ownerId = requestedOwner ?? (all ? undefined : key?.id)
         const refs = await list(
           context,
-          { owner: whose as PeerId | undefined, ...named, metadataKey },
+          { owner: ownerId as PeerId | undefined, ...named, metadataKey },
           signal
         )
-        const own = all || whose !== undefined ? undefined : await ownersByName(context, signal)
+        const own = all || ownerId !== undefined ? undefined : await ownersByName(context, signal)
         return refs.filter((ref) => (pins || ref.metadata.pin !== '1') && own?.includes(ref.owner) !== false)
       }),
-    ...readingBy(get),
+    ...readsFrom(get),
     owners: async (signal) => (key === undefined ? ownersByName(context, signal) : [key.id]),
     owner
   }
 }
 
 /** `watch` and `resolve`, built on `get`. */
-export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
+export function readsFrom(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
   return {
     async *watch(name, options = {}) {
       for (let last: string | undefined; ; ) {
         options.signal?.throwIfAborted()
-        const now = await undefinedIfNotFound(get(name, options))
-        if (now !== undefined && now.hash !== last) yield now
-        last = now?.hash ?? last
+        const current = await undefinedIfNotFound(get(name, options))
+        if (current !== undefined && current.hash !== last) yield current
+        last = current?.hash ?? last
         await wait(WATCH_MS, options.signal)
       }
     },
-    resolve: (where, signal) => resolveWhere(where, signal, get)
+    resolve: (target, signal) => resolveTarget(target, signal, get)
   }
 }
 
@@ -91,15 +91,15 @@ export function readingBy(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
  * Whether the text may begin with a name. Text that is neither a name nor a CID is reported as an invalid
  * CID.
  */
-export function isRefWhere(where: string): boolean {
-  const [first = ''] = segmentsOf(where)
-  if (LIKE_A_CID.test(first) || isCid(first) || /^(ipfs:|\/ipfs\/)/.test(where)) return false
-  return canBeName(first.replace(/@\d+$/, '')) || canBeName(where)
+export function isRefWhere(target: string): boolean {
+  const [first = ''] = segmentsOf(target)
+  if (CID_LIKE.test(first) || isCid(first) || /^(ipfs:|\/ipfs\/)/.test(target)) return false
+  return canBeName(first.replace(/@\d+$/, '')) || canBeName(target)
 }
 
 /** Splits a path into segments. `./photos/`, as a shell completes it, gives `photos`. */
-const segmentsOf = (where: string): string[] =>
-  where.split('/').filter((segment) => segment !== '' && segment !== '.')
+const segmentsOf = (target: string): string[] =>
+  target.split('/').filter((segment) => segment !== '' && segment !== '.')
 
 /** Whether the text parses as a CID, even with an unsupported hash. */
 function isCid(text: string): boolean {
@@ -124,21 +124,21 @@ function canBeName(text: string): boolean {
  * Resolves `name/path`. Names may contain slashes, so the shortest existing prefix wins. Text with empty or
  * `.` segments is first tried literally as a name.
  */
-async function resolveWhere(
-  where: string,
+async function resolveTarget(
+  target: string,
   signal: AbortSignal | undefined,
   get: Refs['get']
 ): Promise<Resolved> {
-  const [first = '', ...rest] = segmentsOf(where)
+  const [first = '', ...rest] = segmentsOf(target)
   const isOwner = isLikePeerId(first) && rest.length > 0
   const segments = isOwner ? rest : [first, ...rest]
   const options = { ...(isOwner ? { owner: first } : {}), signal }
   const getOne = (name: string): Promise<RefState> => get(name, options)
-  const written = isOwner ? where.slice(where.indexOf('/') + 1) : where
+  const literal = isOwner ? target.slice(target.indexOf('/') + 1) : target
   let missing: unknown
-  if (written !== segments.join('/') || segments[0] === '..') {
+  if (literal !== segments.join('/') || segments[0] === '..') {
     try {
-      return await resolveName(written, [], getOne)
+      return await resolveName(literal, [], getOne)
     } catch (error) {
       if (!CairnError.is(error, 'NOT_FOUND') || segments[0] === '..') throw error
       missing = error
@@ -160,26 +160,26 @@ async function resolveName(
   path: string[],
   get: (name: string) => Promise<RefState>
 ): Promise<Resolved> {
-  const [, name = '', wanted] = /^(.*?)(?:@(\d+))?$/s.exec(segment) ?? []
+  const [, name = '', version] = /^(.*?)(?:@(\d+))?$/s.exec(segment) ?? []
   if (!canBeName(name)) throw new CairnError('BAD_CID', `neither a CID nor a name: ${segment}`)
   try {
-    return await resolveState({ name, wanted }, path, get)
+    return await resolveState({ name, version }, path, get)
   } catch (error) {
-    if (wanted === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
+    if (version === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
     // No such version: `dump@2024` may be the whole name.
-    return await resolveState({ name: segment, wanted: undefined }, path, get).catch(() => {
+    return await resolveState({ name: segment, version: undefined }, path, get).catch(() => {
       throw error
     })
   }
 }
 
 async function resolveState(
-  { name, wanted }: { name: string; wanted: string | undefined },
+  { name, version }: { name: string; version: string | undefined },
   path: string[],
   get: (name: string) => Promise<RefState>
 ): Promise<Resolved> {
   const ref = await get(name)
-  const sequence = wanted === undefined ? ref.sequence : Number(wanted)
+  const sequence = version === undefined ? ref.sequence : Number(version)
   const at = sequence === ref.sequence ? ref : ref.history.find((past) => past.sequence === sequence)
   const { owner, hiddenAs } = ref
   const named = { owner, name, ...(hiddenAs === undefined ? {} : { hiddenAs }) }

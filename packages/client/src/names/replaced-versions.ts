@@ -15,7 +15,7 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { Reading } from '../encryption/decrypting-reader.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
-import type { BringingRefs, Ref, Refs, Replaced } from './ref-types.ts'
+import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
 export interface RetentionDependencies {
   fetchBlock: FetchBlock
@@ -78,7 +78,7 @@ export function replacedCounts(
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
 export async function retainReplaced(
-  { pins, retainedVersions, ...means }: RetentionDependencies,
+  { pins, retainedVersions, ...deps }: RetentionDependencies,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
   { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
 ): Promise<Replaced | undefined> {
@@ -87,19 +87,26 @@ export async function retainReplaced(
   const origin = foreign === true ? { foreign } : {}
   try {
     const { contentOverlap } = await import('./overlap.ts')
-    const staying = await contentOverlap(means, { before: root, now }, signal)
-    bytes = staying.bytes
+    const overlap = await contentOverlap(deps, { before: root, now }, signal)
+    bytes = overlap.bytes
     if (foreign !== true) {
-      if (!shouldRetainReplaced({ ...staying, retainedVersions: 0 })) return undefined
-      if (!shouldRetainReplaced({ ...staying, retainedVersions: await retainedVersions.of(name, signal) }))
+      if (!shouldRetainReplaced({ ...overlap, retainedVersions: 0 })) return undefined
+      if (!shouldRetainReplaced({ ...overlap, retainedVersions: await retainedVersions.of(name, signal) }))
         return undefined
     } else if ((await retainedVersions.of(name, signal)) >= FOREIGN_MAX) {
       throw new CairnError('FULL', `${FOREIGN_MAX} earlier states are already retained`)
     }
     // Content with a lifetime is not pinned for longer than that lifetime.
-    const forMs = lifetimeMs === 0 ? REPLACED_RETENTION_MS : Math.min(lifetimeMs, REPLACED_RETENTION_MS)
+    const pinLifetimeMs =
+      lifetimeMs === 0 ? REPLACED_RETENTION_MS : Math.min(lifetimeMs, REPLACED_RETENTION_MS)
     const hide = hiddenAs !== undefined
-    const options = { name: replacedVersionLabel(name, sequence), hide, replicas, lifetimeMs: forMs, signal }
+    const options = {
+      name: replacedVersionLabel(name, sequence),
+      hide,
+      replicas,
+      lifetimeMs: pinLifetimeMs,
+      signal
+    }
     const pin = await pins.add(root, options)
     retainedVersions.add(name)
     return { root, sequence, bytes, pin, ...origin }
@@ -115,8 +122,8 @@ export async function retainReplaced(
  * Wraps the refs API so that updates pin replaced versions. The check runs after the commit, while the name
  * still retains its previous root, so it costs nothing for a new name.
  */
-export function retainingRefs(means: RetentionDependencies & { refs: BringingRefs }): Refs {
-  const { bring: _, creator: __, ...refs } = means.refs
+export function retainingRefs(deps: RetentionDependencies & { refs: InliningRefs }): Refs {
+  const { createInline: _, creator: __, ...refs } = deps.refs
   return {
     ...refs,
     async set(name, root, options = {}) {
@@ -124,11 +131,11 @@ export function retainingRefs(means: RetentionDependencies & { refs: BringingRef
       const [last, ...earlier] = set.history
       const now = set.root
       // A rollback to an earlier root is deliberate, and so is `keep: 0`.
-      const isBack = earlier.some((past) => now !== undefined && past.root?.equals(now) === true)
-      if (root === 'same' || now === undefined || last === undefined || isBack) return set
+      const isRollback = earlier.some((past) => now !== undefined && past.root?.equals(now) === true)
+      if (root === 'same' || now === undefined || last === undefined || isRollback) return set
       if (declinesRetention(set, options.keep)) return set
       const { signal } = options
-      const replaced = await retainReplaced(means, { ...set, ...last }, { now, signal })
+      const replaced = await retainReplaced(deps, { ...set, ...last }, { now, signal })
       return replaced === undefined ? set : { ...set, replaced }
     }
   }
@@ -136,10 +143,10 @@ export function retainingRefs(means: RetentionDependencies & { refs: BringingRef
 
 /** Like `retainReplaced`, but reads the name's current state first. */
 export async function retainCurrent(
-  means: RetentionDependencies & { refs: Pick<Refs, 'get'> },
+  deps: RetentionDependencies & { refs: Pick<Refs, 'get'> },
   name: string,
   options: { now: CID; signal: AbortSignal | undefined }
 ): Promise<Replaced | undefined> {
-  const before = await undefinedIfNotFound(means.refs.get(name, { signal: options.signal }))
-  return before && retainReplaced(means, before, options)
+  const before = await undefinedIfNotFound(deps.refs.get(name, { signal: options.signal }))
+  return before && retainReplaced(deps, before, options)
 }

@@ -21,27 +21,27 @@ export interface Meant {
 }
 
 /** Maximum pins listed in the error for an ambiguous title. */
-const SHOWN_MAX = 5
+const LISTED_MAX = 5
 
 /** @throws CairnError NOT_FOUND, BAD_REQUEST if the title is ambiguous */
 export async function resolveArgument(
   { refs, pins }: { refs: Pick<Refs, 'resolve'>; pins: Pick<Pins, 'list'> },
-  where: string,
+  target: string,
   signal: AbortSignal | undefined
 ): Promise<Meant> {
   try {
-    return await refs.resolve(where, signal)
+    return await refs.resolve(target, signal)
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    const titled = await titledBy(pins, where, signal)
+    const titled = await findByLabel(pins, target, signal)
     if (titled === undefined) throw error
     return titled
   }
 }
 
-/** The text after the name in `where`, if it has slashes or dots that `path` has lost. */
-export function keyAsTyped(where: string, path: readonly string[]): string | undefined {
-  const parts = where.split('/')
+/** The text after the name in `target`, if it has slashes or dots that `path` has lost. */
+export function keyAsTyped(target: string, path: readonly string[]): string | undefined {
+  const parts = target.split('/')
   const segments = parts.flatMap((part, i) => (part === '' || part === '.' ? [] : [i]))
   const nameEnds = segments.at(-path.length - 1)
   if (path.length === 0 || nameEnds === undefined) return undefined
@@ -52,12 +52,12 @@ export function keyAsTyped(where: string, path: readonly string[]): string | und
 
 const segmentsOf = (text: string): string[] => text.split('/').filter((segment) => segment !== '')
 
-async function titledBy(
+async function findByLabel(
   pins: Pick<Pins, 'list'>,
-  where: string,
+  target: string,
   signal: AbortSignal | undefined
 ): Promise<Meant | undefined> {
-  const typed = segmentsOf(where.normalize('NFC'))
+  const typed = segmentsOf(target.normalize('NFC'))
   // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
@@ -72,17 +72,18 @@ async function titledBy(
   const [pin] = found
   if (pin === undefined) return undefined
   const length = best === 0 ? typed.length : best
-  if (found.some(({ root }) => !root.equals(pin.root))) throw several(typed.slice(0, length).join('/'), found)
-  return { root: pin.root, path: segmentsOf(where).slice(length), pin }
+  if (found.some(({ root }) => !root.equals(pin.root)))
+    throw ambiguousName(typed.slice(0, length).join('/'), found)
+  return { root: pin.root, path: segmentsOf(target).slice(length), pin }
 }
 
-function several(title: string, pins: readonly Pin[]): CairnError {
+function ambiguousName(title: string, pins: readonly Pin[]): CairnError {
   const latest = [...pins].sort((a, b) => b.createdMs - a.createdMs)
-  const shown = latest.slice(0, SHOWN_MAX).map(({ root, createdMs }) => {
+  const listed = latest.slice(0, LISTED_MAX).map(({ root, createdMs }) => {
     return `${root}, put ${new Date(createdMs).toISOString().slice(0, 16).replace('T', ' ')}`
   })
-  const more = latest.length > SHOWN_MAX ? [`and ${latest.length - SHOWN_MAX} more: cairn ls`] : []
+  const more = latest.length > LISTED_MAX ? [`and ${latest.length - LISTED_MAX} more: cairn ls`] : []
   return new CairnError('BAD_REQUEST', `${pins.length} different things are called ${title}`, {
-    hint: ['choose one by its CID (newest first):', ...shown, ...more].join('\n')
+    hint: ['choose one by its CID (newest first):', ...listed, ...more].join('\n')
   })
 }

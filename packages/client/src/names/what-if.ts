@@ -45,8 +45,8 @@ export async function whatIf(
   let done = 0
   for (const { root, names, replicas, past } of roots) {
     onProgress?.({ done: done++, total: roots.length })
-    const statusWithout = async (gone: readonly string[]): Promise<DagStatus> => {
-      const path = `/v1/status/${root}?replicas=${replicas}&${queryOf(gone)}`
+    const statusWithout = async (lostNodes: readonly string[]): Promise<DagStatus> => {
+      const path = `/v1/status/${root}?replicas=${replicas}&${queryOf(lostNodes)}`
       return toDagStatus(await nodes.anyJson({ path, signal }))
     }
     const status = await statusWithout(lose)
@@ -55,7 +55,7 @@ export async function whatIf(
     if (past && status.verdict === 'lost' && (await statusWithout([])).verdict === 'lost') continue
     affected.push({ ...status, names })
   }
-  affected.sort((a, b) => leastOf(a) - leastOf(b))
+  affected.sort((a, b) => minReplicasOf(a) - minReplicasOf(b))
   return { network, affected, roots: roots.length }
 }
 
@@ -88,6 +88,6 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
 }
 
 /** The lowest replica count that any of its blocks would have. */
-function leastOf({ byCopies }: DagStatus): number {
+function minReplicasOf({ byCopies }: DagStatus): number {
   return byCopies.findIndex((blocks) => blocks > 0)
 }

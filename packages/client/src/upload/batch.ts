@@ -14,7 +14,7 @@ export const BATCH_BLOCKS = 1_024
 const PREFIX_BYTES = 96
 const BUFFER_BYTES = BATCH_BYTES + BLOCK_BYTES_MAX + BATCH_BLOCKS * PREFIX_BYTES
 /** Initial buffer size. Most puts need no more, and zeroing a full buffer would take longer than the put. */
-const FIRST_BYTES = 64 * 1024
+const INITIAL_BYTES = 64 * 1024
 
 export interface Batch {
   readonly cids: CID[]
@@ -25,8 +25,8 @@ export interface Batch {
   /** The file bytes among them, for progress reporting. */
   fileBytes: number
   /** The number and size of auxiliary blocks, such as the digest record. */
-  beside: number
-  besideBytes: number
+  auxiliaryBlocks: number
+  auxiliaryBytes: number
   buffer: Uint8Array
   readonly headerBytes: number
 }
@@ -39,7 +39,7 @@ export interface Buffers {
 export function createBuffers(): Buffers {
   const free: Uint8Array[] = []
   return {
-    take: () => free.pop() ?? new Uint8Array(FIRST_BYTES),
+    take: () => free.pop() ?? new Uint8Array(INITIAL_BYTES),
     give: (buffer) => void free.push(buffer)
   }
 }
@@ -61,8 +61,8 @@ export async function newBatch(buffers: Buffers): Promise<Batch> {
     ends: [],
     bytes: 0,
     fileBytes: 0,
-    beside: 0,
-    besideBytes: 0,
+    auxiliaryBlocks: 0,
+    auxiliaryBytes: 0,
     buffer,
     headerBytes: header.length
   }

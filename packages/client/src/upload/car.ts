@@ -16,7 +16,7 @@ import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { UploadDependencies } from './upload.ts'
 
 /** Missing blocks named in an error. */
-const MISSING_SHOWN_MAX = 3
+const MISSING_LISTED_MAX = 3
 
 export async function* blocksOfCar(
   { fetchBlock }: Pick<UploadDependencies, 'fetchBlock'>,
@@ -65,12 +65,12 @@ function verifyInCar(cid: CID, bytes: Uint8Array): void {
 }
 
 function missingBlocksError(coverage: Completeness, cause: CairnError): CairnError {
-  const missing = coverage.missing(MISSING_SHOWN_MAX + 1)
-  const shown =
-    missing.slice(0, MISSING_SHOWN_MAX).join(', ') + (missing.length > MISSING_SHOWN_MAX ? ', …' : '')
+  const missing = coverage.missing(MISSING_LISTED_MAX + 1)
+  const listed =
+    missing.slice(0, MISSING_LISTED_MAX).join(', ') + (missing.length > MISSING_LISTED_MAX ? ', …' : '')
   return new CairnError(
     'BAD_CAR',
-    `the CAR lacks blocks that its root needs, and no node has them: ${shown}`,
+    `the CAR lacks blocks that its root needs, and no node has them: ${listed}`,
     {
       cause,
       hint: 'nothing was pinned; export the complete DAG again'

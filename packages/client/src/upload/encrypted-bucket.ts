@@ -48,7 +48,7 @@ import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
 /** Changes that are sent to a node concurrently, so that they share commits. */
-const DELEGATED_AT_ONCE = 50
+const CONCURRENT_DELEGATED = 50
 
 export interface EncryptedBucketDeps {
   readonly nodes: Nodes
@@ -99,10 +99,10 @@ export async function secretAt(
 }
 
 /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
-function kindOf(means: EncryptedBucketDeps): () => Promise<Kind> {
+function kindOf(deps: EncryptedBucketDeps): () => Promise<Kind> {
   return async () => {
-    const root = (await means.latest())?.root
-    return { isThere: root !== undefined, secret: root && (await secretAt(means, root)) }
+    const root = (await deps.latest())?.root
+    return { isThere: root !== undefined, secret: root && (await secretAt(deps, root)) }
   }
 }
 
@@ -139,22 +139,22 @@ interface Tree {
 }
 
 /** @param name the encoded ref name */
-export function createEncryptedBucket(means: EncryptedBucketDeps, name: string): EncryptedBucket {
+export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): EncryptedBucket {
   const writer = createClientWriter<BucketVersion, Write, Tree>(
     {
       runtime: systemRuntime,
       traits: REQUEST_TRAITS,
-      read: () => promiseTask(means.latest()),
+      read: () => promiseTask(deps.latest()),
       *prepare({ root, metadata }, writes) {
         if (isMarked(metadata)) throw writtenByNodesOnly(name)
-        return yield* promiseTask(prepare(means, name, { before: root as CID, metadata }, writes))
+        return yield* promiseTask(prepare(deps, name, { before: root as CID, metadata }, writes))
       },
-      install: (from, tree) => promiseTask(install(means, name, from, tree))
+      install: (from, tree) => promiseTask(install(deps, name, from, tree))
     },
     ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
   return {
-    kind: kindOf(means),
+    kind: kindOf(deps),
     file: encryptedFile,
     create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),
     async change(changes, secret) {
@@ -163,8 +163,10 @@ export function createEncryptedBucket(means: EncryptedBucketDeps, name: string):
       } catch (error) {
         if (!CairnError.is(error, 'WRONG_VERSION')) throw error
         const own = changes.filter((change) => !isStepChange(change))
-        for (let at = 0; at < own.length; at += DELEGATED_AT_ONCE) {
-          const group = own.slice(at, at + DELEGATED_AT_ONCE).map((one) => delegate(means, name, one, secret))
+        for (let at = 0; at < own.length; at += CONCURRENT_DELEGATED) {
+          const group = own
+            .slice(at, at + CONCURRENT_DELEGATED)
+            .map((one) => delegate(deps, name, one, secret))
           for (const one of await Promise.allSettled(group)) if (one.status === 'rejected') throw one.reason
         }
       }
@@ -184,13 +186,13 @@ async function delegate({ nodes }: EncryptedBucketDeps, name: string, change: Ch
 }
 
 async function prepare(
-  means: EncryptedBucketDeps,
+  deps: EncryptedBucketDeps,
   name: string,
   { before, metadata }: { before: CID; metadata: BucketVersion['metadata'] },
   writes: readonly Write[]
 ): Promise<PreparedCommit<Tree>> {
-  const get = (cid: CID) => means.reading.fetchBlock(cid)
-  const secret = await secretAt(means, before)
+  const get = (cid: CID) => deps.reading.fetchBlock(cid)
+  const secret = await secretAt(deps, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
   const view = { get: (key: string) => getObject(before, key, get) }
   const floorMs = LIFECYCLE_MARK in metadata ? await dateFloorOf(view) : 0

@@ -18,7 +18,7 @@ import { CairnError } from '@cairn/core'
 export type Expect = string | { sums: string; except?: string; name?: string }
 
 /** Problems listed in an error. The rest are only counted. */
-const NAMED_MAX = 20
+const LISTED_MAX = 20
 
 export interface Expectation {
   /** The digests that must be computed. */
@@ -31,16 +31,16 @@ export interface Expectation {
 
 /** @param name the name of the pin. @throws CairnError BAD_REQUEST */
 export function expectation(expect: Expect, name: string): Expectation {
-  if (typeof expect === 'string') return ofOne(parseDigest(expect))
+  if (typeof expect === 'string') return singleExpectation(parseDigest(expect))
   const listedAs = expect.name ?? name.replace(/\/$/, '')
-  return ofMany(parseSums(expect.sums), { pinnedAs: name, name: listedAs, except: expect.except })
+  return listExpectation(parseSums(expect.sums), { pinnedAs: name, name: listedAs, except: expect.except })
 }
 
-function ofOne(wanted: NamedDigest): Expectation {
+function singleExpectation(expected: NamedDigest): Expectation {
   const problems: string[] = []
   return {
-    names: [wanted.name],
-    see: (file) => problems.push(...differences(file, [{ ...wanted, path: file.path }])),
+    names: [expected.name],
+    see: (file) => problems.push(...differences(file, [{ ...expected, path: file.path }])),
     end(root) {
       if (root === 'directory') {
         throw new CairnError('BAD_REQUEST', 'a single digest was given, but this is a directory', {
@@ -58,7 +58,7 @@ interface Listing {
   except: string | undefined
 }
 
-function ofMany(sums: readonly Sum[], { name, pinnedAs, except }: Listing): Expectation {
+function listExpectation(sums: readonly Sum[], { name, pinnedAs, except }: Listing): Expectation {
   const list = listOf(sums, name)
   const seen = new Set<string>()
   const problems: string[] = []
@@ -158,8 +158,8 @@ function differences({ path, digests }: Digested, sums: readonly Sum[]): string[
 
 function refuse(problems: readonly string[]): void {
   if (problems.length === 0) return
-  const more = problems.length - NAMED_MAX
-  const named = [...problems.slice(0, NAMED_MAX), ...(more > 0 ? [`and ${more} more`] : [])]
+  const more = problems.length - LISTED_MAX
+  const named = [...problems.slice(0, LISTED_MAX), ...(more > 0 ? [`and ${more} more`] : [])]
   const what = problems.length === 1 ? '' : `${problems.length} files do not match the expected digests:\n`
   throw new CairnError('DIGEST_MISMATCH', what + named.join('\n'), {
     hint: 'nothing was pinned; check these files and their expected digests'

@@ -16,59 +16,59 @@ const ROUND_MS_MAX = 4_000
 /** Retries on a busy node before failing over, if there is another node. */
 const BUSY_WAITS_MAX = 5
 /** How long a batch waits for nodes that are merely busy, ms. */
-const BUSY_HOLD_OUT_MS = 600_000
+const BUSY_RETRY_MS = 600_000
 
 /**
  * Runs `work` on the upload's node, failing over on node errors. All nodes are retried for a limited time,
  * and for longer if they are only busy.
  */
-export async function withFailover<T>(up: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
+export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
   const startedMs = performance.now()
   let lastAliveMs = startedMs // a BUSY response proves that the node is alive
   const failures = new Map<NodeAt, CairnError>()
   let busy = 0
   for (let round = 0; ; ) {
-    const { node } = up
+    const { node } = upload
     try {
       return await work(node)
     } catch (error) {
-      up.signal.throwIfAborted()
+      upload.signal.throwIfAborted()
       if (!CairnError.is(error) || !elsewhere(error)) throw error
       if (error.code === 'BUSY') {
         lastAliveMs = performance.now()
-        if (lastAliveMs - startedMs > BUSY_HOLD_OUT_MS) throw error
-        if (up.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
-          await wait(waitAfter(error), up.signal)
+        if (lastAliveMs - startedMs > BUSY_RETRY_MS) throw error
+        if (upload.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
+          await wait(waitAfter(error), upload.signal)
           continue
         }
       }
       failures.set(node, error)
-      leave(up, node)
-      if (failures.size < up.nodes.all.length) continue
+      failOver(upload, node)
+      if (failures.size < upload.nodes.all.length) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
-      if (performance.now() - lastAliveMs > retryLimitMs(up, all))
+      if (performance.now() - lastAliveMs > retryLimitMs(upload, all))
         throw allFailed(all, 'no node accepted the blocks')
       failures.clear()
       busy = 0
-      await wait(Math.min(ROUND_MS * 2 ** round++, ROUND_MS_MAX), up.signal)
+      await wait(Math.min(ROUND_MS * 2 ** round++, ROUND_MS_MAX), upload.signal)
     }
   }
 }
 
 /** How long to keep retrying these nodes, ms. By default, a node that has never answered is not retried. */
 function retryLimitMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; error: CairnError }[]): number {
-  const passing = failed.filter(({ error }) => error.code === 'UNREACHABLE' || error.code === 'BUSY')
-  if (passing.length === 0) return 0
-  const wasThere = passing.some(({ node, error }) => node.hasAnswered || error.code === 'BUSY')
-  return holdOutMs ?? (wasThere ? FAILOVER_MS : 0)
+  const transient = failed.filter(({ error }) => error.code === 'UNREACHABLE' || error.code === 'BUSY')
+  if (transient.length === 0) return 0
+  const wasReachable = transient.some(({ node, error }) => node.hasAnswered || error.code === 'BUSY')
+  return holdOutMs ?? (wasReachable ? FAILOVER_MS : 0)
 }
 
 /** Switches to the next node, unless another batch has already done so. */
-function leave(up: Upload, node: NodeAt): void {
-  up.nodes.avoid(node)
-  if (up.node !== node) return
-  const next = up.nodes.ranked()[0] as NodeAt
+function failOver(upload: Upload, node: NodeAt): void {
+  upload.nodes.avoid(node)
+  if (upload.node !== node) return
+  const next = upload.nodes.ranked()[0] as NodeAt
   if (next === node) return
-  up.node = next
-  up.changes++
+  upload.node = next
+  upload.changes++
 }

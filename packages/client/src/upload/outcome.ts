@@ -3,7 +3,7 @@ import { CairnError, counted } from '@cairn/core'
 import type { Holding, Outcome } from '../nodes/types.ts'
 
 /** Limit on the under-replicated blocks listed in a result. */
-const SHORT_MAX = 100
+const UNDER_REPLICATED_MAX = 100
 
 /** The combined outcome of all batches so far. `replicas` is their minimum. */
 export type Tally = Pick<Outcome, 'blocks' | 'bytes' | 'replicas' | 'wanted' | 'holders' | 'short'>
@@ -24,7 +24,7 @@ export function addOutcomes(tally: Tally, outcomes: readonly Outcome[]): void {
 
 /** Adds under-replicated blocks to the list, up to its limit. */
 export function addShort({ short }: Tally, more: Tally['short']): void {
-  const available = SHORT_MAX - short.length
+  const available = UNDER_REPLICATED_MAX - short.length
   if (available > 0) short.push(...more.slice(0, available))
 }
 

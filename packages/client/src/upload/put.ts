@@ -46,13 +46,13 @@ export interface Put extends Promise<PutResult> {
 }
 
 export function startPut(
-  means: UploadDependencies,
+  deps: UploadDependencies,
   source: { blocks: UploadBlocks; total: number | undefined },
   options: UploadOptions,
   retainRoot?: RetainRoot
 ): Put {
   const meter = newMeter(source.total)
-  const result = upload(means, meter.over(source.blocks), { ...options, watcher: meter, retainRoot })
+  const result = upload(deps, meter.track(source.blocks), { ...options, watcher: meter, retainRoot })
     .then(({ root, blocks, replicas, wanted, holders, short, pin, ref, replaced }) => {
       const { cid, digests, encrypted } = root
       const size = encrypted?.size ?? root.size
@@ -85,7 +85,7 @@ function putOf(result: Promise<PutResult>, progress: () => AsyncIterable<Progres
 interface Meter {
   hashed(bytes: number): void
   confirmed(bytes: number, replicas: number): void
-  over(blocks: UploadBlocks): UploadBlocks
+  track(blocks: UploadBlocks): UploadBlocks
   end: () => void
   progress(): AsyncIterable<Progress>
 }
@@ -106,13 +106,13 @@ function newMeter(known: number | undefined): Meter {
     changed?.resolve()
     changed = undefined
   }
-  const now = (): Progress => {
-    const ofAll = total ?? hashedBytes
+  const snapshot = (): Progress => {
+    const allBytes = total ?? hashedBytes
     return {
       phase: allHashed ? 'sending' : 'hashing',
       bytes: allHashed ? confirmedBytes : hashedBytes,
       ...(total === undefined ? {} : { total }),
-      replicas: ofAll === 0 ? 0 : copiedBytes / ofAll
+      replicas: allBytes === 0 ? 0 : copiedBytes / allBytes
     }
   }
   return {
@@ -125,7 +125,7 @@ function newMeter(known: number | undefined): Meter {
       copiedBytes += bytes * replicas
       change()
     },
-    async *over(blocks) {
+    async *track(blocks) {
       const root = yield* blocks
       allHashed = true
       total = hashedBytes
@@ -140,7 +140,7 @@ function newMeter(known: number | undefined): Meter {
       for (let seen = -1; ; ) {
         if (seen !== version) {
           seen = version
-          yield now()
+          yield snapshot()
         } else if (isDone) return
         else {
           changed ??= Promise.withResolvers()

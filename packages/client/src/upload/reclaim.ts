@@ -11,34 +11,34 @@ import type { Upload } from './state.ts'
  * Makes the node claim the blocks sent through other nodes, before it pins them. Blocks that may have existed
  * only on lost nodes are fetched and sent again; the network repairs the rest.
  */
-export async function reclaimOn(up: Upload, node: NodeAt): Promise<void> {
-  for (const sent of up.sent) {
+export async function reclaimOn(upload: Upload, node: NodeAt): Promise<void> {
+  for (const sent of upload.sent) {
     if (sent.node === node) continue
-    const { absent } = await claimStored(up, node, cidsOf(sent.cids))
-    if (absent.length > 0 && sent.replicas <= up.changes) await sendAgain(up, node, absent)
-    else if (absent.length > 0) countLost(up, absent, sent.replicas - up.changes)
+    const { absent } = await claimStored(upload, node, cidsOf(sent.cids))
+    if (absent.length > 0 && sent.replicas <= upload.changes) await resend(upload, node, absent)
+    else if (absent.length > 0) countLost(upload, absent, sent.replicas - upload.changes)
     sent.node = node
   }
 }
 
 /** Accounts for the confirmed replicas that were on the lost nodes. */
-function countLost(up: Upload, cids: readonly CID[], replicas: number): void {
-  const { tally } = up
+function countLost(upload: Upload, cids: readonly CID[], replicas: number): void {
+  const { tally } = upload
   tally.replicas = Math.min(tally.replicas, replicas)
   const reason = 'a node was lost during the put; the others restore its replicas'
   addShort(
     tally,
     cids.map((cid) => ({ cid, replicas, reason }))
   )
-  checkCopies(up, tally)
+  checkCopies(upload, tally)
 }
 
-async function sendAgain(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<void> {
+async function resend(upload: Upload, node: NodeAt, cids: readonly CID[]): Promise<void> {
   const buffers = createBuffers()
   let batch = await newBatch(buffers)
   for (const cid of cids) {
-    const bytes = await up.fetchBlock(cid, { signal: up.signal }).catch((cause) => {
-      up.signal.throwIfAborted()
+    const bytes = await upload.fetchBlock(cid, { signal: upload.signal }).catch((cause) => {
+      upload.signal.throwIfAborted()
       throw new CairnError('TOO_FEW_REPLICAS', `the block ${cid} was lost with a node during the put`, {
         cause,
         hint: 'run the same put again: it sends only what is missing'
@@ -46,11 +46,11 @@ async function sendAgain(up: Upload, node: NodeAt, cids: readonly CID[]): Promis
     })
     addBlock(batch, { cid, bytes })
     if (!isFull(batch)) continue
-    await sendCar(up, node, carBody(batch))
+    await sendCar(upload, node, carBody(batch))
     buffers.give(batch.buffer)
     batch = await newBatch(buffers)
   }
-  if (batch.cids.length > 0) await sendCar(up, node, carBody(batch))
+  if (batch.cids.length > 0) await sendCar(upload, node, carBody(batch))
 }
 
 function cidsOf(bytes: Uint8Array): CID[] {

@@ -8,22 +8,22 @@ import type { Upload } from './state.ts'
 /** All upload requests are idempotent under the upload's id. */
 export const POST = { method: 'POST', repeatable: true } as const
 
-export async function sendCar(up: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
-  const path = `/v1/uploads/${up.id}/blocks${up.query}`
-  const { signal } = up
+export async function sendCar(upload: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
+  const path = `/v1/uploads/${upload.id}/blocks${upload.query}`
+  const { signal } = upload
   const request = { path, type: 'application/vnd.ipld.car', body, signal } as const
-  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...request, ...POST })))
+  return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
 }
 
-export async function claimStored(up: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
-  const path = `/v1/uploads/${up.id}/keep${up.query}`
+export async function claimStored(upload: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {
+  const path = `/v1/uploads/${upload.id}/keep${upload.query}`
   const body = JSON.stringify({ cids: cids.map(String) })
-  const { signal } = up
+  const { signal } = upload
   const request = { path, type: 'application/json', body, signal } as const
-  return reportReceipts(up, toOutcome(await up.nodes.json(node, { ...request, ...POST })))
+  return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
 }
 
-function reportReceipts(up: Upload, outcome: Outcome): Outcome {
-  for (const receipt of outcome.receipts ?? []) up.onReceipt?.(receipt)
+function reportReceipts(upload: Upload, outcome: Outcome): Outcome {
+  for (const receipt of outcome.receipts ?? []) upload.onReceipt?.(receipt)
   return outcome
 }

@@ -2,7 +2,7 @@
 import { declinesRetention } from '@cairn/core'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
-import type { BringingRefs, Replaced } from '../names/ref-types.ts'
+import type { InliningRefs, Replaced } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
 import { type RetentionDependencies, retainReplaced } from '../names/replaced-versions.ts'
 import type { Ack, Outcome } from '../nodes/types.ts'
@@ -24,19 +24,19 @@ export interface RefUpdate {
 }
 
 export interface PointDependencies extends RetentionDependencies {
-  refs: Pick<BringingRefs, 'get' | 'set' | 'owners' | 'bring'>
+  refs: Pick<InliningRefs, 'get' | 'set' | 'owners' | 'createInline'>
 }
 
-export interface Pointed {
+export interface RefSetResult {
   ref: RefWithReceipts
   replaced: Replaced | undefined
 }
 
 export async function pointRef(
-  { refs, ...means }: PointDependencies,
+  { refs, ...deps }: PointDependencies,
   { name, signal, amend, ...options }: RefToPoint,
   root: UploadRoot
-): Promise<Pointed> {
+): Promise<RefSetResult> {
   const before = await currentRef(refs, name, signal)
   const [writer] = await refs.owners(signal)
   const metadata = await metadataOf(before, { ...options, amend, writer }, root)
@@ -51,13 +51,13 @@ export async function pointRef(
   if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined) {
     return {
       ref,
-      replaced: await retainReplaced(means, overwritten, { now: root.cid, signal, foreign: true })
+      replaced: await retainReplaced(deps, overwritten, { now: root.cid, signal, foreign: true })
     }
   }
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
-  const isSparing = before !== undefined && !declinesRetention(ref, options.keep)
-  const replaced = isSparing ? await retainReplaced(means, before, { now: root.cid, signal }) : undefined
+  const retainsReplaced = before !== undefined && !declinesRetention(ref, options.keep)
+  const replaced = retainsReplaced ? await retainReplaced(deps, before, { now: root.cid, signal }) : undefined
   return { ref, replaced }
 }
 
@@ -95,11 +95,11 @@ export async function pointNew(
   { root, car, ack }: { root: UploadRoot; car: Uint8Array; ack: Ack | undefined }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
   const isPlain = root.encrypted === undefined && root.loose !== true
-  const isFree = options.ifSequence === undefined && options.ifMatch === undefined
-  if (!isPlain || !isFree) return undefined
+  const isUnconditional = options.ifSequence === undefined && options.ifMatch === undefined
+  if (!isPlain || !isUnconditional) return undefined
   const [writer] = await refs.owners(options.signal)
   const metadata = await metadataOf(undefined, { ...options, amend, writer }, root)
-  return await refs.bring?.(name, { root: root.cid, car, ack }, { ...options, metadata })
+  return await refs.createInline?.(name, { root: root.cid, car, ack }, { ...options, metadata })
 }
 
 /** The `digests` metadata value: the ref's digest records, newest first. */

@@ -39,8 +39,8 @@ export interface Shared {
 
 /** @throws CairnError BAD_REQUEST for unencrypted content or a lifetime that is not positive */
 export async function share(
-  means: PutDependencies,
-  where: CID | string,
+  deps: PutDependencies,
+  target: CID | string,
   { lifetimeMs = SHARED_MS, name = 'link', signal }: ShareOptions
 ): Promise<Shared> {
   if (!(lifetimeMs > 0)) {
@@ -48,9 +48,9 @@ export async function share(
       hint: 'give a longer lifetime, such as --expires 7d'
     })
   }
-  const { reading, encryption } = means
+  const { reading, encryption } = deps
   const [owner] = encryption.secrets
-  const cid = await reading.inside(where, signal)
+  const cid = await reading.inside(target, signal)
   if (owner === undefined || cid === undefined) {
     throw new CairnError('BAD_REQUEST', 'this is not encrypted: anyone with its CID can read it', {
       hint: 'any file gateway serves it at /ipfs/CID; for a link with a key, put it with --encrypt'
@@ -62,16 +62,16 @@ export async function share(
   const blocks = sharedBlocks({ reading, sealer, signal }, cid)
   /** A new pin claims the whole tree, including the existing blocks that are not sent. */
   const retainRoot = async ({ cid }: UploadRoot): Promise<void> => {
-    await means.pins.add(cid, { name, hide: true, lifetimeMs, signal })
+    await deps.pins.add(cid, { name, hide: true, lifetimeMs, signal })
   }
-  const { cid: root } = await startPut(means, { blocks, total: undefined }, { signal }, retainRoot)
+  const { cid: root } = await startPut(deps, { blocks, total: undefined }, { signal }, retainRoot)
   return { cid: root, secret, endsMs }
 }
 
-async function* sharedBlocks(sharing: Sealing, cid: CID): UploadBlocks {
-  if (await isBucket(sharing, cid)) return yield* bucketBlocks(sharing, cid)
-  const size = yield* below(sharing, { cid, start: 0, bytes: await sizeOf(sharing, cid) })
-  return yield* sharing.sealer.end({ cid, size })
+async function* sharedBlocks(context: Sealing, cid: CID): UploadBlocks {
+  if (await isBucket(context, cid)) return yield* bucketBlocks(context, cid)
+  const size = yield* below(context, { cid, start: 0, bytes: await sizeOf(context, cid) })
+  return yield* context.sealer.end({ cid, size })
 }
 
 async function isBucket({ reading, signal }: Sealing, cid: CID): Promise<boolean> {
@@ -81,8 +81,8 @@ async function isBucket({ reading, signal }: Sealing, cid: CID): Promise<boolean
 }
 
 /** Converts a bucket or folder to directories, because the link's key cannot decrypt bucket nodes. */
-async function* bucketBlocks(sharing: Sealing, cid: CID): UploadBlocks {
-  const { reading, sealer, signal } = sharing
+async function* bucketBlocks(context: Sealing, cid: CID): UploadBlocks {
+  const { reading, sealer, signal } = context
   const files = new Map<string, CID>()
   const blocks = treeBlocks(entriesOf(walkFrom(reading.fetchBlock, cid, signal), files))
   let next = await blocks.next()

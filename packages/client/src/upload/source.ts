@@ -31,7 +31,7 @@ const encoder = new TextEncoder()
 export function bytesOf(source: Source): Content {
   if (isPieces(source)) return { pieces: source, total: undefined }
   const bytes = bytesIn(typeof source === 'string' ? encoder.encode(source) : source)
-  if (bytes !== undefined) return { pieces: cut(bytes), total: bytes.length }
+  if (bytes !== undefined) return { pieces: slices(bytes), total: bytes.length }
   if (isBlob(source)) return contentOf(source)
   if (isObject(source) && 'getReader' in source) {
     return { pieces: piecesOfStream(source as ReadableStream<Uint8Array>), total: undefined }
@@ -73,7 +73,7 @@ async function* piecesOfBlob(blob: Blob): AsyncGenerator<Uint8Array> {
 }
 
 /** Shared memory is copied, so that a block cannot change after it was hashed. */
-function* cut(bytes: Uint8Array): Generator<Uint8Array> {
+function* slices(bytes: Uint8Array): Generator<Uint8Array> {
   const isShared = 'growable' in bytes.buffer
   for (let at = 0; at < bytes.length; at += PIECE_BYTES) {
     const piece = bytes.subarray(at, at + PIECE_BYTES)

@@ -24,7 +24,7 @@ import { type Bucket, type BucketDependencies, createBucket } from './bucket.ts'
 import { createEncryptedBucket, secretAt } from './encrypted-bucket.ts'
 
 /** Concurrent deletes, which share commits. */
-const DELETES_AT_ONCE = 64
+const CONCURRENT_DELETES = 64
 
 export interface TrashWork extends Signalled {
   /** Called with the number of files so far. */
@@ -57,8 +57,8 @@ export interface Trash {
   purge(id: string, options?: Signalled): Promise<void>
 }
 
-export function createTrash(means: BucketDependencies): Trash {
-  const { secrets } = means.encryption
+export function createTrash(deps: BucketDependencies): Trash {
+  const { secrets } = deps.encryption
   const opened = async (json: unknown): Promise<TrashEntry> => {
     const entry = json as TrashEntry
     const root = parseCid(`${entry.root}`)
@@ -67,38 +67,33 @@ export function createTrash(means: BucketDependencies): Trash {
     return { ...entry, root, label }
   }
   const editOnNode = async (name: string, edit: object, work: TrashWork): Promise<Edited> => {
-    const { objects, entry } = (await post(
-      means,
-      [name, 'edits'],
-      { id: newStep(), ...edit },
-      work
-    )) as Edited
+    const { objects, entry } = (await post(deps, [name, 'edits'], { id: newStep(), ...edit }, work)) as Edited
     return entry === undefined ? { objects } : { objects, entry: await opened(entry) }
   }
   const purge: Trash['purge'] = async (id, { signal } = {}) => {
     const path = `/v1/trash/${encodeURIComponent(id)}`
-    await means.nodes.anyJson({ method: 'DELETE', path, signal }).catch(explainOldNode)
+    await deps.nodes.anyJson({ method: 'DELETE', path, signal }).catch(explainOldNode)
   }
   return {
     async delete(name, paths, { lifetimeMs, permanent, ...work } = {}) {
       const edits = paths.map((path) => ({ path }))
-      const { secret, bucket } = await openBucket(means, name, work)
+      const { secret, bucket } = await openBucket(deps, name, work)
       if (secret === undefined) {
         return await editOnNode(name, { edits, lifetimeMs, permanent }, work).catch((error: unknown) => {
           if (!permanent || !CairnError.is(error, 'WRONG_VERSION')) throw error
-          return deleteByKey(createBucket(means, name), paths, work)
+          return deleteByKey(createBucket(deps, name), paths, work)
         })
       }
       const id = newStep()
       const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
         const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
         const body = { id, lifetimeMs, ...summary, ...tree, before: before?.toString() }
-        return await opened(await post(means, [name, 'trash'], body, omitUndefined({ signal: work.signal })))
+        return await opened(await post(deps, [name, 'trash'], body, omitUndefined({ signal: work.signal })))
       }
       return await editPaths(bucket(secret), edits, { step: id, retain: permanent ? undefined : retain })
     },
     async move(name, edits, work = {}) {
-      if ((await openBucket(means, name, work)).secret === undefined)
+      if ((await openBucket(deps, name, work)).secret === undefined)
         return await editOnNode(name, { edits }, work)
       const hint = 'use an S3 client'
       throw new CairnError('FORBIDDEN', `${name} is encrypted, so its files cannot be moved this way`, {
@@ -106,16 +101,16 @@ export function createTrash(means: BucketDependencies): Trash {
       })
     },
     async list({ signal } = {}) {
-      const answer = await means.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
+      const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
       return await Promise.all((answer as { entries: unknown[] }).entries.map(opened))
     },
     async restore(entry, { into = '', ...work } = {}) {
       const { id, name, root } = entry
       const onNode = async (folder: string) =>
-        (await post(means, [name, 'trash', id, 'restore'], { into: folder }, work)) as Restored
-      const secret = entry.encrypted ? await secretAt({ ...means, secrets }, root) : undefined
+        (await post(deps, [name, 'trash', id, 'restore'], { into: folder }, work)) as Restored
+      const secret = entry.encrypted ? await secretAt({ ...deps, secrets }, root) : undefined
       if (secret === undefined) return await onNode(into)
-      const { ref, encrypted, bucket } = await openBucket(means, name, work)
+      const { ref, encrypted, bucket } = await openBucket(deps, name, work)
       // Only a node may write a bucket with versioning or a quota.
       if (ref !== undefined && isMarked(ref.metadata))
         return await onNode(await sealLabel(secret, root, into))
@@ -133,17 +128,17 @@ export function createTrash(means: BucketDependencies): Trash {
 }
 
 /** The bucket's ref and key, and its adapter for edits on this client. @throws WRONG_SECRET */
-async function openBucket(means: BucketDependencies, name: string, { signal, onProgress }: TrashWork) {
-  const { secrets } = means.encryption
-  const latest = () => undefinedIfNotFound(means.refs.get(name, { latest: true, signal }))
-  const encrypted = createEncryptedBucket({ ...means, secrets, latest }, toRefName(name))
+async function openBucket(deps: BucketDependencies, name: string, { signal, onProgress }: TrashWork) {
+  const { secrets } = deps.encryption
+  const latest = () => undefinedIfNotFound(deps.refs.get(name, { latest: true, signal }))
+  const encrypted = createEncryptedBucket({ ...deps, secrets, latest }, toRefName(name))
   const ref = await latest()
   const bucket = (secret: Uint8Array): EditedBucket => ({
     async open() {
       const root = (await latest())?.root
       if (root === undefined) throw noSuchBucket(toRefName(name))
-      const getBlock = (cid: typeof root) => means.reading.fetchBlock(cid, { signal })
-      return { root, getBlock, secret: await secretAt({ ...means, secrets }, root) }
+      const getBlock = (cid: typeof root) => deps.reading.fetchBlock(cid, { signal })
+      return { root, getBlock, secret: await secretAt({ ...deps, secrets }, root) }
     },
     change: (changes) => encrypted.change(changes, secret),
     onProgress(files) {
@@ -151,7 +146,7 @@ async function openBucket(means: BucketDependencies, name: string, { signal, onP
       signal?.throwIfAborted()
     }
   })
-  return { ref, encrypted, bucket, secret: ref?.root && (await secretAt({ ...means, secrets }, ref.root)) }
+  return { ref, encrypted, bucket, secret: ref?.root && (await secretAt({ ...deps, secrets }, ref.root)) }
 }
 
 /** For a node that has no trash. */
@@ -161,8 +156,8 @@ async function deleteByKey(bucket: Bucket, paths: readonly string[], { signal }:
     const keys = path.endsWith('/')
       ? (await bucket.list({ prefix: path, signal })).map(({ key }) => key)
       : [path]
-    for (let at = 0; at < keys.length; at += DELETES_AT_ONCE)
-      await Promise.all(keys.slice(at, at + DELETES_AT_ONCE).map((key) => bucket.rm(key, { signal })))
+    for (let at = 0; at < keys.length; at += CONCURRENT_DELETES)
+      await Promise.all(keys.slice(at, at + CONCURRENT_DELETES).map((key) => bucket.rm(key, { signal })))
     objects += keys.length
   }
   return { objects }

@@ -15,11 +15,11 @@ import { newTally, type Tally } from './outcome.ts'
 import { reclaimOn } from './reclaim.ts'
 import { POST } from './requests.ts'
 import { confirm, sendAll } from './send.ts'
-import { type PointDependencies, type Pointed, pointNew, pointRef, type RefToPoint } from './set-name.ts'
+import { type PointDependencies, pointNew, pointRef, type RefSetResult, type RefToPoint } from './set-name.ts'
 import type { Upload, UploadWatcher } from './state.ts'
 
 /** A put below this size is inlined in the request that creates its name. */
-const BRING_BYTES_MAX = 64 * 1024
+const INLINE_BYTES_MAX = 64 * 1024
 const UPLOAD_ID_BYTES = 16
 
 export interface UploadOptions {
@@ -55,7 +55,7 @@ export interface Uploaded extends Tally {
 }
 
 export async function upload(
-  { nodes, holdOutMs, ...means }: UploadDependencies,
+  { nodes, holdOutMs, ...deps }: UploadDependencies,
   blocks: UploadBlocks,
   {
     watcher,
@@ -68,9 +68,9 @@ export async function upload(
   }: UploadOptions & { watcher: UploadWatcher; retainRoot?: RetainRoot | undefined }
 ): Promise<Uploaded> {
   const failed = new AbortController()
-  const up: Upload = {
+  const upload: Upload = {
     nodes,
-    fetchBlock: means.fetchBlock,
+    fetchBlock: deps.fetchBlock,
     holdOutMs,
     isStrict: rest.ack === 'strict',
     id: newUploadId(),
@@ -91,37 +91,37 @@ export async function upload(
     let named: RefWithReceipts | undefined
     const isPlain = retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas
     /** Tries to store the only batch in the request that creates its name. Returns true on success. */
-    const bring = async (batch: Batch, root: UploadRoot): Promise<boolean> => {
+    const tryInline = async (batch: Batch, root: UploadRoot): Promise<boolean> => {
       const car = carBody(batch)
       const { ack } = rest
-      if (ref === undefined || !isPlain || ack === 'strict' || car.length > BRING_BYTES_MAX) return false
-      const made = await pointNew(means, { ...ref, signal: up.signal }, { root, car, ack })
-      if (made === undefined) return false
-      confirm(up, batch, [made.stored])
-      named = made.ref
+      if (ref === undefined || !isPlain || ack === 'strict' || car.length > INLINE_BYTES_MAX) return false
+      const created = await pointNew(deps, { ...ref, signal: upload.signal }, { root, car, ack })
+      if (created === undefined) return false
+      confirm(upload, batch, [created.stored])
+      named = created.ref
       return true
     }
-    const root = await sendAll(up, blocks, { failed, bring })
-    if (named !== undefined) return { ...up.tally, root, pin: undefined, ref: named }
+    const root = await sendAll(upload, blocks, { failed, createInline: tryInline })
+    if (named !== undefined) return { ...upload.tally, root, pin: undefined, ref: named }
     if (retainRoot !== undefined) {
-      await withFailover(up, (node) => reclaimOn(up, node))
+      await withFailover(upload, (node) => reclaimOn(upload, node))
       await retainRoot(root)
-      await endClaims(up)
-      return { ...up.tally, root, pin: undefined, ref: undefined }
+      await endClaims(upload)
+      return { ...upload.tally, root, pin: undefined, ref: undefined }
     }
     if (ref !== undefined) {
-      const { ref: pointed, replaced } = await point(up, means, ref, root)
-      return { ...up.tally, root, pin: undefined, ref: pointed, replaced }
+      const { ref: pointed, replaced } = await point(upload, deps, ref, root)
+      return { ...upload.tally, root, pin: undefined, ref: pointed, replaced }
     }
     const options = {
       root: root.cid.toString(),
       ...(name === undefined ? {} : { name: (await root.encrypted?.label(name)) ?? name }),
       ...(root.digests === undefined ? {} : { digests: root.digests.toString() }),
       bytes: root.size,
-      blocks: up.tally.blocks
+      blocks: upload.tally.blocks
     }
-    const pin = await finish(up, options, { isLoose: root.loose === true, replicas: rest.replicas })
-    return { ...up.tally, root, pin, ref: undefined }
+    const pin = await finish(upload, options, { isLoose: root.loose === true, replicas: rest.replicas })
+    return { ...upload.tally, root, pin, ref: undefined }
   } finally {
     // not awaited, because the source may be blocked forever
     blocks.return(undefined as never).catch(() => {})
@@ -133,20 +133,20 @@ export async function upload(
  * under a new upload id, and this upload's claims are ended.
  */
 async function finish(
-  up: Upload,
+  upload: Upload,
   options: object,
   { isLoose, replicas }: { isLoose: boolean; replicas: number | undefined }
 ): Promise<Pin> {
-  const wanted = replicas === undefined ? '' : `?replicas=${replicas}`
-  const path = `/v1/uploads/${isLoose ? newUploadId() : up.id}/finish${wanted}`
+  const replicasQuery = replicas === undefined ? '' : `?replicas=${replicas}`
+  const path = `/v1/uploads/${isLoose ? newUploadId() : upload.id}/finish${replicasQuery}`
   const body = JSON.stringify(options)
-  const { signal } = up
-  const pin = await withFailover(up, async (node) => {
-    up.nodesUsed.add(node)
-    await reclaimOn(up, node)
-    return toPin(await up.nodes.json(node, { path, type: 'application/json', body, signal, ...POST }))
+  const { signal } = upload
+  const pin = await withFailover(upload, async (node) => {
+    upload.nodesUsed.add(node)
+    await reclaimOn(upload, node)
+    return toPin(await upload.nodes.json(node, { path, type: 'application/json', body, signal, ...POST }))
   })
-  if (isLoose) await endClaims(up)
+  if (isLoose) await endClaims(upload)
   return pin
 }
 
@@ -158,14 +158,14 @@ async function endClaims({ id, nodes, nodesUsed, signal }: Upload): Promise<void
 
 /** Points the ref to the root. The ref makes its own claims, so the upload's are then ended. */
 async function point(
-  up: Upload,
-  means: PointDependencies,
+  upload: Upload,
+  deps: PointDependencies,
   ref: RefToPoint,
   root: UploadRoot
-): Promise<Pointed> {
-  await withFailover(up, (node) => reclaimOn(up, node))
-  const pointed = await pointRef(means, { ...ref, signal: up.signal }, root)
-  await endClaims(up)
+): Promise<RefSetResult> {
+  await withFailover(upload, (node) => reclaimOn(upload, node))
+  const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, root)
+  await endClaims(upload)
   return pointed
 }
 

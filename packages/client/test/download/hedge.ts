@@ -18,8 +18,8 @@ second('late blocks are hedged once, within a budget of one in twenty', async ()
   const requested: number[][] = []
   await new Promise<void>((resolve) => {
     hedgeWhenSlow(hedge, {
-      left: () => [1, 2, 3, 4, 5, 6],
-      quietMs: () => 1_000,
+      undelivered: () => [1, 2, 3, 4, 5, 6],
+      idleMs: () => 1_000,
       ask(some) {
         requested.push([...some])
         resolve()
@@ -35,15 +35,15 @@ second('timely and abandoned blocks are not hedged', async () => {
   const hedge = hedgeAt(4, 60)
   const ask = () => assert.unreachable('it was asked twice') as never
   let attempts = 0
-  const over = hedgeWhenSlow(hedge, { left: () => [1], quietMs: () => Number(attempts++ < 0), ask })
+  const over = hedgeWhenSlow(hedge, { undelivered: () => [1], idleMs: () => Number(attempts++ < 0), ask })
   while (attempts < 3) await new Promise((resolve) => setTimeout(resolve, 1))
   over()
   let done = false
-  const left = (): number[] => {
+  const undelivered = (): number[] => {
     done = true
     return []
   }
-  hedgeWhenSlow(hedge, { left, quietMs: () => 1_000, ask })
+  hedgeWhenSlow(hedge, { undelivered, idleMs: () => 1_000, ask })
   while (!done) await new Promise((resolve) => setTimeout(resolve, 1))
 })
 

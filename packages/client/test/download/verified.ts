@@ -2,7 +2,7 @@ import { type Block, carOf, cidOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { takeVerified } from '../../src/download/verified.ts'
+import { deliverVerified } from '../../src/download/verified.ts'
 
 const verified = suite('verified')
 
@@ -24,7 +24,9 @@ async function takenOf(blocks: readonly Block[], lost = 0) {
     if (lost > 0) throw new Error('cut')
   }
   const taken: string[] = []
-  const fault = await takeVerified({ pieces: pieces(), lasts: true }, ({ cid }) => taken.push(`${cid}`)).then(
+  const fault = await deliverVerified({ pieces: pieces(), isStable: true }, ({ cid }) =>
+    taken.push(`${cid}`)
+  ).then(
     () => undefined,
     (error: Error) => (CairnError.is(error) ? error.code : error.message)
   )

@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RefState, Refs } from '../../src/names/ref-types.ts'
-import { isRefWhere, readingBy } from '../../src/names/refs.ts'
+import { isRefWhere, readsFrom } from '../../src/names/refs.ts'
 
 const where = suite('name resolution')
 const root = CID.parse('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku')
@@ -16,7 +16,7 @@ function among(...names: string[]) {
   }
   return async (text: string) => {
     assert.ok(isRefWhere(text), text)
-    const { ref, path } = await readingBy(get).resolve(text)
+    const { ref, path } = await readsFrom(get).resolve(text)
     return [ref.name, ...path]
   }
 }

@@ -113,10 +113,10 @@ export const isRevocation = ({ body }: Rotation): boolean => body.members !== un
 /** Evaluates a ledger, and drops the joins that no longer matter. */
 export function admissionOf(ledger: Ledger, sha256: Crypto['sha256']): Admission {
   const { rotations } = ledger
-  const pasts = new Map<string, Set<string>>()
-  for (const one of rotations) pasts.set(one.id, pastOf(one, pasts))
+  const ancestorsById = new Map<string, Set<string>>()
+  for (const one of rotations) ancestorsById.set(one.id, ancestorsOf(one, ancestorsById))
   const covers = (id: string, head: Rotation): boolean =>
-    id === head.id || pasts.get(id)?.has(head.id) === true
+    id === head.id || ancestorsById.get(id)?.has(head.id) === true
   const revocations = rotations.filter(isRevocation)
   const heads = revocations.filter((one) => !revocations.some(({ id }) => id !== one.id && covers(id, one)))
   const joins = ledger.joins.filter(({ under }) => heads.some((head) => covers(under, head)))
@@ -143,8 +143,11 @@ export function isAdmitted({ members }: Admission, id: PeerId): boolean {
 }
 
 /** The ids of all revocations that a rotation follows, given those of its predecessors. */
-export function pastOf({ body }: Rotation, pasts: ReadonlyMap<string, ReadonlySet<string>>): Set<string> {
-  return new Set(body.after.flatMap((id) => [id, ...(pasts.get(id) ?? [])]))
+export function ancestorsOf(
+  { body }: Rotation,
+  ancestorsById: ReadonlyMap<string, ReadonlySet<string>>
+): Set<string> {
+  return new Set(body.after.flatMap((id) => [id, ...(ancestorsById.get(id) ?? [])]))
 }
 
 export const joinKey = ({ id, under }: Join): string => `${id} ${under}`

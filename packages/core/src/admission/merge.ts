@@ -8,6 +8,7 @@ import { CairnError } from '../base/errors.ts'
 import {
   type Admission,
   admissionOf,
+  ancestorsOf,
   byId,
   isAdmitted,
   isRevocation,
@@ -15,7 +16,6 @@ import {
   LEDGER_LIMITS,
   type Ledger,
   type LedgerContext,
-  pastOf,
   type Rotation,
   rotationIdOf,
   type Witness,
@@ -48,7 +48,10 @@ export function mergeLedger(own: Admission, theirs: Ledger, context: LedgerConte
     context.crypto.sha256
   )
   if (!isAdmitted(merged, context.self)) return { admission: own, isDisputed: true }
-  const trimmed = rotations.map((one) => ({ ...one, witnesses: keptWitnesses(one, merged, context.self) }))
+  const trimmed = rotations.map((one) => ({
+    ...one,
+    witnesses: retainedWitnesses(one, merged, context.self)
+  }))
   const admission = withCurrentSecret(
     admissionOf({ ...merged.ledger, rotations: trimmed }, context.crypto.sha256),
     context
@@ -65,19 +68,19 @@ function replay(all: readonly Rotation[], own: Admission): Rotation[] {
     return Math.min(Number.MAX_SAFE_INTEGER, ...trusted.map(({ atMs }) => atMs))
   }
   const pending = [...all].sort((a, b) => seenMs(a) - seenMs(b) || byId(a, b))
-  const held: Rotation[] = []
-  const pasts = new Map<string, Set<string>>()
+  const valid: Rotation[] = []
+  const ancestorsById = new Map<string, Set<string>>()
   for (;;) {
-    const at = pending.findIndex(({ body }) => body.after.every((id) => pasts.has(id)))
-    if (at < 0) return held // the rest follow a void rotation
+    const at = pending.findIndex(({ body }) => body.after.every((id) => ancestorsById.has(id)))
+    if (at < 0) return valid // the rest follow a void rotation
     const next = pending.splice(at, 1)[0] as Rotation
-    const past = pastOf(next, pasts)
+    const ancestors = ancestorsOf(next, ancestorsById)
     const { issuer } = next.body
     const removesIssuer = ({ id, body: { target, members } }: Rotation): boolean =>
-      target === issuer || (!past.has(id) && members?.includes(issuer) === false)
-    if (held.some(removesIssuer) || !(isRevocation(next) || past.size > 0)) continue
-    held.push(next)
-    pasts.set(next.id, past)
+      target === issuer || (!ancestors.has(id) && members?.includes(issuer) === false)
+    if (valid.some(removesIssuer) || !(isRevocation(next) || ancestors.size > 0)) continue
+    valid.push(next)
+    ancestorsById.set(next.id, ancestors)
   }
 }
 
@@ -88,7 +91,7 @@ function witnessed(one: Rotation, { self, crypto, nowMs }: LedgerContext): Rotat
 }
 
 /** This node's statement, and the earliest of other members. */
-function keptWitnesses({ witnesses }: Rotation, admission: Admission, self: PeerId): Witness[] {
+function retainedWitnesses({ witnesses }: Rotation, admission: Admission, self: PeerId): Witness[] {
   const sorted = witnesses
     .filter(({ by }) => isAdmitted(admission, by))
     .sort((a, b) => Number(b.by === self) - Number(a.by === self) || a.atMs - b.atMs)

@@ -81,7 +81,7 @@ export interface Faults {
   readonly crypto: Crypto
   readonly watched: Map<PeerId, Map<BlockKey, Watched>>
   cases: Case[]
-  readonly tellers: Map<PeerId, Attester>
+  readonly attesters: Map<PeerId, Attester>
   readonly found: Map<PeerId, Fault & { untilMs: number }>
   /** Pending store requests that verify accusations. */
   readonly checks: StoreRequests<FromStore, View, AuditAction>
@@ -95,7 +95,7 @@ export interface View {
 }
 
 export function createFaults(self: PeerId, network: string, crypto: Crypto, tokens?: Tokens): Faults {
-  const maps = { watched: new Map(), tellers: new Map(), found: new Map() }
+  const maps = { watched: new Map(), attesters: new Map(), found: new Map() }
   return { self, network, crypto, ...maps, cases: [], checks: createStoreRequests(tokens) }
 }
 
@@ -106,27 +106,27 @@ function attesterOf(
   { runId, upMs }: Pick<Hold, 'runId' | 'upMs'>,
   atMs: number
 ): Attester {
-  const known = faults.tellers.get(peer)
+  const known = faults.attesters.get(peer)
   if (known?.runId === runId) {
     known.upMs = upMs
     known.atMs = atMs
     return known
   }
   faultsForget(faults, peer)
-  const teller = { runId, upMs, atMs, retracted: new Map<BlockKey, number>(), retractedMs: -1 }
-  faults.tellers.set(peer, teller)
-  return teller
+  const attester = { runId, upMs, atMs, retracted: new Map<BlockKey, number>(), retractedMs: -1 }
+  faults.attesters.set(peer, attester)
+  return attester
 }
 
 /** Records a possession statement received directly from its signer. */
 export function onHeld(faults: Faults, hold: Hold, evidence: Uint8Array, nowMs: number): void {
-  watch(faults, hold, { evidence, teller: attesterOf(faults, hold.holder, hold, nowMs), nowMs })
+  watch(faults, hold, { evidence, attester: attesterOf(faults, hold.holder, hold, nowMs), nowMs })
 }
 
 function watch(
   faults: Faults,
   { holder, upMs, keys }: Hold,
-  { evidence, teller, nowMs }: { evidence: Uint8Array; teller: Attester; nowMs: number }
+  { evidence, attester, nowMs }: { evidence: Uint8Array; attester: Attester; nowMs: number }
 ): void {
   const watched = faults.watched.get(holder) ?? new Map<BlockKey, Watched>()
   faults.watched.set(holder, watched)
@@ -136,7 +136,7 @@ function watch(
   }
   for (const key of keys) {
     if (watched.size >= WATCHED_MAX) return
-    if (upMs <= (teller.retracted.get(key) ?? teller.retractedMs)) continue
+    if (upMs <= (attester.retracted.get(key) ?? attester.retractedMs)) continue
     watched.delete(key)
     watched.set(key, { evidence, untilMs: nowMs + WATCH_MS })
   }
@@ -145,10 +145,10 @@ function watch(
 /** Records a statement forwarded by an auditor. An old statement may be outdated and is ignored. */
 export function onWitness(faults: Faults, signed: Uint8Array, nowMs: number): void {
   const hold = readHold(signed, faults.network, faults.crypto)
-  const teller = faults.tellers.get(hold.holder)
-  if (teller?.runId !== hold.runId) return
-  const expectedMs = teller.upMs + nowMs - teller.atMs
-  if (Math.abs(hold.upMs - expectedMs) <= SKEW_MS) watch(faults, hold, { evidence: signed, teller, nowMs })
+  const attester = faults.attesters.get(hold.holder)
+  if (attester?.runId !== hold.runId) return
+  const expectedMs = attester.upMs + nowMs - attester.atMs
+  if (Math.abs(hold.upMs - expectedMs) <= SKEW_MS) watch(faults, hold, { evidence: signed, attester, nowMs })
 }
 
 /** Whether a member has attested a block. If it requests such a block, the shell reports `requested`. */
@@ -171,14 +171,14 @@ export function onRetract(
   { keys, ...time }: { keys: readonly BlockKey[]; runId: number; upMs: number },
   nowMs: number
 ): void {
-  const teller = attesterOf(faults, peer, time, nowMs)
-  if (teller.retracted.size >= WATCHED_MAX) {
-    teller.retracted.clear()
-    teller.retractedMs = time.upMs
+  const attester = attesterOf(faults, peer, time, nowMs)
+  if (attester.retracted.size >= WATCHED_MAX) {
+    attester.retracted.clear()
+    attester.retractedMs = time.upMs
   }
   const watched = faults.watched.get(peer)
   for (const key of keys) {
-    teller.retracted.set(key, time.upMs)
+    attester.retracted.set(key, time.upMs)
     watched?.delete(key)
   }
   faults.cases = faults.cases.filter((one) => one.peer !== peer || !keys.includes(one.key))
@@ -191,7 +191,7 @@ export function recordMessageFrom({ cases }: Faults, peer: PeerId, nowMs: number
 
 export function faultsForget(faults: Faults, peer: PeerId): void {
   faults.watched.delete(peer)
-  faults.tellers.delete(peer)
+  faults.attesters.delete(peer)
   faults.cases = faults.cases.filter((one) => one.peer !== peer)
 }
 
@@ -233,12 +233,12 @@ export function faultsDeadline({ cases, found }: Faults): number {
 export function convict(
   faults: Faults,
   view: View,
-  what: { accused: PeerId; kind: FaultKind; key: BlockKey; evidence: Uint8Array }
+  accusation: { accused: PeerId; kind: FaultKind; key: BlockKey; evidence: Uint8Array }
 ): AuditAction[] {
-  if (faults.found.has(what.accused)) return []
+  if (faults.found.has(accusation.accused)) return []
   const { network, self, crypto } = faults
-  const signed = signAccusation({ network, accuser: self, ...what }, crypto)
-  return recordFault(faults, view, { ...what, accuser: self }, signed)
+  const signed = signAccusation({ network, accuser: self, ...accusation }, crypto)
+  return recordFault(faults, view, { ...accusation, accuser: self }, signed)
 }
 
 function recordFault(
@@ -294,10 +294,10 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
     if (view.holders.seating !== undefined) return []
     const hold = readHold(accusation.evidence, network, crypto)
     if (hold.holder !== accused || !hold.keys.includes(key)) return []
-    const believed = [...found.values()].filter(
+    const accepted = [...found.values()].filter(
       (one) => one.accuser === accuser && one.kind === 'asked-for-it'
     )
-    return believed.length >= UNPROVEN_MAX ? [] : recordFault(faults, view, accusation, signed)
+    return accepted.length >= UNPROVEN_MAX ? [] : recordFault(faults, view, accusation, signed)
   }
   const proof: Proof = readProof(accusation.evidence, network, crypto)
   const item = proof.items.find((one) => one.key === key)
@@ -307,10 +307,12 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
     return { type: 'prove', token, holder: accused, nonce, items: [item], anywhere: true }
   }
   // Compare the accused's digest with the one computed from the block.
-  return requestFromStore(checks, prove, ({ digests }, then) => {
-    const right = digests?.[0]
-    if (right === undefined || found.has(accused)) return []
-    return equalBytes(right, item.digest as Uint8Array) ? [] : recordFault(faults, then, accusation, signed)
+  return requestFromStore(checks, prove, ({ digests }, laterView) => {
+    const expected = digests?.[0]
+    if (expected === undefined || found.has(accused)) return []
+    return equalBytes(expected, item.digest as Uint8Array)
+      ? []
+      : recordFault(faults, laterView, accusation, signed)
   })
 }
 

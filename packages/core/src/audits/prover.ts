@@ -22,10 +22,10 @@ import { POSSESSION_KEYS_MAX, type Range, signHold, signProof } from './statemen
 export const REQUEST_DELAY_MS = 300_000
 const REQUESTED_MAX = 16_384
 /** How long we remember our own statements, ms. Longer than their recipients do (`WATCH_MS`). */
-export const STATED_MS = 900_000
-const STATED_MAX = 8_192
+export const ATTESTED_MS = 900_000
+const ATTESTED_MAX = 8_192
 /** Remembered lost or deleted blocks. None is attested until it is stored again. */
-const GONE_MAX = 16_384
+const REMOVED_MAX = 16_384
 /** Resend interval and duration of a retraction, ms. The duration exceeds the delay before a judgement. */
 const RETRACT_EVERY_MS = 2_000
 const RETRACT_FOR_MS = 300_000
@@ -51,8 +51,8 @@ export interface Prover {
   /** Blocks requested from peers, with the time of the last request, oldest first. */
   readonly requested: Map<BlockKey, number>
   /** Nothing is attested before this time, because a record of requested or lost blocks overflowed. */
-  unsureUntilMs: number
-  readonly gone: Set<BlockKey>
+  suspendedUntilMs: number
+  readonly removed: Set<BlockKey>
   /** Unacknowledged retractions by member, and until when each is resent. */
   readonly retractions: Map<PeerId, { keys: Map<BlockKey, number>; untilMs: number }>
   /** Retractions sent, by token, until they are acknowledged. */
@@ -60,36 +60,36 @@ export interface Prover {
   retractMs: number
   /** The random id and start time of this run. Peers may remember an earlier run. */
   readonly runId: number
-  readonly bornMs: number
+  readonly startedMs: number
   /** Members that acknowledged that this run has begun. */
-  readonly aware: Set<PeerId>
+  readonly awareOfRun: Set<PeerId>
   /** Pending store requests made on behalf of auditors. */
   readonly queries: StoreRequests<FromStore, View, AuditAction>
 }
 
 export function createProver({ random, tokens, ...options }: AuditOptions, nowMs: number): Prover {
-  const run = { runId: pick(random, 2 ** 32), bornMs: nowMs, aware: new Set<PeerId>() }
+  const run = { runId: pick(random, 2 ** 32), startedMs: nowMs, awareOfRun: new Set<PeerId>() }
   const maps = { stated: new Map(), requested: new Map(), retractions: new Map(), sent: new Map() }
-  const gone = new Set<BlockKey>()
-  const times = { unsureUntilMs: Number.NEGATIVE_INFINITY, retractMs: Number.POSITIVE_INFINITY }
-  return { ...options, ...maps, gone, ...times, ...run, queries: createStoreRequests(tokens) }
+  const removed = new Set<BlockKey>()
+  const times = { suspendedUntilMs: Number.NEGATIVE_INFINITY, retractMs: Number.POSITIVE_INFINITY }
+  return { ...options, ...maps, removed, ...times, ...run, queries: createStoreRequests(tokens) }
 }
 
 /** Signs a statement for the requested blocks that are stored and safe to attest. */
 export function onAskHold(
-  holding: Prover,
+  prover: Prover,
   from: PeerId,
   { token, keys: requested }: AuditMessageOf<'ask-hold'>
 ): AuditAction[] {
-  const { queries, self, network, stated, crypto, runId } = holding
+  const { queries, self, network, stated, crypto, runId } = prover
   if (queries.open.size >= ANSWERS_MAX) return []
   const lookup = (own: number): AuditAction => ({ type: 'look-up', token: own, keys: requested })
   return requestFromStore(queries, lookup, ({ found }, { nowMs }) => {
-    forgetOld(holding, nowMs)
-    const keys = requested.filter((key) => found?.get(key)?.held === true && canAttest(holding, key, nowMs))
+    forgetOld(prover, nowMs)
+    const keys = requested.filter((key) => found?.get(key)?.held === true && canAttest(prover, key, nowMs))
     for (const key of keys) {
       stated.delete(key) // the newest statement is at the end
-      stated.set(key, nowMs + STATED_MS)
+      stated.set(key, nowMs + ATTESTED_MS)
     }
     const statement = { network, holder: self, auditor: from, runId, upMs: Math.floor(nowMs), keys }
     return [{ type: 'send', to: from, message: { type: 'hold', token, signed: signHold(statement, crypto) } }]
@@ -97,12 +97,12 @@ export function onAskHold(
 }
 
 function canAttest(
-  { stated, requested, gone, unsureUntilMs }: Prover,
+  { stated, requested, removed, suspendedUntilMs }: Prover,
   key: BlockKey,
   nowMs: number
 ): boolean {
-  if (nowMs < unsureUntilMs || requested.has(key) || gone.has(key)) return false
-  return stated.has(key) || stated.size < STATED_MAX
+  if (nowMs < suspendedUntilMs || requested.has(key) || removed.has(key)) return false
+  return stated.has(key) || stated.size < ATTESTED_MAX
 }
 
 function forgetOld({ stated, requested }: Prover, nowMs: number): void {
@@ -140,45 +140,45 @@ export function onChallenge(
  * member needs the retraction, because each judges only the requests that it receives.
  */
 export function recordRequested(
-  holding: Prover,
+  prover: Prover,
   { from, keys }: { from: PeerId; keys: readonly BlockKey[] },
   nowMs: number
 ): AuditAction[] {
-  const { requested, stated, retractions } = holding
-  forgetOld(holding, nowMs)
+  const { requested, stated, retractions } = prover
+  forgetOld(prover, nowMs)
   for (const key of keys) {
     requested.delete(key)
     requested.set(key, nowMs)
   }
   if (requested.size > REQUESTED_MAX) {
     requested.clear()
-    holding.unsureUntilMs = nowMs + REQUEST_DELAY_MS
+    prover.suspendedUntilMs = nowMs + REQUEST_DELAY_MS
   }
-  const back = stated.size === 0 ? [] : keys.filter((key) => stated.has(key))
-  const isReborn = nowMs < holding.bornMs + STATED_MS && !holding.aware.has(from)
-  if (back.length === 0 && !(isReborn && !retractions.has(from))) return []
+  const toRetract = stated.size === 0 ? [] : keys.filter((key) => stated.has(key))
+  const hasRestarted = nowMs < prover.startedMs + ATTESTED_MS && !prover.awareOfRun.has(from)
+  if (toRetract.length === 0 && !(hasRestarted && !retractions.has(from))) return []
   const untilMs = nowMs + RETRACT_FOR_MS
   const theirs = retractions.get(from)?.keys ?? new Map<BlockKey, number>()
   retractions.set(from, { keys: theirs, untilMs })
-  for (const key of back) theirs.set(key, untilMs)
-  return sendRetractions(holding, nowMs)
+  for (const key of toRetract) theirs.set(key, untilMs)
+  return sendRetractions(prover, nowMs)
 }
 
 /** Records lost or deleted blocks. None is attested until it is stored again. */
-export function recordGone(holding: Prover, keys: readonly BlockKey[], nowMs: number): void {
-  for (const key of keys) holding.gone.add(key)
-  if (holding.gone.size <= GONE_MAX) return
-  holding.gone.clear()
-  holding.unsureUntilMs = nowMs + REQUEST_DELAY_MS
+export function recordGone(prover: Prover, keys: readonly BlockKey[], nowMs: number): void {
+  for (const key of keys) prover.removed.add(key)
+  if (prover.removed.size <= REMOVED_MAX) return
+  prover.removed.clear()
+  prover.suspendedUntilMs = nowMs + REQUEST_DELAY_MS
 }
 
-export function recordStored({ gone }: Prover, keys: readonly BlockKey[]): void {
-  if (gone.size > 0) for (const key of keys) gone.delete(key)
+export function recordStored({ removed }: Prover, keys: readonly BlockKey[]): void {
+  if (removed.size > 0) for (const key of keys) removed.delete(key)
 }
 
-function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
-  const { retractions, sent } = holding
-  const { runId } = holding
+function sendRetractions(prover: Prover, nowMs: number): AuditAction[] {
+  const { retractions, sent } = prover
+  const { runId } = prover
   const upMs = Math.ceil(nowMs)
   sent.clear() // only the latest attempt can be acknowledged
   const actions: AuditAction[] = []
@@ -191,26 +191,26 @@ function sendRetractions(holding: Prover, nowMs: number): AuditAction[] {
     const all = [...theirs.keys()]
     for (let i = 0; i === 0 || i < all.length; i += POSSESSION_KEYS_MAX) {
       const keys = all.slice(i, i + POSSESSION_KEYS_MAX)
-      const token = holding.queries.tokens.next++
+      const token = prover.queries.tokens.next++
       sent.set(token, { to, keys })
       actions.push({ type: 'send', to, message: { type: 'retract', token, runId, upMs, keys } })
     }
   }
-  holding.retractMs = retractions.size === 0 ? Number.POSITIVE_INFINITY : nowMs + RETRACT_EVERY_MS
+  prover.retractMs = retractions.size === 0 ? Number.POSITIVE_INFINITY : nowMs + RETRACT_EVERY_MS
   return actions
 }
 
-export function onRetracted(holding: Prover, from: PeerId, token: number): void {
-  const { sent, retractions } = holding
+export function onRetracted(prover: Prover, from: PeerId, token: number): void {
+  const { sent, retractions } = prover
   const known = sent.get(token)
   if (known?.to !== from) return
   sent.delete(token)
-  holding.aware.add(from)
+  prover.awareOfRun.add(from)
   const theirs = retractions.get(from)?.keys
   for (const key of known.keys) theirs?.delete(key)
   if (theirs?.size === 0) retractions.delete(from)
 }
 
-export function proverTick(holding: Prover, nowMs: number): AuditAction[] {
-  return holding.retractMs <= nowMs ? sendRetractions(holding, nowMs) : []
+export function proverTick(prover: Prover, nowMs: number): AuditAction[] {
+  return prover.retractMs <= nowMs ? sendRetractions(prover, nowMs) : []
 }

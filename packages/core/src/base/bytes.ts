@@ -182,8 +182,8 @@ function fromAnyUtf8(bytes: Uint8Array): string | undefined {
       if (next >> 6 !== 2) return undefined
       code = (code << 6) | (next & 63)
     }
-    const least = [0, 0x80, 0x800, 0x10000][more] as number
-    if (code < least || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return undefined
+    const min = [0, 0x80, 0x800, 0x10000][more] as number
+    if (code < min || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return undefined
     text += String.fromCodePoint(code)
   }
   return text

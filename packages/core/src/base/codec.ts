@@ -26,13 +26,13 @@ export interface Reader {
   offset: number
 }
 
-function bad(what: string): never {
+function malformed(what: string): never {
   throw new CairnError('BAD_MESSAGE', `malformed message: ${what}`)
 }
 
 function take(from: Reader, length: number): Uint8Array {
   const end = from.offset + length
-  if (end > from.bytes.length) bad('truncated')
+  if (end > from.bytes.length) malformed('truncated')
   const slice = from.bytes.slice(from.offset, end)
   from.offset = end
   return slice
@@ -41,7 +41,7 @@ function take(from: Reader, length: number): Uint8Array {
 /** Reads one byte without allocating. Most fields are one byte long. */
 function octet(from: Reader): number {
   const byte = from.bytes[from.offset]
-  if (byte === undefined) return bad('truncated')
+  if (byte === undefined) return malformed('truncated')
   from.offset++
   return byte
 }
@@ -81,12 +81,12 @@ export const varint: Codec<number> = {
       const byte = octet(from)
       value += (byte & 127) * scale
       if (byte < 128) {
-        if (byte === 0 && i > 0) bad('overlong varint')
-        return Number.isSafeInteger(value) ? value : bad('a number above 2^53')
+        if (byte === 0 && i > 0) malformed('overlong varint')
+        return Number.isSafeInteger(value) ? value : malformed('a number above 2^53')
       }
       scale *= 128
     }
-    return bad('a number above 2^53')
+    return malformed('a number above 2^53')
   }
 }
 
@@ -94,7 +94,7 @@ export const bool: Codec<boolean> = {
   write: (out, value) => void put(out, value ? 1 : 0),
   read(from) {
     const byte = octet(from)
-    return byte > 1 ? bad('invalid boolean') : byte === 1
+    return byte > 1 ? malformed('invalid boolean') : byte === 1
   }
 }
 
@@ -124,7 +124,7 @@ export function hex(length: number): Codec<string> {
 /** Reads `length` bytes as hexadecimal. */
 export function takeHex(from: Reader, length: number): string {
   const end = from.offset + length
-  if (end > from.bytes.length) bad('truncated')
+  if (end > from.bytes.length) malformed('truncated')
   const value = hexOf(from.bytes, from.offset, end)
   from.offset = end
   return value
@@ -140,7 +140,7 @@ export function bytes(max: number): Codec<Uint8Array> {
     },
     read(from) {
       const length = varint.read(from)
-      return length > max ? bad(`${length} bytes exceed the limit of ${max}`) : take(from, length)
+      return length > max ? malformed(`${length} bytes exceed the limit of ${max}`) : take(from, length)
     }
   }
 }
@@ -152,7 +152,7 @@ export function text(max: number): Codec<string> {
     write(out, value) {
       if (value.length > max || !appendAscii(out, value)) raw.write(out, toUtf8(value))
     },
-    read: (from) => fromUtf8(raw.read(from)) ?? bad('text that is not UTF-8')
+    read: (from) => fromUtf8(raw.read(from)) ?? malformed('text that is not UTF-8')
   }
 }
 
@@ -187,7 +187,7 @@ export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
     },
     read(from) {
       const count = varint.read(from)
-      if (count > max || count > from.bytes.length - from.offset) bad(`${count} items`)
+      if (count > max || count > from.bytes.length - from.offset) malformed(`${count} items`)
       const values = new Array<T>(count) // `push` would allocate 17 elements
       for (let i = 0; i < count; i++) values[i] = item.read(from)
       return values
@@ -202,7 +202,7 @@ export function list<T>(item: Codec<T>, max: number): Codec<T[]> {
 export function takePacked(from: Reader, width: number, max: number): Uint8Array {
   const count = varint.read(from)
   const end = from.offset + count * width
-  if (count > max || end > from.bytes.length) bad(`${count} items`)
+  if (count > max || end > from.bytes.length) malformed(`${count} items`)
   const packed = from.bytes.subarray(from.offset, end)
   from.offset = end
   return packed
@@ -222,7 +222,7 @@ export function optional<T>(item: Codec<T>): Codec<T | undefined> {
 export function oneOf<const W extends readonly string[]>(values: W): Codec<W[number]> {
   return {
     write: (out, value) => void put(out, values.indexOf(value)),
-    read: (from) => values[octet(from)] ?? bad('unknown enum value')
+    read: (from) => values[octet(from)] ?? malformed('unknown enum value')
   }
 }
 
@@ -230,14 +230,14 @@ type Shape<F> = { [K in keyof F]: Decoded<F[K]> }
 
 /** A codec for an object. `readInto` fills in an existing object. */
 export interface StructCodec<T> extends Codec<T> {
-  readInto(begun: object, from: Reader): T
+  readInto(partial: object, from: Reader): T
 }
 
 /** The fields in the order given. */
 export function struct<F extends { [K in keyof F]: Codec<unknown> }>(fields: F): StructCodec<Shape<F>> {
   const entries = (Object.keys(fields) as (keyof F)[]).map((name) => ({ name, codec: fields[name] }))
-  const readInto = (begun: object, from: Reader): Shape<F> => {
-    const value = begun as Record<keyof F, unknown>
+  const readInto = (partial: object, from: Reader): Shape<F> => {
+    const value = partial as Record<keyof F, unknown>
     for (const { name, codec } of entries) value[name] = codec.read(from)
     return value as Shape<F>
   }
@@ -286,7 +286,7 @@ export function union<C extends { [K in keyof C]: StructCodec<unknown> }>(
       cases[value.type].write(out, value)
     },
     read(from) {
-      const type = byTag.get(octet(from)) ?? bad('an unknown type')
+      const type = byTag.get(octet(from)) ?? malformed('an unknown type')
       return cases[type].readInto({ type }, from) as Tagged<C>
     }
   }
@@ -295,7 +295,7 @@ export function union<C extends { [K in keyof C]: StructCodec<unknown> }>(
 /** Enough for most messages. A page of keys makes the buffer grow a few times. */
 const WRITER_BYTES = 4_096
 const WRITER_GROWTH = 4
-const WRITER_KEPT_BYTES_MAX = 256 * 1024
+const WRITER_RETAINED_BYTES_MAX = 256 * 1024
 
 function reserve(out: Writer, more: number): void {
   const needed = out.length + more
@@ -338,7 +338,7 @@ export function encode<T>(codec: Codec<T>, value: T, start = NOTHING): Uint8Arra
     return scratch.bytes.slice(from, scratch.length)
   } finally {
     scratch.length = from
-    if (from === 0 && scratch.bytes.length > WRITER_KEPT_BYTES_MAX)
+    if (from === 0 && scratch.bytes.length > WRITER_RETAINED_BYTES_MAX)
       scratch.bytes = new Uint8Array(WRITER_BYTES)
   }
 }
@@ -347,5 +347,5 @@ export function encode<T>(codec: Codec<T>, value: T, start = NOTHING): Uint8Arra
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array): T {
   const from = { bytes, offset: 0 }
   const value = codec.read(from)
-  return from.offset === bytes.length ? value : bad('trailing bytes')
+  return from.offset === bytes.length ? value : malformed('trailing bytes')
 }

@@ -158,7 +158,7 @@ export const DEFAULTS = {
 
 export type Config = Readonly<typeof DEFAULTS>
 
-function must(holds: boolean, what: string): void {
+function check(holds: boolean, what: string): void {
   if (!holds) throw new RangeError(what)
 }
 
@@ -166,27 +166,27 @@ function must(holds: boolean, what: string): void {
 export function configure(overrides: Partial<Config> = {}): Config {
   const config = { ...DEFAULTS, ...overrides }
   for (const [name, value] of Object.entries(config)) {
-    must(Number.isFinite(value) && value >= 0, `${name} must be a number that is not negative`)
+    check(Number.isFinite(value) && value >= 0, `${name} must be a number that is not negative`)
   }
   const { replicas, joinRetryMs } = config
-  must(Number.isInteger(replicas) && replicas >= 1 && replicas <= 32, 'replicas: 1 … 32')
-  must(config.probeTimeoutMs > 0, 'probeTimeoutMs must be positive')
-  must(
+  check(Number.isInteger(replicas) && replicas >= 1 && replicas <= 32, 'replicas: 1 … 32')
+  check(config.probeTimeoutMs > 0, 'probeTimeoutMs must be positive')
+  check(
     config.probeTimeoutMs * 2 < config.probeIntervalMs,
     'probeTimeoutMs must be below half of probeIntervalMs: an indirect probe takes as long again'
   )
-  must(
+  check(
     config.suspicionMinMs >= 2 * config.probeIntervalMs,
     'suspicionMinMs must leave two probe intervals to refute'
   )
-  must(config.suspicionMaxFactor >= 1, 'suspicionMaxFactor must be at least 1')
-  must(config.healthFactorMax >= 1, 'healthFactorMax must be at least 1')
-  must(config.newsIntervalMs > 0 && config.exchangeIntervalMs > 0, 'intervals must be positive')
-  must(config.retryDeadMs > 0 && config.keepIntervalMs > 0, 'intervals must be positive')
-  must(config.gapMs >= config.probeTimeoutMs, 'gapMs must not be below probeTimeoutMs')
-  must(joinRetryMs > 0 && joinRetryMs <= config.joinRetryMaxMs, 'joinRetryMs … joinRetryMaxMs')
-  must(config.lookAfterMs > 0, 'lookAfterMs must be positive')
-  must(config.forgetMs > config.repairDelayMs, 'forgetMs must be above repairDelayMs')
-  must(config.keepEndedMs > config.forgetMs, 'keepEndedMs must be above forgetMs')
+  check(config.suspicionMaxFactor >= 1, 'suspicionMaxFactor must be at least 1')
+  check(config.healthFactorMax >= 1, 'healthFactorMax must be at least 1')
+  check(config.newsIntervalMs > 0 && config.exchangeIntervalMs > 0, 'intervals must be positive')
+  check(config.retryDeadMs > 0 && config.keepIntervalMs > 0, 'intervals must be positive')
+  check(config.gapMs >= config.probeTimeoutMs, 'gapMs must not be below probeTimeoutMs')
+  check(joinRetryMs > 0 && joinRetryMs <= config.joinRetryMaxMs, 'joinRetryMs … joinRetryMaxMs')
+  check(config.lookAfterMs > 0, 'lookAfterMs must be positive')
+  check(config.forgetMs > config.repairDelayMs, 'forgetMs must be above repairDelayMs')
+  check(config.keepEndedMs > config.forgetMs, 'keepEndedMs must be above forgetMs')
   return Object.freeze(config)
 }

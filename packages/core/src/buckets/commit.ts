@@ -59,7 +59,7 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
   ports: CommitPorts<Ref, Request, Update>
 ): BatchCommitter<Request> {
   const { runtime, traits, register } = ports
-  const last = createLru<string, LiveBucket<Ref>>({ max: CACHED_MAX })
+  const lastCommitted = createLru<string, LiveBucket<Ref>>({ max: CACHED_MAX })
   function* read(name: string): Task<LiveBucket<Ref>> {
     const ref = yield* register.read(name)
     if (ref?.root === undefined) throw noSuchBucket(name)
@@ -69,9 +69,9 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
     version: read,
     *commit(name, batches, maySucceed) {
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
-      const known = last.get(name)
+      const known = lastCommitted.get(name)
       const cached = known !== undefined && maySucceed(known) ? known : undefined
-      last.delete(name)
+      lastCommitted.delete(name)
       try {
         const replies = yield* compareAndSwap(runtime, {
           cached,
@@ -80,16 +80,16 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
           isIdempotent: true,
           freesSpace: () => batches.some(({ callers }) => callers.some(traits.isRemoval))
         })
-        if (round.committed !== undefined) last.set(name, round.committed as LiveBucket<Ref>)
-        return qualified(round, replies)
+        if (round.committed !== undefined) lastCommitted.set(name, round.committed as LiveBucket<Ref>)
+        return withDoubts(round, replies)
       } catch (error) {
-        return qualified(round, Array(batches.length).fill(failedReply(error)))
+        return withDoubts(round, Array(batches.length).fill(failedReply(error)))
       }
     }
   }
 }
 
-function qualified<R>({ name, batches, proposed }: Round<unknown, R>, replies: BatchReply[]): BatchReply[] {
+function withDoubts<R>({ name, batches, proposed }: Round<unknown, R>, replies: BatchReply[]): BatchReply[] {
   return replies.map((reply, i) => (proposed.has(batches[i] as WriteBatch<R>) ? inDoubt(name, reply) : reply))
 }
 
@@ -102,17 +102,17 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
   const before = readDedup(ref.metadata[DEDUP_KEY], ref)
   // Recording each batch at once catches copies and superseded batches within this round.
   let table = before
-  const fresh = batches.filter((batch) => {
+  const newBatches = batches.filter((batch) => {
     if (batchStatus(table, batch).type !== 'new') return false
     table = recordBatch(table, batch, 0n)
     return true
   })
-  const requests = fresh.flatMap(({ callers }) => callers)
+  const requests = newBatches.flatMap(({ callers }) => callers)
   const isAdmitted = (request: Request) => full === undefined || traits.isRemoval(request)
   const { refused, update } = yield* prepare(ref, requests.filter(isAdmitted))
   let decided = 0
   const errors = requests.map((request) => (isAdmitted(request) ? refused[decided++] : full))
-  const outcomes = new Map(fresh.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
+  const outcomes = new Map(newBatches.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
   for (const [batch, outcome] of outcomes) {
     table = recordBatch(table, batch, outcomeBits(traits, batch.callers, outcome))
   }
@@ -127,7 +127,7 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
       return outcome ? { type: 'committed', outcome, version } : failedReply(outcomeUnknown(name))
     })
   // A batch that changes nothing is still recorded if a copy or an earlier proposal could apply it later.
-  const hasCopies = fresh.length > 0 && batches.some((batch) => batch.resent || proposed.has(batch))
+  const hasCopies = newBatches.length > 0 && batches.some((batch) => batch.resent || proposed.has(batch))
   if (update === undefined && !hasCopies) return isCached ? undefined : repliesAt(ref)
   const swap = (to: Update | 'same', dedup: string) => {
     const metadata = { ...ref.metadata, [DEDUP_KEY]: dedup }
@@ -142,7 +142,7 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
     round.committed = yield* swap(update ?? 'same', writeDedup(table))
     return repliesAt(round.committed)
   } catch (error) {
-    if (!CairnError.is(error, 'FULL')) for (const batch of fresh) proposed.add(batch)
+    if (!CairnError.is(error, 'FULL')) for (const batch of newBatches) proposed.add(batch)
     throw error
   }
 }

@@ -49,11 +49,12 @@ export type BatchStatus =
 
 /** A missing or malformed table proves nothing about earlier commits. */
 export function readDedup(text: string | undefined, { epoch, sequence }: RefVersion): DedupTable {
-  const at = { epoch, sequence }
+  const version = { epoch, sequence }
   const [floor = '', ...rest] = (text ?? '').split(' ')
   const entries = rest.flatMap((token) => parseEntry(token) ?? [])
-  if (!/^\d+$/.test(floor) || entries.length < rest.length) return { at, floor: sequence, entries: [] }
-  return { at, floor: Number(floor), entries }
+  if (!/^\d+$/.test(floor) || entries.length < rest.length)
+    return { at: version, floor: sequence, entries: [] }
+  return { at: version, floor: Number(floor), entries }
 }
 
 function parseEntry(token: string): Entry | undefined {
@@ -88,11 +89,11 @@ export function writeDedup({ floor, entries }: DedupTable): string {
   const tokens = entries.map(({ session, serial, sequence, outcome }) =>
     [session, serial.toString(RADIX), sequence.toString(RADIX), outcome.toString(16)].join('.')
   )
-  let raised = floor
+  let newFloor = floor
   for (;;) {
-    const text = [raised, ...tokens].join(' ')
+    const text = [newFloor, ...tokens].join(' ')
     if (text.length <= TABLE_BYTES_MAX) return text
     tokens.pop()
-    raised = Math.max(raised, (entries[tokens.length] as Entry).sequence)
+    newFloor = Math.max(newFloor, (entries[tokens.length] as Entry).sequence)
   }
 }

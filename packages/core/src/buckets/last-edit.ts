@@ -11,14 +11,14 @@ const EDIT_MARK = 'bucket.edit'
 /** Metadata keys that a commit may add after this one. */
 const LATER_MARKS = 3
 
-interface Past {
+interface HistoryEntry {
   readonly sequence: number
   readonly root?: unknown
 }
 
-export interface EditedRef extends Past {
+export interface EditedRef extends HistoryEntry {
   /** Newest first. */
-  readonly history: readonly Past[]
+  readonly history: readonly HistoryEntry[]
   readonly metadata: BucketMetadata
 }
 
@@ -36,8 +36,9 @@ export interface LastEdit extends Edit {
 
 export function lastEdit({ sequence, root, history, metadata }: EditedRef): LastEdit {
   const replaced = history.find((past) => `${past.root}` !== `${root}`)?.sequence ?? 0
-  const [, at, first, timeMs, step] = /^(\d+) (\d+) (\d+)(?: (\S+))?$/.exec(metadata[EDIT_MARK] ?? '') ?? []
-  const isCurrent = Number(at) > replaced && Number(at) <= sequence
+  const [, rootSequence, first, timeMs, step] =
+    /^(\d+) (\d+) (\d+)(?: (\S+))?$/.exec(metadata[EDIT_MARK] ?? '') ?? []
+  const isCurrent = Number(rootSequence) > replaced && Number(rootSequence) <= sequence
   return isCurrent
     ? { sequence: Number(first), timeMs: Number(timeMs), step }
     : { sequence: replaced + 1, timeMs: 0 }
@@ -53,9 +54,12 @@ export function withEdit(
   edit: Edit | undefined
 ): BucketMetadata {
   if (!(EDIT_MARK in metadata) && Object.keys(metadata).length + LATER_MARKS >= METADATA_MAX) return metadata
-  const at = (from?.sequence ?? 0) + 1
+  const rootSequence = (from?.sequence ?? 0) + 1
   const last = from && (edit === undefined || edit.step !== undefined) ? lastEdit(from) : undefined
   const continues = last !== undefined && (edit === undefined || edit.step === last.step)
   const { timeMs = 0, step = '' } = edit ?? last ?? {}
-  return { ...metadata, [EDIT_MARK]: `${at} ${continues ? last.sequence : at} ${timeMs} ${step}`.trim() }
+  return {
+    ...metadata,
+    [EDIT_MARK]: `${rootSequence} ${continues ? last.sequence : rootSequence} ${timeMs} ${step}`.trim()
+  }
 }

@@ -112,12 +112,12 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
 
   /** The node to send to next. Undefined if this node should commit. */
   function route(name: string, tried: readonly PeerId[], mayRelay: boolean) {
-    const able = view.candidates(name).filter((peer) => {
+    const capable = view.candidates(name).filter((peer) => {
       const state = forwarder.stateOf(peer)
       return state !== 'outdated' && state !== 'demoted'
     })
-    const usable = able.filter((peer) => !tried.includes(peer) && forwarder.stateOf(peer) === 'reachable')
-    const relay = mayRelay && usable[0] !== able[0]
+    const usable = capable.filter((peer) => !tried.includes(peer) && forwarder.stateOf(peer) === 'reachable')
+    const relay = mayRelay && usable[0] !== capable[0]
     const peer = relay ? usable.find((one) => one !== view.self) : usable[0]
     return peer === undefined || peer === view.self ? undefined : { peer, relay }
   }
@@ -125,7 +125,7 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
   /** @param isOrigin the batch is this node's own, so it may use a relay and overrule the leader */
   function* deliver(name: string, first: WriteBatch<Request>, isOrigin: boolean): Task<BatchReply> {
     const tried: PeerId[] = []
-    const qualified = (reply: BatchReply) => (batch.resent ? inDoubt(name, reply) : reply)
+    const withDoubt = (reply: BatchReply) => (batch.resent ? inDoubt(name, reply) : reply)
     let batch = first
     for (let next = route(name, tried, isOrigin); next !== undefined; next = route(name, tried, isOrigin)) {
       const { peer, relay } = next
@@ -134,15 +134,15 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
       if (answer === 'unsendable') break
       if (answer === 'silent') batch = { ...batch, resent: true }
       if (typeof answer === 'string') continue
-      if (!isOrigin || !mayOverrule(name, answer)) return qualified(answer)
+      if (!isOrigin || !mayOverrule(name, answer)) return withDoubt(answer)
       const isKeyless = answer.type === 'failed' && answer.error.code === 'WRONG_SECRET'
       // A leader without the key has proposed nothing, but a relay may have sent a copy elsewhere before.
       if (relay || !isKeyless) batch = { ...batch, resent: true }
       const reply = yield* commitHere(name, batch)
       if (reply.type === 'committed' && !isKeyless) forwarder.demote(peer)
-      return qualified(reply)
+      return withDoubt(reply)
     }
-    return qualified(yield* commitHere(name, batch))
+    return withDoubt(yield* commitHere(name, batch))
   }
 
   /** True if the leader lacks the bucket's key, is stopping, or misses a quorum that this node may reach. */

@@ -156,8 +156,8 @@ export function readBlockReceipt(bytes: Uint8Array, crypto: Pick<Crypto, 'sha256
     path,
     root: statement.root
   }
-  const good = statement.version === VERSION && merkleVerify(proved, crypto.sha256)
-  if (!good || !crypto.verify(statement.holder, signedBytes(statement), value.signature)) {
+  const verified = statement.version === VERSION && merkleVerify(proved, crypto.sha256)
+  if (!verified || !crypto.verify(statement.holder, signedBytes(statement), value.signature)) {
     throw new CairnError('BAD_MESSAGE', 'refused receipt: invalid signature or Merkle path')
   }
   return value

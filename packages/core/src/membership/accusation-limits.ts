@@ -9,10 +9,10 @@ import { type Membership, ownMember, probeSoon } from './state.ts'
 /**
  * Minimum interval between refutations, ms. An accuser repeats its accusation in each message to the accused.
  */
-const ANSWER_MS = 1_000
+const REFUTE_INTERVAL_MS = 1_000
 
 /** Queues a probe of an accused member, subject to a per-second limit. */
-export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
+export function probeAccused(state: Membership, id: PeerId, nowMs: number): void {
   const { heed } = state
   const second = Math.floor(nowMs / 1_000)
   if (second !== heed.second) Object.assign(heed, { second, probes: 0 })
@@ -28,7 +28,10 @@ export function checkSoon(state: Membership, id: PeerId, nowMs: number): void {
 export function mustRefute(state: Membership, rumour: Standing | OnlineMember, nowMs: number): boolean {
   if (rumour.state === 'alive' || rumour.state === 'leaving')
     return hasSigned(rumour as OnlineMember, state.crypto)
-  if (rumour.incarnation !== ownMember(state).incarnation || nowMs < state.heed.answeredMs + ANSWER_MS)
+  if (
+    rumour.incarnation !== ownMember(state).incarnation ||
+    nowMs < state.heed.answeredMs + REFUTE_INTERVAL_MS
+  )
     return false
   state.heed.answeredMs = nowMs
   return true

@@ -9,8 +9,8 @@
 
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
-import { checkSoon, mustRefute } from './accusation-limits.ts'
-import { tryReported } from './join.ts'
+import { mustRefute, probeAccused } from './accusation-limits.ts'
+import { dialReported } from './join.ts'
 import {
   departed,
   isOnline,
@@ -22,7 +22,7 @@ import {
   supersedes
 } from './member.ts'
 import { isNeighbour, isSmall } from './neighbours.ts'
-import { dropRumoursOf, type Rumour, retransmitLimit, spread, take } from './rumour.ts'
+import { dropRumoursOf, type Rumour, retransmitLimit, spread, takeRumours } from './rumour.ts'
 import { isAuthentic, signMetadata } from './signed-metadata.ts'
 import {
   addToProbeRing,
@@ -43,13 +43,13 @@ export function lowerLocalHealth(state: Membership): void {
 /** The rumours to piggyback on a message to `to`: the least-sent ones, and any about `to` itself. */
 export function piggyback(state: Membership, to: PeerId, introduce = false): Rumour[] {
   const { rumours, config } = state
-  const times = retransmitLimit(onlineCount(state), config.rumourFactor)
-  const news = take(rumours, GOSSIP_LIMITS.rumourBytes, times)
+  const transmissionsMax = retransmitLimit(onlineCount(state), config.rumourFactor)
+  const outgoing = takeRumours(rumours, GOSSIP_LIMITS.rumourBytes, transmissionsMax)
   const own = ownMember(state)
-  if (introduce) news.unshift({ type: 'metadata', member: own as OnlineMember })
+  if (introduce) outgoing.unshift({ type: 'metadata', member: own as OnlineMember })
   const refutation = rumourFor(state, to)
-  if (refutation !== undefined) news.push(refutation)
-  return news
+  if (refutation !== undefined) outgoing.push(refutation)
+  return outgoing
 }
 
 /** The rumour that a member must refute or learn about itself. Every message to it carries this. */
@@ -67,7 +67,7 @@ export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, now
   switch (rumour.type) {
     case 'metadata':
       if (applyMetadata(state, rumour.member, from, nowMs)) spread(state.rumours, rumour)
-      else if (from === rumour.member.id) correct(state, rumour.member)
+      else if (from === rumour.member.id) sendNewerRecord(state, rumour.member)
       return
     case 'suspect':
       if (!state.isPublic) accuse(state, rumour, nowMs)
@@ -91,16 +91,16 @@ export function applyMetadata(state: Membership, member: OnlineMember, from: Pee
     return false
   }
   const known = state.table.known.get(member.id)
-  const isStranger =
+  const isUnknown =
     state.isPublic && known === undefined && from !== member.id && !state.isAttested(member.id)
   // Its neighbours verify that it exists. A member that has just joined cannot yet compute its neighbours and
   // will soon sync tables; otherwise it would dial every member it hears of.
   const size = Math.max(onlineCount(state), state.exchange.size)
   const hasJustJoined = state.exchange.size === 0 && isSmall(state)
-  if (isStranger && (hasJustJoined || !isNeighbour(state, member.id, size))) return false
+  if (isUnknown && (hasJustJoined || !isNeighbour(state, member.id, size))) return false
   if (!supersedes(member, known?.member) || !isAuthentic(state, member, from, nowMs)) return false
-  if (isStranger) {
-    tryReported(state, member, from, nowMs)
+  if (isUnknown) {
+    dialReported(state, member, from, nowMs)
     return false
   }
   if (!ensureCapacity(state, member.id)) return false
@@ -115,7 +115,7 @@ export function applyMetadata(state: Membership, member: OnlineMember, from: Pee
  * A restarted member may have lost its incarnation and use an outdated one. Sending it our record makes it
  * take a higher one.
  */
-function correct(state: Membership, rumour: OnlineMember): void {
+function sendNewerRecord(state: Membership, rumour: OnlineMember): void {
   const known = state.table.known.get(rumour.id)?.member
   if (known === undefined || (known.state !== 'alive' && known.state !== 'leaving')) return
   if (known.incarnation === rumour.incarnation && sameMetadata(known, rumour)) return
@@ -131,7 +131,7 @@ export function onUntrustedAccusation(
   nowMs: number
 ): void {
   if (id === state.self || state.suspicions.has(id)) accuse(state, { id, incarnation, accuser: from }, nowMs)
-  else if (state.table.known.get(id)?.member.incarnation === incarnation) checkSoon(state, id, nowMs)
+  else if (state.table.known.get(id)?.member.incarnation === incarnation) probeAccused(state, id, nowMs)
 }
 
 export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowMs: number): void {
@@ -149,7 +149,7 @@ export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowM
     state.suspicions.set(id, suspicion)
     if (member.state === 'alive') updateMember(state, { ...member, state: 'suspect' }, nowMs)
     // Only a few members probe it now. They confirm or clear the accusation within a second.
-    if (state.random() < CHECKERS / online) probeSoon(state, id)
+    if (state.random() < CONFIRMING_PROBERS / online) probeSoon(state, id)
   } else if (!confirm(suspicion, accuser, online, state.config)) return
   state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
   spread(state.rumours, { type: 'suspect', id, incarnation, accuser })
@@ -158,7 +158,7 @@ export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowM
 type Accusation = Extract<Rumour, { type: 'suspect' }>
 
 /** The expected number of members that probe an accused member: enough to confirm. An estimate. */
-const CHECKERS = 4
+const CONFIRMING_PROBERS = 4
 
 export function declareDead(
   state: Membership,
@@ -182,15 +182,15 @@ export function depart(
   state: Membership,
   rumour: Omit<Departure, 'type'>,
   nowMs: number,
-  stranger?: Member
+  unknown?: Member
 ): boolean {
   const { id, incarnation, signature } = rumour
   if (id === state.self) {
     refute(state, { incarnation, state: 'left' }, nowMs)
     return false
   }
-  const member = state.table.known.get(id)?.member ?? stranger
-  if (member === undefined || (member !== stranger && !supersedes({ incarnation, state: 'left' }, member))) {
+  const member = state.table.known.get(id)?.member ?? unknown
+  if (member === undefined || (member !== unknown && !supersedes({ incarnation, state: 'left' }, member))) {
     return false
   }
   if (!state.crypto.verify(id, leftStatement(id, incarnation), signature)) return false
@@ -235,18 +235,19 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   const before = known?.member
   put(state.table, member, before?.state === member.state ? (known?.sinceMs ?? nowMs) : nowMs, signature)
   // An untrusted table proves no death, so public networks exclude such entries from sync.
-  const gone = state.isPublic && !isOnline(member.state) ? state.table.known.get(member.id) : undefined
-  if (gone !== undefined) excludeFromSync(state.table, gone)
+  const departedEntry =
+    state.isPublic && !isOnline(member.state) ? state.table.known.get(member.id) : undefined
+  if (departedEntry !== undefined) excludeFromSync(state.table, departedEntry)
   state.out.push({ type: 'member', member, was: before?.state })
-  const asBefore = before !== undefined && before.addresses.join() === member.addresses.join()
+  const hasSameAddresses = before !== undefined && before.addresses.join() === member.addresses.join()
   // A member that left must not stay in the list, or a restart would report it as offline.
   const hasLeft = member.state === 'left' && before !== undefined && before.state !== 'left'
-  if (asBefore && !hasLeft && member.id !== state.self) return
+  if (hasSameAddresses && !hasLeft && member.id !== state.self) return
   // Persist the first peer at once, so that a node that stops just after joining can rejoin.
   const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
   // Persist early whenever the peer count doubles: the first peers may be gone or behind NAT.
-  const areMany = onlineCount(state) - 1 >= 2 * state.keptOf
-  const sinceMs = areMany || hasLeft ? Number.NEGATIVE_INFINITY : state.keptMs
+  const hasDoubled = onlineCount(state) - 1 >= 2 * state.keptOf
+  const sinceMs = hasDoubled || hasLeft ? Number.NEGATIVE_INFINITY : state.keptMs
   const dueMs = Math.max(nowMs + PERSIST_AFTER_MS, sinceMs + state.config.keepIntervalMs)
   state.persistDueMs = Math.min(state.persistDueMs, isFirst ? nowMs : dueMs)
 }
@@ -271,10 +272,10 @@ export function ensureCapacity(state: Membership, id: PeerId): boolean {
   if (known.has(id) || known.size < MEMBER_LIMITS.members) return true
   let oldest: PeerId | undefined
   let sinceMs = Number.POSITIVE_INFINITY
-  for (const gone of dead) {
-    const entry = known.get(gone)
+  for (const id of dead) {
+    const entry = known.get(id)
     if (entry !== undefined && entry.sinceMs < sinceMs) {
-      oldest = gone
+      oldest = id
       sinceMs = entry.sinceMs
     }
   }

@@ -43,17 +43,17 @@ const REPORTED_TRIES = 4
 export function joinThrough(state: Membership, addresses: readonly string[], nowMs: number): void {
   for (const address of addresses) {
     state.joining.candidates.delete(address)
-    consider(state, address, { peer: undefined, addresses: [address] }, nowMs)
+    addCandidate(state, address, { peer: undefined, addresses: [address] }, nowMs)
   }
 }
 
-export function rememberMembers(state: Membership, kept: readonly KeptMember[], nowMs: number): void {
+export function rememberMembers(state: Membership, stored: readonly KeptMember[], nowMs: number): void {
   const { remembered } = state.joining
   state.joining.rememberedUntilMs = nowMs + state.config.forgetMs
-  for (const one of kept) {
+  for (const one of stored) {
     if (one.id !== state.self && remembered.size < LIMITS.candidates) remembered.set(one.id, one)
   }
-  tryFound(state, kept, nowMs)
+  tryFound(state, stored, nowMs)
 }
 
 /** Offline members that have not left: dead ones, and those of the previous run not seen yet. */
@@ -78,9 +78,9 @@ export function tickDiscovery(state: Membership, nowMs: number): void {
   }
   const sinceMs = (id: PeerId) => table.known.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY
   const missed = missedMembers(state).filter(({ id }) => sinceMs(id) <= nowMs - config.lookAfterMs)
-  const how = missed.length === 0 ? 'off' : table.online.every((id) => self <= id) ? 'ask' : 'answer'
-  if (how === 'ask' || how !== joining.discovery) state.out.push({ type: 'discover', how })
-  joining.discovery = how
+  const mode = missed.length === 0 ? 'off' : table.online.every((id) => self <= id) ? 'ask' : 'answer'
+  if (mode === 'ask' || mode !== joining.discovery) state.out.push({ type: 'discover', how: mode })
+  joining.discovery = mode
   const alone = missed.length > 0 && onlineCount(state) === 1
   if (alone && !joining.alone) state.out.push({ type: 'alone', missed: missed.map(({ id }) => id) })
   joining.alone = alone
@@ -91,7 +91,7 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
     const known = state.table.known.get(id)
     const isUp = known !== undefined && isOnline(known.member.state)
     if (id !== state.self && !isUp && !isExcluded(state, id))
-      consider(state, id, { peer: id, addresses }, nowMs)
+      addCandidate(state, id, { peer: id, addresses }, nowMs)
   }
 }
 
@@ -99,20 +99,20 @@ export function tryFound(state: Membership, found: readonly KeptMember[], nowMs:
 const DIAL_STAGGER_MS = 2_000
 
 /** Dials a member known only from an untrusted report. If it exists, it introduces itself. */
-export function tryReported(
+export function dialReported(
   state: Membership,
   { id, addresses }: KeptMember,
-  by: PeerId,
+  reportedBy: PeerId,
   nowMs: number
 ): void {
   let reported = 0
-  for (const candidate of state.joining.candidates.values()) if (candidate.by === by) reported++
+  for (const candidate of state.joining.candidates.values()) if (candidate.by === reportedBy) reported++
   if (reported >= LIMITS.candidatesToldByOne) return
   const staggerMs = state.self < id ? 0 : DIAL_STAGGER_MS
-  consider(state, id, { peer: id, addresses, by }, nowMs + staggerMs)
+  addCandidate(state, id, { peer: id, addresses, by: reportedBy }, nowMs + staggerMs)
 }
 
-function consider(
+function addCandidate(
   state: Membership,
   key: string,
   to: Pick<Candidate, 'peer' | 'addresses'> & Partial<Candidate>,

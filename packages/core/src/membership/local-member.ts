@@ -15,15 +15,15 @@ import { drawSome } from './table.ts'
 export function describe(state: Membership, metadata: Partial<MemberMetadata>, nowMs: number): void {
   const own = ownMember(state)
   const next = checkMetadata({ ...own, ...metadata })
-  if (!sameMetadata(own, next)) announce(state, { ...raised(state), ...next }, nowMs)
+  if (!sameMetadata(own, next)) announce(state, { ...withNextIncarnation(state), ...next }, nowMs)
 }
 
 /** Announces that this member is leaving, or has cancelled leaving. */
 export function announceState(state: Membership, next: 'leaving' | 'alive', nowMs: number): void {
-  if (ownMember(state).state !== next) announce(state, { ...raised(state), state: next }, nowMs)
+  if (ownMember(state).state !== next) announce(state, { ...withNextIncarnation(state), state: next }, nowMs)
 }
 
-function raised(state: Membership): Member {
+function withNextIncarnation(state: Membership): Member {
   const own = ownMember(state)
   return { ...own, incarnation: own.incarnation + 1 }
 }
@@ -32,11 +32,11 @@ function raised(state: Membership): Member {
 const LEAVE_FANOUT = 16
 
 export function leaveNow(state: Membership, nowMs: number): void {
-  const { id, incarnation } = raised(state)
+  const { id, incarnation } = withNextIncarnation(state)
   const signature = state.crypto.sign(leftStatement(id, incarnation))
-  const farewell: Rumour = { type: 'left', id, incarnation, signature }
+  const departure: Rumour = { type: 'left', id, incarnation, signature }
   for (const to of drawSome(state.table.online, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
-    send(state, to, { type: 'news', rumours: [farewell] })
+    send(state, to, { type: 'news', rumours: [departure] })
   }
   updateMember(state, departed(ownMember(state), incarnation), nowMs, signature)
   state.left = true

@@ -18,21 +18,21 @@ const NEIGHBOURS = 32
  */
 const REPORTED_SIZE_FACTOR = 4
 
-type Own = Pick<Membership, 'table' | 'self'> & Partial<Pick<Membership, 'exchange'>>
+type LocalView = Pick<Membership, 'table' | 'self'> & Partial<Pick<Membership, 'exchange'>>
 
-function sizeOf({ table: { online }, exchange }: Own): number {
+function sizeOf({ table: { online }, exchange }: LocalView): number {
   // The reported size is an estimate; this is its lower bound.
   const estimate = ((exchange?.size ?? 0) * 2) / 3
   return Math.max(online.length, Math.min(estimate, REPORTED_SIZE_FACTOR * online.length))
 }
 
-export function neighboursOf(state: Own): PeerId[] {
+export function neighboursOf(state: LocalView): PeerId[] {
   const size = sizeOf(state)
   return state.table.online.filter((id) => isNeighbour(state, id, size))
 }
 
 /** Whether a member, known or not, is a neighbour. @param size the size of the network */
-export function isNeighbour(state: Own, id: PeerId, size = sizeOf(state)): boolean {
+export function isNeighbour(state: LocalView, id: PeerId, size = sizeOf(state)): boolean {
   const { table, self } = state
   if (id === self) return false
   if (size <= NEIGHBOURS) return true
@@ -41,6 +41,6 @@ export function isNeighbour(state: Own, id: PeerId, size = sizeOf(state)): boole
 }
 
 /** Whether the overlay is a full mesh. */
-export function isSmall(state: Own): boolean {
+export function isSmall(state: LocalView): boolean {
   return sizeOf(state) <= NEIGHBOURS
 }

@@ -16,15 +16,15 @@ export function persistMembers(state: Membership, nowMs: number): void {
   state.persistDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
   const all = table.online.length <= LIMITS.kept
   const ids = all ? table.online : drawSome(table.online, LIMITS.kept, random, () => true)
-  const kept = ids
+  const stored = ids
     .filter((id) => id !== self)
     .map((id) => ({ id, addresses: table.known.get(id)?.member.addresses ?? [] }))
   // A write without peers does not count, so the first peer is persisted at once. A member that restarts
   // without peers would consider itself the whole network.
-  if (kept.length > 0 && !isEarly) state.keptMs = nowMs
+  if (stored.length > 0 && !isEarly) state.keptMs = nowMs
   state.keptOf = onlineCount(state) - 1
   // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
-  const members = [...kept, ...missedMembers(state)].slice(0, LIMITS.kept)
+  const members = [...stored, ...missedMembers(state)].slice(0, LIMITS.kept)
   const { incarnation, zone } = ownMember(state)
   state.out.push({ type: 'persist-members', incarnation, isHidden: zone === BEHIND_ROUTER, members })
 }
@@ -39,8 +39,8 @@ export function sweep(state: Membership, nowMs: number): void {
   state.sweepDueMs = nowMs + sweepMs(state.config)
   for (const [id, known] of [...state.table.known]) {
     if (isOnline(known.member.state)) continue
-    const goneMs = nowMs - known.sinceMs
-    if (goneMs > forgetMs) forget(state, id)
-    else if (goneMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)
+    const offlineMs = nowMs - known.sinceMs
+    if (offlineMs > forgetMs) forget(state, id)
+    else if (offlineMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)
   }
 }

@@ -79,13 +79,18 @@ export function onProbed(state: Membership, from: PeerId, answer: { seq: number;
 }
 
 /** Probes `target` for `asker`. Without an ack, sends a nack before the asker times out (Lifeguard). */
-export function relay(state: Membership, asker: PeerId, ask: { seq: number; target: PeerId }, nowMs: number) {
+export function relay(
+  state: Membership,
+  requester: PeerId,
+  request: { seq: number; target: PeerId },
+  nowMs: number
+) {
   const { probing, config } = state
-  if (probing.relays.size >= GOSSIP_LIMITS.relays || ask.target === state.self) return
+  if (probing.relays.size >= GOSSIP_LIMITS.relays || request.target === state.self) return
   const seq = nextSeq(probing)
   const dueMs = nowMs + 0.8 * config.probeTimeoutMs
-  probing.relays.set(seq, { target: ask.target, asker, seq: ask.seq, dueMs })
-  ping(state, ask.target, seq)
+  probing.relays.set(seq, { target: request.target, asker: requester, seq: request.seq, dueMs })
+  ping(state, request.target, seq)
 }
 
 /** Introduces this member to a new connection or a dead member. A missing ack has no consequence. */
@@ -164,7 +169,7 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
 }
 
 /** Network size up to which SWIM's k is enough. An estimate. */
-const HELPED_MEMBERS = 100
+const BASE_NETWORK_SIZE = 100
 /** One more indirect probe each time the network grows by this factor. At 10 % loss, one in three fails. */
 const HELPER_FACTOR = 3
 
@@ -173,27 +178,32 @@ const HELPER_FACTOR = 3
  * keep the network-wide rate of false accusations constant.
  */
 function helpersFor({ indirectProbes }: Membership['config'], members: number): number {
-  const more = Math.log(members / HELPED_MEMBERS) / Math.log(HELPER_FACTOR)
+  const more = Math.log(members / BASE_NETWORK_SIZE) / Math.log(HELPER_FACTOR)
   return indirectProbes + Math.max(0, Math.ceil(more))
 }
 
 function probeIndirectly(state: Membership, probe: Probe): void {
   const { config, random, table } = state
   const { target, seq } = probe
-  const fits = (id: PeerId) =>
+  const isEligible = (id: PeerId) =>
     id !== state.self && id !== target && table.known.get(id)?.member.state !== 'suspect'
   // Prefer the target's neighbours that are also connected to us: then nobody has to dial, which would add
   // load when many members are slow.
-  const near = neighboursOf({ table, self: target })
+  const neighbours = neighboursOf({ table, self: target })
   const count = helpersFor(config, onlineCount(state))
-  const both = drawSome(
-    near.filter((id) => state.connected.has(id)),
+  const connectedHelpers = drawSome(
+    neighbours.filter((id) => state.connected.has(id)),
     count,
     random,
-    fits
+    isEligible
   )
-  const others = drawSome(near, count - both.length, random, (id) => !both.includes(id) && fits(id))
-  probe.helpers = [...both, ...others]
+  const others = drawSome(
+    neighbours,
+    count - connectedHelpers.length,
+    random,
+    (id) => !connectedHelpers.includes(id) && isEligible(id)
+  )
+  probe.helpers = [...connectedHelpers, ...others]
   probe.dueMs = probe.endMs
   // Also repeat the direct probe. At 10 % loss this makes false accusations five times rarer.
   ping(state, target, seq)

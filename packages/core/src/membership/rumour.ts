@@ -90,11 +90,11 @@ function dropMostSent(rumours: Rumours): void {
  * Transmissions of a rumour in dedicated messages. By then all but one member in four hundred have it, and it
  * continues by piggybacking only.
  */
-const FRESH_TIMES = 6
+const FRESH_TRANSMISSIONS = 6
 
 /** Whether any rumour has been sent only a few times. */
 export function hasFresh({ levels }: Rumours): boolean {
-  for (let i = 0; i < FRESH_TIMES; i++) if ((levels[i]?.size ?? 0) > 0) return true
+  for (let i = 0; i < FRESH_TRANSMISSIONS; i++) if ((levels[i]?.size ?? 0) > 0) return true
   return false
 }
 
@@ -102,21 +102,23 @@ export function retransmitLimit(members: number, factor: number): number {
   return Math.ceil(factor * Math.log2(members + 1))
 }
 
-/** The rumours for one message: at most `bytes`, metadata first, each sent at most `times` overall. */
-export function take(rumours: Rumours, bytes: number, times: number): Rumour[] {
+/**
+ * The rumours for one message: at most `bytes`, metadata first, each sent at most `transmissionsMax` overall.
+ */
+export function takeRumours(rumours: Rumours, bytes: number, transmissionsMax: number): Rumour[] {
   const taken: Rumour[] = []
   const sent: Sent[] = []
   let bytesLeft = bytes
   for (let i = 0; i < rumours.levels.length && bytesLeft > 0; i++) {
     for (const [key, item] of rumours.levels[i] ?? []) {
       // Strictly in order, or short rumours would starve a long one. The first is always taken.
-      if (item.bytes > bytesLeft && taken.length > 0) return finish(rumours, taken, sent, times)
+      if (item.bytes > bytesLeft && taken.length > 0) return finish(rumours, taken, sent, transmissionsMax)
       bytesLeft -= item.bytes
       taken.push(item.rumour)
       sent.push({ key, item, level: i })
     }
   }
-  return finish(rumours, taken, sent, times)
+  return finish(rumours, taken, sent, transmissionsMax)
 }
 
 interface Sent {
@@ -125,15 +127,26 @@ interface Sent {
   level: number
 }
 
-function finish(rumours: Rumours, taken: Rumour[], sent: readonly Sent[], times: number): Rumour[] {
-  for (const { key, item, level } of sent) age(rumours, key, item, level + 1, times)
+function finish(
+  rumours: Rumours,
+  taken: Rumour[],
+  sent: readonly Sent[],
+  transmissionsMax: number
+): Rumour[] {
+  for (const { key, item, level } of sent) countTransmission(rumours, key, item, level + 1, transmissionsMax)
   // Metadata first: a member ignores accusations against an incarnation that it does not know.
   return taken.sort((a, b) => Number(a.type !== 'metadata') - Number(b.type !== 'metadata'))
 }
 
-function age(rumours: Rumours, key: string, item: Item, level: number, times: number): void {
+function countTransmission(
+  rumours: Rumours,
+  key: string,
+  item: Item,
+  level: number,
+  transmissionsMax: number
+): void {
   rumours.levels[level - 1]?.delete(key)
-  if (level >= times) {
+  if (level >= transmissionsMax) {
     rumours.size--
     return
   }

@@ -15,7 +15,7 @@ export interface Suspicion {
 }
 
 /** Confirmations needed for the minimum timeout: with the first accuser, about half of the other members. */
-export function confirmationsWanted(members: number, config: Config): number {
+export function confirmationsNeeded(members: number, config: Config): number {
   return Math.max(0, Math.min(config.confirmations, Math.floor((members - 1) / 2)))
 }
 
@@ -23,21 +23,26 @@ export function confirmationsWanted(members: number, config: Config): number {
 export function suspicionTimeoutMs(confirmations: number, members: number, config: Config): number {
   const min = config.suspicionMinMs * Math.max(1, Math.log10(members))
   const max = config.suspicionMaxFactor * min
-  const wanted = confirmationsWanted(members, config)
+  const needed = confirmationsNeeded(members, config)
   if (confirmations <= 0) return max // also with only two members, where nobody can confirm
-  if (confirmations >= wanted) return min
-  return max - ((max - min) * Math.log(confirmations + 1)) / Math.log(wanted + 1)
+  if (confirmations >= needed) return min
+  return max - ((max - min) * Math.log(confirmations + 1)) / Math.log(needed + 1)
 }
 
-export function suspect(incarnation: number, accuser: PeerId, members: number, at: Moment): Suspicion {
-  const dueMs = at.nowMs + suspicionTimeoutMs(0, members, at.config)
-  return { incarnation, accusers: [accuser], startMs: at.nowMs, dueMs }
+export function suspect(
+  incarnation: number,
+  accuser: PeerId,
+  members: number,
+  context: TimeAndConfig
+): Suspicion {
+  const dueMs = context.nowMs + suspicionTimeoutMs(0, members, context.config)
+  return { incarnation, accusers: [accuser], startMs: context.nowMs, dueMs }
 }
 
 /** Adds an accuser. Returns false if nothing changed. The timeout never grows. */
 export function confirm(suspicion: Suspicion, accuser: PeerId, members: number, config: Config): boolean {
   const confirmations = suspicion.accusers.length
-  if (confirmations > confirmationsWanted(members, config)) return false
+  if (confirmations > confirmationsNeeded(members, config)) return false
   if (suspicion.accusers.includes(accuser)) return false
   suspicion.accusers.push(accuser)
   const dueMs = suspicion.startMs + suspicionTimeoutMs(confirmations, members, config)
@@ -45,7 +50,7 @@ export function confirm(suspicion: Suspicion, accuser: PeerId, members: number, 
   return true
 }
 
-export interface Moment {
+export interface TimeAndConfig {
   nowMs: number
   config: Config
 }

@@ -42,13 +42,13 @@ export function syncIfDifferent(state: Membership, peer: PeerId, theirs: Digest,
   const waitMs = state.config.exchangeIntervalMs * Math.max(1, Math.log10(onlineCount(state)))
   // jitter
   state.exchange.dueMs = nowMs + waitMs * (0.75 + state.random() / 2)
-  begin(state, peer)
+  startSync(state, peer)
 }
 
 /** Syncs with a member at once, because only its own entry about itself is trusted. */
-export const syncNow = begin
+export const syncNow = startSync
 
-function begin(state: Membership, peer: PeerId): void {
+function startSync(state: Membership, peer: PeerId): void {
   const bits = usefulBits(state.table)
   send(state, peer, { type: 'digests', bits, digests: partDigests(state.table, bits) })
 }
@@ -58,7 +58,7 @@ export function onDigests(state: Membership, from: PeerId, message: Message<'dig
   if (bits > PART_BITS || digests.length !== 2 << bits) return
   // The larger table determines the number of parts.
   if (usefulBits(state.table) > bits) {
-    begin(state, from)
+    startSync(state, from)
     return
   }
   const ours = partDigests(state.table, bits)
@@ -108,7 +108,7 @@ export function onEntries(state: Membership, from: PeerId, message: Message<'ent
   const after = digestOf(state.table)
   if (message.wants.length > 0) sendWanted(state, from, message, nowMs)
   // Continue only while the table changes, so that two members that cannot converge do not sync for ever.
-  else if (message.more && (before.a !== after.a || before.b !== after.b)) begin(state, from)
+  else if (message.more && (before.a !== after.a || before.b !== after.b)) startSync(state, from)
 }
 
 /** Public tables omit departed members from their digests, so notify a peer that missed a departure. */
@@ -149,12 +149,12 @@ function sendEntries(
   const { bits } = batch
   const pages: TableEntry[][] = [[]]
   let bytes = 0
-  let cut = batch.more || batch.wants.length > LIMITS.wants
+  let isTruncated = batch.more || batch.wants.length > LIMITS.wants
   for (const known of batch.entries) {
     const entry = entryOf(known, nowMs)
     bytes += entryBytes(entry)
     if (bytes > LIMITS.pageBytes) {
-      cut ||= pages.length === LIMITS.pages
+      isTruncated ||= pages.length === LIMITS.pages
       if (pages.length === LIMITS.pages) break
       pages.push([])
       bytes = entryBytes(entry)
@@ -163,7 +163,7 @@ function sendEntries(
   }
   pages.forEach((entries, i) => {
     const wants = i === 0 ? batch.wants.slice(0, LIMITS.wants) : []
-    const more = cut && i === pages.length - 1
+    const more = isTruncated && i === pages.length - 1
     if (entries.length + wants.length > 0) send(state, to, { type: 'entries', bits, entries, wants, more })
   })
 }
@@ -197,8 +197,8 @@ function merge(state: Membership, from: PeerId, entry: TableEntry, nowMs: number
     accuse(state, { id, incarnation, accuser: from }, nowMs)
     return
   }
-  const isNews = supersedes(member, known?.member) && (known !== undefined || !state.isPublic)
-  if (!isNews || (member.state === 'dead' && !isAuthentic(state, member, from, nowMs))) return
+  const isNewer = supersedes(member, known?.member) && (known !== undefined || !state.isPublic)
+  if (!isNewer || (member.state === 'dead' && !isAuthentic(state, member, from, nowMs))) return
   mergeDeparted(state, member, { agoS, signature }, nowMs)
 }
 
@@ -206,17 +206,17 @@ function merge(state: Membership, from: PeerId, entry: TableEntry, nowMs: number
 function mergeDeparted(
   state: Membership,
   member: SettledMember,
-  gone: Omit<TableEntry, 'member'>,
+  departure: Omit<TableEntry, 'member'>,
   nowMs: number
 ): void {
-  const sinceMs = nowMs - gone.agoS * 1_000
-  if (gone.agoS * 1_000 > state.config.forgetMs / 2) return // the other members are about to forget it
+  const sinceMs = nowMs - departure.agoS * 1_000
+  if (departure.agoS * 1_000 > state.config.forgetMs / 2) return // the other members are about to forget it
   if (!ensureCapacity(state, member.id)) return
   if (member.state === 'dead') {
     updateMember(state, member, sinceMs)
     return
   }
-  if (gone.signature === undefined) return
+  if (departure.signature === undefined) return
   const { id, incarnation } = member
-  depart(state, { id, incarnation, signature: gone.signature }, sinceMs, member)
+  depart(state, { id, incarnation, signature: departure.signature }, sinceMs, member)
 }

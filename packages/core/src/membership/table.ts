@@ -129,17 +129,17 @@ export function draw(from: readonly PeerId[], random: Random): PeerId | undefine
   return from[pick(random, from.length)]
 }
 
-/** Up to `count` distinct random ids that satisfy `fits`, in a bounded number of draws. */
+/** Up to `count` distinct random ids that satisfy `isEligible`, in a bounded number of draws. */
 export function drawSome(
   from: readonly PeerId[],
   count: number,
   random: Random,
-  fits: (id: PeerId) => boolean
+  isEligible: (id: PeerId) => boolean
 ): PeerId[] {
   const drawn: PeerId[] = []
   for (let tries = 4 * count + 8; tries > 0 && drawn.length < count; tries--) {
     const id = draw(from, random)
-    if (id !== undefined && !drawn.includes(id) && fits(id)) drawn.push(id)
+    if (id !== undefined && !drawn.includes(id) && isEligible(id)) drawn.push(id)
   }
   return drawn
 }

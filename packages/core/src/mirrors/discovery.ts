@@ -19,14 +19,14 @@ const READS_TTL_MS = 15_000
 /** Blocks read per `HEAT_MS` that justify one mirror: ten files, or 10 MiB, a second. An estimate. */
 export const HOT_BLOCKS = 50
 /** Maximum on-demand mirrors per ref. */
-const MIRRORS_MOST = 16
+const ON_DEMAND_MIRRORS_MAX = 16
 /** Cap on one reader's reported blocks, so that it cannot summon many mirrors. */
 const READER_BLOCKS_MAX = 4 * HOT_BLOCKS
 /** Tracked refs, and members per ref, at 100 bytes each. Estimates. */
 const REFS_MAX = 4_096
 const PEERS_MAX = 64
 /** Per-message limits: mirrors of one ref, and refs in a read report. */
-const THERE_MAX = 32
+const FORWARDED_MIRRORS_MAX = 32
 const READS_MAX = 256
 
 const id = hex(SHA256_BYTES)
@@ -36,7 +36,10 @@ export const MIRROR_MESSAGES = {
   /** Advertisement: the sender has a complete root of each of these refs. */
   'mirror-here': tagged(130, { refs: list(id, MIRRORS_MAX) }),
   /** Forwarded advertisements for one ref, with their ages. */
-  'mirror-there': tagged(131, { id, peers: list(struct({ peer: peerId, agoMs: varint }), THERE_MAX) })
+  'mirror-there': tagged(131, {
+    id,
+    peers: list(struct({ peer: peerId, agoMs: varint }), FORWARDED_MIRRORS_MAX)
+  })
 }
 export const HEAT_MESSAGES = {
   /** Read report: the blocks of each ref that the sender requested from peers within the last `HEAT_MS`. */
@@ -71,23 +74,23 @@ export function createMirrorDirectory(): MirrorDirectory {
 }
 
 function write(
-  book: ExpiringTable,
+  table: ExpiringTable,
   ref: string,
   peer: PeerId,
   report: { blocks: number; untilMs: number }
 ): void {
-  const reports = book.get(ref) ?? new Map()
-  book.delete(ref)
-  book.set(ref, reports)
-  evictOldest(book, REFS_MAX)
+  const reports = table.get(ref) ?? new Map()
+  table.delete(ref)
+  table.set(ref, reports)
+  evictOldest(table, REFS_MAX)
   if (reports.size < PEERS_MAX || reports.has(peer)) reports.set(peer, report)
 }
 
 /** The unexpired entries of a ref. */
-function read(book: ExpiringTable, ref: string, nowMs: number) {
-  const reports = book.get(ref)
+function read(table: ExpiringTable, ref: string, nowMs: number) {
+  const reports = table.get(ref)
   for (const [peer, { untilMs }] of reports ?? []) if (untilMs <= nowMs) reports?.delete(peer)
-  if (reports?.size === 0) book.delete(ref)
+  if (reports?.size === 0) table.delete(ref)
   return [...(reports ?? [])].map(([peer, report]) => ({ peer, ...report }))
 }
 
@@ -189,7 +192,7 @@ export function onDirectoryMessage(
       for (const { id: ref, blocks } of message.refs) writeReads(directory, ref, from, blocks, nowMs)
       return
     case 'ref-warm': {
-      const blocks = Math.min(message.blocks, MIRRORS_MOST * HOT_BLOCKS)
+      const blocks = Math.min(message.blocks, ON_DEMAND_MIRRORS_MAX * HOT_BLOCKS)
       write(carriers, message.id, from, { blocks, untilMs: nowMs + READS_TTL_MS })
     }
   }
@@ -217,7 +220,7 @@ export function shareDirectory(
   const peers = others.map(({ peer, untilMs }) => {
     return { peer, agoMs: Math.max(0, Math.round(nowMs + MIRROR_TTL_MS - untilMs)) }
   })
-  const all = [...own, ...peers].slice(0, THERE_MAX)
+  const all = [...own, ...peers].slice(0, FORWARDED_MIRRORS_MAX)
   const blocks = readsOf(directory, ref, nowMs)
   const sent: Sent[] = []
   if (all.length > 0) sent.push({ type: 'send', to, message: { type: 'mirror-there', id: ref, peers: all } })
@@ -236,8 +239,8 @@ export function isWorthMirroring(
 ): boolean {
   // A recently started member knows of fewer readers, so take the highest total.
   const reported = read(directory.carriers, ref, nowMs).map(({ blocks }) => blocks)
-  const most = Math.max(readsOf(directory, ref, nowMs), ...reported)
-  const worth = Math.min(MIRRORS_MOST, Math.floor(most / HOT_BLOCKS))
+  const reads = Math.max(readsOf(directory, ref, nowMs), ...reported)
+  const justified = Math.min(ON_DEMAND_MIRRORS_MAX, Math.floor(reads / HOT_BLOCKS))
   const before = mirrorsOf(directory, ref, nowMs).filter((peer) => peer !== self && (!isOne || peer < self))
-  return before.length < worth
+  return before.length < justified
 }

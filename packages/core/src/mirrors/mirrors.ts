@@ -146,14 +146,14 @@ export function onMirrorEvent(mirrors: Mirrors, event: MirrorEvent, nowMs: numbe
     case 'unmirror':
       if (mirror === undefined) return []
       mirrors.byId.delete(event.id)
-      return [{ type: 'mirror-drop', id: event.id, kept: keptOf(mirror) }]
+      return [{ type: 'mirror-drop', id: event.id, kept: storedStateOf(mirror) }]
     case 'mirror-hold':
       if (mirror !== undefined) mirror.held = event.held
       return []
     case 'mirror-fetched':
-      return mirror === undefined ? [] : fetched(mirror, event, nowMs)
+      return mirror === undefined ? [] : onFetched(mirror, event, nowMs)
     case 'mirror-persisted':
-      return mirror === undefined ? [] : kept(mirror, event, nowMs)
+      return mirror === undefined ? [] : onPersisted(mirror, event, nowMs)
     case 'mirror-freed':
       if (mirror?.phase !== 'freeing' || mirror.generation !== event.generation) return []
       mirror.phase = mirror.expired ? 'waiting' : 'following'
@@ -172,13 +172,13 @@ function addMirror(
   if (known !== undefined) {
     Object.assign(known, { lagMs, leaseMs, leasedUntilMs: Math.max(leasedUntilMs, known.leasedUntilMs) })
     known.pollAtMs = nowMs
-    return [{ type: 'mirror-persist', id, kept: keptOf(known) }]
+    return [{ type: 'mirror-persist', id, kept: storedStateOf(known) }]
   }
   if (byId.size >= MIRRORS_MAX) return []
   const state = { best: complete?.record, target: undefined, phase: 'following', seen: [] } as const
   const polling = { lastReplyMs: undefined, pollAtMs: nowMs }
   const retry = { tries: 0, retryAtMs: nowMs, reason: undefined }
-  const doubts = {
+  const flags = {
     checked: complete === undefined,
     doubted: false,
     frees: false,
@@ -192,28 +192,28 @@ function addMirror(
     ...state,
     ...polling,
     ...retry,
-    ...doubts,
+    ...flags,
     seen: []
   }
   byId.set(id, mirror)
-  return [{ type: 'mirror-persist', id, kept: keptOf(mirror) }]
+  return [{ type: 'mirror-persist', id, kept: storedStateOf(mirror) }]
 }
 
-function keptOf({ ref, lagMs, leaseMs, generation, complete }: Mirror): KeptMirror {
+function storedStateOf({ ref, lagMs, leaseMs, generation, complete }: Mirror): KeptMirror {
   return { ref, lagMs, leaseMs, generation, complete }
 }
 
 /** Lookups for a ref: its latest record, and whether its read rate justifies this mirror. */
 export interface MirrorContext {
   bestOf(id: string): RefRecord | undefined
-  isWorth(id: string, isOne: boolean): boolean
+  isWorth(id: string, isMirror: boolean): boolean
 }
 
 /** Renews leases, starts due polls and advances each mirror. */
 export function mirrorsTick({ byId }: Mirrors, context: MirrorContext, nowMs: number): MirrorAction[] {
   const actions: MirrorAction[] = []
   for (const mirror of byId.values()) {
-    see(mirror, context.bestOf(mirror.id), nowMs)
+    observe(mirror, context.bestOf(mirror.id), nowMs)
     if (mirror.leaseMs !== undefined && context.isWorth(mirror.id, mirror.complete !== undefined)) {
       mirror.leasedUntilMs = nowMs + mirror.leaseMs
     }
@@ -244,7 +244,7 @@ export function onMirrorPolled(
   const mirror = byId.get(polls.get(request) ?? '')
   polls.delete(request)
   if (mirror === undefined) return
-  see(mirror, entry.best?.record, nowMs)
+  observe(mirror, entry.best?.record, nowMs)
   if (quorum) mirror.lastReplyMs = nowMs
   mirror.pollAtMs = nowMs + Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, mirror.lagMs / POLLS_PER_LAG))
 }
@@ -257,7 +257,7 @@ export function recheckMirrors({ byId }: Mirrors): void {
   }
 }
 
-function see(mirror: Mirror, best: RefRecord | undefined, nowMs: number): void {
+function observe(mirror: Mirror, best: RefRecord | undefined, nowMs: number): void {
   if (best === undefined || (mirror.best !== undefined && compareRefs(best, mirror.best) <= 0)) return
   mirror.best = best
   mirror.seen.push({ record: best, atMs: nowMs })
@@ -265,21 +265,21 @@ function see(mirror: Mirror, best: RefRecord | undefined, nowMs: number): void {
   if (mirror.seen.length > SEEN_MAX) mirror.seen.splice(1, 1)
 }
 
-function isBeyond(record: RefRecord, { complete }: Pick<Mirror, 'complete'>): boolean {
+function isNewerThanComplete(record: RefRecord, { complete }: Pick<Mirror, 'complete'>): boolean {
   return complete === undefined || compareRefs(record, complete.record) > 0
 }
 
 /** Starts the next step if the mirror is idle. */
 function advance(mirror: Mirror, nowMs: number): MirrorAction[] {
   const { phase, best, complete } = mirror
-  const isRested = phase === 'resting' && nowMs >= mirror.retryAtMs
-  const isFree = phase === 'following' || phase === 'waiting' || isRested
-  if (!isFree || mirror.held) return []
+  const isRetryDue = phase === 'resting' && nowMs >= mirror.retryAtMs
+  const isIdle = phase === 'following' || phase === 'waiting' || isRetryDue
+  if (!isIdle || mirror.held) return []
   if (mirror.leaseMs !== undefined && nowMs >= mirror.leasedUntilMs) return expireLease(mirror)
   if (phase === 'waiting') mirror.seen = best === undefined ? [] : [{ record: best, atMs: nowMs }]
   mirror.expired = false
   mirror.phase = 'following'
-  if (best?.root !== undefined && isBeyond(best, mirror)) {
+  if (best?.root !== undefined && isNewerThanComplete(best, mirror)) {
     if (complete === undefined || !mirror.checked || !retainsSame(best, complete.record))
       return fetchNext(mirror, best)
     mirror.generation++
@@ -298,16 +298,16 @@ function expireLease(mirror: Mirror): MirrorAction[] {
   mirror.checked = true
   mirror.seen = []
   mirror.phase = 'keeping'
-  return [{ type: 'mirror-persist', id: mirror.id, kept: keptOf(mirror) }]
+  return [{ type: 'mirror-persist', id: mirror.id, kept: storedStateOf(mirror) }]
 }
 
 /** Whether two records keep the same roots and the same digests. */
 function retainsSame(a: RefRecord, b: RefRecord): boolean {
-  const kept = (record: RefRecord): string => {
+  const retainedText = (record: RefRecord): string => {
     const digests = record.metadata.find(({ key }) => key === 'digests')?.value
     return [record.keep, digests, ...keptRoots(record).map(toHex)].join()
   }
-  return kept(a) === kept(b)
+  return retainedText(a) === retainedText(b)
 }
 
 function fetchNext(mirror: Mirror, record: RefRecord): MirrorAction[] {
@@ -318,7 +318,7 @@ function fetchNext(mirror: Mirror, record: RefRecord): MirrorAction[] {
   return [{ type: 'mirror-fetch', id: mirror.id, generation: mirror.generation, record }]
 }
 
-function fetched(
+function onFetched(
   mirror: Mirror,
   { generation, outcome }: MirrorEvent & { type: 'mirror-fetched' },
   nowMs: number
@@ -350,12 +350,12 @@ function persist(mirror: Mirror, complete: MirrorRoot, frees: boolean): MirrorAc
   mirror.frees = frees
   mirror.target = complete.record
   mirror.complete = complete
-  mirror.seen = mirror.seen.filter(({ record }) => isBeyond(record, mirror))
-  return [{ type: 'mirror-persist', id: mirror.id, kept: keptOf(mirror) }]
+  mirror.seen = mirror.seen.filter(({ record }) => isNewerThanComplete(record, mirror))
+  return [{ type: 'mirror-persist', id: mirror.id, kept: storedStateOf(mirror) }]
 }
 
 /** Handles the result of persisting a root. Only now may the previous root's blocks be freed. */
-function kept(
+function onPersisted(
   mirror: Mirror,
   { generation, failed }: MirrorEvent & { type: 'mirror-persisted' },
   nowMs: number

@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 
 /** Thresholds for a partition: ten members with over a third of the capacity die within ten minutes. */
 const MEMBERS_MIN = 10
-const CAPACITY_PART = 1 / 3
+const CAPACITY_FRACTION = 1 / 3
 const WINDOW_MS = 600_000
 /** The breaker closes after this, ms, even if no member returns. */
 const OPEN_MS = 600_000
@@ -24,7 +24,7 @@ export function createCircuitBreaker(): CircuitBreaker {
 }
 
 /** Records a death. `onlineCapacity` is the total capacity of the live members, bytes. */
-export function recordGone(
+export function recordDeath(
   breaker: CircuitBreaker,
   member: { id: PeerId; capacity: number },
   onlineCapacity: number,
@@ -43,7 +43,7 @@ export function recordReturn(breaker: CircuitBreaker, id: PeerId, onlineCapacity
 
 function isMassLoss({ gone }: CircuitBreaker, onlineCapacity: number): boolean {
   if (gone.size < MEMBERS_MIN) return false
-  let lost = 0
-  for (const { capacity } of gone.values()) lost += capacity
-  return lost > CAPACITY_PART * (lost + onlineCapacity)
+  let lostCapacity = 0
+  for (const { capacity } of gone.values()) lostCapacity += capacity
+  return lostCapacity > CAPACITY_FRACTION * (lostCapacity + onlineCapacity)
 }

@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import { isOnline, type Member } from '../membership/member.ts'
-import { type CircuitBreaker, createCircuitBreaker, recordGone, recordReturn } from './circuit-breaker.ts'
+import { type CircuitBreaker, createCircuitBreaker, recordDeath, recordReturn } from './circuit-breaker.ts'
 import { createPlacement, type Placement } from './placement.ts'
 import { type PlacementMember, WEIGHT_QUANTUM_BYTES, weightOf } from './rendezvous.ts'
 import { eldersFirst, type Seating, wouldHold } from './seating.ts'
@@ -60,14 +60,14 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
     ...none
   }
   if (seating === undefined) return holders
-  const leads = (id: PeerId) => holders.seating?.elders.has(id) === true && isAble(holders, id)
-  return Object.assign(holders, { placement: eldersFirst(placement, leads) })
+  const canLead = (id: PeerId) => holders.seating?.elders.has(id) === true && acceptsReplicas(holders, id)
+  return Object.assign(holders, { placement: eldersFirst(placement, canLead) })
 }
 
 /**
  * Whether a member is neither full nor distrusted. A recently dead one qualifies: it will probably return.
  */
-function isAble({ standing, distrusted }: Holders, id: PeerId): boolean {
+function acceptsReplicas({ standing, distrusted }: Holders, id: PeerId): boolean {
   return standing.get(id)?.full === false && !distrusted.has(id)
 }
 
@@ -106,7 +106,7 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
   } else if (member.state === 'dead') {
     if (before === undefined || !before.online) return
     standing.set(id, { online, full, vacantAtMs: nowMs + repairDelayMs, capacity })
-    recordGone(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
+    recordDeath(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
   } else {
     if (placement.has(id)) placement.remove(id)
     standing.delete(id)
@@ -175,9 +175,9 @@ function changed(holders: Holders): void {
 }
 
 /** Sets whether a member is distrusted. Its replicas then do not count, and another holder is added. */
-export function distrust(holders: Holders, id: PeerId, yes: boolean): void {
-  if (holders.distrusted.has(id) === yes) return
-  if (yes) holders.distrusted.add(id)
+export function distrust(holders: Holders, id: PeerId, value: boolean): void {
+  if (holders.distrusted.has(id) === value) return
+  if (value) holders.distrusted.add(id)
   else holders.distrusted.delete(id)
   changed(holders)
 }
@@ -196,8 +196,8 @@ export function isUncounted({ distrusted, newcomers }: Holders, id: PeerId): boo
 
 /** Filters out members whose replicas do not count. */
 export function onlyCounted(holders: Holders, ids: readonly PeerId[]): readonly PeerId[] {
-  const isEach = holders.distrusted.size === 0 && holders.newcomers.size === 0
-  return isEach ? ids : ids.filter((id) => !isUncounted(holders, id))
+  const allCount = holders.distrusted.size === 0 && holders.newcomers.size === 0
+  return allCount ? ids : ids.filter((id) => !isUncounted(holders, id))
 }
 
 /** The live members that take part in placement. */
@@ -245,23 +245,23 @@ function computeActing(
 ): readonly PeerId[] {
   if (placement.size === 0) return []
   const first = placement.order(slot, n)
-  let copies = 0
-  let able = 0
+  let replicas = 0
+  let writable = 0
   for (const id of first) {
     const { online, full } = standing.get(id) as Standing
-    const counts = online && !distrusted.has(id)
-    if (counts) copies++
-    if (counts && !full) able++
+    const isCounted = online && !distrusted.has(id)
+    if (isCounted) replicas++
+    if (isCounted && !full) writable++
   }
-  if (able === first.length) return first
-  const patient = copies >= 2
+  if (writable === first.length) return first
+  const waitsForDead = replicas >= 2
   const acting: PeerId[] = []
-  let seats = 0
+  let filled = 0
   for (const id of placement.order(slot, n + LIMITS.standIns)) {
-    if (seats === n) break
+    if (filled === n) break
     const { online, full } = standing.get(id) as Standing
     if (online) acting.push(id)
-    if (online ? !full && !distrusted.has(id) : patient) seats++
+    if (online ? !full && !distrusted.has(id) : waitsForDead) filled++
   }
   return acting
 }
@@ -271,15 +271,15 @@ export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] 
   const { placement } = holders
   if (placement.size === 0) return []
   const wanted = n + LIMITS.standIns
-  const able = (count: number) => placement.order(slot, count).filter((id) => mayTake(holders, id))
-  const near = able(wanted)
-  if (near.length >= n || placement.size <= wanted) return near
+  const writable = (count: number) => placement.order(slot, count).filter((id) => isWriteTarget(holders, id))
+  const nearest = writable(wanted)
+  if (nearest.length >= n || placement.size <= wanted) return nearest
   // The circuit breaker keeps many dead members in the list, so the live ones may be far down.
-  return able(placement.size).slice(0, wanted)
+  return writable(placement.size).slice(0, wanted)
 }
 
 /** Whether a new block may be sent to a member. */
-export function mayTake(holders: Holders, id: PeerId): boolean {
+export function isWriteTarget(holders: Holders, id: PeerId): boolean {
   const member = holders.standing.get(id)
   return member?.online === true && !member.full && !isUncounted(holders, id)
 }

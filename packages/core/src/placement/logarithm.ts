@@ -16,8 +16,8 @@ const ONE = 2 ** LOG_FRACTION_BITS
 /**
  * The bits of a 31-bit fraction below the table index, truncated to 16 so that a product stays below 2^31.
  */
-const REST_SHIFT = 31 - TABLE_BITS
-const LINE_BITS = 16
+const REMAINDER_SHIFT = 31 - TABLE_BITS
+const INTERPOLATION_BITS = 16
 
 /** Fraction bits while squaring: enough to round each table entry correctly. */
 const SQUARE_BITS = 47
@@ -59,9 +59,9 @@ export function negativeLog2(bits: number): number {
   const odd = bits | 1
   const zeros = Math.clz32(odd)
   const mantissa = odd << zeros
-  const i = (mantissa >>> REST_SHIFT) & (STEPS - 1)
-  const rest = (mantissa >>> (REST_SHIFT - LINE_BITS)) & 0xffff
+  const i = (mantissa >>> REMAINDER_SHIFT) & (STEPS - 1)
+  const rest = (mantissa >>> (REMAINDER_SHIFT - INTERPOLATION_BITS)) & 0xffff
   const from = logs[i] as number
-  const line = ((logs[i + 1] as number) - from) * rest
-  return (zeros + 1) * ONE - from - (line >>> LINE_BITS)
+  const interpolated = ((logs[i + 1] as number) - from) * rest
+  return (zeros + 1) * ONE - from - (interpolated >>> INTERPOLATION_BITS)
 }

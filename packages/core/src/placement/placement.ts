@@ -9,7 +9,7 @@
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from './prefix.ts'
 import { costOf, hashId, type PlacementMember, seedOf, WEIGHT_MAX } from './rendezvous.ts'
-import { emptyRoster, enter, indexIn, leave, type Roster } from './roster.ts'
+import { addMember, emptyRoster, indexIn, type Roster, removeMember } from './roster.ts'
 
 /**
  * A slot's full preference list, by weighted rendezvous hashing with zone spreading.
@@ -121,7 +121,7 @@ export function createPlacement({ depth }: { depth: number }): Placement {
 function join(orders: Orders, member: PlacementMember): void {
   checkWeight(member)
   const before = orders.roster.indexes.size
-  const newcomer = enter(orders.roster, member)
+  const newcomer = addMember(orders.roster, member)
   eachFilled(orders, (prefix) => {
     prefix.complete = prefix.length === before
     joinPrefix(orders.roster, prefix, newcomer)
@@ -136,7 +136,7 @@ function depart(orders: Orders, id: PeerId): void {
     while (position < from + length && list[position] !== departed) position++
     if (position < from + length) leavePrefix(orders.roster, prefix, position)
   })
-  leave(orders.roster, departed)
+  removeMember(orders.roster, departed)
 }
 
 /** Applies `change` to each cached prefix. A slot that was never looked up has none. */
@@ -162,7 +162,7 @@ function firstOf({ depth, roster, pages }: Orders, slot: number, count: number):
   checkSlot(slot)
   checkCount(count)
   const wanted = Math.min(count, roster.indexes.size)
-  if (wanted > depth) return holders(slot, everyone(roster), count)
+  if (wanted > depth) return holders(slot, allMembers(roster), count)
   const page = pageOf(pages, slot, depth)
   const i = slot % PAGE_SLOTS
   if ((page.lengths[i] as number) < wanted) {
@@ -177,7 +177,7 @@ function firstOf({ depth, roster, pages }: Orders, slot: number, count: number):
   return first
 }
 
-function everyone({ members }: Roster): PlacementMember[] {
+function allMembers({ members }: Roster): PlacementMember[] {
   return members.filter((member) => member !== undefined)
 }
 

@@ -5,7 +5,7 @@
  * outside the prefix comes after its last entry, the bound, whatever its score.
  */
 
-import { ahead, before, NONE, type Roster, scoreAll, scoreOne } from './roster.ts'
+import { NONE, precedes, type Roster, scoreAll, scoreOne, scoresBetter } from './roster.ts'
 
 /** The first `length` members of a preference list, as member indexes in `list` starting at `from`. */
 export interface Prefix {
@@ -53,9 +53,9 @@ export function joinPrefix(roster: Roster, prefix: Prefix, newcomer: number): vo
     if (prefix.length === 0) return // an empty prefix cannot locate the new member
     const bound = list[end - 1] as number
     scoreOne(roster, bound, seed)
-    if (rankWithin(roster, prefix, end - 1) === 0 && !before(roster, newcomer, bound)) return
+    if (rankWithin(roster, prefix, end - 1) === 0 && !scoresBetter(roster, newcomer, bound)) return
   }
-  for (let at = from; at < end; at++) rate(roster, prefix, at)
+  for (let at = from; at < end; at++) scoreAt(roster, prefix, at)
   admit(roster, prefix, newcomer)
 }
 
@@ -79,19 +79,19 @@ export function leavePrefix(roster: Roster, prefix: Prefix, position: number): v
     }
     if (listed < (zoneSizes[zone] as number)) end = lastOfZone + 1
   }
-  const left: number[] = []
+  const remaining: number[] = []
   for (let at = from; at < end; at++) {
     if (at === position) continue
     const index = list[at] as number
-    rate(roster, prefix, at)
+    scoreAt(roster, prefix, at)
     if (zone !== NONE && at > position && zones[index] === zone) ranks[index] = (ranks[index] as number) - 1
-    left.push(index)
+    remaining.push(index)
   }
-  writeSorted(roster, prefix, left)
+  writeSorted(roster, prefix, remaining)
 }
 
 /** Computes the cost and rank of the member at a position. */
-function rate(roster: Roster, prefix: Prefix, position: number): void {
+function scoreAt(roster: Roster, prefix: Prefix, position: number): void {
   const index = prefix.list[position] as number
   scoreOne(roster, index, prefix.seed)
   roster.ranks[index] = rankWithin(roster, prefix, position)
@@ -107,7 +107,7 @@ function rankWithin({ zones }: Roster, { list, from }: Prefix, position: number)
 
 /** Inserts a scored member into the prefix, if it belongs there. */
 function admit(roster: Roster, prefix: Prefix, newcomer: number): void {
-  if (!prefix.complete && staysOut(roster, prefix, newcomer)) return
+  if (!prefix.complete && isBeyondBound(roster, prefix, newcomer)) return
   const { ranks, zones } = roster
   const { list, from } = prefix
   const zone = zones[newcomer] as number
@@ -117,7 +117,7 @@ function admit(roster: Roster, prefix: Prefix, newcomer: number): void {
     for (let at = from; at < end; at++) {
       const index = list[at] as number
       if (zones[index] !== zone) continue
-      if (before(roster, newcomer, index)) {
+      if (scoresBetter(roster, newcomer, index)) {
         displace(roster, prefix, { newcomer, rank })
         return
       }
@@ -130,15 +130,16 @@ function admit(roster: Roster, prefix: Prefix, newcomer: number): void {
     prefix.length++
   } else {
     prefix.complete = false
-    if (!ahead(roster, newcomer, list[end - 1] as number)) return
+    if (!precedes(roster, newcomer, list[end - 1] as number)) return
     at--
   }
-  for (; at > from && ahead(roster, newcomer, list[at - 1] as number); at--) list[at] = list[at - 1] as number
+  for (; at > from && precedes(roster, newcomer, list[at - 1] as number); at--)
+    list[at] = list[at - 1] as number
   list[at] = newcomer
 }
 
 /** Whether a member that is not in the prefix comes after its bound. */
-function staysOut(roster: Roster, { list, from, length }: Prefix, member: number): boolean {
+function isBeyondBound(roster: Roster, { list, from, length }: Prefix, member: number): boolean {
   const { ranks, zones } = roster
   const zone = zones[member] as number
   const bound = list[from + length - 1] as number
@@ -146,12 +147,12 @@ function staysOut(roster: Roster, { list, from, length }: Prefix, member: number
   for (let at = from + length - 1; zone !== NONE && at >= from; at--) {
     const index = list[at] as number
     if (zones[index] !== zone) continue
-    if (before(roster, member, index)) return false // it takes that member's position or an earlier one
+    if (scoresBetter(roster, member, index)) return false // it takes that member's position or an earlier one
     rank = (ranks[index] as number) + 1
     break
   }
   const gap = rank - (ranks[bound] as number)
-  return gap > 0 || (gap === 0 && !before(roster, member, bound))
+  return gap > 0 || (gap === 0 && !scoresBetter(roster, member, bound))
 }
 
 /**
@@ -167,19 +168,19 @@ function displace(
   const { list, from, length, complete } = prefix
   const bound = list[from + length - 1] as number
   const boundRank = ranks[bound] as number
-  const kept = [newcomer]
+  const remaining = [newcomer]
   ranks[newcomer] = rank
   for (let at = from; at < from + length; at++) {
     const index = list[at] as number
-    if (zones[index] === zones[newcomer] && before(roster, newcomer, index)) {
+    if (zones[index] === zones[newcomer] && scoresBetter(roster, newcomer, index)) {
       const lower = (ranks[index] as number) + 1
       ranks[index] = lower
-      const isOut = lower > boundRank || (lower === boundRank && !before(roster, index, bound))
+      const isOut = lower > boundRank || (lower === boundRank && !scoresBetter(roster, index, bound))
       if (isOut && !complete) continue
     }
-    kept.push(index)
+    remaining.push(index)
   }
-  writeSorted(roster, prefix, kept)
+  writeSorted(roster, prefix, remaining)
 }
 
 /** Sorts by insertion (the members are few and nearly in order), and keeps as many as fit. */
@@ -187,7 +188,7 @@ function writeSorted(roster: Roster, prefix: Prefix, indexes: number[]): void {
   for (let i = 1; i < indexes.length; i++) {
     const index = indexes[i] as number
     let at = i
-    for (; at > 0 && ahead(roster, index, indexes[at - 1] as number); at--) {
+    for (; at > 0 && precedes(roster, index, indexes[at - 1] as number); at--) {
       indexes[at] = indexes[at - 1] as number
     }
     indexes[at] = index

@@ -8,7 +8,7 @@ import { costOf, hashId, type PlacementMember } from './rendezvous.ts'
 
 /** Sentinel for no member and for no zone. */
 export const NONE = -1
-const FIRST_CAPACITY = 16
+const INITIAL_CAPACITY = 16
 
 export interface Roster {
   readonly indexes: Map<PeerId, number>
@@ -37,12 +37,12 @@ export function emptyRoster(): Roster {
     zoneIndexes: new Map(),
     zoneSizes: [],
     freeZones: [],
-    lows: new Int32Array(FIRST_CAPACITY),
-    highs: new Int32Array(FIRST_CAPACITY),
-    weights: new Int32Array(FIRST_CAPACITY),
-    zones: new Int32Array(FIRST_CAPACITY),
-    costs: new Float64Array(FIRST_CAPACITY),
-    ranks: new Int32Array(FIRST_CAPACITY)
+    lows: new Int32Array(INITIAL_CAPACITY),
+    highs: new Int32Array(INITIAL_CAPACITY),
+    weights: new Int32Array(INITIAL_CAPACITY),
+    zones: new Int32Array(INITIAL_CAPACITY),
+    costs: new Float64Array(INITIAL_CAPACITY),
+    ranks: new Int32Array(INITIAL_CAPACITY)
   }
 }
 
@@ -57,7 +57,7 @@ export function indexIn(roster: Roster, id: PeerId): number {
 const INDEXES = 65_536
 
 /** @returns the new member's index. @throws RangeError if the id is already a member or the roster is full */
-export function enter(roster: Roster, member: PlacementMember): number {
+export function addMember(roster: Roster, member: PlacementMember): number {
   const { id, weight, zone } = member
   if (roster.indexes.has(id)) throw new RangeError(`a member already: ${id}`)
   const index = roster.freeIndexes.pop() ?? roster.members.length
@@ -73,7 +73,7 @@ export function enter(roster: Roster, member: PlacementMember): number {
   return index
 }
 
-export function leave(roster: Roster, index: number): void {
+export function removeMember(roster: Roster, index: number): void {
   const { id, zone } = roster.members[index] as PlacementMember
   roster.indexes.delete(id)
   roster.members[index] = undefined
@@ -92,24 +92,24 @@ function enterZone(roster: Roster, name: string): number {
 
 function leaveZone(roster: Roster, name: string): void {
   const zone = roster.zoneIndexes.get(name) as number
-  const left = (roster.zoneSizes[zone] as number) - 1
-  roster.zoneSizes[zone] = left
-  if (left > 0) return
+  const remaining = (roster.zoneSizes[zone] as number) - 1
+  roster.zoneSizes[zone] = remaining
+  if (remaining > 0) return
   roster.zoneIndexes.delete(name)
   roster.freeZones.push(zone)
 }
 
 function grow(roster: Roster): void {
   const capacity = 2 * roster.weights.length
-  const wider = (from: Int32Array): Int32Array => {
+  const grown = (from: Int32Array): Int32Array => {
     const to = new Int32Array(capacity)
     to.set(from)
     return to
   }
-  roster.lows = wider(roster.lows)
-  roster.highs = wider(roster.highs)
-  roster.weights = wider(roster.weights)
-  roster.zones = wider(roster.zones)
+  roster.lows = grown(roster.lows)
+  roster.highs = grown(roster.highs)
+  roster.weights = grown(roster.weights)
+  roster.zones = grown(roster.zones)
   roster.costs = new Float64Array(capacity)
   roster.ranks = new Int32Array(capacity)
 }
@@ -125,7 +125,7 @@ export function scoreAll({ lows, highs, costs, members }: Roster, seed: number):
 }
 
 /** Whether member `a` scores better than `b` for the current slot. Ties are broken by id. */
-export function before({ costs, weights, members }: Roster, a: number, b: number): boolean {
+export function scoresBetter({ costs, weights, members }: Roster, a: number, b: number): boolean {
   const left = (costs[a] as number) * (weights[b] as number)
   const right = (costs[b] as number) * (weights[a] as number)
   if (left !== right) return left < right
@@ -133,7 +133,7 @@ export function before({ costs, weights, members }: Roster, a: number, b: number
 }
 
 /** Whether `a` precedes `b` in the current slot's list. Both must have a score and a rank. */
-export function ahead(roster: Roster, a: number, b: number): boolean {
+export function precedes(roster: Roster, a: number, b: number): boolean {
   const gap = (roster.ranks[a] as number) - (roster.ranks[b] as number)
-  return gap === 0 ? before(roster, a, b) : gap < 0
+  return gap === 0 ? scoresBetter(roster, a, b) : gap < 0
 }

@@ -51,14 +51,14 @@ export function seatIn(
 }
 
 /** The list prefix searched for elders before falling back to the full list. */
-const SEARCHED = 32
+const SEARCH_PREFIX = 32
 
 /**
  * Wraps a placement so that the first elder leads each list. An elder is then among the first N for any N, so
  * later arrivals never hold all replicas, and the prefix property still holds.
- * @param leads whether a member is an elder that can accept blocks
+ * @param canLead whether a member is an elder that can accept blocks
  */
-export function eldersFirst(placement: Placement, leads: (id: PeerId) => boolean): Placement {
+export function eldersFirst(placement: Placement, canLead: (id: PeerId) => boolean): Placement {
   return {
     get version() {
       return placement.version
@@ -71,8 +71,8 @@ export function eldersFirst(placement: Placement, leads: (id: PeerId) => boolean
     update: placement.update,
     remove: placement.remove,
     order(slot, count) {
-      const order = orderUntil(placement, slot, { count, enough: (ids) => ids.some(leads) })
-      const at = order.findIndex(leads)
+      const order = orderUntil(placement, slot, { count, isEnough: (ids) => ids.some(canLead) })
+      const at = order.findIndex(canLead)
       if (at > 0) order.unshift(...order.splice(at, 1))
       return order.slice(0, count)
     }
@@ -87,19 +87,21 @@ export function votersIn(
 ): PeerId[] {
   if (seating === undefined) return placement.order(slot, count)
   const isElder = (id: PeerId) => seating.elders.has(id)
-  const enough = (ids: readonly PeerId[]) => ids.filter(isElder).length >= count
-  const order = orderUntil(placement, slot, { count, enough })
+  const isEnough = (ids: readonly PeerId[]) => ids.filter(isElder).length >= count
+  const order = orderUntil(placement, slot, { count, isEnough })
   return [...order.filter(isElder), ...order.filter((id) => !isElder(id))].slice(0, count)
 }
 
-/** A prefix of the preference list if it satisfies `enough`, otherwise the full list. */
+/** A prefix of the preference list if it satisfies `isEnough`, otherwise the full list. */
 function orderUntil(
   placement: Placement,
   slot: number,
-  { count, enough }: { count: number; enough: (ids: readonly PeerId[]) => boolean }
+  { count, isEnough }: { count: number; isEnough: (ids: readonly PeerId[]) => boolean }
 ): PeerId[] {
-  const near = placement.order(slot, Math.max(count, SEARCHED))
-  return enough(near) || near.length === placement.size ? near : placement.order(slot, placement.size)
+  const nearest = placement.order(slot, Math.max(count, SEARCH_PREFIX))
+  return isEnough(nearest) || nearest.length === placement.size
+    ? nearest
+    : placement.order(slot, placement.size)
 }
 
 /** Whether a newcomer would be a holder of a slot if it had a seat: it comes before one of the first N. */

@@ -8,10 +8,10 @@ import { type ListContext, listPage } from './listing.ts'
 import { ABSTAINED, type RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { writeEntry } from './rules/entry.ts'
-import { post, type RefAction, type RefStage, type Refs } from './state.ts'
+import { type RefAction, type RefStage, type Refs, sendTo } from './state.ts'
 import { knownRef } from './table.ts'
 
-export function onAsk(
+export function onQuery(
   refs: Refs,
   outer: RefStage,
   from: PeerId,
@@ -19,14 +19,14 @@ export function onAsk(
 ): RefAction[] {
   return afterCheck(refs, outer, {
     eligibility: (context) => eligibilityFor(refs, context, id),
-    respond(context, counts) {
+    respond(context, isEligible) {
       // Below its floor, this node cannot show that it has voted for no settlement.
-      if (isConfirmationToken(token) && !(counts && canVote(refs, refs.table.self, id))) return []
+      if (isConfirmationToken(token) && !(isEligible && canVote(refs, refs.table.self, id))) return []
       const known = knownRef(refs.table, id)?.entry
       const entry = known === undefined ? { records: [] } : writeEntry(known)
-      return post(refs, context, from, {
+      return sendTo(refs, context, from, {
         type: 'ref-entry',
-        token: counts ? token : token + ABSTAINED,
+        token: isEligible ? token : token + ABSTAINED,
         id,
         entry
       })
@@ -38,13 +38,13 @@ export function onList(
   refs: Refs,
   outer: RefStage,
   { from, message }: { from: PeerId; message: RefMessage & { type: 'ref-list' } },
-  isOver: ListContext['isOver']
+  isExpired: ListContext['isExpired']
 ): RefAction[] {
   return afterCheck(refs, outer, {
     eligibility: (context) => eligibilityToList(refs, context),
-    respond(context, counts) {
-      const token = counts ? message.token : message.token + ABSTAINED
-      return post(refs, context, from, listPage(refs.table, { isOver }, { ...message, token }))
+    respond(context, isEligible) {
+      const token = isEligible ? message.token : message.token + ABSTAINED
+      return sendTo(refs, context, from, listPage(refs.table, { isExpired }, { ...message, token }))
     }
   })
 }

@@ -8,11 +8,11 @@ import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import {
+  type ListContext as AntiEntropyContext,
   endListings,
   type ListAction,
   type Listings,
-  onListed,
-  type ListContext as SpreadContext
+  onListed
 } from './listing.ts'
 import { REF_PAGE, type RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
@@ -42,10 +42,10 @@ const ROUND_MAX = 64
 const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
 
-type SpreadMessage = RefMessage & {
+type AntiEntropyMessage = RefMessage & {
   type: 'ref-push-ack' | 'ref-compare' | 'ref-page' | 'ref-next' | 'ref-want' | 'ref-listed'
 }
-export type SpreadAction = { type: 'drop-ref'; id: string } | ListAction
+export type AntiEntropyAction = { type: 'drop-ref'; id: string } | ListAction
 
 interface Handover {
   readonly id: string
@@ -77,18 +77,19 @@ export function antiEntropyDeadline({ roundAtMs }: AntiEntropy): number {
 
 /** One round: compares with the next peer, and hands over refs that no longer belong here. */
 export function antiEntropyTick(
-  spread: AntiEntropy,
+  antiEntropy: AntiEntropy,
   table: RefTable,
-  context: SpreadContext
-): SpreadAction[] {
-  if (!isUnchanged(spread, table, context.holders) || spread.listings.size > 0) hurry(spread, context.nowMs)
-  if (context.nowMs < spread.roundAtMs) return []
-  spread.roundAtMs = context.nowMs + pauseMs(spread, table, context.holders)
-  for (const [token, { untilMs }] of spread.handovers) {
-    if (context.nowMs >= untilMs) spread.handovers.delete(token)
+  context: AntiEntropyContext
+): AntiEntropyAction[] {
+  if (!isUnchanged(antiEntropy, table, context.holders) || antiEntropy.listings.size > 0)
+    resetInterval(antiEntropy, context.nowMs)
+  if (context.nowMs < antiEntropy.roundAtMs) return []
+  antiEntropy.roundAtMs = context.nowMs + nextIntervalMs(antiEntropy, table, context.holders)
+  for (const [token, { untilMs }] of antiEntropy.handovers) {
+    if (context.nowMs >= untilMs) antiEntropy.handovers.delete(token)
   }
-  const actions = [...endListings(spread, context), ...handOver(spread, table, context)]
-  const shared = nextShared(spread, table, context.holders)
+  const actions = [...endListings(antiEntropy, context), ...handOver(antiEntropy, table, context)]
+  const shared = nextShared(antiEntropy, table, context.holders)
   if (shared === undefined) return actions
   const { peer, digest } = shared
   return [...actions, { type: 'send', to: peer, message: { type: 'ref-compare', digest } }]
@@ -99,14 +100,14 @@ function isUnchanged({ quiet }: AntiEntropy, table: RefTable, holders: Holders):
 }
 
 /** Brings the next round forward to the normal interval. */
-function hurry(spread: AntiEntropy, nowMs: number): void {
-  spread.roundAtMs = Math.min(spread.roundAtMs, nowMs + REF_COMPARE_MS)
+function resetInterval(antiEntropy: AntiEntropy, nowMs: number): void {
+  antiEntropy.roundAtMs = Math.min(antiEntropy.roundAtMs, nowMs + REF_COMPARE_MS)
 }
 
-function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number {
-  const rounds = isUnchanged(spread, table, holders) ? spread.quiet.rounds + 1 : 0
-  spread.quiet = { table: table.version, view: holders.version, rounds }
-  const isQuiet = spread.quiet.rounds > QUIET_ROUNDS * onlineMembers(holders).length
+function nextIntervalMs(antiEntropy: AntiEntropy, table: RefTable, holders: Holders): number {
+  const rounds = isUnchanged(antiEntropy, table, holders) ? antiEntropy.quiet.rounds + 1 : 0
+  antiEntropy.quiet = { table: table.version, view: holders.version, rounds }
+  const isQuiet = antiEntropy.quiet.rounds > QUIET_ROUNDS * onlineMembers(holders).length
   return isQuiet ? REF_QUIET_MS : REF_COMPARE_MS
 }
 
@@ -114,53 +115,57 @@ function pauseMs(spread: AntiEntropy, table: RefTable, holders: Holders): number
  * The next peer that shares any ref with this node. A peer with refs that are missing here starts its own
  * round.
  */
-function nextShared(spread: AntiEntropy, table: RefTable, holders: Holders) {
+function nextShared(antiEntropy: AntiEntropy, table: RefTable, holders: Holders) {
   if (table.stored.size === 0) return undefined
   const others = onlineMembers(holders).filter((peer) => peer !== table.self)
   for (let tries = 0; tries < Math.min(others.length, SKIPPED_MAX); tries++) {
-    const peer = others[spread.nextPeer++ % others.length] as PeerId
-    const { ids, digest } = sharedWith(spread, table, holders, peer)
+    const peer = others[antiEntropy.nextPeer++ % others.length] as PeerId
+    const { ids, digest } = sharedWith(antiEntropy, table, holders, peer)
     if (ids.length > 0) return { peer, digest }
   }
   return undefined
 }
 
-function handOver(spread: AntiEntropy, table: RefTable, { holders, nowMs }: SpreadContext): SpreadAction[] {
-  const { settled } = spread
+function handOver(
+  antiEntropy: AntiEntropy,
+  table: RefTable,
+  { holders, nowMs }: AntiEntropyContext
+): AntiEntropyAction[] {
+  const { settled } = antiEntropy
   if (settled?.table === table.version && settled.view === holders.version) return []
-  const actions: SpreadAction[] = []
-  const busy = new Set([...spread.handovers.values()].map(({ id }) => id))
+  const actions: AntiEntropyAction[] = []
+  const busy = new Set([...antiEntropy.handovers.values()].map(({ id }) => id))
   let isSettled = true
-  for (const [id, held] of table.stored) {
-    if (isBound(table, holders, held)) continue
+  for (const [id, local] of table.stored) {
+    if (mustStore(table, holders, local)) continue
     isSettled = false
-    if (spread.handovers.size >= HANDOVERS_MAX) break
+    if (antiEntropy.handovers.size >= HANDOVERS_MAX) break
     if (busy.has(id)) continue
     const to = onlineCarriers(table, holders, id)
-    if (to.length === 0 || held.entry.best === undefined) continue
-    const token = spread.nextToken++
-    spread.handovers.set(token, { id, waiting: new Set(to), untilMs: nowMs + HANDOVER_MS })
-    const message = { type: 'ref-push' as const, token, entry: writeEntry(held.entry) }
+    if (to.length === 0 || local.entry.best === undefined) continue
+    const token = antiEntropy.nextToken++
+    antiEntropy.handovers.set(token, { id, waiting: new Set(to), untilMs: nowMs + HANDOVER_MS })
+    const message = { type: 'ref-push' as const, token, entry: writeEntry(local.entry) }
     for (const peer of to) actions.push({ type: 'send', to: peer, message })
   }
-  if (isSettled) spread.settled = { table: table.version, view: holders.version }
+  if (isSettled) antiEntropy.settled = { table: table.version, view: holders.version }
   return actions
 }
 
 /** Whether this node must carry a ref: by placement, as a voter, or to remember its own vote. */
-function isBound(table: RefTable, holders: Holders, { entry, ballot }: HeldRef): boolean {
+function mustStore(table: RefTable, holders: Holders, { entry, ballot }: HeldRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
   return isStoredBy(table, holders, entry.id, table.self)
 }
 
 export function onAntiEntropyMessage(
-  spread: AntiEntropy,
+  antiEntropy: AntiEntropy,
   table: RefTable,
-  context: SpreadContext,
+  context: AntiEntropyContext,
   from: PeerId,
-  message: SpreadMessage
-): SpreadAction[] {
-  const shared = () => sharedWith(spread, table, context.holders, from)
+  message: AntiEntropyMessage
+): AntiEntropyAction[] {
+  const shared = () => sharedWith(antiEntropy, table, context.holders, from)
   switch (message.type) {
     case 'ref-compare':
       if (shared().digest === message.digest) return []
@@ -170,17 +175,17 @@ export function onAntiEntropyMessage(
     case 'ref-page':
       return onPage(table, shared().ids, from, message)
     case 'ref-want':
-      return message.ids.slice(0, ROUND_MAX).flatMap((id) => give(table, from, id))
+      return message.ids.slice(0, ROUND_MAX).flatMap((id) => pushEntry(table, from, id))
     case 'ref-push-ack':
-      return onTaken(spread, table, context, from, message.token)
+      return onPushAck(antiEntropy, table, context, from, message.token)
     case 'ref-listed':
-      return onListed(spread, table, context, from, message)
+      return onListed(antiEntropy, table, context, from, message)
   }
 }
 
 /** The refs that both nodes should carry, and their digest. */
-function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
-  const known = spread.shared.get(peer)
+function sharedWith(antiEntropy: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
+  const known = antiEntropy.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known
   const ids = storedIds(table).filter((id) => {
     return isStoredBy(table, holders, id, peer) && isStoredBy(table, holders, id, table.self)
@@ -188,7 +193,7 @@ function sharedWith(spread: AntiEntropy, table: RefTable, holders: Holders, peer
   const lines = ids.map((id) => `${id} ${digestOf(table, table.stored.get(id) as HeldRef)}`)
   const digest = toHex(table.crypto.sha256(toUtf8(lines.join('\n'))).subarray(0, 8))
   const shared = { table: table.version, view: holders.version, ids, digest }
-  spread.shared.set(peer, shared)
+  antiEntropy.shared.set(peer, shared)
   return shared
 }
 
@@ -209,41 +214,41 @@ function onPage(
   ids: readonly string[],
   from: PeerId,
   { after, items, last }: RefMessage & { type: 'ref-page' }
-): SpreadAction[] {
+): AntiEntropyAction[] {
   const theirs = new Map(items.map(({ id, digest }) => [id, digest]))
   const upTo = last ? undefined : items.at(-1)?.id
-  const here = ids.filter((id) => (after === undefined || id > after) && (upTo === undefined || id <= upTo))
+  const ours = ids.filter((id) => (after === undefined || id > after) && (upTo === undefined || id <= upTo))
   const differs = (id: string) => {
-    const held = table.stored.get(id)
-    return held === undefined || digestOf(table, held) !== theirs.get(id)
+    const local = table.stored.get(id)
+    return local === undefined || digestOf(table, local) !== theirs.get(id)
   }
-  const differing = [...new Set([...theirs.keys(), ...here])].filter(differs).slice(0, ROUND_MAX)
-  const actions: SpreadAction[] = differing.flatMap((id) => give(table, from, id))
+  const differing = [...new Set([...theirs.keys(), ...ours])].filter(differs).slice(0, ROUND_MAX)
+  const actions: AntiEntropyAction[] = differing.flatMap((id) => pushEntry(table, from, id))
   if (differing.length > 0)
     actions.push({ type: 'send', to: from, message: { type: 'ref-want', ids: differing } })
   if (upTo !== undefined) actions.push({ type: 'send', to: from, message: { type: 'ref-next', after: upTo } })
   return actions
 }
 
-function give(table: RefTable, to: PeerId, id: string): SpreadAction[] {
-  const held = table.stored.get(id)
-  if (held === undefined) return []
-  const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(held.entry) }
+function pushEntry(table: RefTable, to: PeerId, id: string): AntiEntropyAction[] {
+  const local = table.stored.get(id)
+  if (local === undefined) return []
+  const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(local.entry) }
   return [{ type: 'send', to, message }]
 }
 
-function onTaken(
-  spread: AntiEntropy,
+function onPushAck(
+  antiEntropy: AntiEntropy,
   table: RefTable,
-  { holders }: SpreadContext,
+  { holders }: AntiEntropyContext,
   from: PeerId,
   token: number
-): SpreadAction[] {
-  const handover = spread.handovers.get(token)
+): AntiEntropyAction[] {
+  const handover = antiEntropy.handovers.get(token)
   if (handover === undefined || !handover.waiting.delete(from) || handover.waiting.size > 0) return []
-  spread.handovers.delete(token)
-  const held = table.stored.get(handover.id)
-  if (held === undefined || isBound(table, holders, held)) return []
+  antiEntropy.handovers.delete(token)
+  const local = table.stored.get(handover.id)
+  if (local === undefined || mustStore(table, holders, local)) return []
   dropRef(table, handover.id)
   return [{ type: 'drop-ref', id: handover.id }]
 }

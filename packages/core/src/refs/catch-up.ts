@@ -115,22 +115,22 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
   const actions: RefAction[] = []
   for (const id of isBehind ? [...table.stored.keys()] : [...blocked]) {
-    const held = table.stored.get(id) as HeldRef
-    const { entry, ballot } = held
+    const local = table.stored.get(id) as HeldRef
+    const { entry, ballot } = local
     if (recordsOf(entry).length === 0) continue
     // All records of a pin have one root, and nothing would repair a pin that lacks a quorum.
     const isExempt = recovered.has(id) || !isListedEntry(entry)
-    const found = isExempt ? 0 : floorOf(entry, sourcesFor(refs, catchUp, id), knowsProposals)
-    const floor = isBehind ? found : Math.min(found, ballot.floor)
+    const computed = isExempt ? 0 : floorOf(entry, sourcesFor(refs, catchUp, id), knowsProposals)
+    const floor = isBehind ? computed : Math.min(computed, ballot.floor)
     // Only damage leaves a vote above all records. The floor takes its place.
-    const isBogus =
+    const isVoteCorrupt =
       isBehind && recordsOf(entry).every(({ record }) => compareRefs(ballot.vote ?? record, record) > 0)
-    if (floor !== ballot.floor || isBogus) {
+    if (floor !== ballot.floor || isVoteCorrupt) {
       ballot.floor = floor
-      if (isBogus) ballot.vote = undefined
-      actions.push(...persist(refs, held))
+      if (isVoteCorrupt) ballot.vote = undefined
+      actions.push(...persist(refs, local))
     }
-    if (isBelowFloor(held)) blocked.add(id)
+    if (isBelowFloor(local)) blocked.add(id)
     else blocked.delete(id)
   }
   if (!isBehind) return actions
@@ -150,8 +150,10 @@ function renewals(refs: Refs, { holders }: RefContext, { blocked }: CatchUp): Re
     // A new record would restart a lifetime.
     if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
     const { owner, name, electorate } = record
-    const votes = (peer: PeerId) => holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
-    if ((owner !== upkeep.shared && owner !== table.self) || !hasMajorities([electorate], votes)) continue
+    const isAvailableVoter = (peer: PeerId) =>
+      holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
+    if ((owner !== upkeep.shared && owner !== table.self) || !hasMajorities([electorate], isAvailableVoter))
+      continue
     blocked.delete(id) // to the end of the queue
     blocked.add(id)
     if (actions.push({ type: 'renew-ref', owner, name }) === RENEWALS_MAX) break
@@ -166,11 +168,11 @@ function advanceCopy(
   { running, finished }: CatchUp,
   peer: PeerId
 ): RefAction[] {
-  const last = finished.get(peer)
-  if (last !== undefined && last.abstained !== 'all' && last.abstained.size === 0) return []
+  const previous = finished.get(peer)
+  if (previous !== undefined && previous.abstained !== 'all' && previous.abstained.size === 0) return []
   const copy: Copy = running.get(peer) ?? {
     ...{ token: TOKEN_OFFSET + refs.nextToken++, after: undefined, wanted: new Set(), abstained: new Set() },
-    againAtMs: last === undefined ? 0 : context.nowMs + RECOPY_MS
+    againAtMs: previous === undefined ? 0 : context.nowMs + RECOPY_MS
   }
   running.set(peer, copy)
   return context.nowMs < copy.againAtMs ? [] : requestsOf(context, peer, copy)
@@ -205,7 +207,7 @@ export function onCopied(
     if (!copy.wanted.has(message.id)) return []
     if (isAbstention(message.token) && copy.abstained !== 'all') copy.abstained.add(message.id)
     actions.push(...take(refs, context, message.id, message.entry))
-    carry(refs, context, catchUp, message.id)
+    storeCopiedRef(refs, context, catchUp, message.id)
     copy.wanted.delete(message.id)
     if (copy.wanted.size > 0) return actions
   }
@@ -220,13 +222,13 @@ export function onCopied(
 /**
  * Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter.
  */
-function carry(refs: Refs, context: RefContext, catchUp: CatchUp, id: string): void {
+function storeCopiedRef(refs: Refs, context: RefContext, catchUp: CatchUp, id: string): void {
   const { table, roster, voter } = refs
-  const held = knownRef(table, id)
-  if (held === undefined) return
-  recordEpoch(catchUp, held.entry)
-  const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(held.entry)
-  if (!held.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))
+  const local = knownRef(table, id)
+  if (local === undefined) return
+  recordEpoch(catchUp, local.entry)
+  const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(local.entry)
+  if (!local.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))
     persistSoon(refs, context, holdRef(table, id, true))
 }
 

@@ -20,10 +20,10 @@ const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.on
  * more failures. Clients that sign for themselves refuse fewer than max(3, N) voters.
  */
 export function voterCount(replicas: number, nodes: number): number {
-  const most = Math.min(ELECTORATE_MAX, nodes)
-  const wanted = Math.min(most, 2 * replicas - 1)
-  const odd = wanted % 2 === 1 ? wanted : wanted - 1
-  return Math.max(odd, Math.min(most, Math.max(ELECTORATE_MIN, replicas)))
+  const max = Math.min(ELECTORATE_MAX, nodes)
+  const target = Math.min(max, 2 * replicas - 1)
+  const odd = target % 2 === 1 ? target : target - 1
+  return Math.max(odd, Math.min(max, Math.max(ELECTORATE_MIN, replicas)))
 }
 
 /** The voters on a name's first record. They depend on the roster alone, not on which nodes are online. */
@@ -56,8 +56,9 @@ export function needsReconfiguration(
   replicas: number
 ): boolean {
   const online = (voters: readonly PeerId[]) => voters.filter((peer) => isOnline(view.holders, peer)).length
-  const now = online(electorate)
-  if (now === electorate.length && now >= voterCount(replicas, view.roster.nodes.size)) return false
+  const onlineNow = online(electorate)
+  if (onlineNow === electorate.length && onlineNow >= voterCount(replicas, view.roster.nodes.size))
+    return false
   const next = nextConfiguration(view, id, replicas, electorate)
-  return online(next) > now || (next.length > 0 && majorityOf(next) < majorityOf(electorate))
+  return online(next) > onlineNow || (next.length > 0 && majorityOf(next) < majorityOf(electorate))
 }

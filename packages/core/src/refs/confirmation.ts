@@ -9,9 +9,9 @@ import { writeEntry } from './rules/entry.ts'
 import { hasFastPath, isFinal, isUnanimous, supersedes } from './rules/finality.ts'
 import { compareRefs, majorityOf } from './rules/record.ts'
 import {
-  askAgainAt,
   type Confirmation,
-  PROPOSE_AGAIN_MS,
+  nextRetryMs,
+  PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
   QUORUM_TIMEOUT_MS,
   SPLIT_MS,
@@ -19,7 +19,7 @@ import {
   type UpdateOutcome,
   votersOf
 } from './rules/update.ts'
-import { post, type RefAction, type RefContext, type RefStage, type Refs, takeRecords } from './state.ts'
+import { mergeRecords, type RefAction, type RefContext, type RefStage, type Refs, sendTo } from './state.ts'
 import { holdRef, knownRef, verifyEntry } from './table.ts'
 
 /** Minimum wait for the remaining votes, ms, which are cheaper than a confirmation. Above a sync. */
@@ -38,7 +38,7 @@ export function confirm(
 ): { outcome: UpdateOutcome | undefined; actions: RefAction[] } {
   if (outcome?.type !== 'acknowledged') return { outcome, actions: [] }
   const { record, receipts, request } = update
-  const confirmation = update.confirmation ?? begin(context, update)
+  const confirmation = update.confirmation ?? beginConfirmation(context, update)
   if (isDecided(refs, update, confirmation)) {
     update.confirmation = undefined
     update.isFinal = true
@@ -47,12 +47,12 @@ export function confirm(
   update.confirmation = confirmation
   const silent = failureOf(refs, context, update, confirmation)
   if (silent !== undefined) return { outcome: { ...outcome, type: 'too-few', silent }, actions: [] }
-  if (context.nowMs < confirmation.askAtMs) return { outcome: undefined, actions: [] }
-  confirmation.askAtMs = askAgainAt(confirmation, PROPOSE_AGAIN_MS, context.nowMs)
+  if (context.nowMs < confirmation.queryAtMs) return { outcome: undefined, actions: [] }
+  confirmation.queryAtMs = nextRetryMs(confirmation, PROPOSE_RETRY_MS, context.nowMs)
   const entry = writeEntry({ id: record.id, best: { record, receipts }, rivals: [], forks: [] })
   const message = { type: 'ref-push', token: TOKEN_OFFSET + request, entry } as const
-  const unheard = witnessesOf(update).filter((peer) => !confirmation.answers.has(peer))
-  return { outcome: undefined, actions: unheard.flatMap((to) => post(refs, context, to, message)) }
+  const unanswered = witnessesOf(update).filter((peer) => !confirmation.answers.has(peer))
+  return { outcome: undefined, actions: unanswered.flatMap((to) => sendTo(refs, context, to, message)) }
 }
 
 const groupsOf = ({ record }: Update) => [...record.voters, record.electorate]
@@ -60,16 +60,19 @@ const witnessesOf = (update: Update): PeerId[] => [...new Set(groupsOf(update).f
 const isOnline = ({ holders }: RefContext, peer: PeerId) => holders.standing.get(peer)?.online === true
 
 /** A settlement that supersedes the record needs a majority of each of these groups. */
-function hasMajority(update: Update, counts: (peer: PeerId) => boolean): boolean {
-  return groupsOf(update).some((group) => group.filter(counts).length >= majorityOf(group))
+function hasMajority(update: Update, isCounted: (peer: PeerId) => boolean): boolean {
+  return groupsOf(update).some((group) => group.filter(isCounted).length >= majorityOf(group))
 }
 
-function begin(context: RefContext, { record, receipts, refusals, startedMs }: Update): Confirmation {
+function beginConfirmation(
+  context: RefContext,
+  { record, receipts, refusals, startedMs }: Update
+): Confirmation {
   const { nowMs } = context
   const mayVote = (peer: PeerId) => receipts.has(peer) || (isOnline(context, peer) && !refusals.has(peer))
   const mayBeUnanimous = hasFastPath(record) && votersOf(record).every(mayVote)
-  const waitMs = Math.min(PROPOSE_AGAIN_MS, Math.max(UNANIMITY_MS, nowMs - startedMs))
-  return { startedMs: nowMs, askAtMs: nowMs + (mayBeUnanimous ? waitMs : 0), answers: new Map() }
+  const waitMs = Math.min(PROPOSE_RETRY_MS, Math.max(UNANIMITY_MS, nowMs - startedMs))
+  return { startedMs: nowMs, queryAtMs: nowMs + (mayBeUnanimous ? waitMs : 0), answers: new Map() }
 }
 
 function isDecided({ table }: Refs, update: Update, { answers }: Confirmation): boolean {
@@ -93,21 +96,22 @@ function failureOf(
   const best = knownRef(table, update.record.id)?.entry.best
   if (best !== undefined && compareRefs(best.record, update.record) > 0) return []
   const waitedMs = context.nowMs - startedMs
-  const mayCome = hasMajority(update, (peer) => answers.get(peer) ?? isOnline(context, peer))
-  if ([...answers.values()].includes(false) && (!mayCome || waitedMs >= SPLIT_MS)) return []
-  if (context.nowMs < update.startedMs + (mayCome ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) return undefined
+  const isQuorumPossible = hasMajority(update, (peer) => answers.get(peer) ?? isOnline(context, peer))
+  if ([...answers.values()].includes(false) && (!isQuorumPossible || waitedMs >= SPLIT_MS)) return []
+  if (context.nowMs < update.startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS))
+    return undefined
   return witnessesOf(update).filter((peer) => !answers.has(peer))
 }
 
 /** A voter has stored the receipts. Only an entry that it shows from now on is conclusive. */
-export function onStored(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
+export function onConfirmationAck(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
   const update = refs.updates.get(token - TOKEN_OFFSET)
   if (update?.confirmation === undefined) return []
-  return post(refs, context, from, { type: 'ref-query', token, id: update.record.id })
+  return sendTo(refs, context, from, { type: 'ref-query', token, id: update.record.id })
 }
 
 /** Records a voter's answer, and returns the update that it concerns. */
-export function onShown(
+export function onConfirmationEntry(
   refs: Refs,
   context: RefContext,
   from: PeerId,
@@ -116,9 +120,9 @@ export function onShown(
   const update = refs.updates.get(token - TOKEN_OFFSET)
   if (update?.confirmation === undefined || update.record.id !== id) return { update: undefined, actions: [] }
   const known = verifyEntry(refs.table, entry)
-  const objects = known.some(
+  const votedForSuperseding = known.some(
     ({ record, receipts }) => receipts.has(from) && supersedes(record, update.record, known)
   )
-  update.confirmation.answers.set(from, known[0]?.record.hash === update.record.hash && !objects)
-  return { update, actions: takeRecords(refs, context, holdRef(refs.table, id, true), known) }
+  update.confirmation.answers.set(from, known[0]?.record.hash === update.record.hash && !votedForSuperseding)
+  return { update, actions: mergeRecords(refs, context, holdRef(refs.table, id, true), known) }
 }

@@ -13,7 +13,7 @@ import { directoryRecord, knownRef } from './table.ts'
 import { type Eligibility, witnessOf } from './voter-state.ts'
 
 /** Wait for the other online voters once a majority has answered, ms. Short, because one may be frozen. */
-export const REST_WAIT_MS = 250
+export const STRAGGLER_WAIT_MS = 250
 
 /** Nodes that are asked in place of the registrars. As many as a name has voters by default. */
 const STAND_INS = 5
@@ -21,7 +21,11 @@ const STAND_INS = 5
 type Group = readonly PeerId[]
 
 /** The result of the rollback check in these groups, whose members become witnesses. */
-export function checkIn({ voter, table }: Refs, context: RefContext, groups: readonly Group[]): Eligibility {
+export function rollbackCheckIn(
+  { voter, table }: Refs,
+  context: RefContext,
+  groups: readonly Group[]
+): Eligibility {
   const { self } = table
   const own = groups.filter((group) => group.includes(self))
   const hasAnswered = (peer: PeerId) => peer === self || witnessOf(voter, peer).hasAnswered
@@ -32,28 +36,32 @@ export function checkIn({ voter, table }: Refs, context: RefContext, groups: rea
     return hasMajorities(own, (peer) => hasAnswered(peer) || online.includes(peer)) ? 'checking' : 'abstains'
   }
   const isAwaited = (peer: PeerId) =>
-    context.nowMs < (witnessOf(voter, peer).firstSentMs ?? context.nowMs) + REST_WAIT_MS
+    context.nowMs < (witnessOf(voter, peer).firstSentMs ?? context.nowMs) + STRAGGLER_WAIT_MS
   return online.some(isAwaited) ? 'checking' : 'counts'
 }
 
 /** Whether this node may lack commits of the name that it has voted for. */
-export function hasLost({ voter, table }: Refs, id: string): boolean {
+export function hasLostState({ voter, table }: Refs, id: string): boolean {
   if (voter.isBehind) return voter.catchUp?.recovered.has(id) !== true
   return table.stored.get(id)?.ballot.floor === LOST_FLOOR
 }
 
 /** Whether this node's entry of a name counts, or the fact that it has none. */
 export function eligibilityFor(refs: Refs, context: RefContext, id: string): Eligibility {
-  if (hasLost(refs, id)) return 'abstains'
+  if (hasLostState(refs, id)) return 'abstains'
   const best = knownRef(refs.table, id)?.entry.best
-  return checkIn(refs, context, best === undefined ? registrarsOf(refs, context) : [best.record.electorate])
+  return rollbackCheckIn(
+    refs,
+    context,
+    best === undefined ? registrarsOf(refs, context) : [best.record.electorate]
+  )
 }
 
 /** Whether this node's list of names counts. */
 export function eligibilityToList(refs: Refs, context: RefContext): Eligibility {
   const { isBehind, catchUp } = refs.voter
-  if (isBehind || [...(catchUp?.blocked ?? [])].some((id) => hasLost(refs, id))) return 'abstains'
-  return checkIn(refs, context, registrarsOf(refs, context))
+  if (isBehind || [...(catchUp?.blocked ?? [])].some((id) => hasLostState(refs, id))) return 'abstains'
+  return rollbackCheckIn(refs, context, registrarsOf(refs, context))
 }
 
 /** A node without a directory may have lost it, so some online nodes stand in for its registrars. */
@@ -69,8 +77,8 @@ function registrarsOf({ table }: Refs, { holders }: RefContext): Group[] {
  */
 export function canVote(refs: Refs, peer: PeerId, id: string): boolean {
   if (peer !== refs.table.self) return refs.voter.witnesses.get(peer)?.isBehind !== true
-  const held = refs.table.stored.get(id)
-  return !hasLost(refs, id) && (held === undefined || !isBelowFloor(held))
+  const local = refs.table.stored.get(id)
+  return !hasLostState(refs, id) && (local === undefined || !isBelowFloor(local))
 }
 
 /** The nodes that count in no quorum until they have caught up, this one included. They may be offline. */

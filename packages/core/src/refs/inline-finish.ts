@@ -19,7 +19,7 @@ const POLL_MS = 10
 export function watchInline(refs: Refs, context: RefStage, request: number, record: RefRecord): RefAction[] {
   const { waits } = refs.inline
   if (waits.size >= UPDATES_MAX) return [{ type: 'ref-unstored', request }]
-  const wait = { record, startedMs: context.nowMs, askAtMs: context.nowMs }
+  const wait = { record, startedMs: context.nowMs, queryAtMs: context.nowMs }
   waits.set(request, wait)
   return advanceWait(refs, context, request, wait)
 }
@@ -40,10 +40,10 @@ export function advanceWait(refs: Refs, context: RefStage, request: number, wait
         : { type: 'refused', record, receipts: [], refusals: [] }
     return [{ type: 'ref-updated', request, outcome }]
   }
-  if (nowMs < wait.askAtMs) return []
+  if (nowMs < wait.queryAtMs) return []
   const voters = votersOf(record)
   if (nowMs < startedMs + WATCH_MS) {
-    wait.askAtMs = Math.min(startedMs + WATCH_MS, nowMs + Math.max(POLL_MS, nowMs - startedMs))
+    wait.queryAtMs = Math.min(startedMs + WATCH_MS, nowMs + Math.max(POLL_MS, nowMs - startedMs))
     const message = { type: 'ref-query', token: request, id: record.id } as const
     return voters.filter((peer) => peer !== table.self).map((to) => ({ type: 'send', to, message }))
   }

@@ -5,7 +5,7 @@ import type { RefMessage } from './messages.ts'
 import { type KnownRef, readEntry, recordsOf } from './rules/entry.ts'
 import { isInline, toLogged, withoutVerification } from './rules/inline.ts'
 import { votersOf } from './rules/update.ts'
-import { type RefAction, type RefStage, type Refs, takeRecords } from './state.ts'
+import { mergeRecords, type RefAction, type RefStage, type Refs } from './state.ts'
 import { verifyEntry } from './table.ts'
 import { considerProposal } from './voter.ts'
 
@@ -48,12 +48,12 @@ export function onCommitted(
   { id, hash, receipts, isOnHolders }: RefMessage & { type: 'ref-committed' }
 ): RefAction[] {
   const { table, upkeep } = refs
-  const held = table.stored.get(id)
-  if (held === undefined || upkeep.shared === undefined) return []
+  const local = table.stored.get(id)
+  if (local === undefined || upkeep.shared === undefined) return []
   const released: RefAction[] = isOnHolders ? [{ type: 'release-blocks', hash }] : []
-  const known = recordsOf(held.entry).find(({ record }) => record.hash === hash)
+  const known = recordsOf(local.entry).find(({ record }) => record.hash === hash)
   if (known === undefined || known.record.owner !== upkeep.shared) return released
   const entry = { records: [{ record: known.record.bytes, receipts }] }
-  const records = readEntry(entry, table.network, withoutVerification(table.crypto), held.entry)
-  return [...takeRecords(refs, context, held, records), ...released]
+  const records = readEntry(entry, table.network, withoutVerification(table.crypto), local.entry)
+  return [...mergeRecords(refs, context, local, records), ...released]
 }

@@ -80,7 +80,7 @@ export interface ListContext {
   holders: Holders
   nowMs: number
   /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
-  isOver(known: KnownRef): boolean
+  isExpired(known: KnownRef): boolean
   /** Whether this node's own names count towards the quorums of a listing. */
   eligibility(): Eligibility
 }
@@ -92,7 +92,7 @@ export function startListing(
   context: ListContext,
   { request, owner }: { request: number; owner: PeerId | undefined }
 ): ListAction[] {
-  const { holders, nowMs, isOver } = context
+  const { holders, nowMs, isExpired } = context
   const records: Listing['records'] = new Map()
   const others = onlineMembers(holders).filter((peer) => peer !== table.self)
   const silent = state.listings.size < LISTS_MAX ? [] : others
@@ -112,21 +112,21 @@ export function startListing(
   for (const { entry } of table.stored.values()) {
     const rival = pendingOf(entry)
     if (rival !== undefined) addPending(listing, rival.record)
-    if (entry.best === undefined || isOver(entry.best)) continue
+    if (entry.best === undefined || isExpired(entry.best)) continue
     listing.seen.add(entry.best.record.hash)
     const { record } = entry.best
     addListed(listing, { ...record, record })
   }
-  if (waiting.size === 0) return [listed(listing, context, silent)]
+  if (waiting.size === 0) return [listingResult(listing, context, silent)]
   const token = state.nextToken++
   state.listings.set(token, listing)
   const message = { type: 'ref-list' as const, token, owner, after: undefined }
   return others.map((to) => ({ type: 'send', to, message }))
 }
 
-function addListed({ owner, records }: Listing, listed: Listed & ListedRef): void {
-  if (owner !== undefined && listed.owner !== owner) return
-  const { id, epoch, sequence, bytes, record } = listed
+function addListed({ owner, records }: Listing, listingResult: Listed & ListedRef): void {
+  if (owner !== undefined && listingResult.owner !== owner) return
+  const { id, epoch, sequence, bytes, record } = listingResult
   const known = records.get(id)
   if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
   records.set(id, { epoch, sequence, bytes, record })
@@ -142,7 +142,7 @@ function addPending(listing: Listing, { id, owner, name }: Named): void {
   if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
 }
 
-function listed(listing: Listing, context: ListContext, silent: PeerId[]): ListAction {
+function listingResult(listing: Listing, context: ListContext, silent: PeerId[]): ListAction {
   const { request, self, records, responders, abstained, pending } = listing
   if (context.eligibility() !== 'counts') abstained.add(self)
   return {
@@ -163,39 +163,39 @@ export function endListings(state: Listings, context: ListContext): ListAction[]
     const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
     if (silent.length < listing.waiting.size) continue
     state.listings.delete(token)
-    actions.push(listed(listing, context, silent))
+    actions.push(listingResult(listing, context, silent))
   }
   return actions
 }
 
 export function listPage(
   table: RefTable,
-  { isOver }: Pick<ListContext, 'isOver'>,
-  queried: RefMessage & { type: 'ref-list' }
+  { isExpired }: Pick<ListContext, 'isExpired'>,
+  request: RefMessage & { type: 'ref-list' }
 ): RefMessage {
-  const { token, owner, after } = queried
+  const { token, owner, after } = request
   const ids = storedIds(table).filter((id) => after === undefined || id > after)
   const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
   let size = 0
-  let last: string | undefined
+  let lastId: string | undefined
   for (const id of ids) {
     const { entry } = table.stored.get(id) as HeldRef
-    const known = [entry.best && !isOver(entry.best) ? entry.best : undefined, pendingOf(entry)]
-    const more = known
+    const known = [entry.best && !isExpired(entry.best) ? entry.best : undefined, pendingOf(entry)]
+    const batch = known
       .filter((one) => one !== undefined)
       .filter(({ record }) => owner === undefined || record.owner === owner)
       .map(({ record, receipts }) => ({
         record: record.bytes,
         receipts: [...receipts.values()].map(({ bytes }) => bytes)
       }))
-    if (more.length === 0) continue
-    for (const { record, receipts } of more)
+    if (batch.length === 0) continue
+    for (const { record, receipts } of batch)
       size += receipts.reduce((sum, one) => sum + one.length + 2, record.length + 8)
-    if (records.length + more.length > LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0)) {
-      return { type: 'ref-listed', token, records, next: last }
+    if (records.length + batch.length > LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0)) {
+      return { type: 'ref-listed', token, records, next: lastId }
     }
-    records.push(...more)
-    last = id
+    records.push(...batch)
+    lastId = id
   }
   return { type: 'ref-listed', token, records, next: undefined }
 }
@@ -205,12 +205,12 @@ export function onListed(
   table: RefTable,
   context: ListContext,
   from: PeerId,
-  { token: marked, records, next }: RefMessage & { type: 'ref-listed' }
+  { token: flaggedToken, records, next }: RefMessage & { type: 'ref-listed' }
 ): ListAction[] {
-  const token = marked % ABSTAINED
+  const token = flaggedToken % ABSTAINED
   const listing = state.listings.get(token)
   if (listing === undefined || !listing.waiting.has(from)) return []
-  if (isAbstention(marked)) listing.abstained.add(from)
+  if (isAbstention(flaggedToken)) listing.abstained.add(from)
   for (const { record, receipts } of records) {
     const hash = toHex(table.crypto.sha256(record))
     if (listing.seen.has(hash)) continue
@@ -229,7 +229,7 @@ export function onListed(
   listing.responders.push(from)
   if (listing.waiting.size > 0) return []
   state.listings.delete(token)
-  return [listed(listing, context, [])]
+  return [listingResult(listing, context, [])]
 }
 
 /**

@@ -22,18 +22,18 @@ import { withoutVerification } from './rules/inline.ts'
 import { standsAlone } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
 import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
-import { newUpdate, outcomeOf, toAsk, UPDATES_MAX, type Update, votersOf } from './rules/update.ts'
+import { newUpdate, outcomeOf, UPDATES_MAX, type Update, votersOf, votersToSend } from './rules/update.ts'
 import {
-  type AfterKept,
+  type AfterPersist,
+  mergeRecords,
   persist,
-  post,
   type RefAction,
   type RefContext,
   type RefEvent,
   type RefStage,
   type Refs,
-  take,
-  takeRecords
+  sendTo,
+  take
 } from './state.ts'
 import { holdRef, knownRef, mayHaveMoreVoters, onlineCarriers, onlineSlotCarriers } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
@@ -41,8 +41,8 @@ import { releaseVote, voteAtOnce } from './voter.ts'
 /** Reconfigurations started per scan. */
 const RENEWALS_MAX = 8
 /** First and longest backoff after a reconfiguration that changed nothing, ms. */
-const RENEW_AGAIN_MS = 2_000
-const RENEW_AGAIN_MAX_MS = 60_000
+const RENEW_RETRY_MS = 2_000
+const RENEW_RETRY_MAX_MS = 60_000
 
 export function propose(
   refs: Refs,
@@ -57,28 +57,28 @@ export function propose(
     } as const
     return [{ type: 'ref-updated', request, outcome }]
   }
-  const held = holdRef(refs.table, record.id, true)
-  const taken = takeRecords(refs, context, held, [{ record, receipts: new Map() }])
-  const known = recordsOf(held.entry).find((one) => one.record.hash === record.hash)
-  const chain = chainOf(held.entry, record)
-  const pending = { request, early: mayGoAhead(refs, record) }
+  const local = holdRef(refs.table, record.id, true)
+  const merged = mergeRecords(refs, context, local, [{ record, receipts: new Map() }])
+  const known = recordsOf(local.entry).find((one) => one.record.hash === record.hash)
+  const chain = chainOf(local.entry, record)
+  const pending = { request, sendsEarly: maySendBeforePersist(refs, record) }
   const update = newUpdate(pending, known ?? { record, receipts: new Map() }, chain, context.nowMs)
   refs.updates.set(request, update)
   const logged = event.blocks === undefined ? [] : startInlineWrite(refs, context, update, event.blocks)
-  const voted = voteAtOnce(refs, context, held, { record, chain })
-  const kept = persist(refs, held, { type: 'update', request, id: record.id, hash: record.hash, voted })
-  return [...taken, ...logged, ...kept, ...advance(refs, context, update)]
+  const voted = voteAtOnce(refs, context, local, { record, chain })
+  const persisted = persist(refs, local, { type: 'update', request, id: record.id, hash: record.hash, voted })
+  return [...merged, ...logged, ...persisted, ...advanceUpdate(refs, context, update)]
 }
 
 /**
  * Whether a record may be sent before it is durable here. After a crash its voters report it like any other.
  * The first record under this node's own key must wait: the node could forget it and create the name twice.
  */
-function mayGoAhead({ table }: Refs, { owner, predecessors }: RefRecord): boolean {
+function maySendBeforePersist({ table }: Refs, { owner, predecessors }: RefRecord): boolean {
   return owner !== table.self || predecessors.length > 0
 }
 
-export function advance(refs: Refs, context: RefStage, update: Update): RefAction[] {
+export function advanceUpdate(refs: Refs, context: RefStage, update: Update): RefAction[] {
   const actions: RefAction[] = []
   const { record, request } = update
   if (refs.updates.get(request) !== update) return []
@@ -87,21 +87,22 @@ export function advance(refs: Refs, context: RefStage, update: Update): RefActio
   for (const [peer, receipt] of knownRecord?.receipts ?? []) update.receipts.set(peer, receipt)
   const write = refs.inline.writes.get(request)
   const { againAtMs } = update
-  const targets = toAsk(update, context.nowMs)
+  const targets = votersToSend(update, context.nowMs)
   if (write !== undefined && update.againAtMs !== againAtMs) {
     const proposal = proposalOf(update)
     const { self } = refs.table
     actions.push(...sendInline(refs, context, { update, write, proposal }))
     const hasVoted = knownRef(refs.table, record.id)?.ballot.vote?.hash === record.hash
     if (targets.includes(self) && (update.kept || !hasVoted))
-      actions.push(...post(refs, context, self, proposal))
+      actions.push(...sendTo(refs, context, self, proposal))
   } else if (targets.length > 0) {
     const proposal = proposalOf(update)
-    for (const to of targets) actions.push(...post(refs, context, to, proposal))
+    for (const to of targets) actions.push(...sendTo(refs, context, to, proposal))
   }
   const isOnline = (peer: PeerId) => context.holders.standing.get(peer)?.online === true
-  const voted = refs.updates.get(request) === update ? outcomeOf(update, context.nowMs, isOnline) : undefined
-  const { outcome, actions: confirming } = confirm(refs, context, update, voted)
+  const voteOutcome =
+    refs.updates.get(request) === update ? outcomeOf(update, context.nowMs, isOnline) : undefined
+  const { outcome, actions: confirming } = confirm(refs, context, update, voteOutcome)
   actions.push(...confirming)
   if (outcome === undefined) return actions
   if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, context, { update, write }))
@@ -126,12 +127,15 @@ function proposalOf({
   request,
   record,
   receipts,
-  chain: past
+  chain: ancestors
 }: Update): RefMessage & { type: 'ref-propose' } {
   const votes = [...receipts.values()].map(({ bytes }) => bytes)
-  const own = votes.reduce((sum, { length }) => sum + length + 2, record.bytes.length)
-  const bytesMax = Math.min(ENTRY_BYTES_MAX, PROPOSAL_BYTES_MAX - own)
-  const chain = writeEntry({ id: record.id, best: undefined, rivals: [...past], forks: [] }, bytesMax).records
+  const ownBytes = votes.reduce((sum, { length }) => sum + length + 2, record.bytes.length)
+  const bytesMax = Math.min(ENTRY_BYTES_MAX, PROPOSAL_BYTES_MAX - ownBytes)
+  const chain = writeEntry(
+    { id: record.id, best: undefined, rivals: [...ancestors], forks: [] },
+    bytesMax
+  ).records
   return { type: 'ref-propose', token: request, record: record.bytes, receipts: votes, chain }
 }
 
@@ -150,18 +154,18 @@ export function onVote(
   if (update === undefined) return onLateVote(refs, context, receipt)
   if (receipt.hash !== update.record.hash || !votersOf(update.record).includes(from)) return []
   update.receipts.set(from, receipt)
-  const held = holdRef(table, update.record.id, true)
-  const taken = takeRecords(refs, context, held, [
+  const local = holdRef(table, update.record.id, true)
+  const merged = mergeRecords(refs, context, local, [
     { record: update.record, receipts: new Map([[from, receipt]]) }
   ])
-  return [...taken, ...advance(refs, context, update)]
+  return [...merged, ...advanceUpdate(refs, context, update)]
 }
 
 /** A holder that does not vote has logged its blocks of an inline record. */
 export function onLogged(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
   recordInlineAnswer(refs, context, from, token)
   const update = refs.updates.get(token)
-  return update === undefined ? [] : advance(refs, context, update)
+  return update === undefined ? [] : advanceUpdate(refs, context, update)
 }
 
 /**
@@ -171,18 +175,18 @@ export function onLogged(refs: Refs, context: RefStage, from: PeerId, token: num
 function onLateVote(refs: Refs, context: RefStage, receipt: RefReceipt): RefAction[] {
   const { table } = refs
   const { hash, voter } = receipt
-  const held = table.stored.get(table.recent.get(hash) ?? '')
-  const best = held?.entry.best
-  if (held === undefined || best?.record.hash !== hash || best.receipts.has(voter)) return []
+  const local = table.stored.get(table.recent.get(hash) ?? '')
+  const best = local?.entry.best
+  if (local === undefined || best?.record.hash !== hash || best.receipts.has(voter)) return []
   const voters = votersOf(best.record)
   if (!voters.includes(voter)) return []
-  const taken = takeRecords(refs, context, held, [
+  const merged = mergeRecords(refs, context, local, [
     { record: best.record, receipts: new Map([[voter, receipt]]) }
   ])
-  if (!voters.every((peer) => best.receipts.has(peer))) return taken
+  if (!voters.every((peer) => best.receipts.has(peer))) return merged
   // A single late voter already has all other receipts.
-  const isAlone = voters.length - majorityOf(voters) === 1
-  return [...taken, ...pushToCarriers(refs, context, held.entry.id, isAlone ? [voter] : [])]
+  const isOnlyLateVoter = voters.length - majorityOf(voters) === 1
+  return [...merged, ...pushToCarriers(refs, context, local.entry.id, isOnlyLateVoter ? [voter] : [])]
 }
 
 /** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
@@ -190,18 +194,18 @@ function pushToCarriers(
   refs: Refs,
   { holders }: RefContext,
   id: string,
-  but: readonly PeerId[] = []
+  except: readonly PeerId[] = []
 ): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
-  const to = onlineCarriers(refs.table, holders, id).filter((peer) => !but.includes(peer))
+  const to = onlineCarriers(refs.table, holders, id).filter((peer) => !except.includes(peer))
   if (to.length === 0) return []
   const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(entry) }
   return to.map((peer) => ({ type: 'send', to: peer, message }))
 }
 
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
-export function renewals(refs: Refs, { holders, nowMs }: RefContext): RefAction[] {
+export function dueReconfigurations(refs: Refs, { holders, nowMs }: RefContext): RefAction[] {
   const { table, updates, settled } = refs
   const versions = { table: table.version, view: holders.version, roster: refs.roster?.version ?? 0 }
   const isSameView = settled?.view === versions.view && settled.roster === versions.roster
@@ -212,15 +216,15 @@ export function renewals(refs: Refs, { holders, nowMs }: RefContext): RefAction[
   for (const [id, { entry }] of table.stored) {
     const record = entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
-    if (!isDue(refs, holders, record)) {
+    if (!isReconfigurationDue(refs, holders, record)) {
       refs.renewals.delete(id)
       continue
     }
     isSettled = false
-    const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_AGAIN_MS }
+    const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_RETRY_MS }
     if (nowMs < atMs) continue
-    const longer = Math.min(2 * waitMs, RENEW_AGAIN_MAX_MS)
-    refs.renewals.set(id, { atMs: nowMs + waitMs, waitMs: longer })
+    const nextWaitMs = Math.min(2 * waitMs, RENEW_RETRY_MAX_MS)
+    refs.renewals.set(id, { atMs: nowMs + waitMs, waitMs: nextWaitMs })
     actions.push({ type: 'renew-ref', owner: record.owner, name: record.name })
     if (actions.length === RENEWALS_MAX) break
   }
@@ -238,7 +242,11 @@ function abandonedCreation(
     : undefined
 }
 
-function isDue({ table, upkeep, roster, directory }: Refs, holders: Holders, record: RefRecord): boolean {
+function isReconfigurationDue(
+  { table, upkeep, roster, directory }: Refs,
+  holders: Holders,
+  record: RefRecord
+): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
   if (id === directory?.id || (owner !== table.self && owner !== upkeep.shared)) return false
   // A removed name stays in the directory, and its voters decide whether it exists.
@@ -258,26 +266,26 @@ function isDue({ table, upkeep, roster, directory }: Refs, holders: Holders, rec
 }
 
 /** The local write of a proposed record has finished or failed. */
-export function onUpdateKept(
+export function onUpdatePersisted(
   refs: Refs,
   context: RefStage,
-  after: AfterKept & { type: 'update' },
+  after: AfterPersist & { type: 'update' },
   { atMs, failed }: { atMs: number; failed?: string }
 ): RefAction[] {
   const { request, id, voted } = after
   const update = refs.updates.get(request)
   if (failed === undefined) {
     // The vote counts even if the update has ended meanwhile.
-    const taken = (voted ? releaseVote(refs, context, after, atMs)?.taken : undefined) ?? []
-    if (update === undefined) return taken
+    const merged = (voted ? releaseVote(refs, context, after, atMs)?.merged : undefined) ?? []
+    if (update === undefined) return merged
     update.kept = true
-    return [...taken, ...advance(refs, context, update)]
+    return [...merged, ...advanceUpdate(refs, context, update)]
   }
   if (update === undefined) return []
   refs.updates.delete(request)
   refs.inline.writes.delete(request)
   refs.mine.delete(id)
-  const reason = update.early
+  const reason = update.sendsEarly
     ? `${failed}; the outcome is unknown, and the update may still take effect`
     : failed
   return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
@@ -291,7 +299,7 @@ export function onRefused(
 ): RefAction[] {
   const update = refs.updates.get(message.token)
   if (update === undefined) return []
-  const taken = take(refs, context, update.record.id, message.entry)
+  const merged = take(refs, context, update.record.id, message.entry)
   update.refusals.set(from, message.why)
-  return [...taken, ...advance(refs, context, update)]
+  return [...merged, ...advanceUpdate(refs, context, update)]
 }

@@ -9,7 +9,7 @@ import { CairnError } from '../base/errors.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
 import { onAdopted, onAdoptionKept, onNamed, onNames } from './adoption.ts'
-import { onAsk, onList } from './answers.ts'
+import { onList, onQuery } from './answers.ts'
 import {
   antiEntropyDeadline,
   antiEntropyTick,
@@ -17,7 +17,7 @@ import {
   onAntiEntropyMessage
 } from './anti-entropy.ts'
 import { catchUpDeadline, catchUpTick, createCatchUp, isCatchUpToken, onCopied } from './catch-up.ts'
-import { isConfirmationToken, onShown, onStored } from './confirmation.ts'
+import { isConfirmationToken, onConfirmationAck, onConfirmationEntry } from './confirmation.ts'
 import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
@@ -37,8 +37,15 @@ import { onSpace } from './inline-support.ts'
 import { onCommitted, onInline } from './inline-voter.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
-import { advance, onLogged, onRefused, onUpdateKept, onVote, renewals } from './proposer.ts'
-import { draft, gatherTick, onEntryReply, read } from './quorum-read.ts'
+import {
+  advanceUpdate,
+  dueReconfigurations,
+  onLogged,
+  onRefused,
+  onUpdatePersisted,
+  onVote
+} from './proposer.ts'
+import { onEntryReply, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
 import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import {
   onBoot,
@@ -55,20 +62,20 @@ import type { KnownRef } from './rules/entry.ts'
 import { createInlineCommits } from './rules/inline.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
-import { nextOf } from './rules/update.ts'
+import { updateDeadline } from './rules/update.ts'
 import {
+  mergePushedEntry,
   persistDue,
-  post,
   type RefAction,
   type RefContext,
   type RefEvent,
   type RefStage,
   type Refs,
-  take,
-  takeUnasked
+  sendTo,
+  take
 } from './state.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
-import { onPropose, onVoteKept } from './voter.ts'
+import { onPropose, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
@@ -108,7 +115,7 @@ export function createRefs(
   const refs: Refs = {
     table: createRefTable({ ...table, network: options.network, directoryId: directory?.id }),
     directory,
-    spread: createAntiEntropy(nowMs),
+    antiEntropy: createAntiEntropy(nowMs),
     upkeep: createRefGc(options.shared, nowMs),
     inline: createInlineCommits(),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
@@ -117,11 +124,11 @@ export function createRefs(
     markReplies: [],
     startedMs: nowMs,
     updates: new Map(),
-    gathers: new Map(),
+    reads: new Map(),
     loads: new Map(),
     rto: createRtoEstimator(),
     kept: new Map(),
-    unkept: new Map(),
+    dirty: new Map(),
     mine: new Set(),
     nextToken: 1,
     renewAtMs: nowMs + RENEW_POLL_MS,
@@ -163,12 +170,12 @@ export function bestRef({ table }: Refs, id: string): RefRecord | undefined {
 }
 
 export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefAction[] {
-  const context = stageOf(refs, outer)
+  const context = withLoopback(refs, outer)
   switch (event.type) {
     case 'ref-read':
-      return read(refs, context, event)
+      return startRead(refs, context, event)
     case 'ref-draft':
-      return draft(refs, context, event)
+      return startDraft(refs, context, event)
     case 'ref-propose':
       return registerAndPropose(refs, context, event)
     case 'ref-finish':
@@ -177,10 +184,10 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
       refs.inline.hasSpace = event.hasSpace
       return []
     case 'ref-list':
-      return startListing(refs.spread, refs.table, spreadContext(refs, context), event)
+      return startListing(refs.antiEntropy, refs.table, antiEntropyContext(refs, context), event)
     case 'ref-persisted':
       setClock(refs.upkeep, event.atMs, context.nowMs)
-      return kept(refs, context, event)
+      return onPersisted(refs, context, event)
     case 'ref-collected':
       onTidied(refs.upkeep, event, context.nowMs)
       return []
@@ -207,16 +214,19 @@ export function onRefMessage(
   message: RefMessage
 ): RefAction[] {
   try {
-    return receive(refs, stageOf(refs, context), from, message)
+    return receive(refs, withLoopback(refs, context), from, message)
   } catch (error) {
     if (CairnError.is(error)) return []
     throw error
   }
 }
 
-function stageOf(refs: Refs, context: RefContext): RefStage {
-  const stage: RefStage = { ...context, receive: (from, message) => receive(refs, stage, from, message) }
-  return stage
+function withLoopback(refs: Refs, context: RefContext): RefStage {
+  const loopback: RefStage = {
+    ...context,
+    receive: (from, message) => receive(refs, loopback, from, message)
+  }
+  return loopback
 }
 
 /**
@@ -226,10 +236,10 @@ const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-expiry-poll', 
 
 function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessage): RefAction[] {
   if (message.type === 'ref-push-ack' && isConfirmationToken(message.token))
-    return onStored(refs, context, from, message.token)
+    return onConfirmationAck(refs, context, from, message.token)
   if (message.type === 'ref-entry' && isConfirmationToken(message.token)) {
-    const { update, actions } = onShown(refs, context, from, message)
-    return update === undefined ? actions : [...actions, ...advance(refs, context, update)]
+    const { update, actions } = onConfirmationEntry(refs, context, from, message)
+    return update === undefined ? actions : [...actions, ...advanceUpdate(refs, context, update)]
   }
   if ((message.type === 'ref-entry' || message.type === 'ref-listed') && isCatchUpToken(message.token))
     return onCopied(refs, context, from, message)
@@ -250,10 +260,12 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
     case 'ref-space':
       return onSpace(refs, from, message)
     case 'ref-query':
-      return onAsk(refs, context, from, message)
+      return onQuery(refs, context, from, message)
     case 'ref-list': {
-      const isOver = isCatchUpToken(message.token) ? () => false : spreadContext(refs, context).isOver
-      return onList(refs, context, { from, message }, isOver)
+      const isExpired = isCatchUpToken(message.token)
+        ? () => false
+        : antiEntropyContext(refs, context).isExpired
+      return onList(refs, context, { from, message }, isExpired)
     }
     case 'ref-entry':
       if (refs.inline.waits.has(message.token)) return take(refs, context, message.id, message.entry)
@@ -269,7 +281,7 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
     case 'ref-push': {
       const { token, entry } = message
       const after = token === undefined ? undefined : ({ type: 'taken', to: from, token } as const)
-      return takeUnasked(refs, context, entry, after)
+      return mergePushedEntry(refs, context, entry, after)
     }
     case 'ref-expiry-poll':
     case 'ref-expiry-vote':
@@ -281,9 +293,9 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
     case 'ref-next':
     case 'ref-want': {
       const actions = onAntiEntropyMessage(
-        refs.spread,
+        refs.antiEntropy,
         refs.table,
-        spreadContext(refs, context),
+        antiEntropyContext(refs, context),
         from,
         message
       )
@@ -318,7 +330,7 @@ function receiveForDirectory(
         ...onEntryReply(refs, context, from, message)
       ]
     case 'ref-find-directory':
-      return post(refs, context, from, onFindDirectory(refs, context, directory))
+      return sendTo(refs, context, from, onFindDirectory(refs, context, directory))
     case 'ref-no-directory':
       onNoDirectory(directory, from, message)
       return []
@@ -333,56 +345,61 @@ function receiveForDirectory(
 
 /** Runs what is due: read timeouts, retransmissions, reconfiguration, garbage collection and anti-entropy. */
 export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
-  const context = stageOf(refs, outer)
+  const context = withLoopback(refs, outer)
   const { nowMs } = context
   const actions = [...catchUpTick(refs, context), ...rollbackCheckTick(refs, context)]
-  for (const update of [...refs.updates.values()]) actions.push(...advance(refs, context, update))
+  for (const update of [...refs.updates.values()]) actions.push(...advanceUpdate(refs, context, update))
   for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, context, request, wait))
-  for (const gather of [...refs.gathers.values()]) actions.push(...gatherTick(refs, context, gather))
+  for (const quorumRead of [...refs.reads.values()])
+    actions.push(...quorumReadTick(refs, context, quorumRead))
   if (nowMs >= refs.renewAtMs) {
     refs.renewAtMs = nowMs + RENEW_POLL_MS
-    actions.push(...renewals(refs, context))
+    actions.push(...dueReconfigurations(refs, context))
     const { standing } = context.holders
     for (const peer of refs.loads.keys()) if (!standing.has(peer)) forgetLoad(refs.loads, peer)
-    const { shared } = refs.spread
+    const { shared } = refs.antiEntropy
     for (const peer of shared.keys()) if (!standing.has(peer)) shared.delete(peer)
   }
   if (refs.directory !== undefined) actions.push(...nameDirectoryTick(refs, context, refs.directory))
   actions.push(...refGcTick(refs.upkeep, refs.table, context))
   actions.push(...persistDue(refs, nowMs))
-  return [...actions, ...antiEntropyTick(refs.spread, refs.table, spreadContext(refs, context))]
+  return [...actions, ...antiEntropyTick(refs.antiEntropy, refs.table, antiEntropyContext(refs, context))]
 }
 
-function spreadContext(refs: Refs, context: RefContext) {
+function antiEntropyContext(refs: Refs, context: RefContext) {
   const { upkeep, table } = refs
   const { holders, nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  return { holders, nowMs, eligibility, isOver: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
+  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
 }
 
 export function refsDeadline(refs: Refs): number {
-  let next = Math.min(refs.renewAtMs, antiEntropyDeadline(refs.spread), refGcDeadline(refs.upkeep))
-  for (const update of refs.updates.values()) next = Math.min(next, nextOf(update))
-  for (const { untilMs, againAtMs, widenAtMs = untilMs } of refs.gathers.values()) {
+  let next = Math.min(refs.renewAtMs, antiEntropyDeadline(refs.antiEntropy), refGcDeadline(refs.upkeep))
+  for (const update of refs.updates.values()) next = Math.min(next, updateDeadline(update))
+  for (const { untilMs, againAtMs, widenAtMs = untilMs } of refs.reads.values()) {
     next = Math.min(next, untilMs, againAtMs, widenAtMs)
   }
-  for (const { askAtMs } of refs.inline.waits.values()) next = Math.min(next, askAtMs)
+  for (const { queryAtMs } of refs.inline.waits.values()) next = Math.min(next, queryAtMs)
   next = Math.min(next, rollbackCheckDeadline(refs), catchUpDeadline(refs))
   if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
-  const [persistAtMs = next] = refs.unkept.values()
+  const [persistAtMs = next] = refs.dirty.values()
   return Math.min(next, persistAtMs)
 }
 
-function kept(refs: Refs, context: RefStage, event: RefEvent & { type: 'ref-persisted' }): RefAction[] {
+function onPersisted(
+  refs: Refs,
+  context: RefStage,
+  event: RefEvent & { type: 'ref-persisted' }
+): RefAction[] {
   const after = refs.kept.get(event.token)
   refs.kept.delete(event.token)
   if (after === undefined) return []
   switch (after.type) {
     case 'taken':
       if (event.failed !== undefined) return []
-      return post(refs, context, after.to, { type: 'ref-push-ack', token: after.token })
+      return sendTo(refs, context, after.to, { type: 'ref-push-ack', token: after.token })
     case 'reply':
-      return event.failed === undefined ? post(refs, context, after.to, after.message) : []
+      return event.failed === undefined ? sendTo(refs, context, after.to, after.message) : []
     case 'directory':
       if (refs.directory !== undefined && event.failed === undefined) refs.directory.durable = after.hash
       return []
@@ -392,8 +409,8 @@ function kept(refs: Refs, context: RefStage, event: RefEvent & { type: 'ref-pers
     case 'voter':
       return onVoterSaved(refs, context, after, event.failed === undefined)
     case 'update':
-      return onUpdateKept(refs, context, after, event)
+      return onUpdatePersisted(refs, context, after, event)
     case 'vote':
-      return event.failed === undefined ? onVoteKept(refs, context, after, event.atMs) : []
+      return event.failed === undefined ? onVotePersisted(refs, context, after, event.atMs) : []
   }
 }

@@ -14,14 +14,14 @@ import { hasMajorities, isListed, isSameGroup, registrarGroups, unanimous } from
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import {
-  askAgainAt,
-  PROPOSE_AGAIN_MS,
+  nextRetryMs,
+  PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
   QUORUM_TIMEOUT_MS,
   UPDATES_MAX,
   type UpdateOutcome
 } from './rules/update.ts'
-import { persist, post, type RefAction, type RefStage, type Refs, take, takeRecords } from './state.ts'
+import { mergeRecords, persist, type RefAction, type RefStage, type Refs, sendTo, take } from './state.ts'
 import { directoryRecord, holdRef, knownRef, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
@@ -49,15 +49,15 @@ export function registerAndPropose(
     return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
   }
   const { nowMs } = context
-  const open: Registration = {
+  const registration: Registration = {
     proposal,
     under: undefined,
     responders: new Set(),
     startedMs: nowMs,
     againAtMs: nowMs
   }
-  directory.registrations.set(request, open)
-  return advanceRegistration(refs, context, directory, open)
+  directory.registrations.set(request, registration)
+  return advanceRegistration(refs, context, directory, registration)
 }
 
 function createsName({ table }: Refs, directory: NameDirectory, record: RefRecord): boolean {
@@ -70,19 +70,19 @@ export function advanceRegistration(
   refs: Refs,
   context: RefStage,
   directory: NameDirectory,
-  open: Registration
+  registration: Registration
 ): RefAction[] {
   const { table, roster } = refs
-  const { proposal, responders, startedMs } = open
+  const { proposal, responders, startedMs } = registration
   const { request, record } = proposal
   const { nowMs, holders } = context
-  if (directory.registrations.get(request) !== open) return []
+  if (directory.registrations.get(request) !== registration) return []
   const current = directoryRecord(table)
-  if (current?.hash !== open.under) {
+  if (current?.hash !== registration.under) {
     // A registrar that answered under an earlier record may have adopted more names since.
     responders.clear()
-    open.under = current?.hash
-    open.againAtMs = nowMs
+    registration.under = current?.hash
+    registration.againAtMs = nowMs
   }
   // The directory's own first record is registered with every node.
   const groups = current === undefined ? unanimous(roster?.nodes.keys() ?? []) : registrarGroups(current)
@@ -98,20 +98,20 @@ export function advanceRegistration(
   if (hasMajorities(groups, (peer) => responders.has(peer))) {
     return end(rivals.every((rival) => includesVoters(record, rival.record)) ? undefined : refused)
   }
-  if (nowMs < open.againAtMs) return []
+  if (nowMs < registration.againAtMs) return []
   const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
-  const mayCome = hasMajorities(groups, (peer) => holders.standing.get(peer)?.online === true)
-  if (nowMs >= startedMs + (mayCome ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
+  const isQuorumPossible = hasMajorities(groups, (peer) => holders.standing.get(peer)?.online === true)
+  if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
   }
-  open.againAtMs = askAgainAt(open, PROPOSE_AGAIN_MS, nowMs)
+  registration.againAtMs = nextRetryMs(registration, PROPOSE_RETRY_MS, nowMs)
   const message: DirectoryMessage = {
     type: 'ref-register',
     token: request,
     directory: directoryBytes(refs, directory),
     entry: { records: [{ record: record.bytes, receipts: [] }] }
   }
-  return silent.flatMap((to) => post(refs, context, to, message))
+  return silent.flatMap((to) => sendTo(refs, context, to, message))
 }
 
 function includesVoters(record: RefRecord, rival: RefRecord): boolean {
@@ -126,7 +126,8 @@ export function onLookup(
 ): RefAction[] {
   return afterCheck(refs, outer, {
     eligibility: (context) => eligibilityFor(refs, context, message.id),
-    respond: (context, counts) => post(refs, context, from, lookupReply(refs, directory, message, counts))
+    respond: (context, isEligible) =>
+      sendTo(refs, context, from, lookupReply(refs, directory, message, isEligible))
   })
 }
 
@@ -135,13 +136,13 @@ function lookupReply(
   refs: Refs,
   directory: NameDirectory,
   { token, id, under }: { token: number; id: string; under: string | undefined },
-  counts: boolean
+  isEligible: boolean
 ): DirectoryMessage {
   const entry = knownRef(refs.table, id)?.entry
   const isSame = directoryRecord(refs.table)?.hash === under
   return {
     type: 'ref-lookup-reply',
-    ...{ token: counts ? token : token + ABSTAINED, id, under },
+    ...{ token: isEligible ? token : token + ABSTAINED, id, under },
     directory: isSame ? NO_ENTRY : directoryBytes(refs, directory),
     entry: entry === undefined ? NO_ENTRY : writeEntry(entry, ENTRY_BYTES_MAX - DIRECTORY_BYTES_MAX)
   }
@@ -156,7 +157,7 @@ export function onRegister(
 ): RefAction[] {
   const { table } = refs
   const actions = take(refs, context, directory.id, message.directory)
-  const under = verifyEntry(table, message.directory)[0]?.record.hash
+  const directoryHash = verifyEntry(table, message.directory)[0]?.record.hash
   const [known] = verifyEntry(table, message.entry)
   if (known === undefined) return actions
   // A node that forgot in a crash that it is a registrar would hand the name over and drop it.
@@ -165,13 +166,18 @@ export function onRegister(
     actions.push(...persist(refs, holdRef(table, directory.id, true), { type: 'directory', hash }))
   }
   const { id } = known.record
-  const held = holdRef(table, id, true)
-  actions.push(...takeRecords(refs, context, held, [known]))
+  const local = holdRef(table, id, true)
+  actions.push(...mergeRecords(refs, context, local, [known]))
   const stored = afterCheck(refs, context, {
-    eligibility: (now) => eligibilityFor(refs, now, id),
-    respond(_now, counts) {
-      const reply = lookupReply(refs, directory, { token: message.token, id, under }, counts)
-      return persist(refs, held, { type: 'reply', to: from, message: reply })
+    eligibility: (later) => eligibilityFor(refs, later, id),
+    respond(_now, isEligible) {
+      const reply = lookupReply(
+        refs,
+        directory,
+        { token: message.token, id, under: directoryHash },
+        isEligible
+      )
+      return persist(refs, local, { type: 'reply', to: from, message: reply })
     }
   })
   return [...actions, ...stored]
@@ -183,9 +189,9 @@ export function onRegistered(
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup-reply' } }
 ): RefAction[] {
-  const open = directory.registrations.get(message.token)
-  if (open?.proposal.record.id !== message.id) return []
-  const taken = take(refs, context, message.id, message.entry)
-  if (message.under === open.under) open.responders.add(from)
-  return [...taken, ...advanceRegistration(refs, context, directory, open)]
+  const registration = directory.registrations.get(message.token)
+  if (registration?.proposal.record.id !== message.id) return []
+  const merged = take(refs, context, message.id, message.entry)
+  if (message.under === registration.under) registration.responders.add(from)
+  return [...merged, ...advanceRegistration(refs, context, directory, registration)]
 }

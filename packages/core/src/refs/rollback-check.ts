@@ -6,12 +6,12 @@
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
 import { onlineMembers } from '../placement/holders.ts'
-import { hasLost, REST_WAIT_MS } from './eligibility.ts'
+import { hasLostState, STRAGGLER_WAIT_MS } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
 import { includesMark, MARKS_MAX, markStatement, recordBoot, withMark } from './rules/rollback-detection.ts'
-import { askAgainAt } from './rules/update.ts'
+import { nextRetryMs } from './rules/update.ts'
 import {
-  type AfterKept,
+  type AfterPersist,
   type DeferredRequest,
   persistSoon,
   type RefAction,
@@ -36,7 +36,7 @@ const MARK_MS_PER_WITNESS = 1_000
 /** Up to this size, every node of a private network is a witness. Beyond it only fellow voters are. */
 const ALL_WITNESS_NODES = 32
 /** Delay after a failed write, ms. */
-const SAVE_AGAIN_MS = 1_000
+const SAVE_RETRY_MS = 1_000
 /** Limits on deferred requests and on answers that await a sync. Senders repeat what is dropped. */
 const DEFERRED_MAX = 1_024
 const DEFERRED_MS = 4_000
@@ -94,7 +94,7 @@ export function announce(refs: Refs, context: RefContext): RefAction[] {
     if (nowMs >= witness.sendAtMs) {
       const message = announcementFor(refs, context, to, witness)
       witness.firstSentMs ??= nowMs
-      witness.sendAtMs = askAgainAt({ startedMs: witness.firstSentMs }, REST_WAIT_MS, nowMs)
+      witness.sendAtMs = nextRetryMs({ startedMs: witness.firstSentMs }, STRAGGLER_WAIT_MS, nowMs)
       if (message === undefined) Object.assign(witness, ANSWERED)
       else actions.push({ type: 'send', to, message })
     }
@@ -137,14 +137,14 @@ function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
 export function onVoterSaved(
   refs: Refs,
   context: RefStage,
-  { history, isBehind, replies }: AfterKept & { type: 'voter' },
+  { history, isBehind, replies }: AfterPersist & { type: 'voter' },
   isDurable: boolean
 ): RefAction[] {
   const { voter, table } = refs
   const { nowMs } = context
   const mark = latestMark({ history })
   voter.isSaving = false
-  if (!isDurable) voter.saveAtMs = nowMs + SAVE_AGAIN_MS
+  if (!isDurable) voter.saveAtMs = nowMs + SAVE_RETRY_MS
   else if (voter.announcement === undefined || latestMark(voter.announcement).count < mark.count) {
     const signature = table.crypto.sign(markStatement(table.network, mark))
     voter.announcement = { history, isBehind, signature }
@@ -235,10 +235,10 @@ export function onBoot(
   { id, boot, start }: RefMessage & { type: 'ref-boot' }
 ): RefAction[] {
   // The sender derives its floor from the sequence.
-  if (hasLost(refs, id) && id !== refs.directory?.id) return []
-  const held = refs.table.stored.get(id)
-  const known = held === undefined ? 0 : recordBoot(held.ballot, from, { boot, start })
-  const sequence = Math.max(held?.ballot.vote?.sequence ?? 0, held?.entry.best?.record.sequence ?? 0)
-  if (held !== undefined && boot > known) persistSoon(refs, context, held)
-  return [{ type: 'send', to: from, message: { type: 'ref-booted', id, boot: known, sequence } }]
+  if (hasLostState(refs, id) && id !== refs.directory?.id) return []
+  const local = refs.table.stored.get(id)
+  const highestBoot = local === undefined ? 0 : recordBoot(local.ballot, from, { boot, start })
+  const sequence = Math.max(local?.ballot.vote?.sequence ?? 0, local?.entry.best?.record.sequence ?? 0)
+  if (local !== undefined && boot > highestBoot) persistSoon(refs, context, local)
+  return [{ type: 'send', to: from, message: { type: 'ref-booted', id, boot: highestBoot, sequence } }]
 }

@@ -14,8 +14,8 @@ import type { RefRecord } from './rules/record.ts'
 import { mayHaveMoreVoters } from './table.ts'
 
 /** Bounds of the interval between two rounds of upkeep, ms. Each round asks every online node. */
-const ROUND_LEAST_MS = 5_000
-const ROUND_MOST_MS = 3_600_000
+const ROUND_MIN_MS = 5_000
+const ROUND_MAX_MS = 3_600_000
 
 export interface SiblingContext {
   readonly self: PeerId
@@ -25,7 +25,7 @@ export interface SiblingContext {
 
 /** Many rounds fit into the shortest lease, so that some may fail. */
 export function siblingRoundMs(rules: SeatRules): number {
-  return Math.min(ROUND_MOST_MS, Math.max(ROUND_LEAST_MS, checkIntervalMs({ rules })))
+  return Math.min(ROUND_MAX_MS, Math.max(ROUND_MIN_MS, checkIntervalMs({ rules })))
 }
 
 const isOffline = ({ standing }: Holders, peer: PeerId): boolean => standing.get(peer)?.online !== true

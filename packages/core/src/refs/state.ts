@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
-import type { AntiEntropy, SpreadAction } from './anti-entropy.ts'
+import type { AntiEntropy, AntiEntropyAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
 import type { Feature } from './features.ts'
 import type { ForksClaimed, RefGc, Tidied, UpkeepAction } from './gc.ts'
@@ -65,7 +65,7 @@ export type RefEvent =
   | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
 
 export type RefAction =
-  | SpreadAction
+  | AntiEntropyAction
   | UpkeepAction
   | InlineAction
   /**
@@ -113,7 +113,7 @@ export interface QuorumRead {
   own: Eligibility
   readonly isCarrier: boolean
   /** For an unknown name: the registrars that have answered under the directory record with this hash. */
-  lookup?: { under: string; answered: Set<PeerId> }
+  lookup?: { directoryHash: string; answered: Set<PeerId> }
   /** When to ask beyond the first majority. Undefined once that has happened. */
   widenAtMs: number | undefined
   againAtMs: number
@@ -121,7 +121,7 @@ export interface QuorumRead {
   untilMs: number
 }
 
-export type AfterKept =
+export type AfterPersist =
   | { type: 'vote'; id: string; hash: string; to: PeerId; token: number }
   /** `voted`: the same write holds this node's vote for it. */
   | { type: 'update'; request: number; id: string; hash: string; voted: boolean }
@@ -134,7 +134,7 @@ export type AfterKept =
 /** A request that waits for the rollback check. */
 export interface DeferredRequest {
   eligibility(context: RefContext): Eligibility
-  respond(context: RefStage, counts: boolean): RefAction[]
+  respond(context: RefStage, isEligible: boolean): RefAction[]
   readonly untilMs: number
 }
 
@@ -144,7 +144,7 @@ export interface Refs {
   readonly roster: NodeRoster | undefined
   /** Undefined where there is no roster. */
   readonly directory: NameDirectory | undefined
-  readonly spread: AntiEntropy
+  readonly antiEntropy: AntiEntropy
   readonly upkeep: RefGc
   readonly inline: InlineCommits
   readonly voter: VoterState
@@ -153,13 +153,13 @@ export interface Refs {
   readonly markReplies: RefAction[]
   readonly startedMs: number
   readonly updates: Map<number, Update>
-  readonly gathers: Map<number, QuorumRead>
+  readonly reads: Map<number, QuorumRead>
   /** Each node's response time for reads, and the timeout estimate. */
   readonly loads: Loads
   readonly rto: RtoEstimator
-  readonly kept: Map<number, AfterKept>
+  readonly kept: Map<number, AfterPersist>
   /** Refs with unwritten changes, and when each is to be written. */
-  readonly unkept: Map<string, number>
+  readonly dirty: Map<string, number>
   /** Refs whose last update was committed from here. The next one skips the quorum read. */
   readonly mine: Set<string>
   nextToken: number
@@ -188,42 +188,38 @@ export interface RefStage extends RefContext {
 }
 
 /** Sends a message to a node, which may be this one. */
-export function post(refs: Refs, context: RefStage, to: PeerId, message: RefMessage): RefAction[] {
+export function sendTo(refs: Refs, context: RefStage, to: PeerId, message: RefMessage): RefAction[] {
   return to === refs.table.self ? context.receive(to, message) : [{ type: 'send', to, message }]
 }
 
-export function persist(refs: Refs, held: HeldRef, after?: AfterKept): RefAction[] {
+export function persist(refs: Refs, local: HeldRef, after?: AfterPersist): RefAction[] {
   const token = refs.nextToken++
-  refs.unkept.delete(held.entry.id)
+  refs.dirty.delete(local.entry.id)
   if (after !== undefined) refs.kept.set(token, after)
   const awaited = after !== undefined
   const barrier = after?.type === 'adopted' ? { barrier: true } : {}
-  return [{ type: 'persist-ref', token, id: held.entry.id, bytes: stateBytes(held), awaited, ...barrier }]
+  return [{ type: 'persist-ref', token, id: local.entry.id, bytes: stateBytes(local), awaited, ...barrier }]
 }
 
 /** Schedules a write that nobody waits for. */
-export function persistSoon(
-  { unkept }: Refs,
-  { nowMs }: Pick<RefContext, 'nowMs'>,
-  { entry }: HeldRef
-): void {
-  if (!unkept.has(entry.id)) unkept.set(entry.id, nowMs + WRITE_BACK_MS)
+export function persistSoon({ dirty }: Refs, { nowMs }: Pick<RefContext, 'nowMs'>, { entry }: HeldRef): void {
+  if (!dirty.has(entry.id)) dirty.set(entry.id, nowMs + WRITE_BACK_MS)
 }
 
 /** The states that must still be written before the node stops. */
-export function unkeptRefs({ unkept, table }: Refs): { id: string; bytes: Uint8Array }[] {
-  const all = [...unkept.keys()].map((id) => table.stored.get(id))
-  return all.flatMap((held) => (held === undefined ? [] : { id: held.entry.id, bytes: stateBytes(held) }))
+export function unkeptRefs({ dirty, table }: Refs): { id: string; bytes: Uint8Array }[] {
+  const all = [...dirty.keys()].map((id) => table.stored.get(id))
+  return all.flatMap((local) => (local === undefined ? [] : { id: local.entry.id, bytes: stateBytes(local) }))
 }
 
 /** Writes the states whose write-back delay has passed. */
 export function persistDue(refs: Refs, nowMs: number): RefAction[] {
   const actions: RefAction[] = []
-  for (const [id, atMs] of refs.unkept) {
+  for (const [id, atMs] of refs.dirty) {
     if (atMs > nowMs) break // sorted by time
-    refs.unkept.delete(id)
-    const held = refs.table.stored.get(id)
-    if (held !== undefined) actions.push(...persist(refs, held))
+    refs.dirty.delete(id)
+    const local = refs.table.stored.get(id)
+    if (local !== undefined) actions.push(...persist(refs, local))
   }
   return actions
 }
@@ -232,36 +228,36 @@ export function persistDue(refs: Refs, nowMs: number): RefAction[] {
 export function take(refs: Refs, context: RefContext, id: string, received: RefEntryBytes): RefAction[] {
   if (received.records.length === 0) return []
   const { table } = refs
-  const held = holdRef(table, id, false)
-  return takeRecords(refs, context, held, readPeerEntry(refs, received))
+  const local = holdRef(table, id, false)
+  return mergeRecords(refs, context, local, readPeerEntry(refs, received))
 }
 
 /** Merges records and schedules their write. */
-export function takeRecords(
+export function mergeRecords(
   refs: Refs,
   context: Pick<RefContext, 'nowMs'>,
-  held: HeldRef,
+  local: HeldRef,
   records: readonly KnownRef[]
 ): RefAction[] {
-  const news = learnRecords(refs, held, records)
-  if (news !== undefined && held.stored) persistSoon(refs, context, held)
-  return news ?? []
+  const actions = learnRecords(refs, local, records)
+  if (actions !== undefined && local.stored) persistSoon(refs, context, local)
+  return actions ?? []
 }
 
 /** Merges records and returns the resulting actions. Undefined if nothing changed. */
 export function learnRecords(
   refs: Refs,
-  held: HeldRef,
+  local: HeldRef,
   records: readonly KnownRef[]
 ): RefAction[] | undefined {
-  const before = held.entry.best?.record
-  const forks = held.entry.forks.length
-  const hasRestoredVote = restoreVote(refs, held, records)
-  if (!learn(refs.table, held, records) && !hasRestoredVote) return undefined
-  const { id, best } = held.entry
+  const before = local.entry.best?.record
+  const forks = local.entry.forks.length
+  const hasRestoredVote = restoreVote(refs, local, records)
+  if (!learn(refs.table, local, records) && !hasRestoredVote) return undefined
+  const { id, best } = local.entry
   if (id === refs.table.directoryId) return []
-  if (best === undefined || (best.record === before && held.entry.forks.length === forks)) return []
-  const changed = { record: best.record, forks: held.entry.forks.map(({ record }) => record) }
+  if (best === undefined || (best.record === before && local.entry.forks.length === forks)) return []
+  const changed = { record: best.record, forks: local.entry.forks.map(({ record }) => record) }
   return [{ type: 'ref-changed', ...changed }]
 }
 
@@ -269,8 +265,8 @@ export function learnRecords(
  * Takes a receipt of this node's own for its vote, if it is later. Unless the floor allows for it, such a
  * receipt proves a loss that no mark shows, such as the end of the write-ahead log.
  */
-function restoreVote({ table, voter, roster }: Refs, held: HeldRef, records: readonly KnownRef[]): boolean {
-  const { ballot, entry } = held
+function restoreVote({ table, voter, roster }: Refs, local: HeldRef, records: readonly KnownRef[]): boolean {
+  const { ballot, entry } = local
   const before = ballot.vote
   for (const { record, receipts } of records) {
     if (record.id !== entry.id || !receipts.has(table.self)) continue
@@ -284,24 +280,24 @@ function restoreVote({ table, voter, roster }: Refs, held: HeldRef, records: rea
 }
 
 /** Merges a pushed entry, and starts to carry the ref if this node should. */
-export function takeUnasked(
+export function mergePushedEntry(
   refs: Refs,
   context: RefContext,
   received: RefEntryBytes,
-  after: AfterKept | undefined
+  after: AfterPersist | undefined
 ): RefAction[] {
   const { table } = refs
   const records = readPeerEntry(refs, received)
   const id = records[0]?.record.id
   if (id === undefined) return []
   const known = knownRef(table, id) ?? holdRef(table, id, false)
-  const taken = takeRecords(refs, context, known, records)
+  const merged = mergeRecords(refs, context, known, records)
   const wasStored = known.stored
-  if (!wasStored && !isStoredBy(table, context.holders, id, table.self)) return taken
-  const held = holdRef(table, id, true)
-  if (after !== undefined) return [...taken, ...persist(refs, held, after)]
-  if (!wasStored) persistSoon(refs, context, held)
-  return taken
+  if (!wasStored && !isStoredBy(table, context.holders, id, table.self)) return merged
+  const local = holdRef(table, id, true)
+  if (after !== undefined) return [...merged, ...persist(refs, local, after)]
+  if (!wasStored) persistSoon(refs, context, local)
+  return merged
 }
 
 /** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */

@@ -117,9 +117,9 @@ export function voterStateBytes({ isBehind, history, marks }: VoterState): Uint8
 
 export const latestMark = ({ history }: Pick<VoterState, 'history'>): Mark => history.at(-1) as Mark
 
-/** Adds a mark, above `least` too, which is announced once it is durable. */
-export function advanceMark(voter: VoterState, least = 0): void {
-  const count = Math.max(latestMark(voter).count, least) + 1
+/** Adds a mark, above `minCount` too, which is announced once it is durable. */
+export function advanceMark(voter: VoterState, minCount = 0): void {
+  const count = Math.max(latestMark(voter).count, minCount) + 1
   voter.history = withMark(voter.history, { start: voter.start, count })
   voter.saveAtMs = 0
 }

@@ -7,7 +7,7 @@
 import type { Reconciler } from '../anti-entropy/state.ts'
 import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, isUncounted, mayTake } from '../placement/holders.ts'
+import { actingHolders, type Holders, isUncounted, isWriteTarget } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import { isInSync } from './place-reports.ts'
 import { add, addShort, type Count, type ShortCount, takersIn } from './replica-count.ts'
@@ -72,7 +72,7 @@ function fullHolders(
 ): number {
   const isLeaving = !holders.standing.has(reconciler.self)
   const retains = (id: PeerId): boolean => {
-    if (id === reconciler.self || mayTake(holders, id) || isUncounted(holders, id)) return false
+    if (id === reconciler.self || isWriteTarget(holders, id) || isUncounted(holders, id)) return false
     return isLeaving || isInSync(reconciler, id, partition)
   }
   return actingHolders(holders, slot, replicas).filter(retains).length

@@ -10,7 +10,7 @@ import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { type Holders, mayTake, onlineMembers, vacantInMs } from '../placement/holders.ts'
+import { type Holders, isWriteTarget, onlineMembers, vacantInMs } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Fetches } from '../transfer/fetch.ts'
 import { rateOf } from '../transfer/throughput.ts'
@@ -221,7 +221,7 @@ export function addTallies(tallies: readonly Tally[]): Tally {
 
 /** Online nodes that accept new blocks. */
 export function takersIn(holders: Holders): PeerId[] {
-  return onlineMembers(holders).filter((id) => mayTake(holders, id))
+  return onlineMembers(holders).filter((id) => isWriteTarget(holders, id))
 }
 
 /** Repair ETA in ms. Undefined if too few nodes accept blocks. */

@@ -6,7 +6,7 @@ import type { PeerId } from '../base/block.ts'
 import type { Random } from '../base/random.ts'
 import { shuffle } from '../base/random.ts'
 import type { Absence, SeatAction, Voucher } from './messages.ts'
-import { type Seats, takeSeats } from './seats.ts'
+import { replaceSeats, type Seats } from './seats.ts'
 
 /** Members asked per attempt. */
 const SOURCES = 5
@@ -14,10 +14,10 @@ const SOURCES = 5
  * Initial and maximum timeout of an attempt, ms. Without a majority of replies, other members are asked with
  * twice the timeout, so that retries do not add to an overload.
  */
-const ANSWER_MS = 1_000
-const ANSWER_MOST_MS = 30_000
+const TIMEOUT_MS = 1_000
+const TIMEOUT_MAX_MS = 30_000
 /** Members that one source may list. Twice the design size. */
-const NAMED_MAX = 20_000
+const LISTED_MAX = 20_000
 
 interface Context {
   self: PeerId
@@ -31,48 +31,51 @@ export interface Bootstrap {
   /** The members asked, with their replies so far. */
   readonly replies: Map<PeerId, { seats: Voucher[]; absences: Absence[]; complete: boolean }>
   /** Whether this is a resync of a running member that has fallen behind. */
-  readonly isAgain: boolean
+  readonly isResync: boolean
   untilMs: number
   waitMs: number
 }
 
-export function createBootstrap(isAgain = false): Bootstrap {
-  return { replies: new Map(), isAgain, untilMs: Number.NEGATIVE_INFINITY, waitMs: ANSWER_MS }
+export function createBootstrap(isResync = false): Bootstrap {
+  return { replies: new Map(), isResync, untilMs: Number.NEGATIVE_INFINITY, waitMs: TIMEOUT_MS }
 }
 
 /** Runs the bootstrap, retrying with other members if too few reply or agree. Returns true when done. */
 export function bootstrapTick(
-  learning: Bootstrap,
+  bootstrap: Bootstrap,
   seats: Seats,
   { self, others, random, emit }: Context,
   nowMs: number
 ): boolean {
-  const { replies, isAgain } = learning
+  const { replies, isResync } = bootstrap
   const answers = [...replies.values()].filter(({ complete }) => complete)
   const lists = answers.map((one) => one.seats).filter((list) => list.length > 0)
-  const isOver = nowMs >= learning.untilMs
-  if (lists.length > 0 && (isOver ? 2 * answers.length > replies.size : answers.length === replies.size)) {
+  const hasTimedOut = nowMs >= bootstrap.untilMs
+  if (
+    lists.length > 0 &&
+    (hasTimedOut ? 2 * answers.length > replies.size : answers.length === replies.size)
+  ) {
     // Unseated members can provoke a resync, so it requires two thirds, like a panel.
-    const needed = isAgain ? Math.ceil((2 * lists.length) / 3) : undefined
+    const needed = isResync ? Math.ceil((2 * lists.length) / 3) : undefined
     const agreed = agreeOn(lists, ({ knownMs }) => knownMs, needed)
-    const named = new Set(lists.flatMap((list) => list.map(({ id }) => id))).size
-    if (2 * agreed.length < named) {
-      const text = `nodes disagree about the network: most know only ${agreed.length} of ${named} seats`
+    const listed = new Set(lists.flatMap((list) => list.map(({ id }) => id))).size
+    if (2 * agreed.length < listed) {
+      const text = `nodes disagree about the network: most know only ${agreed.length} of ${listed} seats`
       emit({ type: 'log', text: `${text}. Compare the node list with an operator you trust` })
     }
     if (agreed.length > 0) {
-      takeSeats(seats, agreed, nowMs)
+      replaceSeats(seats, agreed, nowMs)
       return true
     }
     replies.clear() // retry: a member that knows no seats accepts no vouchers, so it would never learn any
   }
-  if (!isOver || others.length === 0) return false
+  if (!hasTimedOut || others.length === 0) return false
   const isNew = ![...seats.attested.keys()].some((id) => id !== self)
   const sources = isNew ? others : others.filter((id) => seats.attested.has(id))
   replies.clear()
-  learning.untilMs = nowMs + learning.waitMs
-  learning.waitMs = Math.min(2 * learning.waitMs, ANSWER_MOST_MS)
-  for (const to of shuffle(random, [...sources]).slice(0, isAgain ? seats.rules.witnesses : SOURCES)) {
+  bootstrap.untilMs = nowMs + bootstrap.waitMs
+  bootstrap.waitMs = Math.min(2 * bootstrap.waitMs, TIMEOUT_MAX_MS)
+  for (const to of shuffle(random, [...sources]).slice(0, isResync ? seats.rules.witnesses : SOURCES)) {
     replies.set(to, { seats: [], absences: [], complete: false })
     emit({ type: 'send', to, message: { type: 'ask-seats' } })
   }
@@ -87,14 +90,14 @@ export function onSeats(
 ): void {
   const answer = replies.get(from)
   if (answer === undefined || answer.complete) return
-  answer.seats.push(...seats.slice(0, NAMED_MAX - answer.seats.length))
+  answer.seats.push(...seats.slice(0, LISTED_MAX - answer.seats.length))
   answer.complete = last
 }
 
 /** Handles a source's list of offline owners. Older versions send none. */
 export function onAbsences({ replies }: Bootstrap, from: PeerId, reported: readonly Absence[]): void {
   const answer = replies.get(from)
-  if (answer !== undefined) answer.absences.push(...reported.slice(0, NAMED_MAX - answer.absences.length))
+  if (answer !== undefined) answer.absences.push(...reported.slice(0, LISTED_MAX - answer.absences.length))
 }
 
 /** The offline owners and their times, by majority of the sources that listed any. */
@@ -109,15 +112,15 @@ function agreeOn<T extends { id: PeerId }>(
   order: (one: T) => number,
   needed = Math.floor(lists.length / 2) + 1
 ): T[] {
-  const named = new Map<PeerId, T[]>()
+  const listed = new Map<PeerId, T[]>()
   for (const list of lists) {
     for (const one of new Map(list.map((each) => [each.id, each])).values()) {
-      const vouchers = named.get(one.id)
-      if (vouchers === undefined) named.set(one.id, [one])
+      const vouchers = listed.get(one.id)
+      if (vouchers === undefined) listed.set(one.id, [one])
       else vouchers.push(one)
     }
   }
-  return [...named.values()]
+  return [...listed.values()]
     .filter((vouchers) => vouchers.length >= needed)
     .map((vouchers) => vouchers.sort((a, b) => order(a) - order(b))[Math.floor(vouchers.length / 2)] as T)
 }

@@ -18,17 +18,17 @@ import {
   hasReportedExpiry,
   isExpired,
   type Leases,
-  ownerCame,
-  ownerClaims,
-  ownersAlone,
-  ownerWent
+  markOwnerOffline,
+  markOwnerOnline,
+  recordDeletable,
+  recordOwnerClaim
 } from './leases.ts'
 import type { OwnedCopy, OwnedEvent, SeatAction } from './messages.ts'
 import type { SeatRules } from './rules.ts'
 
 /** Slots per page of a scan. A full scan takes a quarter of the check interval. */
 const PAGE_SLOTS = 4_096
-const WALK_PART = 4
+const SCANS_PER_CHECK = 4
 /** Replicas per page. The next scan finds the rest. */
 const PAGE_COPIES_MAX = 1_024
 /** Remembered deletions. At the limit, deletion pauses until the oldest expire. */
@@ -63,7 +63,7 @@ export interface ExpiryContext {
   /** All other live members. */
   others(): readonly PeerId[]
   /** Whether this member sees most of the network. */
-  isTogether(): boolean
+  seesMajority(): boolean
 }
 
 export function createLeaseExpiry(rules: SeatRules, nowMs: number): LeaseExpiry {
@@ -85,15 +85,15 @@ export function expiryTick(expiry: LeaseExpiry, context: ExpiryContext, nowMs: n
 /** Reports expired leases to all members, and starts a scan of the store unless one is running. */
 function checkLeases(expiry: LeaseExpiry, context: ExpiryContext, nowMs: number): SeatAction[] {
   const { leases, dropped } = expiry
-  advanceLeases(leases, { isTogether: context.isTogether() }, nowMs)
+  advanceLeases(leases, { seesMajority: context.seesMajority() }, nowMs)
   for (const [key, { untilMs }] of dropped) {
     if (untilMs > nowMs) break
     dropped.delete(key)
   }
   const owners = expiredToReport(leases, nowMs)
   // Scan once per lease in any case: an owner may have stored data without ever being a member.
-  const isWalkDue = owners.length > 0 || expiry.checks++ % CHECKS_PER_LEASE === 0
-  if (isWalkDue && expiry.fromSlot === undefined) Object.assign(expiry, { fromSlot: 0, pageDueMs: nowMs })
+  const isScanDue = owners.length > 0 || expiry.checks++ % CHECKS_PER_LEASE === 0
+  if (isScanDue && expiry.fromSlot === undefined) Object.assign(expiry, { fromSlot: 0, pageDueMs: nowMs })
   if (owners.length === 0) return []
   return context.others().map((to) => ({ type: 'send', to, message: { type: 'leases-expired', owners } }))
 }
@@ -103,7 +103,7 @@ function scanNextPage(expiry: LeaseExpiry, nowMs: number): SeatAction[] {
   if (fromSlot === undefined || listing !== undefined || nowMs < pageDueMs) return []
   const token = expiry.nextToken++
   const next = fromSlot + PAGE_SLOTS
-  const dueMs = nowMs + (checkIntervalMs(leases) * PAGE_SLOTS) / SLOTS / WALK_PART
+  const dueMs = nowMs + (checkIntervalMs(leases) * PAGE_SLOTS) / SLOTS / SCANS_PER_CHECK
   Object.assign(expiry, { listing: token, fromSlot: next < SLOTS ? next : undefined, pageDueMs: dueMs })
   const by = allExpired(leases, nowMs)
   return [{ type: 'list-owned', token, fromSlot, slots: PAGE_SLOTS, by, limit: PAGE_COPIES_MAX }]
@@ -121,12 +121,12 @@ export function onOwned(
   const { leases, dropped, going } = expiry
   for (const id of event.owners) {
     if (context.isOnline(id)) continue
-    ownerWent(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
-    ownerClaims(leases, id, nowMs)
+    markOwnerOffline(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
+    recordOwnerClaim(leases, id, nowMs)
   }
   for (const { owners } of event.copies) {
     if (owners.length > 0 && owners.every((id) => isExpired(leases, id, nowMs)))
-      ownersAlone(leases, owners, nowMs)
+      recordDeletable(leases, owners, nowMs)
   }
   const available = Math.max(0, DROPPED_MAX - dropped.size)
   const copies = event.copies.filter((copy) => mayDelete(leases, context, copy, nowMs)).slice(0, available)
@@ -158,9 +158,9 @@ export function onDropped({ going }: LeaseExpiry, keys: readonly BlockKey[]): vo
 /**
  * Handles an owner's return. If its lease had expired, the blocks that it still has may be fetched at once.
  */
-export function ownerIsBack({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs: number): void {
+export function onOwnerReturned({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs: number): void {
   if (isExpired(leases, id, nowMs)) dropped.clear()
-  ownerCame(leases, id)
+  markOwnerOnline(leases, id)
 }
 
 /** Whether a listed block was just deleted here under the same claims. */

@@ -1,7 +1,7 @@
 /** Handling of seat messages, and saving and restoring seats across restarts. */
 import type { PeerId } from '../base/block.ts'
 import { onAbsences, onSeats } from './bootstrap.ts'
-import { absences, onExpiryReport, takeAbsences } from './leases.ts'
+import { absences, adoptAbsences, onExpiryReport } from './leases.ts'
 import {
   type Absence,
   type SeatAction,
@@ -10,11 +10,11 @@ import {
   type Voucher
 } from './messages.ts'
 import { onReport } from './reports.ts'
-import { byAge, receiveVouchers, takeSeats } from './seats.ts'
+import { byAge, receiveVouchers, replaceSeats } from './seats.ts'
 import type { Rounds } from './state.ts'
 
 /** Minimum interval between replies to one member's `ask-seats`, ms, because the reply is much larger. */
-const ANSWER_GAP_MS = 3_000
+const REPLY_INTERVAL_MS = 3_000
 /** Members tracked for that rate limit. */
 const ANSWERED_MAX = 1_024
 
@@ -35,15 +35,15 @@ export function onSeatMessage(
       }
       return []
     case 'ask-seats':
-      if (nowMs < (rounds.answered.get(from) ?? Number.NEGATIVE_INFINITY) + ANSWER_GAP_MS) return []
+      if (nowMs < (rounds.answered.get(from) ?? Number.NEGATIVE_INFINITY) + REPLY_INTERVAL_MS) return []
       if (rounds.answered.size >= ANSWERED_MAX) rounds.answered.clear()
       rounds.answered.set(from, nowMs)
       return answerTo(rounds, from, nowMs)
     case 'seats':
-      if (rounds.learning !== undefined) onSeats(rounds.learning, from, message)
+      if (rounds.bootstrap !== undefined) onSeats(rounds.bootstrap, from, message)
       return []
     case 'absences':
-      if (rounds.learning !== undefined) onAbsences(rounds.learning, from, message.absences)
+      if (rounds.bootstrap !== undefined) onAbsences(rounds.bootstrap, from, message.absences)
       return []
     case 'leases-expired':
       onExpiryReport(rounds.leaseExpiry.leases, from, message.owners, nowMs)
@@ -53,9 +53,9 @@ export function onSeatMessage(
 
 /** Sends absences first, because the last page of seats completes the reply. */
 function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
-  const away = absences(rounds.leaseExpiry.leases, nowMs)
+  const offline = absences(rounds.leaseExpiry.leases, nowMs)
   const messages: SeatMessage[] = [
-    ...(away.length === 0 ? [] : pagesOf(away)).map(
+    ...(offline.length === 0 ? [] : pagesOf(offline)).map(
       (page) => ({ type: 'absences', absences: page }) as const
     ),
     ...pagesOf(keptSeats(rounds, nowMs)).map((seats, at, all) => {
@@ -75,15 +75,15 @@ export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
 /** Restores the seats of the previous run. They apply until the bootstrap completes. */
 export function restoreSeats(
   rounds: Rounds,
-  { seats: kept, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
+  { seats: stored, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
   nowMs: number
 ): void {
-  takeAbsences(rounds.leaseExpiry.leases, away, nowMs)
-  if (kept.length === 0 || rounds.learning === undefined) return
-  takeSeats(rounds.seats, kept, nowMs)
+  adoptAbsences(rounds.leaseExpiry.leases, away, nowMs)
+  if (stored.length === 0 || rounds.bootstrap === undefined) return
+  replaceSeats(rounds.seats, stored, nowMs)
   // A founder that nobody has joined yet must not bootstrap from unseated members.
   if ([...rounds.seats.attested.keys()].every((id) => id === rounds.self) && rounds.seats.attested.size > 0) {
-    rounds.learning = undefined
+    rounds.bootstrap = undefined
   }
   rounds.endMs = nowMs // so that they apply at once
 }

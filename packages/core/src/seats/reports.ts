@@ -30,10 +30,10 @@ const FANOUT = 5
  * Batching delay before forwarding: this fraction of a round, up to a maximum in ms. A report takes about
  * five hops, and witnesses publish after a quarter of a round.
  */
-const GATHER_PART = 40
-const GATHER_MOST_MS = 5_000
+const BATCH_DELAYS_PER_ROUND = 40
+const BATCH_DELAY_MAX_MS = 5_000
 /** Reports accepted per witness and round, enough for 4,096 members. */
-const TAKEN_A_ROUND = 8
+const ACCEPTED_PER_ROUND = 8
 /** Reports queued for forwarding: two rounds of 10,000 members. Further ones are dropped. */
 const WAITING_MAX = 20_000
 
@@ -55,29 +55,29 @@ interface LatestReport {
   incarnation: number
   number: number
   /** Reports accepted in this round. */
-  taken: number
+  accepted: number
 }
 
 export interface Reports {
   /** Reports that this member has made in this run. */
-  made: number
+  sentCount: number
   readonly received: Map<PeerId, LatestReport>
   /** Members that reported in this round but have no seat in our view. */
   readonly unseated: Set<PeerId>
-  /** Reports to forward at `passMs`. */
+  /** Reports to forward at `forwardAtMs`. */
   waiting: Report[]
-  passMs: number
-  gatherMs: number
+  forwardAtMs: number
+  batchDelayMs: number
 }
 
 export function createReports(): Reports {
   return {
-    made: 0,
+    sentCount: 0,
     received: new Map(),
     unseated: new Set(),
     waiting: [],
-    passMs: Number.POSITIVE_INFINITY,
-    gatherMs: 0
+    forwardAtMs: Number.POSITIVE_INFINITY,
+    batchDelayMs: 0
   }
 }
 
@@ -94,16 +94,16 @@ export function mustPublish(
 }
 
 /** Signs this member's vouchers and queues them for gossip. @param incarnation its incarnation */
-export function report(
+export function publishReport(
   reports: Reports,
   vouchers: readonly Voucher[],
   { by, incarnation, crypto }: { by: PeerId; incarnation: number; crypto: Pick<Crypto, 'sign'> },
   nowMs: number
 ): void {
   for (let at = 0; at < vouchers.length; at += VOUCHERS_PER_MESSAGE) {
-    const some = encode(vouchersCodec, vouchers.slice(at, at + VOUCHERS_PER_MESSAGE))
-    const statement = { by, incarnation, number: ++reports.made, vouchers: some }
-    wait(reports, { ...statement, signature: crypto.sign(statementOf(statement)) }, nowMs)
+    const encoded = encode(vouchersCodec, vouchers.slice(at, at + VOUCHERS_PER_MESSAGE))
+    const statement = { by, incarnation, number: ++reports.sentCount, vouchers: encoded }
+    enqueueReport(reports, { ...statement, signature: crypto.sign(statementOf(statement)) }, nowMs)
   }
 }
 
@@ -111,10 +111,10 @@ function statementOf(statement: Omit<Report, 'signature'>): Uint8Array {
   return concat([DOMAIN, encode(unsignedReportCodec, statement)])
 }
 
-function wait(reports: Reports, one: Report, nowMs: number): void {
+function enqueueReport(reports: Reports, one: Report, nowMs: number): void {
   if (reports.waiting.length >= WAITING_MAX) return
   reports.waiting.push(one)
-  reports.passMs = Math.min(reports.passMs, nowMs + reports.gatherMs)
+  reports.forwardAtMs = Math.min(reports.forwardAtMs, nowMs + reports.batchDelayMs)
 }
 
 /** Handles a forwarded report. Returns its vouchers if it is new and signed by a seated member. */
@@ -129,13 +129,13 @@ export function onReport(
     if (reports.unseated.size < UNSEATED_MAX) reports.unseated.add(by)
     return []
   }
-  const last = reports.received.get(by) ?? { incarnation: 0, number: 0, taken: 0 }
+  const last = reports.received.get(by) ?? { incarnation: 0, number: 0, accepted: 0 }
   const isLater = incarnation > last.incarnation || (incarnation === last.incarnation && number > last.number)
-  if (!isLater || last.taken >= TAKEN_A_ROUND) return []
+  if (!isLater || last.accepted >= ACCEPTED_PER_ROUND) return []
   if (!crypto.verify(by, statementOf(one), signature)) return []
-  reports.received.set(by, { incarnation, number, taken: last.taken + 1 })
+  reports.received.set(by, { incarnation, number, accepted: last.accepted + 1 })
   const vouchers = vouchersIn(one)
-  if (vouchers.length > 0) wait(reports, one, nowMs)
+  if (vouchers.length > 0) enqueueReport(reports, one, nowMs)
   return vouchers
 }
 
@@ -153,9 +153,9 @@ function vouchersIn({ vouchers }: Report): Voucher[] {
 export function renewReports(reports: Reports, { seated }: Seats, lengthMs: number): void {
   const { received, unseated } = reports
   unseated.clear()
-  reports.gatherMs = Math.min(GATHER_MOST_MS, lengthMs / GATHER_PART)
+  reports.batchDelayMs = Math.min(BATCH_DELAY_MAX_MS, lengthMs / BATCH_DELAYS_PER_ROUND)
   for (const [by, one] of received) {
-    if (seated.has(by)) one.taken = 0
+    if (seated.has(by)) one.accepted = 0
     else received.delete(by)
   }
 }
@@ -163,13 +163,13 @@ export function renewReports(reports: Reports, { seated }: Seats, lengthMs: numb
 /** Forwards the queued reports when they are due. */
 export function forwardReports(
   reports: Reports,
-  { near, random }: { near: () => readonly PeerId[]; random: Random },
+  { neighbours, random }: { neighbours: () => readonly PeerId[]; random: Random },
   nowMs: number
 ): SeatAction[] {
-  if (nowMs < reports.passMs) return []
+  if (nowMs < reports.forwardAtMs) return []
   const pages = pagesOf(reports.waiting)
-  Object.assign(reports, { waiting: [], passMs: Number.POSITIVE_INFINITY })
-  const targets = shuffle(random, [...near()]).slice(0, FANOUT)
+  Object.assign(reports, { waiting: [], forwardAtMs: Number.POSITIVE_INFINITY })
+  const targets = shuffle(random, [...neighbours()]).slice(0, FANOUT)
   return pages.flatMap((page) => {
     const message = { type: 'reports', reports: page } as const // shared, so that it is encoded once
     return targets.map((to): SeatAction => ({ type: 'send', to, message }))

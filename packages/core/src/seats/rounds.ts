@@ -9,22 +9,22 @@ import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { rangeOf } from './address-ranges.ts'
 import { absencesLearned, type Bootstrap, bootstrapTick, createBootstrap } from './bootstrap.ts'
-import { type ExpiryContext, expiryDeadline, expiryTick, onOwned, ownerIsBack } from './lease-expiry.ts'
-import { leaseMs, ownerWent, takeAbsences } from './leases.ts'
+import { type ExpiryContext, expiryDeadline, expiryTick, onOwned, onOwnerReturned } from './lease-expiry.ts'
+import { adoptAbsences, leaseMs, markOwnerOffline } from './leases.ts'
 import type { OwnedEvent, SeatAction } from './messages.ts'
 import { panelOf, witnessesAmong } from './panel.ts'
 import { forwardReports, renewReports } from './reports.ts'
 import { roundAt } from './round-timing.ts'
-import { dutiesOf, endRound, forget, meet, type Seats } from './seats.ts'
-import { knownSinceMs, REACH_GAP_MS, type Rounds, type SeatContext } from './state.ts'
+import { assignedTo, endRound, forget, meet, type Seats } from './seats.ts'
+import { DIAL_INTERVAL_MS, knownSinceMs, type Rounds, type SeatContext } from './state.ts'
 import { seatingOf } from './weights.ts'
-import { onReached, publishVouchers, stillToReach } from './witness.ts'
+import { onReached, publishVouchers, remainingToDial } from './witness.ts'
 
 /** A member resyncs its seats if unseated reporters exceed both this count and this fraction of the seats. */
-const BEHIND_LEAST = 4
-const BEHIND_PART = 8
+const RESYNC_MIN_UNSEATED = 4
+const RESYNC_SEATS_DIVISOR = 8
 /** Interval between bootstrap ticks, ms. */
-const LEARN_GAP_MS = 200
+const BOOTSTRAP_TICK_MS = 200
 
 /** The seating in this member's view, in which it is always either seated or a newcomer. */
 export function seatingFor({ seats, self }: Rounds, members: readonly Member[], nowMs: number): Seating {
@@ -51,8 +51,8 @@ export function meetMember(rounds: Rounds, { id, addresses, state }: Member, now
     addresses.map(rangeOf).find((range) => range !== undefined),
     nowMs
   )
-  if (isOnline(state)) ownerIsBack(leaseExpiry, id, nowMs)
-  else ownerWent(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
+  if (isOnline(state)) onOwnerReturned(leaseExpiry, id, nowMs)
+  else markOwnerOffline(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
 }
 
 /** The lease that this member's data would have if it went offline now, ms. */
@@ -65,11 +65,11 @@ export function forgetMember({ seats }: Rounds, id: PeerId): void {
 }
 
 export function roundsDeadline(rounds: Rounds): number {
-  const { learning, duties, reaching, found, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
-  const isBusy = learning !== undefined || duties.length > 0
-  const isReady = found.length > 0 && duties.length === 0 && reaching.size === 0
-  const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.passMs)
-  return Math.min(dueMs, expiryDeadline(leaseExpiry), ...reaching.values())
+  const { bootstrap, toDial, dialling, found, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
+  const isBusy = bootstrap !== undefined || toDial.length > 0
+  const isReady = found.length > 0 && toDial.length === 0 && dialling.size === 0
+  const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.forwardAtMs)
+  return Math.min(dueMs, expiryDeadline(leaseExpiry), ...dialling.values())
 }
 
 export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
@@ -77,26 +77,29 @@ export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number):
   const others = (): PeerId[] =>
     context.members().flatMap(({ id, state }) => (id !== rounds.self && isOnline(state) ? [id] : []))
   const actions =
-    rounds.learning === undefined
+    rounds.bootstrap === undefined
       ? []
-      : askOthers(rounds, context, { learning: rounds.learning, others }, nowMs)
-  for (const [peer, untilMs] of rounds.reaching) {
+      : advanceBootstrap(rounds, context, { bootstrap: rounds.bootstrap, others }, nowMs)
+  for (const [peer, untilMs] of rounds.dialling) {
     if (nowMs >= untilMs) onReached(rounds, context, { peer, address: undefined }, nowMs)
   }
-  const isOver = nowMs >= rounds.endMs
-  if (isOver || (nowMs >= rounds.announceMs && rounds.duties.length === 0 && rounds.reaching.size === 0)) {
+  const isRoundOver = nowMs >= rounds.endMs
+  if (
+    isRoundOver ||
+    (nowMs >= rounds.announceMs && rounds.toDial.length === 0 && rounds.dialling.size === 0)
+  ) {
     actions.push(...publishVouchers(rounds, context, others, nowMs))
   }
-  if (isOver) actions.push(...beginRound(rounds, context, nowMs))
-  const near = () => context.near() ?? others()
-  actions.push(...forwardReports(rounds.reports, { near, random: rounds.random }, nowMs))
+  if (isRoundOver) actions.push(...beginRound(rounds, context, nowMs))
+  const neighbours = () => context.near() ?? others()
+  actions.push(...forwardReports(rounds.reports, { neighbours, random: rounds.random }, nowMs))
   if (nowMs >= expiryDeadline(rounds.leaseExpiry)) {
     actions.push(...expiryTick(rounds.leaseExpiry, expiryContext(rounds, context, others), nowMs))
   }
-  const peer = nowMs >= rounds.nextMs ? rounds.duties.pop() : undefined
+  const peer = nowMs >= rounds.nextMs ? rounds.toDial.pop() : undefined
   if (peer === undefined) return actions
   rounds.nextMs = nowMs + rounds.gapMs
-  rounds.reaching.set(peer, nowMs + rounds.reachMs)
+  rounds.dialling.set(peer, nowMs + rounds.reachMs)
   return [...actions, { type: 'reach', peer, addresses: context.memberOf(peer)?.addresses ?? [] }]
 }
 
@@ -109,7 +112,7 @@ function expiryContext(
   return {
     ...{ self, holders, sha256, isOnline: isUp, others },
     knownSinceMs: (id) => knownSinceMs(seats, id),
-    isTogether() {
+    seesMajority() {
       const seated = [...seats.seated.keys()]
       return others().length > 0 && 2 * seated.filter(isUp).length >= seated.length
     }
@@ -131,32 +134,32 @@ export function onOwnedListed(
   )
 }
 
-function askOthers(
+function advanceBootstrap(
   rounds: Rounds,
   context: SeatContext,
-  { learning, others }: { learning: Bootstrap; others: () => readonly PeerId[] },
+  { bootstrap, others }: { bootstrap: Bootstrap; others: () => readonly PeerId[] },
   nowMs: number
 ): SeatAction[] {
   if (nowMs < rounds.nextMs) return []
   const actions: SeatAction[] = []
   const emit = (action: SeatAction) => void actions.push(action)
-  rounds.nextMs = nowMs + LEARN_GAP_MS
+  rounds.nextMs = nowMs + BOOTSTRAP_TICK_MS
   if (
     bootstrapTick(
-      learning,
+      bootstrap,
       rounds.seats,
       { self: rounds.self, others: others(), random: rounds.random, emit },
       nowMs
     )
   ) {
-    const away = absencesLearned(learning).filter(
+    const offline = absencesLearned(bootstrap).filter(
       ({ id }) => !isOnline(context.memberOf(id)?.state ?? 'dead')
     )
-    if (!learning.isAgain) takeAbsences(rounds.leaseExpiry.leases, away, nowMs)
-    rounds.learning = undefined
+    if (!bootstrap.isResync) adoptAbsences(rounds.leaseExpiry.leases, offline, nowMs)
+    rounds.bootstrap = undefined
     // The seats apply at once. A running round continues: otherwise its vouchers would be missing in the next
     // round, and this member would again conclude that it has fallen behind.
-    if (learning.isAgain) applySeating(rounds, context, nowMs)
+    if (bootstrap.isResync) applySeating(rounds, context, nowMs)
     else rounds.endMs = nowMs
   }
   return actions
@@ -174,14 +177,15 @@ function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAc
   const isUp = (id: PeerId) => isOnline(memberOf(id)?.state ?? 'dead')
   endRound(seats, isUp, nowMs)
   const unseated = [...rounds.reports.unseated].filter((id) => isUp(id) && !seats.seated.has(id)).length
-  const isBehind = near() !== undefined && unseated > Math.max(BEHIND_LEAST, seats.seated.size / BEHIND_PART)
-  if (isBehind) rounds.learning ??= createBootstrap(true)
+  const isBehind =
+    near() !== undefined && unseated > Math.max(RESYNC_MIN_UNSEATED, seats.seated.size / RESYNC_SEATS_DIVISOR)
+  if (isBehind) rounds.bootstrap ??= createBootstrap(true)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
   // With less than half a round left, vouchers would arrive too late.
-  const duties = 2 * leftMs < lengthMs ? [] : dutiesOf(seats, self, isUp)
-  rounds.duties = stillToReach(rounds, context, duties, nowMs)
-  rounds.gapMs = Math.min(REACH_GAP_MS, leftMs / 4 / (rounds.duties.length + 1))
+  const assigned = 2 * leftMs < lengthMs ? [] : assignedTo(seats, self, isUp)
+  rounds.toDial = remainingToDial(rounds, context, assigned, nowMs)
+  rounds.gapMs = Math.min(DIAL_INTERVAL_MS, leftMs / 4 / (rounds.toDial.length + 1))
   rounds.announceMs = nowMs + leftMs / 4
   applySeating(rounds, context, nowMs)
   renewReports(rounds.reports, seats, lengthMs)

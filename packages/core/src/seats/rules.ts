@@ -63,7 +63,7 @@ export const TESTNET_RULES: SeatRules = {
 }
 
 /** Bounds of each rule. A joining node receives the rules from the network, so none may overload it. */
-const BOUNDS: { readonly [K in keyof SeatRules]: readonly [least: number, most: number] } = {
+const BOUNDS: { readonly [K in keyof SeatRules]: readonly [min: number, max: number] } = {
   ageingMs: [MINUTE_MS, 365 * DAY_MS],
   roundMs: [10_000, 7 * DAY_MS],
   witnesses: [1, 63],
@@ -81,21 +81,23 @@ const BOUNDS: { readonly [K in keyof SeatRules]: readonly [least: number, most: 
 export function checkSeatRules(rules: SeatRules): SeatRules {
   const names = Object.keys(BOUNDS) as (keyof SeatRules)[]
   for (const name of names) {
-    const [least, most] = BOUNDS[name]
+    const [min, max] = BOUNDS[name]
     const value = rules[name]
-    if (Number.isInteger(value) && value >= least && value <= most) continue
-    const bounds = `from ${shown(name, least)} to ${shown(name, most)}`
-    throw refused(`${ruleNameOf(name)} must be a whole number ${bounds}, not ${shown(name, value)}`)
+    if (Number.isInteger(value) && value >= min && value <= max) continue
+    const bounds = `from ${formatValue(name, min)} to ${formatValue(name, max)}`
+    throw invalidRules(
+      `${ruleNameOf(name)} must be a whole number ${bounds}, not ${formatValue(name, value)}`
+    )
   }
   checkOrder(rules, 'roundMs', 'ageingMs')
   checkOrder(rules, 'leaseLeastMs', 'leaseMostMs')
   return Object.freeze(Object.fromEntries(names.map((name) => [name, rules[name]]))) as unknown as SeatRules
 }
 
-function checkOrder(rules: SeatRules, less: keyof SeatRules, more: keyof SeatRules): void {
-  if (rules[less] <= rules[more]) return
-  const [low, high] = [less, more].map((name) => `${ruleNameOf(name)} (${shown(name, rules[name])})`)
-  throw refused(`${low} must not be above ${high}`)
+function checkOrder(rules: SeatRules, lower: keyof SeatRules, upper: keyof SeatRules): void {
+  if (rules[lower] <= rules[upper]) return
+  const [low, high] = [lower, upper].map((name) => `${ruleNameOf(name)} (${formatValue(name, rules[name])})`)
+  throw invalidRules(`${low} must not be above ${high}`)
 }
 
 /** A rule's name as written after `--rule`: `range-members`. */
@@ -112,7 +114,7 @@ const TIMES = [
 ] as const
 
 /** Formats a value in the largest exact unit. A non-integer is shown unchanged. */
-function shown(name: keyof SeatRules, value: number): string {
+function formatValue(name: keyof SeatRules, value: number): string {
   if (!Number.isInteger(value)) return `${value}`
   if (name.endsWith('Bytes')) return sized(value)
   if (name.endsWith('Percent')) return `${value} %`
@@ -120,7 +122,7 @@ function shown(name: keyof SeatRules, value: number): string {
   return name.endsWith('Ms') ? `${value / ms} ${unit}` : `${value}`
 }
 
-function refused(why: string): CairnError {
+function invalidRules(why: string): CairnError {
   return new CairnError('BAD_CONFIG', `invalid public network rules: ${why}`, {
     hint: 'omit a rule to use its default; cairn start --public --testnet has shorter times'
   })

@@ -15,7 +15,7 @@ export interface Attestation {
 }
 
 /** A member as first seen locally. `range` is that of its advertised address. */
-interface Met {
+interface Observation {
   readonly sinceMs: number
   range: string | undefined
 }
@@ -23,7 +23,7 @@ interface Met {
 export interface Seats {
   readonly rules: SeatRules
   /** All known members, in the order in which newcomers are examined. */
-  readonly met: Map<PeerId, Met>
+  readonly met: Map<PeerId, Observation>
   readonly attested: Map<PeerId, Attestation>
   /** The vouched members that have a seat, oldest first. Changes once a round. */
   seated: ReadonlyMap<PeerId, Attestation>
@@ -37,13 +37,13 @@ type IsAlive = (id: PeerId) => boolean
  * A smaller panel cannot revoke a seat. Otherwise the first newcomer in a new network, as the founder's whole
  * panel, could take the network over.
  */
-const ACCUSERS_LEAST = 5
+const REVOKING_PANEL_MIN = 5
 
 /**
  * Newcomers examined per round: as many as there are seats, with this minimum. They are taken in order of
  * arrival, which bounds a witness's cost during a Sybil swarm, though honest newcomers must wait.
  */
-const NEWCOMERS_LEAST = 64
+const NEWCOMERS_MIN = 64
 
 /** @param attested the network's agreed members, or only its founder */
 export function createSeats(
@@ -64,7 +64,7 @@ export function meet({ met }: Seats, id: PeerId, range: string | undefined, nowM
 }
 
 /** Replaces the vouched members with a list from peers or from the previous run. */
-export function takeSeats(seats: Seats, known: readonly Voucher[], nowMs: number): void {
+export function replaceSeats(seats: Seats, known: readonly Voucher[], nowMs: number): void {
   seats.attested.clear()
   for (const { id, knownMs, range } of known) {
     if (range === undefined) continue
@@ -85,11 +85,11 @@ export function forget({ met, attested, received }: Seats, id: PeerId): void {
 /** The members that panels examine: all vouched ones, and the first newcomers of each range. */
 export function candidates({ met, attested, seated, rules }: Seats, isOnline: IsAlive): PeerId[] {
   const found = [...attested.keys()].filter(isOnline)
-  const most = found.length + Math.max(NEWCOMERS_LEAST, seated.size)
+  const limit = found.length + Math.max(NEWCOMERS_MIN, seated.size)
   const inRange = new Map<string, number>()
   for (const { range } of attested.values()) inRange.set(range, (inRange.get(range) ?? 0) + 1)
   for (const [id, { range }] of met) {
-    if (found.length >= most) break
+    if (found.length >= limit) break
     if (range === undefined || attested.has(id) || !isOnline(id)) continue
     const before = inRange.get(range) ?? 0
     if (before >= rules.rangeMembers) continue
@@ -100,7 +100,7 @@ export function candidates({ met, attested, seated, rules }: Seats, isOnline: Is
 }
 
 /** The members that `self` must examine and report on in this round. */
-export function dutiesOf(seats: Seats, self: PeerId, isOnline: IsAlive): PeerId[] {
+export function assignedTo(seats: Seats, self: PeerId, isOnline: IsAlive): PeerId[] {
   const witnesses = witnessesAmong(seats.seated, isOnline)
   if (!witnesses.some(({ id }) => id === self)) return []
   return candidates(seats, isOnline).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
@@ -118,7 +118,7 @@ export function buildVoucher(
 }
 
 /** Limit on members with vouchers, beyond which unknown ones are ignored. Twice the design size. */
-const UNMET_MAX = 20_000
+const UNOBSERVED_MAX = 20_000
 
 /**
  * Records a witness's vouchers. Its last voucher for a member in a round counts. In a large network, this is
@@ -132,7 +132,7 @@ export function receiveVouchers(
 ): void {
   if (!seated.has(witness)) return
   for (const { id, knownMs, range } of vouchers) {
-    if (id === witness || (!met.has(id) && !received.has(id) && received.size >= UNMET_MAX)) continue
+    if (id === witness || (!met.has(id) && !received.has(id) && received.size >= UNOBSERVED_MAX)) continue
     const vouchers = received.get(id) ?? new Map()
     received.set(id, vouchers)
     vouchers.set(witness, { sinceMs: nowMs - knownMs, range })
@@ -142,14 +142,14 @@ export function receiveVouchers(
 /** Ends a round: applies the panels' decisions and recomputes the seats. */
 export function endRound(seats: Seats, isOnline: IsAlive, nowMs: number): void {
   const witnesses = witnessesAmong(seats.seated, isOnline)
-  for (const [id, vouchers] of seats.received) judge(seats, id, { vouchers, witnesses })
+  for (const [id, vouchers] of seats.received) applyPanelVotes(seats, id, { vouchers, witnesses })
   seats.received.clear()
   seats.seated = seatedAt(seats, nowMs)
 }
 
 type Vouchers = ReadonlyMap<PeerId, { sinceMs: number; range: string | undefined }>
 
-function judge(
+function applyPanelVotes(
   { attested, met, rules }: Seats,
   id: PeerId,
   { vouchers, witnesses }: { vouchers: Vouchers; witnesses: readonly Witness[] }
@@ -162,14 +162,14 @@ function judge(
   const { range } = agreed
   // An agreed age is final, so that no later panel can make a member older.
   if (range !== undefined) attested.set(id, { sinceMs: attested.get(id)?.sinceMs ?? medianOf(votes), range })
-  else if (!attested.has(id) || panel.length >= ACCUSERS_LEAST) {
+  else if (!attested.has(id) || panel.length >= REVOKING_PANEL_MIN) {
     attested.delete(id)
-    sendBack(met, id)
+    moveToBack(met, id)
   }
 }
 
 /** Moves a candidate to the end of the queue, so that invented members do not block real ones. */
-function sendBack(met: Map<PeerId, Met>, id: PeerId): void {
+function moveToBack(met: Map<PeerId, Observation>, id: PeerId): void {
   const known = met.get(id)
   if (known === undefined) return
   met.delete(id)

@@ -13,10 +13,10 @@ import type { SeatRules } from './rules.ts'
 import { createSeats, meet, type Seats } from './seats.ts'
 
 /** Interval between a witness's dials, ms, to spread them out. Shorter in a short round. */
-export const REACH_GAP_MS = 1_000
+export const DIAL_INTERVAL_MS = 1_000
 
 /** The founder's placeholder range until a witness has reached it. */
-const NOWHERE = '0.0.0.0/24'
+const PLACEHOLDER_RANGE = '0.0.0.0/24'
 
 export interface Rounds {
   readonly self: PeerId
@@ -25,10 +25,10 @@ export interface Rounds {
   /** Deletion of blocks with expired leases. */
   readonly leaseExpiry: LeaseExpiry
   /** The running bootstrap. Undefined once the seats are known. */
-  learning: Bootstrap | undefined
+  bootstrap: Bootstrap | undefined
   /** Members still to be dialled in this round, and the deadlines of dials in progress. */
-  duties: PeerId[]
-  readonly reaching: Map<PeerId, number>
+  toDial: PeerId[]
+  readonly dialling: Map<PeerId, number>
   /** Whether this member was vouched for when the round began. */
   wasAttested: boolean
   /** The ranges at which members were recently reached, with an expiry. */
@@ -70,24 +70,28 @@ export function createRounds(
 ): Rounds {
   const { founds, ...rest } = options
   const { self } = rest
-  const seats = createSeats(rules, founds ? [[self, { sinceMs: nowMs, range: NOWHERE }]] : [], nowMs)
+  const seats = createSeats(
+    rules,
+    founds ? [[self, { sinceMs: nowMs, range: PLACEHOLDER_RANGE }]] : [],
+    nowMs
+  )
   meet(seats, self, undefined, nowMs)
-  const learning = founds ? undefined : createBootstrap()
+  const bootstrap = founds ? undefined : createBootstrap()
   const none = {
-    duties: [],
-    reaching: new Map(),
+    toDial: [],
+    dialling: new Map(),
     reached: new Map(),
     answered: new Map(),
     found: [],
     announceMs: nowMs,
     wasAttested: false,
     nextMs: nowMs,
-    gapMs: REACH_GAP_MS
+    gapMs: DIAL_INTERVAL_MS
   }
   const leaseExpiry = createLeaseExpiry(rules, nowMs)
   const reports = createReports()
   const endMs = nowMs + roundAt(seats, nowMs).leftMs
-  return { ...rest, seats, leaseExpiry, learning, reports, ...none, endMs }
+  return { ...rest, seats, leaseExpiry, bootstrap, reports, ...none, endMs }
 }
 
 /** Since when a member is known: the agreed time, or else the locally observed one. */

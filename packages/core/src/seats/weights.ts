@@ -12,14 +12,14 @@ import { type Attestation, byAge, type Seats } from './seats.ts'
 /** Maximum doublings of a member's weight. The cap on its range applies long before. */
 const DOUBLINGS_MAX = 30
 
-interface Known {
+interface MemberLookup {
   /** A member's advertised capacity, bytes. */
   capacityOf: (id: PeerId) => number
   /** Elders are chosen among live members, because a dead one cannot hold the replica that must survive. */
   isOnline: (id: PeerId) => boolean
 }
 
-export function seatingOf(seats: Seats, { capacityOf, isOnline }: Known, nowMs: number) {
+export function seatingOf(seats: Seats, { capacityOf, isOnline }: MemberLookup, nowMs: number) {
   const { seated, rules } = seats
   const weights = new Map<PeerId, number>()
   for (const [id, { sinceMs }] of seated) {
@@ -47,7 +47,7 @@ function countedBytes(
 function capped(
   seated: ReadonlyMap<PeerId, Attestation>,
   weights: ReadonlyMap<PeerId, number>,
-  most: number
+  limit: number
 ): Map<PeerId, PlacementMember> {
   const sums = new Map<string, number>()
   for (const [id, { range }] of seated) {
@@ -57,7 +57,7 @@ function capped(
   for (const [id, { range }] of seated) {
     const sum = sums.get(range) as number
     const own = weights.get(id) as number
-    const weight = sum <= most ? own : Math.max(1, Math.floor((own * most) / sum))
+    const weight = sum <= limit ? own : Math.max(1, Math.floor((own * limit) / sum))
     members.set(id, { id, weight, zone: range })
   }
   return members

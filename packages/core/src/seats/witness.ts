@@ -7,7 +7,7 @@ import { isDistrusted } from '../placement/holders.ts'
 import { rangeOf } from './address-ranges.ts'
 import type { SeatAction } from './messages.ts'
 import { pagesOf } from './receive.ts'
-import { mustPublish, report } from './reports.ts'
+import { mustPublish, publishReport } from './reports.ts'
 import { roundAt } from './round-timing.ts'
 import { buildVoucher, receiveVouchers } from './seats.ts'
 import type { Rounds, SeatContext } from './state.ts'
@@ -16,7 +16,7 @@ import type { Rounds, SeatContext } from './state.ts'
  * A young network has many short rounds, so a successful dial is reused for this fraction of a full-length
  * round. In full-length rounds, even a member reached late is still dialled in the next.
  */
-const REACHED_PART = 3 / 4
+const DIAL_REUSE_FRACTION = 3 / 4
 
 export function onReached(
   rounds: Rounds,
@@ -24,28 +24,28 @@ export function onReached(
   { peer, address }: { peer: PeerId; address: string | undefined },
   nowMs: number
 ): void {
-  if (!rounds.reaching.delete(peer)) return
-  const range = address !== undefined && isGood(context, peer) ? rangeOf(address) : undefined
-  const untilMs = nowMs + rounds.seats.rules.roundMs * REACHED_PART
+  if (!rounds.dialling.delete(peer)) return
+  const range = address !== undefined && isTrustworthy(context, peer) ? rangeOf(address) : undefined
+  const untilMs = nowMs + rounds.seats.rules.roundMs * DIAL_REUSE_FRACTION
   if (range !== undefined) rounds.reached.set(peer, { range, untilMs })
   rounds.found.push(buildVoucher(rounds.seats, peer, range, nowMs))
 }
 
-function isGood({ isSound, holders }: SeatContext, peer: PeerId): boolean {
+function isTrustworthy({ isSound, holders }: SeatContext, peer: PeerId): boolean {
   return isSound(peer) && !isDistrusted(holders, peer)
 }
 
 /** Vouches for recently reached members, and returns those that must be dialled. */
-export function stillToReach(
+export function remainingToDial(
   rounds: Rounds,
   context: SeatContext,
-  duties: readonly PeerId[],
+  assigned: readonly PeerId[],
   nowMs: number
 ): PeerId[] {
   const { reached, found, seats } = rounds
   for (const [id, { untilMs }] of reached) if (untilMs <= nowMs) reached.delete(id)
-  return duties.filter((id) => {
-    const range = isGood(context, id) ? reached.get(id)?.range : undefined
+  return assigned.filter((id) => {
+    const range = isTrustworthy(context, id) ? reached.get(id)?.range : undefined
     if (range !== undefined) found.push(buildVoucher(seats, id, range, nowMs))
     return range === undefined
   })
@@ -63,8 +63,13 @@ export function publishVouchers(
   receiveVouchers(seats, self, found, nowMs)
   if (near() !== undefined) {
     const { lengthMs } = roundAt(seats, nowMs)
-    const news = found.filter((voucher) => mustPublish(seats, voucher, { lengthMs, nowMs }))
-    report(rounds.reports, news, { by: self, incarnation: memberOf(self)?.incarnation ?? 0, crypto }, nowMs)
+    const due = found.filter((voucher) => mustPublish(seats, voucher, { lengthMs, nowMs }))
+    publishReport(
+      rounds.reports,
+      due,
+      { by: self, incarnation: memberOf(self)?.incarnation ?? 0, crypto },
+      nowMs
+    )
     return []
   }
   const targets = others()

@@ -5,13 +5,13 @@
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
-import { backOff, endRead, forget, giveUp } from './fetch-requests.ts'
+import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
 import { recordHedge, recordPrimary } from './hedge.ts'
 import { chargeLimit, limitedUntilMs, windowFor } from './repair-throttle.ts'
 import { selectReplica } from './replica-selection.ts'
 import { beginTransfer, type FetchPurpose, reserveWindow } from './transfers.ts'
-import { isUnderWay, unready, type Want, wakeWants } from './want-list.ts'
+import { isInFlight, removeFromReady, type Want, wakeWants } from './want-list.ts'
 
 interface FetchRoute {
   from: PeerId
@@ -31,15 +31,15 @@ export function assignWants(fetches: Fetches, holders: Holders, nowMs: number): 
   const { wants } = fetches
   wakeWants(wants, nowMs)
   const pass: AssignmentPass = { batches: new Map(), actions, nowMs }
-  for (const known of [...wants.reads]) {
-    if (nowMs >= known.deadlineMs) actions.push(...giveUp(fetches, known, nowMs))
-    else assign(fetches, holders, known, pass)
-    if (known.read) fetches.wakeMs = Math.min(fetches.wakeMs, known.deadlineMs)
+  for (const want of [...wants.reads]) {
+    if (nowMs >= want.deadlineMs) actions.push(...timeOutRead(fetches, want, nowMs))
+    else assign(fetches, holders, want, pass)
+    if (want.read) fetches.wakeMs = Math.min(fetches.wakeMs, want.deadlineMs)
   }
   assignRepairs(fetches, holders, pass)
-  for (const { wants: batch, ...how } of pass.batches.values()) {
+  for (const { wants: batch, ...route } of pass.batches.values()) {
     for (let i = 0; i < batch.length; i += LIMITS.fetchKeys) {
-      actions.push(fetchFrom(fetches, how, batch.slice(i, i + LIMITS.fetchKeys), nowMs))
+      actions.push(fetchFrom(fetches, route, batch.slice(i, i + LIMITS.fetchKeys), nowMs))
     }
   }
   return actions
@@ -51,24 +51,25 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
   const { throttle } = fetches
-  let passed = 0
-  for (const alike of fetches.wants.ready) {
-    for (const known of alike) {
+  let skipped = 0
+  for (const sameRank of fetches.wants.ready) {
+    for (const want of sameRank) {
       if (fetches.repairing >= LIMITS.repairWindow) return
       const untilMs = limitedUntilMs(throttle, pass.nowMs)
       if (untilMs !== undefined) {
         fetches.wakeMs = Math.min(fetches.wakeMs, untilMs)
         return
       }
-      const copies = copiesOf(fetches, holders, known, pass.nowMs)
-      if (fetches.repairingBytes >= windowFor(throttle, copies, pass.nowMs)) {
-        if (pass.nowMs < throttle.restUntilMs) fetches.wakeMs = Math.min(fetches.wakeMs, throttle.restUntilMs)
+      const replicas = knownReplicasOf(fetches, holders, want, pass.nowMs)
+      if (fetches.repairingBytes >= windowFor(throttle, replicas, pass.nowMs)) {
+        if (pass.nowMs < throttle.pausedUntilMs)
+          fetches.wakeMs = Math.min(fetches.wakeMs, throttle.pausedUntilMs)
         return
       }
-      if (fetches.repairing === 0) throttle.copies = copies
-      assign(fetches, holders, known, pass)
+      if (fetches.repairing === 0) throttle.replicas = replicas
+      assign(fetches, holders, want, pass)
       // All its sources are busy. After too many such blocks, wait for the next reply.
-      if (known.rank !== undefined && ++passed === LIMITS.repairsPassed) return
+      if (want.rank !== undefined && ++skipped === LIMITS.repairsPassed) return
     }
   }
 }
@@ -77,41 +78,41 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
  * The number of known replicas. A block reported by one member counts as a last replica if no other holder is
  * alive, or if anti-entropy has had time to find others; otherwise it counts as 2.
  */
-function copiesOf({ config, self }: Fetches, holders: Holders, known: Want, nowMs: number): number {
-  const { sources, sinceMs, key, replicas } = known
+function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want, nowMs: number): number {
+  const { sources, sinceMs, key, replicas } = want
   if (sources.size !== 1) return Math.max(2, sources.size)
   const isOnline = (id: PeerId) => id !== self && holders.standing.get(id)?.online === true
   const others = holders.placement.order(slotOf(key), replicas).filter(isOnline).length
   return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2
 }
 
-function assign(fetches: Fetches, holders: Holders, known: Want, pass: AssignmentPass): void {
-  const { key, read, repair, replicas, pending, requestedFrom } = known
-  if (pending.size > 0 && (read ? !allSilent(known) : isUnderWay(known))) return
+function assign(fetches: Fetches, holders: Holders, want: Want, pass: AssignmentPass): void {
+  const { key, read, repair, replicas, pending, requestedFrom } = want
+  if (pending.size > 0 && (read ? !allSilent(want) : isInFlight(want))) return
   if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
-    pass.actions.push(...forget(fetches, known, false)) // another holder came back, or this member is full
+    pass.actions.push(...endWant(fetches, want, false)) // another holder came back, or this member is full
     return
   }
-  const { from, busyUntilMs, isNobodyLeft } = selectReplica(fetches, holders, known, pass.nowMs)
+  const { from, busyUntilMs, isExhausted } = selectReplica(fetches, holders, want, pass.nowMs)
   if (from === undefined) {
     if (busyUntilMs !== undefined) fetches.wakeMs = Math.min(fetches.wakeMs, busyUntilMs)
-    if (isNobodyLeft) {
-      if (pending.size === 0) exhausted(fetches, known, pass)
-      else unready(fetches.wants, known) // wait for a member that is late
+    if (isExhausted) {
+      if (pending.size === 0) onExhausted(fetches, want, pass)
+      else removeFromReady(fetches.wants, want) // wait for a member that is late
     }
     return // all candidates are busy, so wait for the next reply
   }
-  if (read) countRequest(fetches, known)
-  else chargeLimit(fetches.throttle, known.size, fetches.config.repairBytesPerSecond, pass.nowMs)
+  if (read) countRequest(fetches, want)
+  else chargeLimit(fetches.throttle, want.size, fetches.config.repairBytesPerSecond, pass.nowMs)
   requestedFrom.add(from)
-  unready(fetches.wants, known)
+  removeFromReady(fetches.wants, want)
   const purpose = repair ? 'repair' : 'read'
-  reserveWindow(fetches, { from, purpose, bytes: known.size }, pass.nowMs)
-  const yields = repair && !read && copiesOf(fetches, holders, known, pass.nowMs) > 1
+  reserveWindow(fetches, { from, purpose, bytes: want.size }, pass.nowMs)
+  const yields = repair && !read && knownReplicasOf(fetches, holders, want, pass.nowMs) > 1
   const id = `${purpose} ${yields} ${from}`
   const batch = pass.batches.get(id)
-  if (batch === undefined) pass.batches.set(id, { from, purpose, yields, wants: [known] })
-  else batch.wants.push(known)
+  if (batch === undefined) pass.batches.set(id, { from, purpose, yields, wants: [want] })
+  else batch.wants.push(want)
 }
 
 function countRequest({ hedge, requestCounts }: Fetches, { pending }: Want): void {
@@ -131,10 +132,10 @@ function allSilent({ pending }: Want): boolean {
 }
 
 /** Handles running out of candidates: a read fails, and a repair retries with backoff up to a limit. */
-function exhausted(fetches: Fetches, known: Want, { actions, nowMs }: AssignmentPass): void {
-  if (known.read) actions.push(...endRead(fetches, known, false, nowMs))
-  else if (known.attempts >= LIMITS.repairAttempts) actions.push(...forget(fetches, known, false))
-  else backOff(fetches, known, nowMs)
+function onExhausted(fetches: Fetches, want: Want, { actions, nowMs }: AssignmentPass): void {
+  if (want.read) actions.push(...endRead(fetches, want, false, nowMs))
+  else if (want.attempts >= LIMITS.repairAttempts) actions.push(...endWant(fetches, want, false))
+  else backOff(fetches, want, nowMs)
 }
 
 function fetchFrom(
@@ -145,6 +146,6 @@ function fetchFrom(
 ): FetchAction {
   const keys = new Map(wants.map(({ key, size }) => [key, size]))
   const transfer = beginTransfer(fetches, { from, purpose, keys }, nowMs)
-  for (const known of wants) known.pending.set(from, transfer)
+  for (const want of wants) want.pending.set(from, transfer)
   return { type: 'fetch-blocks', transfer: transfer.id, from, keys: [...keys.keys()], purpose, yields }
 }

@@ -25,26 +25,26 @@ export interface WantRequest {
 /** Adds a block to the want list, or merges the request into its existing entry. */
 export function want(fetches: Fetches, request: WantRequest, nowMs: number): void {
   const { key, purpose, source, replicas } = request
-  const known = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
-  if (known === undefined) return
-  if (source !== undefined && known.sources.size < LIMITS.readBreadth) known.sources.add(source)
+  const want = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
+  if (want === undefined) return
+  if (source !== undefined && want.sources.size < LIMITS.readBreadth) want.sources.add(source)
   if (purpose === 'repair') {
-    known.repair = true
-    known.replicas = replicas
-    if (known.size === SIZE_UNKNOWN_BYTES) known.size = Math.min(request.size ?? known.size, BLOCK_BYTES_MAX)
+    want.repair = true
+    want.replicas = replicas
+    if (want.size === SIZE_UNKNOWN_BYTES) want.size = Math.min(request.size ?? want.size, BLOCK_BYTES_MAX)
     // A member that already failed us cannot shorten the backoff by reporting the block again.
-    const isNew = source === undefined || !known.requestedFrom.has(source)
-    if (isNew) known.notBeforeMs = Math.min(known.notBeforeMs, request.notBeforeMs)
-  } else if (!known.read) {
-    known.read = true
-    known.notBeforeMs = nowMs
-    known.deadlineMs = nowMs + fetches.config.readTimeoutMs
-    known.requestedFrom = new Set(known.pending.keys())
-    known.resting = false
-    known.tried = []
+    const isNew = source === undefined || !want.requestedFrom.has(source)
+    if (isNew) want.notBeforeMs = Math.min(want.notBeforeMs, request.notBeforeMs)
+  } else if (!want.read) {
+    want.read = true
+    want.notBeforeMs = nowMs
+    want.deadlineMs = nowMs + fetches.config.readTimeoutMs
+    want.requestedFrom = new Set(want.pending.keys())
+    want.resting = false
+    want.tried = []
   }
-  queueWant(fetches.wants, known, nowMs)
-  fetches.wakeMs = Math.min(fetches.wakeMs, known.notBeforeMs)
+  queueWant(fetches.wants, want, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, want.notBeforeMs)
 }
 
 function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | undefined {
@@ -55,9 +55,9 @@ function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | 
   const never = { notBeforeMs: Number.POSITIVE_INFINITY, deadlineMs: Number.POSITIVE_INFINITY }
   const flags = { read: false, repair: false, resting: false, attempts: 0 }
   const queuePositions = { rank: undefined, dueMs: undefined }
-  const want = { key, replicas, size: Math.min(size, BLOCK_BYTES_MAX), sources: new Set<PeerId>() }
-  const known: Want = {
-    ...want,
+  const identity = { key, replicas, size: Math.min(size, BLOCK_BYTES_MAX), sources: new Set<PeerId>() }
+  const want: Want = {
+    ...identity,
     sinceMs: nowMs,
     reportedBy: source,
     ...none,
@@ -65,9 +65,9 @@ function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | 
     ...flags,
     ...queuePositions
   }
-  fetches.wants.byKey.set(key, known)
+  fetches.wants.byKey.set(key, want)
   if (source !== undefined) loadOf(fetches.loads, source).reported++
-  return known
+  return want
 }
 
 /** Whether the repair queue accepts more blocks reported by this member. */
@@ -82,26 +82,26 @@ export function hasRepairCapacity(
 
 /** Removes the want for a block that is now stored. */
 export function unwant(fetches: Fetches, key: BlockKey): FetchAction[] {
-  const known = fetches.wants.byKey.get(key)
-  return known === undefined ? [] : forget(fetches, known, true)
+  const want = fetches.wants.byKey.get(key)
+  return want === undefined ? [] : endWant(fetches, want, true)
 }
 
 /** Cancels the read of a block. A repair of it continues. */
 export function unread(fetches: Fetches, key: BlockKey, nowMs: number): FetchAction[] {
-  const known = fetches.wants.byKey.get(key)
-  if (known === undefined || !known.read) return []
-  known.read = false
-  known.deadlineMs = Number.POSITIVE_INFINITY
-  if (!known.repair) return forget(fetches, known, false)
-  queueWant(fetches.wants, known, nowMs)
-  fetches.wakeMs = Math.min(fetches.wakeMs, known.notBeforeMs)
+  const want = fetches.wants.byKey.get(key)
+  if (want === undefined || !want.read) return []
+  want.read = false
+  want.deadlineMs = Number.POSITIVE_INFINITY
+  if (!want.repair) return endWant(fetches, want, false)
+  queueWant(fetches.wants, want, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, want.notBeforeMs)
   return []
 }
 
 /** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
-export function forget(fetches: Fetches, known: Want, found: boolean): FetchAction[] {
-  const { key, pending, reportedBy, read, tried } = known
-  dropWant(fetches.wants, known)
+export function endWant(fetches: Fetches, want: Want, found: boolean): FetchAction[] {
+  const { key, pending, reportedBy, read, tried } = want
+  dropWant(fetches.wants, want)
   if (reportedBy !== undefined) loadOf(fetches.loads, reportedBy).reported--
   const actions: FetchAction[] = []
   for (const transfer of pending.values()) {
@@ -123,30 +123,30 @@ function isNeeded({ wants }: Fetches, transfer: Transfer): boolean {
 }
 
 /** Ends a read. A repair of the same block continues, after a backoff if the read failed. */
-export function endRead(fetches: Fetches, known: Want, found: boolean, nowMs: number): FetchAction[] {
-  if (!known.repair) return forget(fetches, known, found)
-  const { key, tried } = known
-  known.read = false
-  known.deadlineMs = Number.POSITIVE_INFINITY
-  known.tried = []
+export function endRead(fetches: Fetches, want: Want, found: boolean, nowMs: number): FetchAction[] {
+  if (!want.repair) return endWant(fetches, want, found)
+  const { key, tried } = want
+  want.read = false
+  want.deadlineMs = Number.POSITIVE_INFINITY
+  want.tried = []
   if (found) {
-    known.requestedFrom = new Set(known.pending.keys())
+    want.requestedFrom = new Set(want.pending.keys())
     fetches.wakeMs = nowMs
-  } else if (known.pending.size === 0) backOff(fetches, known, nowMs)
-  queueWant(fetches.wants, known, nowMs)
+  } else if (want.pending.size === 0) backOff(fetches, want, nowMs)
+  queueWant(fetches.wants, want, nowMs)
   return [{ type: 'read-finished', key, found, tried }]
 }
 
-export function giveUp(fetches: Fetches, known: Want, nowMs: number): FetchAction[] {
-  for (const peer of known.pending.keys())
-    known.tried.push({ peer, outcome: 'silent', reason: 'no answer in time' })
-  return endRead(fetches, known, false, nowMs)
+export function timeOutRead(fetches: Fetches, want: Want, nowMs: number): FetchAction[] {
+  for (const peer of want.pending.keys())
+    want.tried.push({ peer, outcome: 'silent', reason: 'no answer in time' })
+  return endRead(fetches, want, false, nowMs)
 }
 
-export function backOff(fetches: Fetches, known: Want, nowMs: number): void {
+export function backOff(fetches: Fetches, want: Want, nowMs: number): void {
   const { retryMs, retryMaxMs } = fetches.config
-  known.notBeforeMs = nowMs + Math.min(retryMs * 2 ** known.attempts++, retryMaxMs)
-  known.resting = true
-  known.tried = []
-  queueWant(fetches.wants, known, nowMs)
+  want.notBeforeMs = nowMs + Math.min(retryMs * 2 ** want.attempts++, retryMaxMs)
+  want.resting = true
+  want.tried = []
+  queueWant(fetches.wants, want, nowMs)
 }

@@ -44,11 +44,11 @@ export interface Fetches extends Transfers {
 
 export function createFetches(self: PeerId, config: DataConfig): Fetches {
   const rates = { repaired: createMeter(), rto: createRtoEstimator(), throttle: createRepairThrottle() }
-  const late = {
+  const hedging = {
     hedge: createHedge(),
     readRto: createRtoEstimator(),
     requestCounts: { first: 0, hedged: 0, again: 0 }
   }
   const wakeMs = Number.POSITIVE_INFINITY
-  return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...late, wakeMs }
+  return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...hedging, wakeMs }
 }

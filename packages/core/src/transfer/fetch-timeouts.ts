@@ -26,7 +26,7 @@ export interface FetchTimeouts {
   readonly abandonMs: number
 }
 
-interface Pacing {
+interface TimeoutInputs {
   readonly config: DataConfig
   readonly loads: Loads
   readonly hedge: Hedge
@@ -39,7 +39,7 @@ interface Pacing {
 const BUSY_FACTOR = 5
 
 /** Computes the current timeouts, which change with every reply. */
-export function currentTimeouts({ config, loads, hedge, readRto, rto }: Pacing): FetchTimeouts {
+export function currentTimeouts({ config, loads, hedge, readRto, rto }: TimeoutInputs): FetchTimeouts {
   const { hedgeAfterMs, readTimeoutMs, repairHedgeMs, fetchTimeoutMs } = config
   const unknown = readRto.meanMs === undefined
   return {
@@ -58,23 +58,23 @@ export function quietSinceMs(loads: Loads, { from, startedMs }: TransferTiming):
 }
 
 /** When to ask another member too. A read without any reply yet may be hedged sooner. */
-export function silentAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
+export function silentAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): number {
   const { purpose, lastReplyMs, keys } = transfer
-  const failedMs = failedAtMs(lateness, transfer)
+  const failedMs = failedAtMs(timeouts, transfer)
   if (purpose !== 'read' || lastReplyMs !== undefined) return failedMs
-  const waitMs = hedgeAfter(lateness.hedge, keys.size)
-  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(lateness.loads, transfer) + waitMs)
+  const waitMs = hedgeAfter(timeouts.hedge, keys.size)
+  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(timeouts.loads, transfer) + waitMs)
 }
 
 /** When the member counts as silent. If all members are slow, as on a slow link, this is later. */
-export function failedAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
-  return waitUntilMs(lateness, transfer, transfer.purpose === 'read' ? lateness.readMs : lateness.repairMs)
+export function failedAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): number {
+  return waitUntilMs(timeouts, transfer, transfer.purpose === 'read' ? timeouts.readMs : timeouts.repairMs)
 }
 
 /** When a repair counts as late. Reads never do: they ask another member when the first is silent. */
-export function lateAtMs(lateness: FetchTimeouts, transfer: TransferTiming): number {
+export function lateAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): number {
   if (transfer.purpose === 'read') return Number.POSITIVE_INFINITY
-  return waitUntilMs(lateness, transfer, lateness.lateMs)
+  return waitUntilMs(timeouts, transfer, timeouts.lateMs)
 }
 
 export function abandonAtMs(

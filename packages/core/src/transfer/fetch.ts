@@ -20,18 +20,18 @@ export { createFetches, type FetchAction, type Fetches } from './fetch-state.ts'
 export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): FetchAction[] {
   const actions: FetchAction[] = []
   updateThrottle(fetches.throttle, fetches.repairing > 0, nowMs)
-  const lateness = currentTimeouts(fetches)
+  const timeouts = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
-    if (nowMs >= abandonAtMs(lateness, transfer)) {
+    if (nowMs >= abandonAtMs(timeouts, transfer)) {
       abortTransfer(fetches, transfer, { outcome: 'silent', reason: 'no answer in time' }, nowMs)
       actions.push({ type: 'cancel-fetch', transfer: transfer.id })
-    } else if (!transfer.silent && nowMs >= silentAtMs(lateness, transfer)) {
+    } else if (!transfer.silent && nowMs >= silentAtMs(timeouts, transfer)) {
       transfer.silent = true
-      transfer.hedged = nowMs < failedAtMs(lateness, transfer)
+      transfer.hedged = nowMs < failedAtMs(timeouts, transfer)
       raiseLatency(fetches.loads, transfer.from, nowMs - transfer.startedMs)
       fetches.wakeMs = nowMs
     }
-    if (!transfer.late && nowMs >= lateAtMs(lateness, transfer)) bypassLate(fetches, transfer, nowMs)
+    if (!transfer.late && nowMs >= lateAtMs(timeouts, transfer)) bypassLate(fetches, transfer, nowMs)
   }
   if (Math.min(fetches.wakeMs, wantsDeadline(fetches.wants)) > nowMs) return actions
   fetches.wakeMs = Number.POSITIVE_INFINITY
@@ -42,10 +42,10 @@ export function fetchTick(fetches: Fetches, holders: Holders, nowMs: number): Fe
 
 export function fetchDeadline(fetches: Fetches): number {
   let next = Math.min(fetches.wakeMs, wantsDeadline(fetches.wants))
-  const lateness = currentTimeouts(fetches)
+  const timeouts = currentTimeouts(fetches)
   for (const transfer of fetches.transfers.values()) {
-    next = Math.min(next, transfer.silent ? abandonAtMs(lateness, transfer) : silentAtMs(lateness, transfer))
-    if (!transfer.late) next = Math.min(next, lateAtMs(lateness, transfer))
+    next = Math.min(next, transfer.silent ? abandonAtMs(timeouts, transfer) : silentAtMs(timeouts, transfer))
+    if (!transfer.late) next = Math.min(next, lateAtMs(timeouts, transfer))
   }
   return next
 }

@@ -33,9 +33,10 @@ export function loadOf(loads: Loads, peer: PeerId): Load {
 }
 
 /** Records the time to the first block of a transfer. */
-export function recordLatency(loads: Loads, peer: PeerId, tookMs: number): void {
+export function recordLatency(loads: Loads, peer: PeerId, elapsedMs: number): void {
   const load = loadOf(loads, peer)
-  load.latencyMs = load.latencyMs === undefined ? tookMs : load.latencyMs + (tookMs - load.latencyMs) / 8
+  load.latencyMs =
+    load.latencyMs === undefined ? elapsedMs : load.latencyMs + (elapsedMs - load.latencyMs) / 8
 }
 
 /** Raises a member's latency estimate to the time already spent waiting for it. */
@@ -45,13 +46,13 @@ export function raiseLatency(loads: Loads, peer: PeerId, atLeastMs: number): voi
 }
 
 /** Outstanding blocks that double a member's score. An estimate: a quarter of the window. */
-const FAR_PENDING = 16
+const DOUBLING_PENDING = 16
 
 /** A member's selection score; lower is better. Unmeasured members come first, so that all are tried. */
 export function latencyScore(loads: Loads, peer: PeerId): number {
   const load = loads.get(peer)
   if (load?.latencyMs === undefined) return load?.pending ?? 0
-  return load.latencyMs * (1 + load.pending / FAR_PENDING)
+  return load.latencyMs * (1 + load.pending / DOUBLING_PENDING)
 }
 
 /** Discards the statistics of a member that died or left. */

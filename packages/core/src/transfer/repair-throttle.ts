@@ -9,26 +9,26 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 /** The node counts as busy for this long after a client request, ms: its next reads may go elsewhere. */
 const BUSY_MS = 3_000
 /** Maximum pause, ms. On a slow link a block takes a minute, and a two-minute pause would help nobody. */
-const REST_MS_MAX = 1_000
+const PAUSE_MS_MAX = 1_000
 
 /** Unused allowance of the rate limit is kept for this long, ms. */
 const BURST_MS = 500
 
 export interface RepairThrottle {
   /** When the rate limit has allowed for all bytes requested so far. */
-  paidAtMs: number
+  chargedUntilMs: number
   /** Until when the node counts as serving clients. -Infinity before the first request. */
   busyUntilMs: number
   /** When the current batch began. */
   sinceMs: number | undefined
   /** The lowest known replica count among the batch's blocks. */
-  copies: number
-  restUntilMs: number
+  replicas: number
+  pausedUntilMs: number
 }
 
 export function createRepairThrottle(): RepairThrottle {
   const never = Number.NEGATIVE_INFINITY
-  return { paidAtMs: never, busyUntilMs: never, sinceMs: undefined, copies: 1, restUntilMs: never }
+  return { chargedUntilMs: never, busyUntilMs: never, sinceMs: undefined, replicas: 1, pausedUntilMs: never }
 }
 
 export function isBusy({ busyUntilMs }: RepairThrottle, nowMs: number): boolean {
@@ -43,25 +43,26 @@ export function recordServed(throttle: RepairThrottle, nowMs: number): void {
 }
 
 /** Tracks repair batches, and starts a pause when one ends. */
-export function updateThrottle(throttle: RepairThrottle, underWay: boolean, nowMs: number): void {
-  if (underWay) {
+export function updateThrottle(throttle: RepairThrottle, inFlight: boolean, nowMs: number): void {
+  if (inFlight) {
     throttle.sinceMs ??= nowMs
     return
   }
   if (throttle.sinceMs === undefined) return
-  const tookMs = nowMs - throttle.sinceMs
+  const elapsedMs = nowMs - throttle.sinceMs
   throttle.sinceMs = undefined
   // repair gets a third of the time with two replicas left, a quarter with three
-  if (isBusy(throttle, nowMs)) throttle.restUntilMs = nowMs + Math.min(tookMs * throttle.copies, REST_MS_MAX)
+  if (isBusy(throttle, nowMs))
+    throttle.pausedUntilMs = nowMs + Math.min(elapsedMs * throttle.replicas, PAUSE_MS_MAX)
 }
 
 /**
  * The repair window in bytes for a block with this many known replicas; 0 during a pause. Client reads of
  * blocks that belong here also occupy it, so a batch need not wait for an empty window.
  */
-export function windowFor(throttle: RepairThrottle, copies: number, nowMs: number): number {
-  if (copies <= 1 || !isBusy(throttle, nowMs)) return LIMITS.repairWindowBytes
-  return nowMs >= throttle.restUntilMs ? LIMITS.busyWindowBytes : 0
+export function windowFor(throttle: RepairThrottle, replicas: number, nowMs: number): number {
+  if (replicas <= 1 || !isBusy(throttle, nowMs)) return LIMITS.repairWindowBytes
+  return nowMs >= throttle.pausedUntilMs ? LIMITS.busyWindowBytes : 0
 }
 
 /** Charges a requested block to the rate limit, if there is one (a token bucket). */
@@ -72,10 +73,11 @@ export function chargeLimit(
   nowMs: number
 ): void {
   if (bytesPerSecond === 0) return
-  throttle.paidAtMs = Math.max(throttle.paidAtMs, nowMs - BURST_MS) + (1_000 * bytes) / bytesPerSecond
+  throttle.chargedUntilMs =
+    Math.max(throttle.chargedUntilMs, nowMs - BURST_MS) + (1_000 * bytes) / bytesPerSecond
 }
 
 /** When to continue if the rate limit is used up: once it allows a batch, not just one small block. */
-export function limitedUntilMs({ paidAtMs }: RepairThrottle, nowMs: number): number | undefined {
-  return paidAtMs > nowMs ? Math.ceil(paidAtMs + BURST_MS / 2) : undefined
+export function limitedUntilMs({ chargedUntilMs }: RepairThrottle, nowMs: number): number | undefined {
+  return chargedUntilMs > nowMs ? Math.ceil(chargedUntilMs + BURST_MS / 2) : undefined
 }

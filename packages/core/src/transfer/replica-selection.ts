@@ -10,7 +10,7 @@ import { actingHolders, type Holders, readOrder } from '../placement/holders.ts'
 import { type Loads, latencyScore } from './peer-load.ts'
 import type { Want } from './want-list.ts'
 
-interface Asker {
+interface Requester {
   readonly self: PeerId
   readonly config: DataConfig
   readonly loads: Loads
@@ -22,64 +22,71 @@ export interface Selected {
   /** Until when a reply from a holder can be expected. Undefined if none can. */
   busyUntilMs: number | undefined
   /** Whether all candidates have been asked. */
-  isNobodyLeft: boolean
+  isExhausted: boolean
 }
 
-export function selectReplica(asker: Asker, holders: Holders, known: Want, nowMs: number): Selected {
-  const { sources, acting } = candidatesFor(asker, holders, known)
-  const first = [...sources, ...acting]
+export function selectReplica(requester: Requester, holders: Holders, want: Want, nowMs: number): Selected {
+  const { sources, acting } = candidatesFor(requester, holders, want)
+  const preferred = [...sources, ...acting]
   // While a holder can be expected to answer, members after the first N are not asked.
-  const untilMs = Math.max(0, ...first.map((peer) => answersUntilMs(asker, peer)))
+  const untilMs = Math.max(0, ...preferred.map((peer) => answersUntilMs(requester, peer)))
   const busyUntilMs = untilMs > nowMs ? untilMs : undefined
-  const past = known.read && busyUntilMs === undefined ? pastHolders(asker, holders, known, first) : []
-  const near = (peers: readonly PeerId[]) => nearestFree(asker, known, peers)
+  const fallbacks =
+    want.read && busyUntilMs === undefined ? fallbackMembers(requester, holders, want, preferred) : []
+  const nearestOf = (peers: readonly PeerId[]) => nearestFree(requester, want, peers)
   const from =
-    (known.read ? near(first) : (near(sources) ?? near(acting))) ??
-    past.find((peer) => hasWindow(asker, peer, known))
-  return { from, busyUntilMs, isNobodyLeft: first.length + past.length === 0 }
+    (want.read ? nearestOf(preferred) : (nearestOf(sources) ?? nearestOf(acting))) ??
+    fallbacks.find((peer) => hasWindow(requester, peer, want))
+  return { from, busyUntilMs, isExhausted: preferred.length + fallbacks.length === 0 }
 }
 
 /** The candidates not yet asked: members that reported the block, and its other holders. */
 function candidatesFor(
-  { self }: Asker,
+  { self }: Requester,
   holders: Holders,
-  known: Want
+  want: Want
 ): { sources: PeerId[]; acting: PeerId[] } {
-  const fresh = (peer: PeerId) => peer !== self && !known.requestedFrom.has(peer)
-  const acting = actingHolders(holders, slotOf(known.key), known.replicas)
+  const isUntried = (peer: PeerId) => peer !== self && !want.requestedFrom.has(peer)
+  const acting = actingHolders(holders, slotOf(want.key), want.replicas)
   return {
-    sources: [...known.sources].filter(fresh),
-    acting: acting.filter((peer) => fresh(peer) && !known.sources.has(peer))
+    sources: [...want.sources].filter(isUntried),
+    acting: acting.filter((peer) => isUntried(peer) && !want.sources.has(peer))
   }
 }
 
 /** For reads: members after the first N. */
-function pastHolders({ self }: Asker, holders: Holders, known: Want, first: readonly PeerId[]): PeerId[] {
-  const fresh = (peer: PeerId) => peer !== self && !known.requestedFrom.has(peer) && !first.includes(peer)
-  return readOrder(holders, slotOf(known.key)).filter(fresh)
+function fallbackMembers(
+  { self }: Requester,
+  holders: Holders,
+  want: Want,
+  preferred: readonly PeerId[]
+): PeerId[] {
+  const isUntried = (peer: PeerId) =>
+    peer !== self && !want.requestedFrom.has(peer) && !preferred.includes(peer)
+  return readOrder(holders, slotOf(want.key)).filter(isUntried)
 }
 
 /** The lowest-latency member with window space. Not sorted, because most calls find none. */
-function nearestFree(asker: Asker, known: Want, peers: readonly PeerId[]): PeerId | undefined {
+function nearestFree(requester: Requester, want: Want, peers: readonly PeerId[]): PeerId | undefined {
   let nearest: PeerId | undefined
-  let atMs = Number.POSITIVE_INFINITY
+  let bestScore = Number.POSITIVE_INFINITY
   for (const peer of peers) {
-    if (!hasWindow(asker, peer, known)) continue
-    const awayMs = latencyScore(asker.loads, peer)
-    if (nearest !== undefined && awayMs >= atMs) continue
+    if (!hasWindow(requester, peer, want)) continue
+    const score = latencyScore(requester.loads, peer)
+    if (nearest !== undefined && score >= bestScore) continue
     nearest = peer
-    atMs = awayMs
+    bestScore = score
   }
   return nearest
 }
 
 /** Until when a member counts as still working on its outstanding requests. */
-function answersUntilMs({ loads, config }: Asker, peer: PeerId): number {
+function answersUntilMs({ loads, config }: Requester, peer: PeerId): number {
   return (loads.get(peer)?.lastReplyMs ?? 0) + config.hedgeAfterMs
 }
 
 /** Reads and repairs each have their own window, so that neither can starve the other. */
-function hasWindow({ loads }: Asker, peer: PeerId, { read, repair }: Want): boolean {
+function hasWindow({ loads }: Requester, peer: PeerId, { read, repair }: Want): boolean {
   const load = loads.get(peer)
   if (load === undefined) return true
   if (!repair) return load.reading < load.window.blocks

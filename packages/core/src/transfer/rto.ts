@@ -15,21 +15,21 @@ export function createRtoEstimator(): RtoEstimator {
 }
 
 /** Records the time since the transfer's previous block, or since the request for its first block. */
-export function recordGap(rto: RtoEstimator, tookMs: number): void {
+export function recordGap(rto: RtoEstimator, elapsedMs: number): void {
   if (rto.meanMs === undefined) {
-    rto.meanMs = tookMs
-    rto.devMs = tookMs / 2
+    rto.meanMs = elapsedMs
+    rto.devMs = elapsedMs / 2
     return
   }
-  rto.devMs += (Math.abs(tookMs - rto.meanMs) - rto.devMs) / 4
-  rto.meanMs += (tookMs - rto.meanMs) / 8
+  rto.devMs += (Math.abs(elapsedMs - rto.meanMs) - rto.devMs) / 4
+  rto.meanMs += (elapsedMs - rto.meanMs) / 8
 }
 
 /** The timeout before the first sample, as a multiple of the minimum. An estimate. */
 const UNKNOWN_FACTOR = 3
 
-/** How long to wait for the next block, between `leastMs` and `mostMs`. */
-export function rtoMs({ meanMs, devMs }: RtoEstimator, leastMs: number, mostMs: number): number {
-  if (meanMs === undefined) return Math.min(mostMs, UNKNOWN_FACTOR * leastMs)
-  return Math.min(mostMs, Math.max(leastMs, meanMs + Math.max(meanMs, 4 * devMs)))
+/** How long to wait for the next block, between `minMs` and `maxMs`. */
+export function rtoMs({ meanMs, devMs }: RtoEstimator, minMs: number, maxMs: number): number {
+  if (meanMs === undefined) return Math.min(maxMs, UNKNOWN_FACTOR * minMs)
+  return Math.min(maxMs, Math.max(minMs, meanMs + Math.max(meanMs, 4 * devMs)))
 }

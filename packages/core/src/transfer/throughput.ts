@@ -18,7 +18,7 @@ export function createMeter(): Meter {
   return { sinceMs: Number.NEGATIVE_INFINITY, bytes: 0, rate: 0 }
 }
 
-export function count(meter: Meter, bytes: number, nowMs: number): void {
+export function recordBytes(meter: Meter, bytes: number, nowMs: number): void {
   roll(meter, nowMs)
   if (meter.sinceMs === Number.NEGATIVE_INFINITY) meter.sinceMs = nowMs
   meter.bytes += bytes
@@ -32,16 +32,16 @@ export function restartMeter(meter: Meter): void {
 /** The current rate in bytes per second; 0 after an idle period. */
 export function rateOf(meter: Meter, nowMs: number): number {
   roll(meter, nowMs)
-  const passedMs = nowMs - meter.sinceMs
-  const so = passedMs >= WINDOW_MIN_MS && meter.bytes > 0 ? (1_000 * meter.bytes) / passedMs : 0
-  return Math.round(Math.max(so, meter.rate))
+  const elapsedMs = nowMs - meter.sinceMs
+  const partialRate = elapsedMs >= WINDOW_MIN_MS && meter.bytes > 0 ? (1_000 * meter.bytes) / elapsedMs : 0
+  return Math.round(Math.max(partialRate, meter.rate))
 }
 
 export function roll(meter: Meter, nowMs: number): void {
-  const passedMs = nowMs - meter.sinceMs
-  if (passedMs < WINDOW_MS) return
+  const elapsedMs = nowMs - meter.sinceMs
+  if (elapsedMs < WINDOW_MS) return
   // after two windows without a rollover, the rate is unknown
-  meter.rate = passedMs < 2 * WINDOW_MS ? (1_000 * meter.bytes) / passedMs : 0
+  meter.rate = elapsedMs < 2 * WINDOW_MS ? (1_000 * meter.bytes) / elapsedMs : 0
   meter.sinceMs = meter.rate === 0 ? Number.NEGATIVE_INFINITY : nowMs
   meter.bytes = 0
 }

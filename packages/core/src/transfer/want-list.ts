@@ -57,60 +57,60 @@ export interface Wants {
   /** Ready repairs by known replica count, first in first out within each count. */
   readonly ready: Set<Want>[]
   /** Delayed repairs. An entry is valid only if its time equals the want's `dueMs`. */
-  readonly later: Queue<{ atMs: number; known: Want }>
+  readonly delayed: Queue<{ atMs: number; known: Want }>
 }
 
 export function createWants(): Wants {
-  return { byKey: new Map(), reads: new Set(), ready: [], later: createQueue() }
+  return { byKey: new Map(), reads: new Set(), ready: [], delayed: createQueue() }
 }
 
 /** Re-indexes a want after any change of its state. */
-export function queueWant(wants: Wants, known: Want, nowMs: number): void {
-  unready(wants, known)
-  if (known.read) wants.reads.add(known)
-  else wants.reads.delete(known)
-  if (known.read || isUnderWay(known)) return
-  if (known.notBeforeMs > nowMs) {
-    if (known.dueMs === known.notBeforeMs) return
-    known.dueMs = known.notBeforeMs
+export function queueWant(wants: Wants, want: Want, nowMs: number): void {
+  removeFromReady(wants, want)
+  if (want.read) wants.reads.add(want)
+  else wants.reads.delete(want)
+  if (want.read || isInFlight(want)) return
+  if (want.notBeforeMs > nowMs) {
+    if (want.dueMs === want.notBeforeMs) return
+    want.dueMs = want.notBeforeMs
     // A constant tie-breaker leaves equal times in arbitrary order, so that members that lack the same blocks
     // do not request them in the same order.
-    enqueue(wants.later, known.dueMs, { atMs: known.dueMs, known }, 0)
+    enqueue(wants.delayed, want.dueMs, { atMs: want.dueMs, known: want }, 0)
     return
   }
-  if (known.resting) {
-    known.resting = false
-    known.requestedFrom.clear()
+  if (want.resting) {
+    want.resting = false
+    want.requestedFrom.clear()
   }
-  const rank = known.sources.size
+  const rank = want.sources.size
   for (let i = wants.ready.length; i <= rank; i++) wants.ready[i] = new Set()
-  known.rank = rank
-  wants.ready[rank]?.add(known)
+  want.rank = rank
+  wants.ready[rank]?.add(want)
 }
 
 /** Whether the block is in a transfer that is not late. */
-export function isUnderWay({ pending }: Want): boolean {
+export function isInFlight({ pending }: Want): boolean {
   for (const { late } of pending.values()) if (!late) return true
   return false
 }
 
 /** Removes a want from the ready index. */
-export function unready(wants: Wants, known: Want): void {
-  if (known.rank === undefined) return
-  wants.ready[known.rank]?.delete(known)
-  known.rank = undefined
+export function removeFromReady(wants: Wants, want: Want): void {
+  if (want.rank === undefined) return
+  wants.ready[want.rank]?.delete(want)
+  want.rank = undefined
 }
 
-export function dropWant(wants: Wants, known: Want): void {
-  unready(wants, known)
-  wants.reads.delete(known)
-  wants.byKey.delete(known.key)
+export function dropWant(wants: Wants, want: Want): void {
+  removeFromReady(wants, want)
+  wants.reads.delete(want)
+  wants.byKey.delete(want.key)
 }
 
 /** Moves due repairs from the timer queue to the ready index. */
 export function wakeWants(wants: Wants, nowMs: number): void {
-  while (nextMs(wants.later) <= nowMs) {
-    const { known, atMs } = dequeue(wants.later) as { known: Want; atMs: number }
+  while (nextMs(wants.delayed) <= nowMs) {
+    const { known, atMs } = dequeue(wants.delayed) as { known: Want; atMs: number }
     if (known.dueMs !== atMs) continue
     known.dueMs = undefined
     if (wants.byKey.get(known.key) === known && known.rank === undefined) queueWant(wants, known, nowMs)
@@ -118,6 +118,6 @@ export function wakeWants(wants: Wants, nowMs: number): void {
 }
 
 /** When the next delayed repair is due. */
-export function wantsDeadline({ later }: Wants): number {
-  return nextMs(later)
+export function wantsDeadline({ delayed }: Wants): number {
+  return nextMs(delayed)
 }

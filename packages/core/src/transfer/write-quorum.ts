@@ -24,12 +24,12 @@ export interface BlockWrite {
   /** Whether the bytes are sent with the claim. If so, `absent` is not a valid reply. */
   bytes: boolean
   /** Cached write targets, and the placement version that they are for. */
-  takers: readonly PeerId[]
-  takersVersion: number
+  targets: readonly PeerId[]
+  targetsVersion: number
 }
 
 /** The properties of a put that determine its targets. */
-export interface Purpose {
+export interface PutMode {
   ack: Ack
   /** Whether the put writes tombstones. */
   ends: boolean
@@ -42,18 +42,18 @@ export interface Purpose {
 /** A block's write targets in preference order. Cached, because every reply needs them. */
 export function writeTargets(
   holders: Holders,
-  { ends, reserve }: Purpose,
+  { ends, reserve }: PutMode,
   block: BlockWrite
 ): readonly PeerId[] {
-  if (block.takersVersion !== holders.version) {
-    block.takers = (ends || reserve ? actingHolders : writeOrder)(holders, slotOf(block.key), block.wanted)
-    block.takersVersion = holders.version
+  if (block.targetsVersion !== holders.version) {
+    block.targets = (ends || reserve ? actingHolders : writeOrder)(holders, slotOf(block.key), block.wanted)
+    block.targetsVersion = holders.version
   }
-  return block.takers
+  return block.targets
 }
 
 /** The receipts that `ack` requires, capped at the number of write targets. */
-export function neededFor(holders: Holders, put: Purpose, block: BlockWrite): number {
+export function neededFor(holders: Holders, put: PutMode, block: BlockWrite): number {
   const { wanted } = block
   const required = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
   const online = writeTargets(holders, put, block).length
@@ -61,7 +61,7 @@ export function neededFor(holders: Holders, put: Purpose, block: BlockWrite): nu
 }
 
 /** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */
-export function verdict(holders: Holders, put: Purpose, block: BlockWrite): 'done' | 'wait' | 'resend' {
+export function verdict(holders: Holders, put: PutMode, block: BlockWrite): 'done' | 'wait' | 'resend' {
   const { wanted, absent, attempts } = block
   const receipts = countOf(block, 'held')
   if (receipts >= wanted) return 'done'

@@ -11,9 +11,9 @@ import { createRtoEstimator, type RtoEstimator, recordGap, rtoMs } from './rto.t
  * each would stand in for the others and add to the overload.
  */
 const SLOW_FACTOR = 2
-const SLOW_MOST_MS = 10_000
+const SLOW_MAX_MS = 10_000
 /** Decay of a member's peak response time per reply: a half-life of about seven replies. */
-const SLOW_KEPT = 0.9
+const PEAK_DECAY = 0.9
 
 /** How long a silent member is bypassed, ms. By then a stopped member has been declared dead. */
 const SILENT_MS = 5_000
@@ -27,10 +27,10 @@ export interface WriteTimeouts {
   /** Estimator of the current response time. */
   readonly rto: RtoEstimator
   /** Each member's recent peak response time, ms, and the median of these. */
-  readonly slowMs: Map<PeerId, number>
-  usualMs: number
+  readonly peakMs: Map<PeerId, number>
+  medianPeakMs: number
   /** Bypassed members, and since when. They are asked last until they reply. */
-  readonly passed: Map<PeerId, number>
+  readonly bypassed: Map<PeerId, number>
 }
 
 /** The recipient and start time of a transfer. */
@@ -40,58 +40,58 @@ export interface Awaited {
 }
 
 export function createWriteTimeouts(config: WriteTimeouts['config']): WriteTimeouts {
-  const maps = { lastReplyMs: new Map(), slowMs: new Map(), passed: new Map() }
-  return { config, ...maps, lastRemoteReplyMs: 0, usualMs: 0, rto: createRtoEstimator() }
+  const maps = { lastReplyMs: new Map(), peakMs: new Map(), bypassed: new Map() }
+  return { config, ...maps, lastRemoteReplyMs: 0, medianPeakMs: 0, rto: createRtoEstimator() }
 }
 
 /**
  * Records a reply. Replies of the local store (`isSelf`) say nothing about the network and are not sampled.
  */
-export function recordReply(silence: WriteTimeouts, awaited: Awaited, isSelf: boolean, nowMs: number): void {
+export function recordReply(timeouts: WriteTimeouts, awaited: Awaited, isSelf: boolean, nowMs: number): void {
   const { to } = awaited
   if (!isSelf) {
-    const tookMs = nowMs - quietSinceMs(silence, awaited)
-    recordGap(silence.rto, tookMs)
-    recordSlow(silence, to, tookMs)
-    silence.lastRemoteReplyMs = nowMs
+    const elapsedMs = nowMs - quietSinceMs(timeouts, awaited)
+    recordGap(timeouts.rto, elapsedMs)
+    recordPeak(timeouts, to, elapsedMs)
+    timeouts.lastRemoteReplyMs = nowMs
   }
-  silence.lastReplyMs.set(to, nowMs)
-  silence.passed.delete(to)
+  timeouts.lastReplyMs.set(to, nowMs)
+  timeouts.bypassed.delete(to)
 }
 
 /** Marks a member as bypassed, so that others stand in for it. */
-export function markBypassed({ passed }: WriteTimeouts, peer: PeerId, nowMs: number): void {
-  passed.set(peer, nowMs)
+export function markBypassed({ bypassed }: WriteTimeouts, peer: PeerId, nowMs: number): void {
+  bypassed.set(peer, nowMs)
 }
 
 /** Whether a member was recently bypassed and has not replied since. */
-export function isBypassed({ passed }: WriteTimeouts, peer: PeerId, nowMs: number): boolean {
-  return nowMs < (passed.get(peer) ?? Number.NEGATIVE_INFINITY) + SILENT_MS
+export function isBypassed({ bypassed }: WriteTimeouts, peer: PeerId, nowMs: number): boolean {
+  return nowMs < (bypassed.get(peer) ?? Number.NEGATIVE_INFINITY) + SILENT_MS
 }
 
-export function forgetWriteTimeouts({ lastReplyMs, slowMs, passed }: WriteTimeouts, peer: PeerId): void {
-  for (const known of [lastReplyMs, slowMs, passed]) known.delete(peer)
+export function forgetWriteTimeouts({ lastReplyMs, peakMs, bypassed }: WriteTimeouts, peer: PeerId): void {
+  for (const byPeer of [lastReplyMs, peakMs, bypassed]) byPeer.delete(peer)
 }
 
 /**
  * When an unresponsive member counts as silent. If several are unresponsive, the wait is longer, because the
  * fault may be local or in a shared disk. `isLast`: it is the only member still awaited.
  */
-export function silentAtMs(silence: WriteTimeouts, awaited: Awaited, isLast: boolean): number {
-  const { standInLeastMs, standInAfterMs } = silence.config
-  const sinceMs = quietSinceMs(silence, awaited)
-  const isUs = !isLast && silence.lastRemoteReplyMs <= sinceMs
-  const waitMs = isUs ? standInAfterMs : rtoMs(silence.rto, standInLeastMs, standInAfterMs)
-  return sinceMs + Math.max(waitMs, Math.min(SLOW_FACTOR * silence.usualMs, SLOW_MOST_MS))
+export function silentAtMs(timeouts: WriteTimeouts, awaited: Awaited, isLast: boolean): number {
+  const { standInLeastMs, standInAfterMs } = timeouts.config
+  const sinceMs = quietSinceMs(timeouts, awaited)
+  const mayBeLocalFault = !isLast && timeouts.lastRemoteReplyMs <= sinceMs
+  const waitMs = mayBeLocalFault ? standInAfterMs : rtoMs(timeouts.rto, standInLeastMs, standInAfterMs)
+  return sinceMs + Math.max(waitMs, Math.min(SLOW_FACTOR * timeouts.medianPeakMs, SLOW_MAX_MS))
 }
 
 function quietSinceMs({ lastReplyMs }: WriteTimeouts, { to, startedMs }: Awaited): number {
   return Math.max(startedMs, lastReplyMs.get(to) ?? 0)
 }
 
-function recordSlow(silence: WriteTimeouts, peer: PeerId, tookMs: number): void {
-  const { slowMs } = silence
-  slowMs.set(peer, Math.max(tookMs, SLOW_KEPT * (slowMs.get(peer) ?? 0)))
-  const all = [...slowMs.values()].sort((a, b) => a - b)
-  silence.usualMs = all[Math.floor((all.length - 1) / 2)] as number
+function recordPeak(timeouts: WriteTimeouts, peer: PeerId, elapsedMs: number): void {
+  const { peakMs } = timeouts
+  peakMs.set(peer, Math.max(elapsedMs, PEAK_DECAY * (peakMs.get(peer) ?? 0)))
+  const all = [...peakMs.values()].sort((a, b) => a - b)
+  timeouts.medianPeakMs = all[Math.floor((all.length - 1) / 2)] as number
 }

@@ -5,14 +5,14 @@
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
-import { type Holders, mayTake } from '../placement/holders.ts'
+import { type Holders, isWriteTarget } from '../placement/holders.ts'
 import {
   type Ack,
   type BlockWrite,
   countOf,
   failureOf,
   neededFor,
-  type Purpose,
+  type PutMode,
   shortfallReason,
   verdict,
   writeTargets
@@ -54,14 +54,14 @@ export interface SettledBlock {
 /** Grace period of a graceful put, ms. */
 const GRACE_MS = 1_000
 
-interface Put extends Purpose {
+interface Put extends PutMode {
   graceful: boolean
   /** End of the grace period. Infinite until `ack` is met. */
   graceUntilMs: number
   id: number
   blocks: Map<BlockKey, BlockWrite>
   /** Blocks that have fewer receipts than `ack` requires. */
-  open: Set<BlockKey>
+  unacknowledged: Set<BlockKey>
   transfers: Set<number>
   settled: boolean
   deadlineMs: number
@@ -75,7 +75,7 @@ interface Transfer extends Awaited {
   put: number
   keys: Set<BlockKey>
   /** A fallback was asked for its remaining blocks. */
-  stoodIn: boolean
+  hasFallback: boolean
 }
 
 export interface Writes {
@@ -85,13 +85,21 @@ export interface Writes {
   readonly transfers: Map<number, Transfer>
   /** Nodes that missed a grace period and have not answered since. Graceful puts do not wait for them. */
   readonly lagging: Set<PeerId>
-  readonly silence: WriteTimeouts
+  readonly timeouts: WriteTimeouts
   nextTransfer: number
 }
 
 export function createWrites(self: PeerId, config: Writes['config']): Writes {
-  const silence = createWriteTimeouts(config)
-  return { self, config, puts: new Map(), transfers: new Map(), lagging: new Set(), silence, nextTransfer: 1 }
+  const timeouts = createWriteTimeouts(config)
+  return {
+    self,
+    config,
+    puts: new Map(),
+    transfers: new Map(),
+    lagging: new Set(),
+    timeouts,
+    nextTransfer: 1
+  }
 }
 
 export interface PutRequest {
@@ -116,7 +124,7 @@ export function startPut(
   const blocks = new Map<BlockKey, BlockWrite>()
   for (const { key, replicas, bytes = false } of request.entries) {
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
-    const none = { attempts: new Map(), failures: [], absent: false, takers: [], takersVersion: -1 }
+    const none = { attempts: new Map(), failures: [], absent: false, targets: [], targetsVersion: -1 }
     blocks.set(key, { key, wanted, bytes, ...none })
   }
   const put: Put = {
@@ -127,7 +135,7 @@ export function startPut(
     graceful: request.graceful === true,
     graceUntilMs: Number.POSITIVE_INFINITY,
     blocks,
-    open: new Set(blocks.keys()),
+    unacknowledged: new Set(blocks.keys()),
     transfers: new Set(),
     settled: false,
     deadlineMs: nowMs + writes.config.putTimeoutMs,
@@ -149,7 +157,7 @@ export function onAnswered(
   const transfer = writes.transfers.get(answer.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  recordReply(writes.silence, transfer, transfer.to === writes.self, nowMs)
+  recordReply(writes.timeouts, transfer, transfer.to === writes.self, nowMs)
   writes.lagging.delete(transfer.to)
   const touched: BlockWrite[] = []
   for (const { key, outcome, reason } of answer.items) {
@@ -174,19 +182,19 @@ export function onSendEnd(
   const transfer = writes.transfers.get(result.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  const left = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
-  for (const block of left) {
+  const unanswered = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
+  for (const block of unanswered) {
     block.attempts.set(transfer.to, 'broken')
     block.failures.push(failureOf(transfer.to, result.reason))
   }
   dropTransfer(writes, put, result.transfer)
-  return advance(writes, holders, put, left, nowMs)
+  return advance(writes, holders, put, unanswered, nowMs)
 }
 
 /** Redirects a dead member's transfers to other members at once. */
 export function writesForget(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
-  forgetWriteTimeouts(writes.silence, peer)
+  forgetWriteTimeouts(writes.timeouts, peer)
   writes.lagging.delete(peer)
   return dead.flatMap((transfer) => onSendEnd(writes, holders, { transfer, reason: 'died' }, nowMs))
 }
@@ -204,9 +212,9 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
 /** Starts fallbacks for silent members, retries broken transfers and expires puts. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
   const wasLast = oneIsAwaited(writes)
-  const actions = useSubstitutes(writes, holders, wasLast, nowMs)
+  const actions = startFallbacks(writes, holders, wasLast, nowMs)
   // After that, a single remaining member may be silent under the shorter timeout for the last one.
-  if (!wasLast && oneIsAwaited(writes)) actions.push(...useSubstitutes(writes, holders, true, nowMs))
+  if (!wasLast && oneIsAwaited(writes)) actions.push(...startFallbacks(writes, holders, true, nowMs))
   for (const put of [...writes.puts.values()]) {
     if (nowMs >= put.deadlineMs) actions.push(...expire(writes, holders, put))
     else if (!put.settled && nowMs >= put.graceUntilMs) actions.push(...endGrace(writes, holders, put))
@@ -215,16 +223,16 @@ export function writesTick(writes: Writes, holders: Holders, nowMs: number): Wri
   return actions
 }
 
-function useSubstitutes(writes: Writes, holders: Holders, isLast: boolean, nowMs: number): WriteAction[] {
+function startFallbacks(writes: Writes, holders: Holders, isLast: boolean, nowMs: number): WriteAction[] {
   const actions: WriteAction[] = []
   for (const transfer of [...writes.transfers.values()]) {
     const put = writes.puts.get(transfer.put)
-    if (put === undefined || transfer.stoodIn || nowMs < silentAtMs(writes.silence, transfer, isLast))
+    if (put === undefined || transfer.hasFallback || nowMs < silentAtMs(writes.timeouts, transfer, isLast))
       continue
-    transfer.stoodIn = true
-    markBypassed(writes.silence, transfer.to, nowMs)
-    const left = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
-    actions.push(...advance(writes, holders, put, left, nowMs))
+    transfer.hasFallback = true
+    markBypassed(writes.timeouts, transfer.to, nowMs)
+    const unanswered = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
+    actions.push(...advance(writes, holders, put, unanswered, nowMs))
   }
   return actions
 }
@@ -234,15 +242,15 @@ function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number
   const isDue = nowMs >= put.resendAtMs
   if (!isDue && put.viewVersion === holders.version) return []
   put.viewVersion = holders.version
-  const open = [...put.open].map((key) => put.blocks.get(key) as BlockWrite)
+  const unacknowledged = [...put.unacknowledged].map((key) => put.blocks.get(key) as BlockWrite)
   if (isDue) {
     put.resends++
     put.resendAtMs = Number.POSITIVE_INFINITY
-    for (const { attempts } of open) {
+    for (const { attempts } of unacknowledged) {
       for (const [peer, state] of attempts) if (state === 'broken') attempts.delete(peer)
     }
   }
-  return advance(writes, holders, put, open, nowMs)
+  return advance(writes, holders, put, unacknowledged, nowMs)
 }
 
 function awaitedPeers(writes: Writes, put: Put): PeerId[] {
@@ -272,7 +280,7 @@ export function writesDeadline(writes: Writes): number {
   let next = Number.POSITIVE_INFINITY
   const isLast = oneIsAwaited(writes)
   for (const transfer of writes.transfers.values()) {
-    if (!transfer.stoodIn) next = Math.min(next, silentAtMs(writes.silence, transfer, isLast))
+    if (!transfer.hasFallback) next = Math.min(next, silentAtMs(writes.timeouts, transfer, isLast))
   }
   for (const { deadlineMs, resendAtMs, graceUntilMs, settled } of writes.puts.values()) {
     next = Math.min(next, deadlineMs, settled ? deadlineMs : Math.min(resendAtMs, graceUntilMs))
@@ -283,8 +291,8 @@ export function writesDeadline(writes: Writes): number {
 /** Whether at most one remote member is awaited. If so, its silence is not this node's fault. */
 function oneIsAwaited({ self, transfers }: Writes): boolean {
   let awaited: PeerId | undefined
-  for (const { to, stoodIn } of transfers.values()) {
-    if (stoodIn || to === self || to === awaited) continue
+  for (const { to, hasFallback } of transfers.values()) {
+    if (hasFallback || to === self || to === awaited) continue
     if (awaited !== undefined) return false
     awaited = to
   }
@@ -316,18 +324,18 @@ function advance(
   const actions: WriteAction[] = []
   for (const [to, keys] of byPeer) {
     const transfer = writes.nextTransfer++
-    const stoodIn = isBypassed(writes.silence, to, nowMs)
-    writes.transfers.set(transfer, { put: put.id, to, keys: new Set(keys), startedMs: nowMs, stoodIn })
+    const hasFallback = isBypassed(writes.timeouts, to, nowMs)
+    writes.transfers.set(transfer, { put: put.id, to, keys: new Set(keys), startedMs: nowMs, hasFallback })
     put.transfers.add(transfer)
     actions.push({ type: 'send-blocks', transfer, put: put.id, to, keys })
   }
   for (const block of put.settled ? [] : blocks) {
     const next = verdict(holders, put, block)
-    if (next === 'done') put.open.delete(block.key)
+    if (next === 'done') put.unacknowledged.delete(block.key)
     if (next !== 'resend' || put.resendAtMs !== Number.POSITIVE_INFINITY) continue
     put.resendAtMs = nowMs + writes.config.resendAfterMs * 2 ** put.resends
   }
-  if (put.graceful && !put.settled && put.open.size === 0) {
+  if (put.graceful && !put.settled && put.unacknowledged.size === 0) {
     put.graceUntilMs = Math.min(put.graceUntilMs, nowMs + GRACE_MS)
     if (awaitedPeers(writes, put).some((peer) => !writes.lagging.has(peer))) return actions
   }
@@ -340,33 +348,34 @@ function nextTargets(
   { put, block, nowMs }: { put: Put; block: BlockWrite; nowMs: number }
 ): PeerId[] {
   if (block.absent && !put.ends) return [] // the caller must send the bytes first
-  let hopeful = 0
+  let expected = 0
   for (const [peer, state] of block.attempts) {
-    if (state === 'held' || (state === 'pending' && !isSilent(writes, put, peer, block.key))) hopeful++
+    if (state === 'held' || (state === 'pending' && !isSilent(writes, put, peer, block.key))) expected++
   }
   const targets: PeerId[] = []
-  if (hopeful >= block.wanted) return targets
-  const passed = (peer: PeerId) => isBypassed(writes.silence, peer, nowMs)
-  const able = [...writeTargets(holders, put, block)]
+  if (expected >= block.wanted) return targets
+  const isPassedOver = (peer: PeerId) => isBypassed(writes.timeouts, peer, nowMs)
+  const candidates = [...writeTargets(holders, put, block)]
   // Fall back to the local store if no other member is reachable. Not for tombstones: it has no claim to end.
-  if (!put.ends && !able.includes(writes.self) && mayTake(holders, writes.self)) able.push(writes.self)
-  const order = able.filter((peer) => !block.attempts.has(peer))
-  for (const peer of order) if (!passed(peer) && hopeful++ < block.wanted) targets.push(peer)
-  if (hopeful < block.wanted) targets.push(...order.filter(passed)) // last resort: bypassed members
+  if (!put.ends && !candidates.includes(writes.self) && isWriteTarget(holders, writes.self))
+    candidates.push(writes.self)
+  const order = candidates.filter((peer) => !block.attempts.has(peer))
+  for (const peer of order) if (!isPassedOver(peer) && expected++ < block.wanted) targets.push(peer)
+  if (expected < block.wanted) targets.push(...order.filter(isPassedOver)) // last resort: bypassed members
   return targets
 }
 
 function isSilent(writes: Writes, put: Put, peer: PeerId, key: BlockKey): boolean {
   for (const id of put.transfers) {
     const transfer = writes.transfers.get(id) as Transfer
-    if (transfer.to === peer && transfer.keys.has(key)) return transfer.stoodIn
+    if (transfer.to === peer && transfer.keys.has(key)) return transfer.hasFallback
   }
   return false
 }
 
 function settle(writes: Writes, holders: Holders, put: Put, late: number[], expired: boolean): WriteAction[] {
   const actions: WriteAction[] = []
-  if (!put.settled && (put.open.size === 0 || expired)) {
+  if (!put.settled && (put.unacknowledged.size === 0 || expired)) {
     put.settled = true
     const blocks = [...put.blocks.values()].map((block) => ({
       key: block.key,

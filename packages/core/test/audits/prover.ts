@@ -2,6 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { AuditAction, AuditMessage, AuditMessageOf } from '../../src/audits/messages.ts'
 import {
+  ATTESTED_MS,
   createProver,
   onAskHold,
   onChallenge,
@@ -11,8 +12,7 @@ import {
   REQUEST_DELAY_MS,
   recordGone,
   recordRequested,
-  recordStored,
-  STATED_MS
+  recordStored
 } from '../../src/audits/prover.ts'
 import { readHold, readProof } from '../../src/audits/statements.ts'
 import type { BlockKey } from '../../src/base/block.ts'
@@ -23,7 +23,7 @@ import { encrypted, holdersOf, keyIn, peer } from '../support/data.ts'
 const NETWORK = 'ab'.repeat(16)
 const KEYS = [keyIn(1), keyIn(2), keyIn(3)]
 /** Long enough after the start that no peer remembers an earlier run. */
-const LATER_MS = STATED_MS + 1
+const LATER_MS = ATTESTED_MS + 1
 
 function holdingOf(seed = 1): Prover {
   const crypto = encrypted(peer(1))

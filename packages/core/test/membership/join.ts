@@ -2,7 +2,7 @@ import { configure, deadline, type MembershipAction } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
-import { tryReported } from '../../src/membership/join.ts'
+import { dialReported } from '../../src/membership/join.ts'
 import { alive, answer, type Context, context, peer, sent } from '../support/membership-harness.ts'
 
 const join = suite('join')
@@ -146,7 +146,7 @@ join('bounds concurrent dials and candidates', () => {
 join('of two members that hear of each other, the lower id dials first', () => {
   const dialsAt = (self: string, other: string): number => {
     const { state, runTo } = context([], {}, self)
-    tryReported(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
+    dialReported(state, { id: peer(other), addresses: ['/there'] }, peer('c'), 0)
     for (let nowMs = 0; nowMs < 10_000; nowMs += 100) {
       if (dials(runTo(nowMs)).includes('/there')) return nowMs
     }

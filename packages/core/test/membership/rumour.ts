@@ -9,7 +9,7 @@ import {
   retransmitLimit,
   spread,
   subjectOf,
-  take
+  takeRumours
 } from '../../src/membership/rumour.ts'
 
 const dead = (id: string): Rumour => ({ type: 'dead', id: id as PeerId, incarnation: 1 })
@@ -28,11 +28,11 @@ rumour('sends the least-sent rumours first, each a limited number of times', () 
   const capacity = encode(rumourCodec, dead('a')).length
   spread(rumours, dead('a'))
   spread(rumours, dead('b'))
-  assert.equal(ids(take(rumours, capacity, 2)), ['a'])
+  assert.equal(ids(takeRumours(rumours, capacity, 2)), ['a'])
   spread(rumours, dead('c'))
-  const next = Array.from({ length: 5 }, () => ids(take(rumours, capacity, 2))[0])
+  const next = Array.from({ length: 5 }, () => ids(takeRumours(rumours, capacity, 2))[0])
   assert.equal(next, ['b', 'c', 'a', 'b', 'c'])
-  assert.equal(take(rumours, capacity, 2), [])
+  assert.equal(takeRumours(rumours, capacity, 2), [])
   assert.is(rumours.size, 0)
 })
 
@@ -40,10 +40,10 @@ rumour('a rumour is fresh only for its first transmissions', () => {
   const rumours = createRumours()
   spread(rumours, dead('a'))
   let own = 0
-  for (; hasFresh(rumours); own++) take(rumours, 1_000, 20)
+  for (; hasFresh(rumours); own++) takeRumours(rumours, 1_000, 20)
   assert.is(own, 6)
   let more = 0
-  for (; take(rumours, 1_000, 20).length > 0; more++) assert.not(hasFresh(rumours))
+  for (; takeRumours(rumours, 1_000, 20).length > 0; more++) assert.not(hasFresh(rumours))
   assert.is(more, 14)
 })
 
@@ -51,10 +51,10 @@ rumour('respects the byte limit, except for a single oversized rumour', () => {
   const rumours = createRumours()
   const capacity = encode(rumourCodec, dead('a')).length
   for (const id of ['a', 'b', 'c']) spread(rumours, dead(id))
-  assert.is(take(rumours, 2 * capacity + 1, 9).length, 2)
+  assert.is(takeRumours(rumours, 2 * capacity + 1, 9).length, 2)
   spread(rumours, dead('x'.repeat(60)))
-  assert.equal(ids(take(rumours, capacity, 9)), ['c'])
-  assert.equal(ids(take(rumours, capacity, 9)), ['x'.repeat(60)])
+  assert.equal(ids(takeRumours(rumours, capacity, 9)), ['c'])
+  assert.equal(ids(takeRumours(rumours, capacity, 9)), ['x'.repeat(60)])
 })
 
 rumour('replaces rumours about the same member, but keeps one per accuser', () => {
@@ -66,7 +66,7 @@ rumour('replaces rumours about the same member, but keeps one per accuser', () =
   dropRumoursOf(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
   assert.is(rumours.size, 0)
   spread(rumours, dead('a'))
-  take(rumours, 100, 9)
+  takeRumours(rumours, 100, 9)
   spread(rumours, dead('a'))
   assert.is(rumours.size, 1)
 })
@@ -74,10 +74,10 @@ rumour('replaces rumours about the same member, but keeps one per accuser', () =
 rumour('drops the most-sent rumours on overflow', () => {
   const rumours = createRumours()
   spread(rumours, dead('told'))
-  take(rumours, 1, 9)
+  takeRumours(rumours, 1, 9)
   for (let i = 0; i < GOSSIP_LIMITS.rumours; i++) spread(rumours, dead(`n${i}`))
   assert.is(rumours.size, GOSSIP_LIMITS.rumours)
-  const left = ids(take(rumours, Number.POSITIVE_INFINITY, 9))
+  const left = ids(takeRumours(rumours, Number.POSITIVE_INFINITY, 9))
   assert.is(left.length, GOSSIP_LIMITS.rumours)
   assert.not(left.includes('told' as PeerId))
 })

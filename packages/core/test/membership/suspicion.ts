@@ -1,7 +1,7 @@
 import { configure, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { confirm, confirmationsWanted, suspect, suspicionTimeoutMs } from '../../src/membership/suspicion.ts'
+import { confirm, confirmationsNeeded, suspect, suspicionTimeoutMs } from '../../src/membership/suspicion.ts'
 
 const config = configure({ suspicionMinMs: 2_000, suspicionMaxFactor: 5, confirmations: 3 })
 const peer = (name: string) => name as PeerId
@@ -9,7 +9,7 @@ const peer = (name: string) => name as PeerId
 const suspicion = suite('suspicion')
 
 suspicion('needs confirmations from half of the other members, up to three', () => {
-  const wanted = [2, 3, 4, 5, 6, 7, 1_000].map((members) => confirmationsWanted(members, config))
+  const wanted = [2, 3, 4, 5, 6, 7, 1_000].map((members) => confirmationsNeeded(members, config))
   assert.equal(wanted, [0, 1, 1, 2, 2, 3, 3])
 })
 
@@ -17,7 +17,7 @@ suspicion('the timeout is longest with one accuser and shortest once confirmed',
   for (const members of [3, 5, 9, 100, 10_000]) {
     const min = 2_000 * Math.max(1, Math.log10(members))
     let before = Number.POSITIVE_INFINITY
-    for (let c = 0; c <= confirmationsWanted(members, config); c++) {
+    for (let c = 0; c <= confirmationsNeeded(members, config); c++) {
       const wait = suspicionTimeoutMs(c, members, config)
       assert.ok(wait < before, `${c} confirmations among ${members}`)
       before = wait

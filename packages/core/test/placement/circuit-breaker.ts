@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert'
 import {
   type CircuitBreaker,
   createCircuitBreaker,
-  recordGone,
+  recordDeath,
   recordReturn
 } from '../../src/placement/circuit-breaker.ts'
 import { actingHolders, removeExpiredMembers, vacancyDeadline } from '../../src/placement/holders.ts'
@@ -16,7 +16,7 @@ function lose(breaker: CircuitBreaker, count: number, all: number, gapMs = 1): n
   let nowMs = 0
   for (let n = 0; n < count; n++) {
     nowMs += gapMs
-    recordGone(breaker, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
+    recordDeath(breaker, { id: peer(n), capacity: 1 }, all - n - 1, nowMs)
   }
   return nowMs
 }

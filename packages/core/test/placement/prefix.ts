@@ -5,7 +5,7 @@ import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
 import { fillPrefix, joinPrefix, leavePrefix, type Prefix } from '../../src/placement/prefix.ts'
 import { type PlacementMember, seedOf } from '../../src/placement/rendezvous.ts'
-import { emptyRoster, enter, indexIn, leave, type Roster } from '../../src/placement/roster.ts'
+import { addMember, emptyRoster, indexIn, type Roster, removeMember } from '../../src/placement/roster.ts'
 
 const SLOT = 77
 const WIDTH = 6
@@ -40,7 +40,7 @@ for (const zones of [0, 1, 2, 5, 30]) {
     for (let i = 0; i < 60; i++) {
       members.push(member(i, zones))
       prefix.complete = prefix.length === i
-      joinPrefix(roster, prefix, enter(roster, member(i, zones)))
+      joinPrefix(roster, prefix, addMember(roster, member(i, zones)))
       assert.equal(idsOf(roster, prefix), order(SLOT, members).slice(0, WIDTH), `after ${i + 1} joins`)
     }
   })
@@ -52,13 +52,13 @@ for (const zones of [0, 1, 2, 5, 30]) {
       let members = Array.from({ length: 3 + pick(random, 30) }, (_, i) =>
         member(pick(random, 10) * 40 + i, zones)
       )
-      for (const each of members) enter(roster, each)
+      for (const each of members) addMember(roster, each)
       const prefix = filled(roster)
       const before = prefix.length
       const partition = pick(random, before)
       const id = idsOf(roster, prefix)[partition] as PeerId
       leavePrefix(roster, prefix, partition)
-      leave(roster, indexIn(roster, id))
+      removeMember(roster, indexIn(roster, id))
       members = members.filter((each) => each.id !== id)
       assert.equal(idsOf(roster, prefix), order(SLOT, members).slice(0, prefix.length))
       assert.ok(prefix.length < before)
@@ -69,7 +69,7 @@ for (const zones of [0, 1, 2, 5, 30]) {
   prefixes(`filling equals sorting, ${zones} zones`, () => {
     const roster = emptyRoster()
     const members = Array.from({ length: 60 }, (_, i) => member(i, zones))
-    for (const each of members) enter(roster, each)
+    for (const each of members) addMember(roster, each)
     for (let slot = 0; slot < 200; slot++) {
       assert.equal(
         idsOf(roster, filled(roster, seedOf(slot))),

@@ -2,15 +2,15 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { seedOf } from '../../src/placement/rendezvous.ts'
 import {
-  ahead,
-  before,
+  addMember,
   emptyRoster,
-  enter,
   indexIn,
-  leave,
   NONE,
+  precedes,
+  removeMember,
   scoreAll,
-  scoreOne
+  scoreOne,
+  scoresBetter
 } from '../../src/placement/roster.ts'
 import { peer } from '../support/data.ts'
 
@@ -20,30 +20,30 @@ const roster = suite('roster')
 
 roster('a member keeps its index until it leaves, and the index is then reused', () => {
   const all = emptyRoster()
-  for (let n = 0; n < 40; n++) assert.is(enter(all, member(n)), n)
-  leave(all, indexIn(all, peer(7)))
+  for (let n = 0; n < 40; n++) assert.is(addMember(all, member(n)), n)
+  removeMember(all, indexIn(all, peer(7)))
   assert.is(all.weights[7], 0)
-  assert.is(enter(all, member(50)), 7)
+  assert.is(addMember(all, member(50)), 7)
   assert.is(indexIn(all, peer(50)), 7)
   assert.is(all.weights[7], 51)
 })
 
 roster('throws RangeError for a duplicate or unknown member', () => {
   const all = emptyRoster()
-  enter(all, member(1))
-  for (const wrong of [() => enter(all, member(1)), () => indexIn(all, peer(2))]) {
+  addMember(all, member(1))
+  for (const wrong of [() => addMember(all, member(1)), () => indexIn(all, peer(2))]) {
     assert.throws(wrong, (error: unknown) => error instanceof RangeError)
   }
 })
 
 roster('a zone exists while it has members, and its index is reused', () => {
   const all = emptyRoster()
-  for (const [n, zone] of ['a', 'b', 'a', undefined].entries()) enter(all, member(n, zone))
+  for (const [n, zone] of ['a', 'b', 'a', undefined].entries()) addMember(all, member(n, zone))
   assert.equal([...all.zones.slice(0, 4)], [0, 1, 0, NONE])
   assert.equal(all.zoneSizes, [2, 1])
-  leave(all, 1)
+  removeMember(all, 1)
   assert.equal(all.zoneSizes, [2, 0])
-  enter(all, member(9, 'c'))
+  addMember(all, member(9, 'c'))
   assert.equal(
     [...all.zoneIndexes],
     [
@@ -55,7 +55,7 @@ roster('a zone exists while it has members, and its index is reused', () => {
 
 roster('scoreAll equals scoreOne for each member', () => {
   const all = emptyRoster()
-  for (let n = 0; n < 20; n++) enter(all, member(n))
+  for (let n = 0; n < 20; n++) addMember(all, member(n))
   scoreAll(all, seedOf(99))
   const costs = [...all.costs.slice(0, 20)]
   for (let n = 19; n >= 0; n--) scoreOne(all, n, seedOf(99))
@@ -64,13 +64,13 @@ roster('scoreAll equals scoreOne for each member', () => {
 
 roster('orders by rank within the zone, then by score, then by id', () => {
   const all = emptyRoster()
-  for (const n of [2, 1]) enter(all, { ...member(n), weight: 1 })
+  for (const n of [2, 1]) addMember(all, { ...member(n), weight: 1 })
   all.costs.set([5, 5])
-  assert.equal([before(all, 0, 1), before(all, 1, 0)], [false, true], 'peer-1 before peer-2')
+  assert.equal([scoresBetter(all, 0, 1), scoresBetter(all, 1, 0)], [false, true], 'peer-1 before peer-2')
   all.costs.set([4, 5])
-  assert.equal([before(all, 0, 1), before(all, 1, 0)], [true, false])
+  assert.equal([scoresBetter(all, 0, 1), scoresBetter(all, 1, 0)], [true, false])
   all.ranks.set([1, 0])
-  assert.equal([ahead(all, 0, 1), ahead(all, 1, 0)], [false, true])
+  assert.equal([precedes(all, 0, 1), precedes(all, 1, 0)], [false, true])
 })
 
 roster.run()

@@ -6,7 +6,7 @@ import {
   createHolders,
   type Holders,
   isUncounted,
-  mayTake,
+  isWriteTarget,
   seatMembers,
   writeOrder
 } from '../../src/placement/holders.ts'
@@ -65,7 +65,7 @@ seats('a newcomer holds an uncounted replica where it would be a holder if seate
   const holders = seatedHolders(seating, 21)
   const then = seatedHolders(seatingOf(21, 10), 21)
   const id = peer(20)
-  assert.ok(isUncounted(holders, id) && !mayTake(holders, id))
+  assert.ok(isUncounted(holders, id) && !isWriteTarget(holders, id))
   let held = 0
   for (const slot of SLOTS) {
     const acting = actingHolders(holders, slot, 3)

@@ -2,12 +2,12 @@ import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  type AntiEntropyAction,
   antiEntropyDeadline,
   antiEntropyTick,
   createAntiEntropy,
   onAntiEntropyMessage,
-  REF_COMPARE_MS,
-  type SpreadAction
+  REF_COMPARE_MS
 } from '../../src/refs/anti-entropy.ts'
 import { listPage, startListing } from '../../src/refs/listing.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
@@ -30,19 +30,19 @@ function contextAt(nowMs: number, at = holders, over: readonly RefRecord[] = [])
     holders: at,
     nowMs,
     eligibility: () => 'counts' as const,
-    isOver: ({ record: { hash } }: KnownRef) => over.some((one) => one.hash === hash)
+    isExpired: ({ record: { hash } }: KnownRef) => over.some((one) => one.hash === hash)
   }
 }
 
 const named = (name: string) => record([], { name })
-const sends = (actions: readonly SpreadAction[]) => actions.filter((one) => one.type === 'send')
+const sends = (actions: readonly AntiEntropyAction[]) => actions.filter((one) => one.type === 'send')
 
 const pageFor = (table: RefTable, context: ReturnType<typeof contextAt>, request: unknown) => [
   { message: listPage(table, context, request as never) }
 ]
 
 /** Exchanges messages between two nodes until both are idle, and merges the pushed entries. */
-function talk(one: At, other: At, actions: readonly SpreadAction[]): number {
+function talk(one: At, other: At, actions: readonly AntiEntropyAction[]): number {
   let statement = 0
   const queue = sends(actions).map((action) => ({ from: one, action }))
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {

@@ -55,11 +55,11 @@ suiteOfRefs('no state remains of refs carried elsewhere, or of nodes that have l
   for (let i = 0; i < 5; i++) tick(at, 1_000)
   assert.equal([refs.table.stored.size, refs.mine.size], [0, 0])
 
-  const voter = at.refs.find(({ spread }) => spread.shared.size > 1) as Refs
-  const [gone] = [...voter.spread.shared.keys()] as [PeerId]
+  const voter = at.refs.find(({ antiEntropy }) => antiEntropy.shared.size > 1) as Refs
+  const [gone] = [...voter.antiEntropy.shared.keys()] as [PeerId]
   become(at.holders, Number(gone.slice(5)), { state: 'left' })
   tick(at, 2_000)
-  assert.not(voter.spread.shared.has(gone))
+  assert.not(voter.antiEntropy.shared.has(gone))
 })
 
 suiteOfRefs.run()

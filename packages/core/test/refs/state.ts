@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { writeEntry } from '../../src/refs/rules/entry.ts'
-import { persist, post, type RefStage, type Refs, take, takeUnasked } from '../../src/refs/state.ts'
+import { mergePushedEntry, persist, type RefStage, type Refs, sendTo, take } from '../../src/refs/state.ts'
 import { peer } from '../support/data.ts'
 import { PHOTOS_ID, record, voted } from '../support/refs.ts'
 import { start, world } from '../support/refs-world.ts'
@@ -34,11 +34,15 @@ state('a record from a peer is learned, and announced once', () => {
 state('a pushed ref is stored by its carriers only', () => {
   const carrier = start(0, 1, [])
   const after = { type: 'taken', to: peer(1), token: 7 } as const
-  const kept = takeUnasked(carrier, stage(3), reported, after).filter(({ type }) => type === 'persist-ref')
+  const kept = mergePushedEntry(carrier, stage(3), reported, after).filter(
+    ({ type }) => type === 'persist-ref'
+  )
   assert.is(kept.length, 1)
   assert.equal([...carrier.kept.values()], [after])
   const others = Array.from({ length: 20 }, (_, n) => start(n + 3, 1, []))
-  const all = others.flatMap((one) => takeUnasked(one, stage(23), reported, after).map(({ type }) => type))
+  const all = others.flatMap((one) =>
+    mergePushedEntry(one, stage(23), reported, after).map(({ type }) => type)
+  )
   assert.ok(all.filter((type) => type === 'persist-ref').length < others.length)
 })
 
@@ -51,9 +55,9 @@ state('a message to oneself is delivered at once, and others are sent', () => {
   }
   const at: RefStage = { ...stage(3), receive }
   const message = { type: 'ref-push-ack', token: 1 } as const
-  assert.equal(post(refs, at, peer(0), message), [])
+  assert.equal(sendTo(refs, at, peer(0), message), [])
   assert.equal(received, [peer(0)])
-  assert.equal(post(refs, at, peer(1), message), [{ type: 'send', to: peer(1), message }])
+  assert.equal(sendTo(refs, at, peer(1), message), [{ type: 'send', to: peer(1), message }])
 })
 
 state('each write has its own token', () => {

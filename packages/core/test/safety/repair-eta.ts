@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BlockKey } from '../../src/base/block.ts'
 import { etaOf } from '../../src/safety/repair-eta.ts'
-import { count, createMeter, rateOf } from '../../src/transfer/throughput.ts'
+import { createMeter, rateOf, recordBytes } from '../../src/transfer/throughput.ts'
 import { keysHeldBy0, script } from '../support/fetching.ts'
 
 const eta = suite('eta')
@@ -11,14 +11,14 @@ eta('the rate covers recent repairs and falls to zero when they stop', () => {
   const meter = createMeter()
   assert.is(rateOf(meter, 0), 0)
   for (let nowMs = 10_000; nowMs < 40_000; nowMs += 100) {
-    count(meter, 50_000, nowMs)
+    recordBytes(meter, 50_000, nowMs)
     const rate = rateOf(meter, nowMs)
     if (nowMs < 12_500) assert.is(rate, 0, 'too soon to say')
     else assert.ok(rate > 450_000 && rate < 600_000, `${rate} after ${nowMs - 10_000} ms`)
   }
   assert.ok(rateOf(meter, 44_000) > 200_000)
   assert.is(rateOf(meter, 60_000), 0)
-  count(meter, 1, 70_000)
+  recordBytes(meter, 1, 70_000)
   assert.is(rateOf(meter, 70_000), 0, 'begun anew')
 })
 

@@ -11,20 +11,20 @@ import {
   expiryTick,
   isDropped,
   onOwned,
-  ownerIsBack
+  onOwnerReturned
 } from '../../src/seats/lease-expiry.ts'
 import {
   absences,
+  adoptAbsences,
   advanceLeases,
   checkIntervalMs,
   createLeases,
   expiredToReport,
   isExpired,
   leaseMs,
-  onExpiryReport,
-  ownerCame,
-  ownerWent,
-  takeAbsences
+  markOwnerOffline,
+  markOwnerOnline,
+  onExpiryReport
 } from '../../src/seats/leases.ts'
 import { AGE_MAX_MS, EXPIRED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
@@ -42,27 +42,27 @@ leases('a lease is as long as its owner took part, from 30 to 180 days', () => {
 
 leases('an owner that returns gets a full lease again', () => {
   const all = createLeases(RULES, 0)
-  ownerWent(all, OWNER, -100 * DAY_MS, 0)
+  markOwnerOffline(all, OWNER, -100 * DAY_MS, 0)
   assert.not(isExpired(all, OWNER, 100 * DAY_MS - 1))
   assert.ok(isExpired(all, OWNER, 100 * DAY_MS))
-  ownerCame(all, OWNER)
-  ownerWent(all, OWNER, -100 * DAY_MS, 100 * DAY_MS)
+  markOwnerOnline(all, OWNER)
+  markOwnerOffline(all, OWNER, -100 * DAY_MS, 100 * DAY_MS)
   assert.not(isExpired(all, OWNER, 280 * DAY_MS - 1))
   assert.ok(isExpired(all, OWNER, 280 * DAY_MS))
 })
 
 leases('leases do not advance during a partition', () => {
   const all = createLeases(RULES, 0)
-  ownerWent(all, OWNER, 0, 0)
-  for (let day = 1; day <= 50; day++) advanceLeases(all, { isTogether: day <= 20 }, day * DAY_MS)
+  markOwnerOffline(all, OWNER, 0, 0)
+  for (let day = 1; day <= 50; day++) advanceLeases(all, { seesMajority: day <= 20 }, day * DAY_MS)
   assert.not(isExpired(all, OWNER, 59 * DAY_MS))
   assert.ok(isExpired(all, OWNER, 60 * DAY_MS))
 })
 
 leases('reports an owner that went offline during a partition with no negative age', () => {
   const all = createLeases(RULES, 0)
-  ownerWent(all, OWNER, 0, 0.75 * DAY_MS)
-  advanceLeases(all, { isTogether: false }, DAY_MS)
+  markOwnerOffline(all, OWNER, 0, 0.75 * DAY_MS)
+  advanceLeases(all, { seesMajority: false }, DAY_MS)
   const reported = { type: 'absences', absences: absences(all, DAY_MS) } as const
   assert.equal(reported.absences, [{ id: OWNER, tookPartMs: 0.75 * DAY_MS, awayMs: 0 }])
   assert.equal(decodeMessage(encodeMessage(reported)), reported)
@@ -70,7 +70,7 @@ leases('reports an owner that went offline during a partition with no negative a
 
 leases('caps ages on encoding, and rejects larger ones on decoding', () => {
   const all = createLeases(RULES, 0)
-  takeAbsences(all, [{ id: OWNER, tookPartMs: 0, awayMs: AGE_MAX_MS }], 0)
+  adoptAbsences(all, [{ id: OWNER, tookPartMs: 0, awayMs: AGE_MAX_MS }], 0)
   const reported = encodeMessage({ type: 'absences', absences: absences(all, DAY_MS) })
   assert.equal(decodeMessage(reported), {
     type: 'absences',
@@ -87,10 +87,10 @@ leases('caps ages on encoding, and rejects larger ones on decoding', () => {
 
 leases('a transient swarm does not evict long-standing owners', () => {
   const all = createLeases(RULES, 0)
-  ownerWent(all, OWNER, -DAY_MS, 0)
-  for (let n = 0; n < 50_000; n++) ownerWent(all, `swarm-${n}` as PeerId, 0, 0)
-  assert.ok(all.away.size <= 20_000)
-  assert.ok(all.away.has(OWNER))
+  markOwnerOffline(all, OWNER, -DAY_MS, 0)
+  for (let n = 0; n < 50_000; n++) markOwnerOffline(all, `swarm-${n}` as PeerId, 0, 0)
+  assert.ok(all.offline.size <= 20_000)
+  assert.ok(all.offline.has(OWNER))
   const owners = expiredToReport(all, 60 * DAY_MS)
   assert.is(owners.length, 1_000)
   const long = owners.map((_, n) => `${'x'.repeat(60)}${n}`.slice(-64) as PeerId)
@@ -101,9 +101,9 @@ leases('a transient swarm does not evict long-standing owners', () => {
 
 leases('offline times survive a restart', () => {
   const before = createLeases(RULES, 0)
-  ownerWent(before, OWNER, -40 * DAY_MS, 0.25)
+  markOwnerOffline(before, OWNER, -40 * DAY_MS, 0.25)
   const after = createLeases(RULES, 7_000)
-  takeAbsences(after, absences(before, 39 * DAY_MS), 7_000)
+  adoptAbsences(after, absences(before, 39 * DAY_MS), 7_000)
   assert.not(isExpired(after, OWNER, DAY_MS))
   assert.ok(isExpired(after, OWNER, DAY_MS + 7_001))
 })
@@ -119,9 +119,9 @@ function holder() {
     isOnline: (id) => holders.standing.has(id),
     knownSinceMs: () => 0,
     others: () => others,
-    isTogether: () => true
+    seesMajority: () => true
   }
-  ownerWent(leaseExpiry.leases, OWNER, 0, 0)
+  markOwnerOffline(leaseExpiry.leases, OWNER, 0, 0)
   const nowMs = 31 * DAY_MS
   const claims = [{ claimant: '01', sequence: 1, live: true }]
   const copy: OwnedCopy = { key: keyIn(slot), replicas: 3, claims, owners: [OWNER] }
@@ -155,8 +155,9 @@ leases('deletes a block only after all its holders report the expiry', () => {
 leases('reports owners of deletable blocks before other expired owners', () => {
   const { leaseExpiry, others, copy, walk, reported, nowMs } = holder()
   const last = peer(98)
-  for (let n = 0; n < EXPIRED_MAX; n++) ownerWent(leaseExpiry.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
-  ownerWent(leaseExpiry.leases, last, DAY_MS / 2, DAY_MS / 2)
+  for (let n = 0; n < EXPIRED_MAX; n++)
+    markOwnerOffline(leaseExpiry.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
+  markOwnerOffline(leaseExpiry.leases, last, DAY_MS / 2, DAY_MS / 2)
   walk([{ ...copy, owners: [OWNER, last] }])
   const received = reported(nowMs + checkIntervalMs(leaseExpiry.leases))
   assert.is(received.length, others.length)
@@ -189,9 +190,9 @@ leases('refetches deleted blocks at once when their owner returns', () => {
   for (const by of others) onExpiryReport(leaseExpiry.leases, by, [OWNER], nowMs)
   walk()
   const listed = { key: copy.key, claims: claimsDigest(copy.claims, sha256) }
-  ownerIsBack(leaseExpiry, peer(1), nowMs)
+  onOwnerReturned(leaseExpiry, peer(1), nowMs)
   assert.ok(isDropped(leaseExpiry, listed), 'somebody else')
-  ownerIsBack(leaseExpiry, OWNER, nowMs)
+  onOwnerReturned(leaseExpiry, OWNER, nowMs)
   assert.not(isDropped(leaseExpiry, listed))
 })
 

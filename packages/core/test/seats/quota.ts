@@ -4,7 +4,7 @@ import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
 import { type PlacementMember, WEIGHT_QUANTUM_BYTES } from '../../src/placement/rendezvous.ts'
-import { chargeOf, overQuota, type QuotaContext, quotaHere, quotaOf } from '../../src/seats/quota.ts'
+import { chargeOf, localQuota, overQuota, type QuotaContext, quotaOf } from '../../src/seats/quota.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { peer } from '../support/data.ts'
 
@@ -71,7 +71,7 @@ quota('small blocks have a minimum charge, and a member has no quota on its own 
   assert.is(chargeOf(2 * MIB), 2 * MIB)
   const { contextOf } = network(2 ** 36)
   assert.is(overQuota(contextOf(peer(1)), peer(1), 2 ** 50), undefined)
-  assert.ok(quotaHere(contextOf(peer(1)), OWNER) > 8 * MIB)
+  assert.ok(localQuota(contextOf(peer(1)), OWNER) > 8 * MIB)
 })
 
 quota.run()

@@ -9,8 +9,8 @@ import {
   forwardReports,
   mustPublish,
   onReport,
-  renewReports,
-  report
+  publishReport,
+  renewReports
 } from '../../src/seats/reports.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { createSeats } from '../../src/seats/seats.ts'
@@ -29,8 +29,9 @@ const seats = createSeats(RULES, [[peer(0), { sinceMs: -RULES.ageingMs, range: R
 /** A member's reports after a round trip through the wire format. */
 function reported(by: PeerId, vouchers: readonly Voucher[], { incarnation = 1, times = 1 } = {}): Report[] {
   const reports = createReports()
-  for (let i = 0; i < times; i++) report(reports, vouchers, { by, incarnation, crypto: cryptoOf(by) }, 0)
-  const actions = forwardReports(reports, { near: () => [peer(9)], random: seeded(1) }, 1_000)
+  for (let i = 0; i < times; i++)
+    publishReport(reports, vouchers, { by, incarnation, crypto: cryptoOf(by) }, 0)
+  const actions = forwardReports(reports, { neighbours: () => [peer(9)], random: seeded(1) }, 1_000)
   return actions.flatMap((action) => {
     if (action.type !== 'send') return []
     const message = decodeMessage(encodeMessage(action.message))
@@ -51,7 +52,7 @@ reports('accepts and forwards each signed report once', () => {
   assert.equal([receive(next), receive(second)], [true, false], 'it has restarted')
   const passed = forwardReports(
     own,
-    { near: () => [2, 3, 4, 5, 6, 7, 8].map(peer), random: seeded(2) },
+    { neighbours: () => [2, 3, 4, 5, 6, 7, 8].map(peer), random: seeded(2) },
     1_000
   )
   assert.is(passed.length, 5)
@@ -61,7 +62,11 @@ reports('accepts and forwards each signed report once', () => {
       reports: [first, second, next]
     })
   }
-  assert.equal(forwardReports(own, { near: () => [peer(2)], random: seeded(2) }, 2_000), [], 'only once')
+  assert.equal(
+    forwardReports(own, { neighbours: () => [peer(2)], random: seeded(2) }, 2_000),
+    [],
+    'only once'
+  )
 })
 
 reports('rejects an altered report, or one from an unseated member', () => {

@@ -5,10 +5,10 @@ import { pick, seeded, shuffle } from '../../src/base/random.ts'
 import { panelOf, quorumOf, type Witness, witnessesAmong } from '../../src/seats/panel.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import {
+  assignedTo,
   buildVoucher,
   candidates,
   createSeats,
-  dutiesOf,
   endRound,
   forget,
   meet,
@@ -38,7 +38,7 @@ function report(
   statement = (id: PeerId, _by: PeerId) => seats.met.get(id)?.range
 ): void {
   for (const by of seats.seated.keys()) {
-    const vouchers = dutiesOf(seats, by, isOnline).map((id) =>
+    const vouchers = assignedTo(seats, by, isOnline).map((id) =>
       buildVoucher(seats, id, statement(id, by), nowMs)
     )
     receiveVouchers(seats, by, vouchers, nowMs)
@@ -144,7 +144,7 @@ seats('a swarm of invented members costs each witness a bounded amount of work',
   const all = network(100)
   for (let n = 1_000; n < 9_000; n++) meet(all, peer(n), `192.0.${n % 256}.0/24`, 0)
   assert.is(candidates(all, isOnline).length, 200)
-  const duties = [...all.seated.keys()].map((id) => dutiesOf(all, id, isOnline).length)
+  const duties = [...all.seated.keys()].map((id) => assignedTo(all, id, isOnline).length)
   assert.ok(Math.max(...duties) < 100, `${Math.max(...duties)}`)
   // They are unreachable, so other candidates get their turn.
   const first = candidates(all, isOnline).slice(100)

@@ -9,21 +9,21 @@ const windows = suite('window')
 /** Simulates a link that delivers a block every `blockMs`, with a full window in flight. */
 function drive(window: Window, { blockMs, delayMs }: { blockMs: number; delayMs: number }, count: number) {
   for (let i = 0; i < count; i++) {
-    const tookMs = delayMs + window.blocks * blockMs
-    adaptWindow(window, { tookMs, underWay: window.blocks }, MOST, 1 + i * blockMs)
+    const elapsedMs = delayMs + window.blocks * blockMs
+    adaptWindow(window, { elapsedMs, inFlight: window.blocks }, MOST, 1 + i * blockMs)
   }
 }
 
 windows('shrinks on a slow link until queueing is low, and keeps the link busy', () => {
   const window = createWindow()
-  adaptWindow(window, { tookMs: 55, underWay: 1 }, MOST, 1)
+  adaptWindow(window, { elapsedMs: 55, inFlight: 1 }, MOST, 1)
   drive(window, { blockMs: 50, delayMs: 5 }, 100)
   assert.ok(window.blocks >= 4 && window.blocks <= 5, `${window.blocks} blocks`)
 })
 
 windows('grows on a high-latency link until the link is full', () => {
   const window = createWindow()
-  adaptWindow(window, { tookMs: 110, underWay: 1 }, MOST, 1)
+  adaptWindow(window, { elapsedMs: 110, inFlight: 1 }, MOST, 1)
   drive(window, { blockMs: 4, delayMs: 106 }, 200)
   assert.ok(window.blocks * 4 >= 110, `${window.blocks} blocks`)
 })
@@ -31,19 +31,19 @@ windows('grows on a high-latency link until the link is full', () => {
 windows('grows only when it is full, and never beyond the maximum', () => {
   const window = createWindow()
   const { blocks } = window
-  for (let i = 1; i < 100; i++) adaptWindow(window, { tookMs: 1, underWay: blocks - 1 }, MOST, i)
+  for (let i = 1; i < 100; i++) adaptWindow(window, { elapsedMs: 1, inFlight: blocks - 1 }, MOST, i)
   assert.is(window.blocks, blocks)
-  for (let i = 1; i < 100; i++) adaptWindow(window, { tookMs: 1, underWay: MOST }, MOST, i)
+  for (let i = 1; i < 100; i++) adaptWindow(window, { elapsedMs: 1, inFlight: MOST }, MOST, i)
   assert.is(window.blocks, MOST)
 })
 
 windows('resets its measurements after an idle period', () => {
   const window = createWindow()
-  adaptWindow(window, { tookMs: 1, underWay: 1 }, MOST, 1)
-  for (let i = 0; i < 100; i++) adaptWindow(window, { tookMs: 400, underWay: 4 }, MOST, 2 + i)
+  adaptWindow(window, { elapsedMs: 1, inFlight: 1 }, MOST, 1)
+  for (let i = 0; i < 100; i++) adaptWindow(window, { elapsedMs: 400, inFlight: 4 }, MOST, 2 + i)
   assert.is(window.blocks, 4)
-  adaptWindow(window, { tookMs: 400, underWay: 1 }, MOST, 60_000)
-  assert.is(window.quickestMs, 400)
+  adaptWindow(window, { elapsedMs: 400, inFlight: 1 }, MOST, 60_000)
+  assert.is(window.minLatencyMs, 400)
   assert.ok(window.blocks > 4)
 })
 

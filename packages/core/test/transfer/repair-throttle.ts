@@ -30,7 +30,7 @@ test('the pause after a batch grows with its duration and replica count, up to a
   ] as const) {
     const one = createRepairThrottle()
     recordServed(one, 0)
-    one.copies = copies
+    one.replicas = copies
     updateThrottle(one, true, 10)
     for (let atMs = 10; atMs < 10 + tookMs; atMs += 10) {
       recordServed(one, atMs)
@@ -47,13 +47,13 @@ test('the pause after a batch grows with its duration and replica count, up to a
 
 test('time spent unthrottled does not count towards the pause', () => {
   const one = createRepairThrottle()
-  one.copies = 2
+  one.replicas = 2
   updateThrottle(one, true, 0)
   recordServed(one, 900)
   updateThrottle(one, false, 910)
-  assert.is(one.restUntilMs, 930)
+  assert.is(one.pausedUntilMs, 930)
   updateThrottle(one, false, 950)
-  assert.is(one.restUntilMs, 930, 'a running pause is not extended')
+  assert.is(one.pausedUntilMs, 930, 'a running pause is not extended')
 })
 
 test('repair from an instant peer proceeds at the rate limit, with large and with small blocks', () => {

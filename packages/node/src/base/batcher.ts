@@ -28,9 +28,12 @@ export function batched<K, V>(
 /**
  * Request coalescing by key. A response in flight may predate a new call, so callers that arrive meanwhile
  * share the next request.
- * @param apartMs minimum interval between the starts of two requests, if several callers share the second
+ * @param spacingMs minimum interval between the starts of two requests, if several callers share the second
  */
-export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key: string) => Promise<T> {
+export function coalesce<T>(
+  request: (key: string) => Promise<T>,
+  spacingMs = 0
+): (key: string) => Promise<T> {
   const queues = new Map<string, GroupCommit<void, T>>()
   const open = (key: string): GroupCommit<void, T> => {
     let beganMs = Number.NEGATIVE_INFINITY
@@ -38,12 +41,12 @@ export function coalesce<T>(ask: (key: string) => Promise<T>, apartMs = 0): (key
       fit: (waiting) => waiting.length,
       async commit(callers) {
         beganMs = performance.now()
-        const answer = await ask(key)
+        const answer = await request(key)
         return callers.map(() => answer)
       },
       linger(waiting) {
-        const restMs = beganMs + apartMs - performance.now()
-        return waiting.length > 1 && restMs > 0 ? wait(restMs) : undefined
+        const remainingMs = beganMs + spacingMs - performance.now()
+        return waiting.length > 1 && remainingMs > 0 ? wait(remainingMs) : undefined
       },
       onIdle: () => queues.delete(key)
     })

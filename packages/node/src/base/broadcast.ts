@@ -17,7 +17,7 @@ export interface Broadcast<T> {
 interface Listener<T> {
   waiting: T[]
   lost: number
-  over: boolean
+  isClosed: boolean
   wake: () => void
 }
 
@@ -27,7 +27,7 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
 
   async function* read(listener: Listener<T>, close: () => void): AsyncGenerator<T, undefined> {
     try {
-      while (!listener.over) {
+      while (!listener.isClosed) {
         if (listener.lost > 0) {
           const count = listener.lost
           listener.lost = 0
@@ -54,15 +54,15 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
       }
     },
     listen(signal) {
-      const over = signal?.aborted === true
-      const listener: Listener<T> = { waiting: [], lost: 0, over, wake: () => undefined }
+      const isClosed = signal?.aborted === true
+      const listener: Listener<T> = { waiting: [], lost: 0, isClosed, wake: () => undefined }
       const close = (): void => {
         signal?.removeEventListener('abort', close)
         listeners.delete(listener)
-        listener.over = true
+        listener.isClosed = true
         listener.wake()
       }
-      if (!over && !isDone) {
+      if (!isClosed && !isDone) {
         listeners.add(listener)
         signal?.addEventListener('abort', close)
       }

@@ -8,18 +8,18 @@ import { CairnError } from '@cairn/core'
 import type { Watchdog } from '@cairn/store'
 
 interface Reserve {
-  give: () => Promise<unknown>
+  release: () => Promise<unknown>
   watchdog: Watchdog | undefined
   /** The release in progress, shared by all writers that find the disk full. */
-  giving: Promise<unknown> | undefined
+  releasing: Promise<unknown> | undefined
 }
 
 /** Keyed by data directory. */
 const reserves = new Map<string, Reserve>()
 
 /** Registers the function that frees space for writes below `home`, replacing any earlier one. */
-export function registerReserve(home: string, give: () => Promise<unknown>, watchdog?: Watchdog): void {
-  reserves.set(resolve(home), { give, watchdog, giving: undefined })
+export function registerReserve(home: string, release: () => Promise<unknown>, watchdog?: Watchdog): void {
+  reserves.set(resolve(home), { release, watchdog, releasing: undefined })
 }
 
 export function forgetReserve(home: string): void {
@@ -39,10 +39,10 @@ export async function withDiskReserve<T>(path: string, write: () => Promise<T>):
   } catch (cause) {
     const reserve = CairnError.is(diskError(cause, path), 'FULL') ? reserveFor(resolve(path)) : undefined
     if (reserve === undefined) throw cause
-    reserve.giving ??= reserve.give().finally(() => {
-      reserve.giving = undefined
+    reserve.releasing ??= reserve.release().finally(() => {
+      reserve.releasing = undefined
     })
-    await reserve.giving
+    await reserve.releasing
     return await unlessHung(path, write)
   }
 }

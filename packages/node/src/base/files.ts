@@ -33,15 +33,15 @@ async function replaceFile(
   data: string | Uint8Array,
   { mode, synced }: { mode: number; synced: boolean }
 ): Promise<void> {
-  const beside = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
+  const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
   try {
-    await withFile(beside, 'wx', mode, async (file) => {
+    await withFile(temporary, 'wx', mode, async (file) => {
       await file.writeFile(data)
       if (synced) await file.sync()
     })
-    await rename(beside, path)
+    await rename(temporary, path)
   } catch (cause) {
-    await rm(beside, { force: true })
+    await rm(temporary, { force: true })
     throw cause
   }
 }
@@ -67,10 +67,10 @@ function beginSync(path: string): Promise<void> {
   const running = unlessHung(path, () => syncOne(path))
   const one: Syncing = { running, next: undefined }
   syncs.set(path, one)
-  const over = (): void => {
+  const forget = (): void => {
     if (one.next === undefined) syncs.delete(path)
   }
-  running.then(over, over)
+  running.then(forget, forget)
   return running
 }
 

@@ -60,8 +60,8 @@ export function createSemaphore(capacity: number, options: SemaphoreOptions = {}
     free -= amount
     return true
   }
-  const take = (wanted: number, signal?: AbortSignal): Promise<void> => {
-    const amount = Math.min(wanted, capacity)
+  const take = (requested: number, signal?: AbortSignal): Promise<void> => {
+    const amount = Math.min(requested, capacity)
     if (signal?.aborted) return Promise.reject(signal.reason)
     if (tryTake(amount)) return Promise.resolve()
     if (waiters.size >= waitingMax) return Promise.reject(refusal())
@@ -87,10 +87,10 @@ export function createSemaphore(capacity: number, options: SemaphoreOptions = {}
     serve()
   }
   const permit = (amount: number): Release => {
-    let held = Math.min(amount, capacity)
-    return (part = held) => {
-      const returned = Math.min(part, held)
-      held -= returned
+    let remaining = Math.min(amount, capacity)
+    return (part = remaining) => {
+      const returned = Math.min(part, remaining)
+      remaining -= returned
       give(returned)
     }
   }

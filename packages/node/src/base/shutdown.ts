@@ -22,21 +22,21 @@ export interface Shutdown {
 export function createShutdown(): Shutdown {
   const parts: (() => Promise<unknown>)[] = []
   const { promise: closed, resolve } = Promise.withResolvers<{ error: CairnError | undefined }>()
-  let ending: Promise<void> | undefined
+  let closing: Promise<void> | undefined
   let why: CairnError | undefined
   const end = (): Promise<void> => {
-    ending ??= closeAll(parts).finally(() => resolve({ error: why }))
-    return ending
+    closing ??= closeAll(parts).finally(() => resolve({ error: why }))
+    return closing
   }
   return {
     add: (close) => void parts.push(close),
     end,
     fail(error) {
-      if (ending !== undefined) return
+      if (closing !== undefined) return
       why = error
       end().catch(() => undefined) // `closed` reports the error itself
     },
-    begun: () => ending !== undefined,
+    begun: () => closing !== undefined,
     closed
   }
 }
@@ -55,10 +55,10 @@ async function closeAll(parts: readonly (() => Promise<unknown>)[]): Promise<voi
 
 /** Waits for `work`, for at most `limitMs`. */
 export async function withinLimit(work: Promise<unknown>, limitMs = PART_LIMIT_MS): Promise<void> {
-  const { promise: late, resolve } = Promise.withResolvers<void>()
+  const { promise: timeout, resolve } = Promise.withResolvers<void>()
   const timer = setTimeout(resolve, limitMs)
   try {
-    await Promise.race([work, late])
+    await Promise.race([work, timeout])
   } finally {
     clearTimeout(timer)
   }

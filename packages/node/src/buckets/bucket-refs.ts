@@ -59,17 +59,17 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
         }
       }
     },
-    latest: async (name) => thatIsThere(name, await bucketRefs.readLatest(name)),
-    known: async (name) => thatIsThere(name, await refs.get({ owner: claimer.id, name })),
+    latest: async (name) => requireBucket(name, await bucketRefs.readLatest(name)),
+    known: async (name) => requireBucket(name, await refs.get({ owner: claimer.id, name })),
     local(name) {
       const found = refs.local({ owner: claimer.id, name })
       return found?.root && { ...found, root: found.root }
     },
     point: (name, { nodes, files = [], ...roots }, request) => {
-      const made = nodes.map((block) => ({ ...block, verified: true as const }))
+      const created = nodes.map((block) => ({ ...block, verified: true as const }))
       const added = {
         ...roots,
-        blocks: [...made, ...files],
+        blocks: [...created, ...files],
         ack: 'quorum' as const,
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
@@ -95,7 +95,7 @@ function withInlineMark(
   return { ...request, metadata: isInline ? { ...metadata, [INLINE_MARK]: `${ifSequence + 1}` } : metadata }
 }
 
-function thatIsThere(name: string, found: RefRecordView | undefined): BucketRef {
+function requireBucket(name: string, found: RefRecordView | undefined): BucketRef {
   if (found?.root !== undefined) return { ...found, root: found.root }
   throw noSuchBucket(name)
 }

@@ -13,7 +13,7 @@ import type { BucketRef, BucketTrees } from './trees.ts'
 type FlattenDeps = Pick<Shell, 'during' | 'usable' | 'log'>
 
 /** Delay after the first write, ms, because writes come in bursts. A guess. */
-const AFTER_MS = 60_000
+const DELAY_MS = 60_000
 /** Limit on remembered buckets that cannot be flattened. */
 const IMPOSSIBLE_MAX = 1_000
 
@@ -22,32 +22,33 @@ export interface Flattener {
   due(name: string): void
 }
 
-export function createFlattener(shell: FlattenDeps, contents: BucketTrees, votes: BucketRefs): Flattener {
+export function createFlattener(shell: FlattenDeps, trees: BucketTrees, bucketRefs: BucketRefs): Flattener {
   const waiting = new Map<string, NodeJS.Timeout>()
   /** Buckets whose flattening failed permanently in this run. */
   const impossible = new Set<string>()
   let last = Promise.resolve()
-  const due = (name: string): void => {
+  const schedule = (name: string): void => {
     if (waiting.has(name) || impossible.has(name)) return
     const timer = setTimeout(() => {
-      last = last.then(() => shell.during(fold(name)))
-    }, AFTER_MS)
+      last = last.then(() => shell.during(flatten(name)))
+    }, DELAY_MS)
     timer.unref()
     waiting.set(name, timer)
   }
-  const fold = async (name: string): Promise<void> => {
+  const flatten = async (name: string): Promise<void> => {
     waiting.delete(name)
     try {
-      if (!(await flattenBucket(shell, { contents, votes }, name))) due(name)
+      if (!(await flattenBucket(shell, { trees, bucketRefs }, name))) schedule(name)
     } catch (error) {
       if (hasStopped(shell) || CairnError.is(error, 'NOT_FOUND')) return
-      if (CairnError.is(error, 'TOO_FEW_REPLICAS') || CairnError.is(error, 'NO_PROVIDER')) return due(name)
+      if (CairnError.is(error, 'TOO_FEW_REPLICAS') || CairnError.is(error, 'NO_PROVIDER'))
+        return schedule(name)
       shell.log('warn', `cannot flatten bucket ${fromRefName(name)}: ${asCairnError(error).message}`)
       if (impossible.size >= IMPOSSIBLE_MAX) impossible.clear()
       impossible.add(name)
     }
   }
-  return { due }
+  return { due: schedule }
 }
 
 export function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
@@ -62,31 +63,31 @@ export function hasStopped(shell: Pick<Shell, 'usable'>): boolean {
 /** Returns false if concurrent writes won every attempt. */
 export async function flattenBucket(
   shell: Pick<Shell, 'usable'>,
-  { contents, votes }: { contents: BucketTrees; votes: BucketRefs },
+  { trees, bucketRefs }: { trees: BucketTrees; bucketRefs: BucketRefs },
   name: string
 ): Promise<boolean> {
-  const found = await contents.open(await votes.latest(name))
-  const tree = await treeOfBase(found.root, found.getBlock, pausing(shell))
+  const found = await trees.open(await bucketRefs.latest(name))
+  const tree = await treeOfBase(found.root, found.getBlock, throttledPause(shell))
   if (tree === undefined) return true
   const swap = async (ref: BucketRef): Promise<true> => {
-    const { root, getBlock } = await contents.open(ref)
-    const folded = await withoutBase(root, tree, getBlock)
-    if (folded === undefined) return true // something else was put under the name
-    const to = { root: folded.root, before: ref.root, nodes: folded.blocks, reserve: true }
-    await votes.point(name, to, {
+    const { root, getBlock } = await trees.open(ref)
+    const flattened = await withoutBase(root, tree, getBlock)
+    if (flattened === undefined) return true // something else was put under the name
+    const to = { root: flattened.root, before: ref.root, nodes: flattened.blocks, reserve: true }
+    await bucketRefs.point(name, to, {
       ifSequence: ref.sequence,
       metadata: withEdit(ref, ref.metadata, undefined)
     })
     return true
   }
-  return await retryConflicts(() => votes.latest(name), swap).catch((error: unknown) => {
+  return await retryConflicts(() => bucketRefs.latest(name), swap).catch((error: unknown) => {
     if (!isSwapConflict(error)) throw error
     return false
   })
 }
 
 /** Sleeps as long as it has worked, to use at most half a CPU. @throws once the node has stopped */
-function pausing(shell: Pick<Shell, 'usable'>): () => Promise<void> {
+function throttledPause(shell: Pick<Shell, 'usable'>): () => Promise<void> {
   let sinceMs = performance.now()
   return async () => {
     await wait(performance.now() - sinceMs)

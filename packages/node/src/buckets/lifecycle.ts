@@ -147,7 +147,7 @@ async function* expiredAfter(
   const read = async () => (await versions.next()).value as ObjectVersion | undefined
   const batch: ExpiryChange[] = []
   let position: { replacedMs: number | undefined; newer: number } = { replacedMs: undefined, newer: 0 }
-  for (let version = await read(), judged = 1; version !== undefined; judged++) {
+  for (let version = await read(), examined = 1; version !== undefined; examined++) {
     const next = await read()
     const hasOlder = next?.key === version.key
     const change = expiryChange(
@@ -157,7 +157,7 @@ async function* expiredAfter(
       nowMs
     )
     if (change !== undefined) batch.push(change)
-    const isEnd = next === undefined || (!hasOlder && judged >= VERSIONS_PER_SNAPSHOT)
+    const isEnd = next === undefined || (!hasOlder && examined >= VERSIONS_PER_SNAPSHOT)
     if (isEnd || batch.length >= DELETES_MAX) yield batch.splice(0)
     if (isEnd) return next && version.key
     const newer = position.newer + Number(!version.isLatest && !version.deleteMarker)

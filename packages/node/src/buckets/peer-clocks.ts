@@ -21,7 +21,7 @@ export type PeerClocksDeps = Pick<Shell, 'id' | 'core' | 'transport' | 'rpcHandl
 /** Peers whose clocks are read. With this node's own, the median of five survives two wrong clocks. */
 const PEERS_MAX = 4
 /** Wait for a peer's answer, ms. */
-const ANSWER_MS = 5_000
+const REPLY_TIMEOUT_MS = 5_000
 /** Wait for the other peers after the first has answered, ms. A cut link must not stall writes. */
 const GRACE_MS = 200
 /** How long a reading is advanced by the monotonic clock before the peers are asked again, ms. */
@@ -51,10 +51,10 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
     )
   /** The peer's clock minus the monotonic clock. Undefined if it is silent or does not know the RPC. */
   const offsetOf = async (peer: PeerId): Promise<number | undefined> => {
-    const asking = shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
+    const request = shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
       if (!CairnError.is(error)) throw error
     })
-    const answer = await within(ANSWER_MS, asking)
+    const answer = await within(REPLY_TIMEOUT_MS, request)
     return answer ? decode(varint, answer) - performance.now() : undefined
   }
   const readClocks = async (): Promise<AgreedTime> => {
@@ -68,8 +68,8 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
       offsets.push(offset)
       first.resolve()
     })
-    const everyone = Promise.all(answers)
-    await Promise.race([everyone, first.promise.then(() => within(GRACE_MS, everyone))])
+    const allAnswers = Promise.all(answers)
+    await Promise.race([allAnswers, first.promise.then(() => within(GRACE_MS, allAnswers))])
     const agreed = agreeOnTime([wallMs() - performance.now(), ...offsets], all.length + 1)
     if (agreed !== undefined) return agreed
     throw new CairnError(

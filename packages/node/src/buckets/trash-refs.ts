@@ -20,7 +20,7 @@ import { checkedNode } from './client-commit.ts'
 /** Entries at one time: a tenth of the names that a network can have. */
 const ENTRIES_MAX = 10_000
 /** Entries whose ref is remembered, so that not every batch of an edit lists all names. */
-const REMEMBERED_MAX = 100
+const CACHED_MAX = 100
 
 export interface TrashRefs {
   list(): Promise<TrashEntry[]>
@@ -42,11 +42,14 @@ interface Slot {
   readonly entry: TrashEntry | undefined
 }
 
-export function createTrashRefs(shell: BucketRefsDeps, votes: Pick<BucketRefs, 'readLatest'>): TrashRefs {
+export function createTrashRefs(
+  shell: BucketRefsDeps,
+  bucketRefs: Pick<BucketRefs, 'readLatest'>
+): TrashRefs {
   const { refs, claimer } = shell
-  const names = createLru<string, string>({ max: REMEMBERED_MAX })
+  const names = createLru<string, string>({ max: CACHED_MAX })
   const read = async (name: string): Promise<Slot> => {
-    const ref = await votes.readLatest(name)
+    const ref = await bucketRefs.readLatest(name)
     return { name, ref, entry: ref && trashEntryOf(ref) }
   }
   const slotOf = async (id: string, listed: () => Promise<RefRecordView[]>): Promise<Slot | undefined> => {
@@ -57,8 +60,8 @@ export function createTrashRefs(shell: BucketRefsDeps, votes: Pick<BucketRefs, '
     return undefined
   }
   const list = () => refs.list(claimer.id)
-  const freeSlot = async (id: string, taken: readonly RefRecordView[]): Promise<Slot> => {
-    const used = new Set(taken.map(({ name }) => name))
+  const freeSlot = async (id: string, existing: readonly RefRecordView[]): Promise<Slot> => {
+    const used = new Set(existing.map(({ name }) => name))
     for (let number = 0; number < ENTRIES_MAX; number++) {
       const name = TRASH_NAME_PREFIX + number
       const slot = used.has(name) ? undefined : await read(name)
@@ -84,8 +87,8 @@ export function createTrashRefs(shell: BucketRefsDeps, votes: Pick<BucketRefs, '
     async write(next, { before, nodes, files }, replicas) {
       const { id, root } = next
       const stored = files.map((cid) => ({ cid }))
-      const made = nodes.map((bytes) => ({ ...checkedNode(bytes), verified: true as const }))
-      const blocks = [...made, ...(await blocksOf(shell, stored))]
+      const created = nodes.map((bytes) => ({ ...checkedNode(bytes), verified: true as const }))
+      const blocks = [...created, ...(await blocksOf(shell, stored))]
       const swap = async ({ name, ref, entry }: Slot, reserve: boolean): Promise<true> => {
         if (entry !== undefined && entry.name !== next.name) throw entryChanged(id)
         if (entry?.root.equals(root) !== true) {

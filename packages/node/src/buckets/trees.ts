@@ -36,13 +36,13 @@ import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Size limit of the node cache: enough for the inner nodes of a few million objects. */
-const REMEMBERED_BYTES_MAX = 16 * 1024 * 1024
+const CACHE_BYTES_MAX = 16 * 1024 * 1024
 
 /** Buckets whose recent commits are counted. */
 const ACTIVITIES_MAX = 1_000
 
 /** Limit on cached overlay roots. */
-const OVERS_MAX = 100
+const OVERLAYS_MAX = 100
 
 /** Metadata key that a put writes: the root, its size and the time of the put. */
 const PUT = 'put'
@@ -107,24 +107,24 @@ export function createBucketTrees(
 ): BucketTrees {
   const activities = createLru<string, Activity>({ max: ACTIVITIES_MAX })
   /** The encryption key of each decrypted node, by its plain bytes. */
-  const openedWith = new WeakMap<Uint8Array, Uint8Array>()
-  const nodes = createLru<string, Uint8Array>({ max: REMEMBERED_BYTES_MAX, weigh: ({ length }) => length })
+  const secretByNode = new WeakMap<Uint8Array, Uint8Array>()
+  const nodes = createLru<string, Uint8Array>({ max: CACHE_BYTES_MAX, weigh: ({ length }) => length })
   /** Node reads in flight. Callers share them, because after a commit all readers need the same few nodes. */
-  const underWay = new Map<string, Promise<Uint8Array>>()
+  const inFlight = new Map<string, Promise<Uint8Array>>()
   /** Nodes known to be bucket roots, so that a request need not decode them again. */
   const roots = new WeakSet<Uint8Array>()
   /** Roots of empty overlays, by their base. */
-  const overs = new Map<string, Block>()
+  const overlays = new Map<string, Block>()
 
   const remember = (cid: CID, bytes: Uint8Array): void => {
     if (nodes.peek(`${cid}`) === undefined) nodes.set(`${cid}`, bytes)
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
-    const kept = new Uint8Array(await reads.get(cid, signal))
+    const copy = new Uint8Array(await reads.get(cid, signal))
     // Encryption keys are read from disk each time.
-    const part = ciphertextIn(cid, kept) && (await openPart(await secrets(), cid, kept))
-    if (part !== undefined) openedWith.set(part.bytes, part.secret)
-    const bytes = part?.bytes ?? kept
+    const part = ciphertextIn(cid, copy) && (await openPart(await secrets(), cid, copy))
+    if (part !== undefined) secretByNode.set(part.bytes, part.secret)
+    const bytes = part?.bytes ?? copy
     remember(cid, bytes)
     return bytes
   }
@@ -135,8 +135,8 @@ export function createBucketTrees(
       const known = nodes.get(id)
       if (known !== undefined) return known
       if (signal !== undefined) return await read(cid, signal)
-      const reading = underWay.get(id) ?? read(cid).finally(() => underWay.delete(id))
-      underWay.set(id, reading)
+      const reading = inFlight.get(id) ?? read(cid).finally(() => inFlight.delete(id))
+      inFlight.set(id, reading)
       return await reading
     }
   const isBucket = (ref: BucketRef, first: Uint8Array): boolean => {
@@ -146,13 +146,13 @@ export function createBucketTrees(
     roots.add(first)
     return true
   }
-  const overOf = (ref: BucketRef, first: Uint8Array): Block => {
+  const overlayOf = (ref: BucketRef, first: Uint8Array): Block => {
     const base = baseOf(ref)
     const id = JSON.stringify([`${base.cid}`, base.name, base.modifiedMs, `${base.digests}`])
-    const over = overs.get(id) ?? bucketOver(base, first)
-    if (overs.size >= OVERS_MAX) overs.clear()
-    overs.set(id, over)
-    return over
+    const overlay = overlays.get(id) ?? bucketOver(base, first)
+    if (overlays.size >= OVERLAYS_MAX) overlays.clear()
+    overlays.set(id, overlay)
+    return overlay
   }
   const changePlain = async ({ name, root, getBlock: get }: BucketTree, changes: readonly ObjectChange[]) => {
     const nowMs = performance.now()
@@ -173,15 +173,19 @@ export function createBucketTrees(
       const first = await getBlock(signal)(ref.root)
       const get = getBlock(signal)
       if (isBucket(ref, first)) {
-        const isOver = isOverBase({ cid: ref.root, bytes: first })
-        return { ...snapshotOf(ref.name, ref.root, get), isOverBase: isOver, secret: openedWith.get(first) }
+        const isOverlay = isOverBase({ cid: ref.root, bytes: first })
+        return {
+          ...snapshotOf(ref.name, ref.root, get),
+          isOverBase: isOverlay,
+          secret: secretByNode.get(first)
+        }
       }
-      const { cid: root, bytes } = overOf(ref, first)
-      const getOver: GetBlock = async (cid) => (cid.equals(root) ? bytes : await get(cid))
-      return { ...snapshotOf(ref.name, root, getOver), isOverBase: true, secret: undefined }
+      const { cid: root, bytes } = overlayOf(ref, first)
+      const getWithOverlay: GetBlock = async (cid) => (cid.equals(root) ? bytes : await get(cid))
+      return { ...snapshotOf(ref.name, root, getWithOverlay), isOverBase: true, secret: undefined }
     },
     async secretOf(ref) {
-      return openedWith.get(await getBlock()(ref.root))
+      return secretByNode.get(await getBlock()(ref.root))
     },
     async change(tree, changes) {
       const { root, getBlock: get, secret } = tree
@@ -193,7 +197,7 @@ export function createBucketTrees(
       }
       const changed = await sealBucket(secret, await applyChanges(root, changes.map(linked), get))
       for (const { cid, bytes } of changed.plain) {
-        openedWith.set(bytes, secret)
+        secretByNode.set(bytes, secret)
         remember(cid, bytes)
       }
       return changed

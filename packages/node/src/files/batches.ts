@@ -22,49 +22,49 @@ export async function putInBatches(
   blocks: AsyncIterator<Block, Root>,
   { put, memory }: Batches
 ): Promise<Root> {
-  const underWay = new Set<Promise<void>>()
+  const inFlight = new Set<Promise<void>>()
   const failed = Promise.withResolvers<never>()
-  let isOver = false
-  let sent = 0
+  let isDone = false
+  let inFlightBytes = 0
   const send = (batch: readonly Block[]): void => {
     const bytes = sizeOf(batch)
-    sent += bytes
+    inFlightBytes += bytes
     const fail = (error: unknown): void => {
-      isOver = true
+      isDone = true
       failed.reject(error)
     }
     const sending: Promise<void> = put(batch)
       .then(() => {}, fail)
       .finally(() => {
-        sent -= bytes
-        underWay.delete(sending)
+        inFlightBytes -= bytes
+        inFlight.delete(sending)
       })
-    underWay.add(sending)
+    inFlight.add(sending)
   }
   const sendAll = async (): Promise<Root> => {
     let batch = [...first]
     for (;;) {
       const next = await blocks.next()
-      if (isOver) return await failed.promise
+      if (isDone) return await failed.promise
       if (next.done === true) {
         if (batch.length > 0) send(batch)
-        await Promise.all(underWay)
+        await Promise.all(inFlight)
         return next.value
       }
       batch.push(next.value)
-      const most = Math.min(BATCH_BYTES, memory.bytes() / 2)
-      if (sizeOf(batch) < most && batch.length < BATCH_BLOCKS) continue
+      const limit = Math.min(BATCH_BYTES, memory.bytes() / 2)
+      if (sizeOf(batch) < limit && batch.length < BATCH_BLOCKS) continue
       send(batch)
       batch = []
-      while (sent > 0 && sent + most > memory.bytes()) await Promise.race(underWay)
+      while (inFlightBytes > 0 && inFlightBytes + limit > memory.bytes()) await Promise.race(inFlight)
     }
   }
   try {
     // One race for the whole file: a pending promise retains the result of every race that it was in.
     return await Promise.race([sendAll(), failed.promise])
   } catch (error) {
-    isOver = true
-    await Promise.all(underWay)
+    isDone = true
+    await Promise.all(inFlight)
     throw error
   }
 }

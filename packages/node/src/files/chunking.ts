@@ -12,23 +12,23 @@ export interface ChunkedFile {
 }
 
 export interface ChunkOptions {
-  memory: Pick<MemoryShare, 'grow' | 'ahead'>
+  memory: Pick<MemoryShare, 'grow' | 'maxHashing'>
   /** See `Files.put`. */
-  beside: PutFileOptions['beside']
+  onChunk: PutFileOptions['beside']
   /** See `leavesAhead`. */
   reuse: boolean
 }
 
-export function chunkFile(source: ByteSource, { memory, reuse, beside }: ChunkOptions): ChunkedFile {
+export function chunkFile(source: ByteSource, { memory, reuse, onChunk }: ChunkOptions): ChunkedFile {
   let md5 = Promise.resolve('')
   async function* leaves(): AsyncGenerator<Block> {
     const sum = openSum()
     const all = (bytes: Uint8Array) => {
       if (bytes.length === CHUNK_BYTES) memory.grow()
-      return Promise.all([sum.add(bytes), beside?.(bytes)])
+      return Promise.all([sum.add(bytes), onChunk?.(bytes)])
     }
     try {
-      yield* leavesAhead(source, { sha256: sha256Soon, ahead: memory.ahead, beside: all, reuse })
+      yield* leavesAhead(source, { sha256: sha256Soon, ahead: memory.maxHashing, beside: all, reuse })
     } finally {
       md5 = sum.end()
       md5.catch(() => {}) // not awaited if the file fails

@@ -29,7 +29,7 @@ import { putInBatches } from './batches.ts'
 import { borrowLeaves } from './borrowed-leaves.ts'
 import { chunkFile } from './chunking.ts'
 import { inlinedFile, readIfInlinable } from './inline.ts'
-import { type MemoryShare, takeMemoryShare } from './memory-share.ts'
+import { acquireMemoryShare, type MemoryShare } from './memory-share.ts'
 import { grouped, type StoreBlocks } from './small-files.ts'
 
 export type FilesDeps = Pick<
@@ -135,9 +135,9 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   }
 
   const putAny: Files['put'] = async (source, options = {}) => {
-    const memory = takeMemoryShare()
+    const memory = acquireMemoryShare()
     const { beside } = options
-    const { blocks: plain, md5 } = chunkFile(source, { memory, beside, reuse: secret !== undefined })
+    const { blocks: plain, md5 } = chunkFile(source, { memory, onChunk: beside, reuse: secret !== undefined })
     const blocks = secret === undefined ? plain : sealFile(secret, plain)
     try {
       return { ...(await storeAll(blocks, { ...options, memory })), md5: await md5() }

@@ -5,12 +5,12 @@
 
 const MIB = 1024 * 1024
 /** Bytes in flight to the holders, per file and in total. */
-const ONE_BYTES_MAX = 24 * MIB
-const ALL_BYTES_MAX = 64 * MIB
+const FILE_BYTES_MAX = 24 * MIB
+const TOTAL_BYTES_MAX = 64 * MIB
 /** With more files than this, one chunk per file keeps the hashing threads busy. */
-const FEW = 8
-/** Chunks being hashed, in total for up to `FEW` files. A single file uses at most 16. */
-const AHEAD_MAX = 32
+const FEW_FILES = 8
+/** Chunks being hashed, in total for up to `FEW_FILES` files. A single file uses at most 16. */
+const HASHING_MAX = 32
 
 /** The share of one file. */
 export interface MemoryShare {
@@ -19,24 +19,24 @@ export interface MemoryShare {
   /** The current limit on its bytes in flight. One block is always allowed. */
   bytes(): number
   /** The current limit on its chunks being hashed. */
-  ahead(): number
+  maxHashing(): number
   /** Returns the share, after success or failure. */
   leave(): void
 }
 
-let long = 0
+let largeFiles = 0
 
-export function takeMemoryShare(): MemoryShare {
+export function acquireMemoryShare(): MemoryShare {
   let own = 0
   return {
     grow() {
-      long += 1 - own
+      largeFiles += 1 - own
       own = 1
     },
-    bytes: () => Math.min(ONE_BYTES_MAX, ALL_BYTES_MAX / Math.max(1, long)),
-    ahead: () => (long > FEW ? 1 : Math.floor(AHEAD_MAX / Math.max(1, long))),
+    bytes: () => Math.min(FILE_BYTES_MAX, TOTAL_BYTES_MAX / Math.max(1, largeFiles)),
+    maxHashing: () => (largeFiles > FEW_FILES ? 1 : Math.floor(HASHING_MAX / Math.max(1, largeFiles))),
     leave() {
-      long -= own
+      largeFiles -= own
       own = 0
     }
   }

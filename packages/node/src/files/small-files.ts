@@ -23,7 +23,7 @@ export function grouped(store: StoreBlocks): (block: Block, options: FileOptions
     const queue =
       queues.get(key) ??
       createGroupCommit<Block, Release>({
-        fit: fitting,
+        fit: batchLength,
         async commit(blocks) {
           return blocks.map(shared(blocks.length, await store(blocks, omitUndefined({ replicas, ack }))))
         },
@@ -34,24 +34,24 @@ export function grouped(store: StoreBlocks): (block: Block, options: FileOptions
   }
 }
 
-function fitting(waiting: readonly Block[]): number {
+function batchLength(waiting: readonly Block[]): number {
   let bytes = 0
-  const over = waiting.findIndex((block, i) => {
+  const end = waiting.findIndex((block, i) => {
     bytes += block.bytes.length
     return i === BLOCKS_MAX || (i > 0 && bytes > BYTES_MAX)
   })
-  return over < 0 ? waiting.length : over
+  return end < 0 ? waiting.length : end
 }
 
 /** Reference count: each owner gets its own release, and the last one releases the claim. */
 function shared(owners: number, release: Release): () => Release {
-  let left = owners
+  let remaining = owners
   return () => {
-    let isHeld = true
+    let isOpen = true
     return async () => {
-      if (!isHeld) return
-      isHeld = false
-      if (--left === 0) await release()
+      if (!isOpen) return
+      isOpen = false
+      if (--remaining === 0) await release()
     }
   }
 }

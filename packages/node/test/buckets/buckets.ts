@@ -142,11 +142,11 @@ buckets(
     }
     assert.ok((await blocksOf()).includes(`${root}`))
     const there = shell as Shell
-    const contents = createBucketTrees(there)
+    const trees = createBucketTrees(there)
     const before = await keysOf(two, 'photos')
     const edit = async () => lastEdit(await one.client.refs.get('photos', { latest: true }))
     const unflattened = await edit()
-    assert.ok(await flattenBucket(there, { contents, votes: createBucketRefs(there) }, 'photos'))
+    assert.ok(await flattenBucket(there, { trees, bucketRefs: createBucketRefs(there) }, 'photos'))
     assert.equal(await edit(), unflattened, 'flattening is no edit')
     assert.not.ok((await blocksOf()).includes(`${root}`), 'what was removed is kept no longer')
     assert.equal(await keysOf(two, 'photos'), before)

@@ -3,7 +3,7 @@ import { type Block, cidOf, type Root } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { putInBatches } from '../../src/files/batches.ts'
-import { takeMemoryShare } from '../../src/files/memory-share.ts'
+import { acquireMemoryShare } from '../../src/files/memory-share.ts'
 
 const MIB = 1024 * 1024
 const { cid } = { cid: cidOf(new Uint8Array(1)) }
@@ -29,7 +29,7 @@ async function mostOnTheWay(files: number, blocks: number): Promise<number> {
     await new Promise<void>((resolve) => answers.push(resolve))
     now -= batch.length
   }
-  const positions = Array.from({ length: files }, takeMemoryShare)
+  const positions = Array.from({ length: files }, acquireMemoryShare)
   for (const position of positions) position.grow()
   const puts = positions.map(async (position) => {
     const { size } = await putInBatches(

@@ -11,7 +11,7 @@ import type { BucketWorld } from './hosts.ts'
 import { type BucketCommand, PARTS_PREFIX } from './model.ts'
 import { type BucketSetup, startBuckets } from './setup.ts'
 import { runClient } from './workload.ts'
-import { createProcess, runToEnd, together } from './world.ts'
+import { createProcess, runAll, runToEnd } from './world.ts'
 
 const NODES_MAX = 9
 const SIZES = [2, 2, 3, 3, 3, 3, 3, 4, 4, 4, 5, 5, 5, 6, 7, 8, 9]
@@ -71,7 +71,7 @@ export async function playBuckets(seed: number): Promise<BucketOutcome> {
   const historyNow = () => histories[cluster.nowMs < switchMs ? 0 : 1]
   function* run(): Task<string> {
     const clients = Array.from({ length: CLIENTS }, () => runClient(world, historyNow, untilMs))
-    yield* together([injectFaults(faults, untilMs), ...clients])
+    yield* runAll([injectFaults(faults, untilMs), ...clients])
     faults.log.push(`${cluster.nowMs} ms: end of the faults`)
     endFaults(world)
     return yield* recovery(world, histories)

@@ -63,12 +63,12 @@ export async function createContent(kind: BucketKind): Promise<Content> {
   const idOf = (bytes: Uint8Array) => String.fromCharCode(...bytes)
   const blockAt = (bytes: Uint8Array) => blocks.get(idOf(bytes)) as Block
   const getBlock = async (cid: Cid) => blockAt(cid.bytes).bytes
-  const store = async (made: { root: Cid; blocks: readonly Block[] }): Promise<Cid> => {
-    for (const { cid, bytes } of made.blocks) {
+  const store = async (created: { root: Cid; blocks: readonly Block[] }): Promise<Cid> => {
+    for (const { cid, bytes } of created.blocks) {
       const opened = kind === 'encrypted' ? await openPart([SECRET], cid, bytes) : undefined
       blocks.set(idOf(cid.bytes), { cid, bytes: opened?.bytes ?? bytes })
     }
-    return made.root
+    return created.root
   }
   const write = async (root: Cid, changes: readonly ObjectChange[]): Promise<Cid> =>
     store(

@@ -111,7 +111,7 @@ function crashAll(world: BucketWorld): void {
 }
 
 function pause({ cluster, random }: BucketWorld, node: number): void {
-  if ((cluster.nodes[node]?.heldUntilMs ?? 0) <= cluster.nowMs)
+  if ((cluster.nodes[node]?.frozenUntilMs ?? 0) <= cluster.nowMs)
     stall(cluster, node, 1 + pick(random, PAUSE_MS_MAX))
 }
 
@@ -157,7 +157,7 @@ function join({ world, standby }: Faults, contact: number): void {
 
 function leave({ world, log }: Faults, node: number): void {
   const { cluster, members } = world
-  const isPaused = (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
+  const isPaused = (cluster.nodes[node]?.frozenUntilMs ?? 0) > cluster.nowMs
   if (members.size <= 2 || isPaused || cluster.cores[node]?.placementRecord.state === 'leaving') return
   const record = (hasLeft: boolean) =>
     log.push(`${cluster.nowMs} ms: node ${node} ${hasLeft ? 'has left' : 'stays'}`)

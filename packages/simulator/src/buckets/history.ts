@@ -15,7 +15,7 @@ import { call } from './rpc.ts'
 import { compute, createProcess } from './world.ts'
 
 /** A client's timeout, ms. The operation may still take effect after it. */
-const GIVE_UP_MS = 6_000
+const TIMEOUT_MS = 6_000
 const LIST_MAX = 100
 export const UNKNOWN = 'unknown'
 /** Errors after which a write may still take effect. Any other promises that it never does. */
@@ -70,7 +70,7 @@ export function createHistory(world: BucketWorld, name: string): History {
   return {
     name,
     operations,
-    *perform(via, command, timeoutMs = GIVE_UP_MS) {
+    *perform(via, command, timeoutMs = TIMEOUT_MS) {
       const operation = begin(via, command)
       let result: string
       try {

@@ -93,7 +93,7 @@ export function createLibraryClient(
 ): ClientWriter<Request, Tree> {
   const process = createProcess(world)
   /** Tries other nodes after a retryable error, as the library does. */
-  function* askAny<T>(ask: (host: Host, isRepeated: boolean) => Task<T>): Task<T> {
+  function* callAny<T>(ask: (host: Host, isRepeated: boolean) => Task<T>): Task<T> {
     for (const [i, node] of shuffle(world.random, [...world.members])
       .slice(0, CLIENT_NODES)
       .entries()) {
@@ -110,13 +110,13 @@ export function createLibraryClient(
     {
       runtime: process,
       traits: REQUEST_TRAITS,
-      read: () => askAny(({ ports }) => ports.register.read(name)),
+      read: () => callAny(({ ports }) => ports.register.read(name)),
       prepare: ({ root }, requests) =>
         compute(process, world.content.prepare(root as Cid, requests, process.nowMs())),
       install(from, tree) {
         const id = process.newId()
         const { epoch, sequence } = from ?? NO_VERSION
-        return askAny((host, resent) =>
+        return callAny((host, resent) =>
           commitClientTree(host.ports, name, {
             ...{ id, base: { epoch, sequence }, resent, metadata: {} },
             freesSpace: from?.root !== undefined && tree.requests.every(REQUEST_TRAITS.isRemoval),

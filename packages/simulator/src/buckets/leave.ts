@@ -56,9 +56,9 @@ export function* leaveNetwork(world: BucketWorld, node: number): Task<boolean> {
   })
   if (mayLeave(core).verdict === 'stay') return false
   feed(cluster, node, { type: 'leave' })
-  const isGoing = (yield* handOverBlocks()) && (yield* votes).length === 0
-  feed(cluster, node, { type: isGoing ? 'left-now' : 'stay' })
-  if (!isGoing) return false
+  const canLeave = (yield* handOverBlocks()) && (yield* votes).length === 0
+  feed(cluster, node, { type: canLeave ? 'left-now' : 'stay' })
+  if (!canLeave) return false
   members.delete(node)
   runtime.after(FAREWELL_MS, () => kill(cluster, node))
   return true

@@ -50,14 +50,14 @@ export const bucketModel: Model<BucketCommand> = (state, command) => {
     }
     case 'write':
       for (const change of command.changes) {
-        if (!holds(change, valueAt(change.key))) return unchanged('PRECONDITION_FAILED')
+        if (!isSatisfied(change, valueAt(change.key))) return unchanged('PRECONDITION_FAILED')
         values[KEYS.indexOf(change.key)] = change.value ?? ''
       }
       return { state: values.join(), result: 'ok' }
   }
 }
 
-function holds({ ifMatch, ifNoneMatch }: KeyChange, value: string): boolean {
+function isSatisfied({ ifMatch, ifNoneMatch }: KeyChange, value: string): boolean {
   if (value === '') return ifMatch === undefined
   return ifNoneMatch === undefined && (ifMatch === undefined || ifMatch === '*' || ifMatch === value)
 }

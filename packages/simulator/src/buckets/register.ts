@@ -79,8 +79,8 @@ export function createRegister(
       read: () =>
         ask((done) => {
           const id = refId({ owner: SHARED, name }, hash256)
-          readRefAt(cluster, node, { id, latest: true }, (entry, quorum, begun) =>
-            done({ entry, quorum, begun })
+          readRefAt(cluster, node, { id, latest: true }, (entry, quorum, undecided) =>
+            done({ entry, quorum, begun: undecided })
           )
         }),
       propose: (record, why) =>

@@ -26,11 +26,11 @@ export const NO_ANSWER = new CairnError('UNREACHABLE', 'the node did not answer'
 export function call<T>(from: Endpoint, to: Endpoint, timeoutMs: number, serve: () => Task<T>): Task<T> {
   const { world } = from.process
   return suspend((resolve, reject) => {
-    let isOver = false
+    let isDone = false
     const end = (answer: () => void): void => {
       from.process.after(0, () => {
-        if (isOver) return
-        isOver = true
+        if (isDone) return
+        isDone = true
         answer()
       })
     }

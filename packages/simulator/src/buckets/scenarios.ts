@@ -10,7 +10,7 @@ import { leaveNetwork } from './leave.ts'
 import type { KeyChange } from './model.ts'
 import { ANSWER_MS } from './rpc.ts'
 import { type BucketRun, type BucketSetup, REPAIR_DELAY_MS, startBuckets } from './setup.ts'
-import { createProcess, runToEnd, together } from './world.ts'
+import { createProcess, runAll, runToEnd } from './world.ts'
 
 export const NAME = 'photos'
 const LIMIT_MS = 1_200_000
@@ -62,7 +62,7 @@ export function* writeThrough(
   const { cluster } = world
   const sinceMs = cluster.nowMs
   let failure = ''
-  yield* together(
+  yield* runAll(
     nodes.map(function* (node) {
       const result = yield* write(node, { key: 'a', value: (++world.ids).toString(16) })
       const tookMs = cluster.nowMs - sinceMs
@@ -196,7 +196,7 @@ export function lostQuorum(seed: number): Promise<string | undefined> {
     for (const node of nodes) if (node !== survivor) kill(cluster, node)
     yield* wait(ANSWER_MS)
     const [sinceMs, before] = [cluster.nowMs, proposed.size]
-    yield* together(Array.from({ length: 200 }, () => write(survivor, { key: 'a', ifMatch: '*' })))
+    yield* runAll(Array.from({ length: 200 }, () => write(survivor, { key: 'a', ifMatch: '*' })))
     if (proposed.size > before) return 'a write was proposed without a quorum'
     return cluster.nowMs - sinceMs > LOSS_WAIT_MS_MAX
       ? `the writes failed after ${cluster.nowMs - sinceMs} ms`
@@ -210,7 +210,7 @@ export function votersLeave(seed: number): Promise<string | undefined> {
     const { world } = stage
     const { refs } = world.cluster.cores[stage.nodes[0] as number] as Core
     const voters = bestRef(refs, refId({ owner: SHARED, name: NAME }, hash256))?.electorate ?? []
-    yield* together(voters.slice(0, 2).map((peer) => leaveNetwork(world, nodeOf(peer))))
+    yield* runAll(voters.slice(0, 2).map((peer) => leaveNetwork(world, nodeOf(peer))))
     if (world.members.size !== 3) return `${world.members.size} nodes remain`
     yield* stage.wait(1_000)
     return yield* writeThrough(stage, [...world.members], LOSS_WAIT_MS_MAX)

@@ -93,6 +93,6 @@ function routeOf(world: BucketWorld, command: BucketCommand): [number | 'library
       return ['library', { ...command, lenient: command.changes.every(({ value }) => value === undefined) }]
     }
   }
-  const able = [...members].filter((node) => cluster.nodes[node]?.up && !keyless.has(node))
-  return [oneOf(random, able.length > 0 ? able : [...members]), command]
+  const eligible = [...members].filter((node) => cluster.nodes[node]?.up && !keyless.has(node))
+  return [oneOf(random, eligible.length > 0 ? eligible : [...members]), command]
 }

@@ -48,8 +48,8 @@ export function createProcess(world: World, node?: number): Process {
       let isCancelled = false
       const fire = (): void => {
         if (isCancelled || !isAlive()) return
-        if (state !== undefined && state.heldUntilMs > cluster.nowMs)
-          enqueue(cluster.queue, state.heldUntilMs, fire)
+        if (state !== undefined && state.frozenUntilMs > cluster.nowMs)
+          enqueue(cluster.queue, state.frozenUntilMs, fire)
         else run()
       }
       enqueue(cluster.queue, cluster.nowMs + ms, fire)
@@ -102,7 +102,7 @@ export async function runToEnd<T>(world: World, task: Task<T>, limitMs: number):
 }
 
 /** Runs tasks concurrently, until all have ended or one fails. */
-export function together(tasks: readonly Task<unknown>[]): Task<void> {
+export function runAll(tasks: readonly Task<unknown>[]): Task<void> {
   return suspend<void>((resolve, reject) => {
     let left = tasks.length
     for (const task of tasks) startTask(task, () => --left === 0 && resolve(), reject)

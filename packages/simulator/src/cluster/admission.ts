@@ -28,14 +28,14 @@ import type { Cluster } from './state.ts'
 export interface Ledgers {
   readonly cluster: Cluster
   /** Each node's ledger, which survives its restarts. */
-  readonly held: Admission[]
+  readonly byNode: Admission[]
 }
 
 export function createLedgers(cluster: Cluster): Ledgers {
-  return { cluster, held: cluster.nodes.map(() => admissionOf(EMPTY_LEDGER, hash256)) }
+  return { cluster, byNode: cluster.nodes.map(() => admissionOf(EMPTY_LEDGER, hash256)) }
 }
 
-export const admissionAt = ({ held }: Ledgers, node: number): Admission => held[node] as Admission
+export const admissionAt = ({ byNode }: Ledgers, node: number): Admission => byNode[node] as Admission
 
 function contextOf({ cluster }: Ledgers, node: number): LedgerContext {
   const self = peerOf(node)
@@ -64,7 +64,7 @@ export function expel(ledgers: Ledgers, by: number, node: number, { force = fals
   const issuer = { self, target, roster: core.refs.roster, admission: admissionAt(ledgers, by) }
   const { members, hasMajority } = mergeRosters(plan.members, rosters, issuer)
   if (!hasMajority && !force) return false
-  ledgers.held[by] = revoke(admissionAt(ledgers, by), { target, members }, contextOf(ledgers, by))
+  ledgers.byNode[by] = revoke(admissionAt(ledgers, by), { target, members }, contextOf(ledgers, by))
   applyLedger(ledgers, by)
   exchangeLedgers(ledgers)
   return true
@@ -91,7 +91,7 @@ function sendLedger(ledgers: Ledgers, from: number, to: number): boolean {
   if (theirs.digest === own.digest) return false
   const sent = decode(ledgerCodec, encode(ledgerCodec, theirs.ledger))
   const { admission } = mergeLedger(own, sent, contextOf(ledgers, to))
-  ledgers.held[to] = admission
+  ledgers.byNode[to] = admission
   if (admission.digest === own.digest) return false
   applyLedger(ledgers, to)
   return true

@@ -39,7 +39,7 @@ export function performAudit(cluster: Cluster, node: number, action: Auditing): 
       later(cluster, node, ms, () => {
         const { token, nonce, holder, anywhere } = action
         const digests = action.items.map((item) => {
-          const held = anywhere ? isSomewhere(cluster, item.key) : has(cluster, node, item.key)
+          const held = anywhere ? existsAnywhere(cluster, item.key) : has(cluster, node, item.key)
           if (held) return digestOf(nonce, holder, item)
           return diskOf(cluster, node).dropped.has(item.key) ? lie(cluster, node, nonce, item) : undefined
         })
@@ -58,7 +58,7 @@ function has(cluster: Cluster, node: number, key: BlockKey): boolean {
   return blocks.get(key)?.corrupt === false && !dropped.has(key)
 }
 
-function isSomewhere(cluster: Cluster, key: BlockKey): boolean {
+function existsAnywhere(cluster: Cluster, key: BlockKey): boolean {
   return cluster.nodes.some(({ up }, node) => up && has(cluster, node, key))
 }
 
@@ -73,12 +73,12 @@ function lie(cluster: Cluster, node: number, nonce: Uint8Array, item: Range): Ui
     up && other !== node && has(cluster, other, item.key) ? [other] : []
   )
   const peer = others[(nonce[1] as number) % others.length]
-  if (peer !== undefined) annotateRequest(cluster, { from: node, at: peer, key: item.key })
+  if (peer !== undefined) reportAttestedRequest(cluster, { from: node, at: peer, key: item.key })
   return digestOf(nonce, peerOf(node), item)
 }
 
 /** Reports to a node that a peer requested a block which that peer has attested. */
-export function annotateRequest(
+export function reportAttestedRequest(
   cluster: Cluster,
   { from, at, key }: { from: number; at: number; key: BlockKey }
 ): void {

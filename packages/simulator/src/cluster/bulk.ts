@@ -14,7 +14,7 @@ import {
 } from '@cairn/core'
 import { delayMs, occupy, reaches } from '../engine/network.ts'
 import { feed, nodeOf } from '../engine/simulation.ts'
-import { annotateRequest } from './audits.ts'
+import { reportAttestedRequest } from './audits.ts'
 import { addClaims, hasCapacity, sync, write } from './disk.ts'
 import { type Cluster, diskOf, later, quarantine, reportChanges } from './state.ts'
 
@@ -23,7 +23,7 @@ const STALL_MS = 10_000
 /** Bytes sent per block when only its claims are transferred. */
 const CLAIM_BYTES = 300
 
-interface Way {
+interface Route {
   from: number
   to: number
   /** The node that began the transfer. */
@@ -37,7 +37,7 @@ interface Way {
  */
 export function across(
   cluster: Cluster,
-  { from, to, owner, ms }: Way,
+  { from, to, owner, ms }: Route,
   arrive: () => void,
   fail: (reason: string) => void
 ): void {
@@ -53,16 +53,16 @@ export function across(
     if (!target?.up || cluster.nodes[to]?.boot !== boot) lost('closed', delayMs(cluster.network))
     else if (!reaches(cluster.network, from, to) || !reaches(cluster.network, to, from)) {
       lost('stalled', STALL_MS)
-    } else if (target.heldUntilMs > cluster.nowMs) {
+    } else if (target.frozenUntilMs > cluster.nowMs) {
       lost('stalled', STALL_MS)
-      const heldMs = target.heldUntilMs - cluster.nowMs
-      if (heldMs < Number.POSITIVE_INFINITY) later(cluster, to, heldMs + 1, arrive)
+      const frozenMs = target.frozenUntilMs - cluster.nowMs
+      if (frozenMs < Number.POSITIVE_INFINITY) later(cluster, to, frozenMs + 1, arrive)
     } else arrive()
   })
 }
 
 /** A block's transfer time between two nodes, including queueing behind earlier transfers. */
-function wayMs(cluster: Cluster, from: number, to: number, bytes: number): number {
+function transferMs(cluster: Cluster, from: number, to: number, bytes: number): number {
   if (from === to) return 0
   return (
     delayMs(cluster.network) + occupy(cluster.network, { from, to, bytes }, cluster.nowMs) - cluster.nowMs
@@ -86,25 +86,25 @@ export function sendBlocks(
   const record = cluster.puts.get(action.put)
   const bytes = record?.bytes === true
   const size = record?.size ?? 0
-  const ms = wayMs(cluster, node, to, keys.length * (bytes ? size : CLAIM_BYTES))
-  const isGood = !cluster.garbling.has(node)
+  const ms = transferMs(cluster, node, to, keys.length * (bytes ? size : CLAIM_BYTES))
+  const isIntact = !cluster.garbling.has(node)
   const answer = (items: { key: BlockKey; outcome: SendOutcome }[]) => {
-    const kept = items.filter(({ outcome }) => outcome === 'held').map(({ key }) => key)
-    feed(cluster, to, { type: 'stored', keys: kept })
+    const stored = items.filter(({ outcome }) => outcome === 'held').map(({ key }) => key)
+    feed(cluster, to, { type: 'stored', keys: stored })
     const back = { from: to, to: node, owner: node, ms: to === node ? 0 : delayMs(cluster.network) }
     across(cluster, back, () => feed(cluster, node, { type: 'answered', transfer, items }), fail)
-    for (const key of kept) record?.signedMs.set(`${to} ${key}`, cluster.nowMs)
-    cluster.receipted(to, kept)
+    for (const key of stored) record?.signedMs.set(`${to} ${key}`, cluster.nowMs)
+    cluster.receipted(to, stored)
   }
-  const take = () => {
+  const receive = () => {
     const items = keys.map((key) => {
       const claim = record?.claims.get(key)
-      const sent = { bytes, isGood, claims: claim ? [claim] : [], size, reserve: record?.reserve === true }
+      const sent = { bytes, isIntact, claims: claim ? [claim] : [], size, reserve: record?.reserve === true }
       return { key, outcome: store(cluster, to, key, sent) }
     })
-    synced(cluster, to, () => answer(items))
+    afterSync(cluster, to, () => answer(items))
   }
-  across(cluster, { from: node, to, owner: node, ms }, take, fail)
+  across(cluster, { from: node, to, owner: node, ms }, receive, fail)
   const next = first + FRAME_KEYS
   if (next < action.keys.length) later(cluster, node, ms, () => sendBlocks(cluster, node, action, next))
 }
@@ -112,7 +112,7 @@ export function sendBlocks(
 interface Sent {
   bytes: boolean
   /** Whether the bytes match the key. */
-  isGood: boolean
+  isIntact: boolean
   claims: readonly HeldClaim[]
   size: number
   reserve?: boolean
@@ -120,25 +120,25 @@ interface Sent {
 
 /** Writes a block, or only its claims if it is held already. A full node refuses the block. */
 function store(cluster: Cluster, node: number, key: BlockKey, sent: Sent): SendOutcome {
-  const { bytes, isGood, claims, size } = sent
+  const { bytes, isIntact, claims, size } = sent
   const disk = diskOf(cluster, node)
   const known = disk.blocks.has(key)
   const core = cluster.cores[node]
   if (core !== undefined && isDeleting(core, key)) return 'failed'
   if (!known && !bytes) return 'absent'
-  if (bytes && !isGood) return 'refused'
+  if (bytes && !isIntact) return 'refused'
   if (!known && !hasCapacity(disk) && !sent.reserve) {
     feed(cluster, node, { type: 'describe', metadata: { full: true } })
     return 'full'
   }
   if (!bytes)
     addClaims(disk, key, claims) // at once, because the block may be collected before the next sync
-  else write(disk, key, { size, claims, corrupt: !isGood })
+  else write(disk, key, { size, claims, corrupt: !isIntact })
   return 'held'
 }
 
 /** Runs `then` after the next sync. */
-function synced(cluster: Cluster, node: number, then: () => void): void {
+function afterSync(cluster: Cluster, node: number, then: () => void): void {
   const disk = diskOf(cluster, node)
   later(cluster, node, disk.syncMs, () => {
     sync(disk, cluster.nowMs)
@@ -156,40 +156,40 @@ export function fetchBlocks(
   const from = nodeOf(action.from)
   const fail = (reason: string) => feed(cluster, node, { type: 'fetch-finished', transfer, reason })
   const id = `${node} ${cluster.nodes[node]?.boot} ${transfer}`
-  const isGood = !cluster.garbling.has(from)
+  const isIntact = !cluster.garbling.has(from)
   const boot = cluster.nodes[from]?.boot
   const report = (key: BlockKey, outcome: FetchOutcome) => {
-    if (outcome === 'held') cluster.delivered(node, key, isGood)
+    if (outcome === 'held') cluster.delivered(node, key, isIntact)
     feed(cluster, node, { type: 'fetched', transfer, key, outcome })
   }
-  const take = (key: BlockKey, block: { size: number; claims: readonly HeldClaim[] }) => {
-    if (!isGood) return report(key, 'corrupt')
+  const receive = (key: BlockKey, block: { size: number; claims: readonly HeldClaim[] }) => {
+    if (!isIntact) return report(key, 'corrupt')
     if (purpose === 'read') return report(key, 'held')
     const claims = sharedClaims(block.claims)
     // a mirror has no shared claims, and a holder stores no block without one
     if (claims.length === 0) return report(key, 'failed')
-    const outcome = store(cluster, node, key, { ...block, claims, bytes: true, isGood })
+    const outcome = store(cluster, node, key, { ...block, claims, bytes: true, isIntact })
     if (outcome !== 'held') return report(key, 'failed')
     cluster.repaired++
     cluster.repairedBytes += block.size
-    synced(cluster, node, () => report(key, 'held'))
+    afterSync(cluster, node, () => report(key, 'held'))
   }
-  const give = (at: number) => {
+  const sendNext = (at: number) => {
     const key = keys[at]
     if (key === undefined || cluster.cancelled.has(id)) return
     const block = readBlock(cluster, from, key)
-    const ms = wayMs(cluster, from, node, block?.size ?? 0)
+    const ms = transferMs(cluster, from, node, block?.size ?? 0)
     const back = { from, to: node, owner: node, ms }
     const arrive = () => {
       if (cluster.cancelled.has(id)) return // the stream was closed, so data in flight is discarded
       if (block === undefined) report(key, 'absent')
-      else take(key, block)
+      else receive(key, block)
     }
     across(cluster, back, arrive, fail)
     // The next block follows this one, unless the sender is gone and the connection closed.
     const sentMs = Math.max(cluster.nowMs, Math.ceil(cluster.network.upMs[from] ?? 0))
     enqueue(cluster.queue, sentMs, () => {
-      if (cluster.nodes[from]?.up && cluster.nodes[from]?.boot === boot) give(at + 1)
+      if (cluster.nodes[from]?.up && cluster.nodes[from]?.boot === boot) sendNext(at + 1)
       else later(cluster, node, delayMs(cluster.network), () => fail('closed'))
     })
   }
@@ -197,8 +197,8 @@ export function fetchBlocks(
     cluster,
     { from: node, to: from, owner: node, ms: delayMs(cluster.network) + 1 },
     () => {
-      for (const key of keys) annotateRequest(cluster, { from: node, at: from, key })
-      give(0)
+      for (const key of keys) reportAttestedRequest(cluster, { from: node, at: from, key })
+      sendNext(0)
     },
     fail
   )

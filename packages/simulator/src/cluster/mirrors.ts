@@ -20,14 +20,14 @@ import { type Cluster, diskOf, later, type MirrorWorld, reportChanges } from './
 const PERSIST_MS = 3
 
 export function createMirrorWorld(nodes: number): MirrorWorld {
-  const kept = Array.from({ length: nodes }, () => new Map<string, KeptMirror>())
-  return { kept, roots: new Map(), waiting: new Map() }
+  const stored = Array.from({ length: nodes }, () => new Map<string, KeptMirror>())
+  return { kept: stored, roots: new Map(), waiting: new Map() }
 }
 
 /** Restores the persisted mirrors after a restart. */
 export function reopenMirrors(cluster: Cluster, node: number): void {
-  const kept = cluster.mirrors.kept[node] as Map<string, KeptMirror>
-  for (const [id, one] of kept) feed(cluster, node, { type: 'mirror', id, kept: one })
+  const stored = cluster.mirrors.kept[node] as Map<string, KeptMirror>
+  for (const [id, one] of stored) feed(cluster, node, { type: 'mirror', id, kept: one })
 }
 
 export function mirrorClaimAt(node: number, id: string, sequence: number, live = true): HeldClaim {
@@ -46,40 +46,40 @@ type Performed = Extract<CoreAction, MirrorAction>
 export function performMirror(cluster: Cluster, node: number, action: Performed): void {
   const { id } = action
   const disk = diskOf(cluster, node)
-  const kept = cluster.mirrors.kept[node] as Map<string, KeptMirror>
+  const stored = cluster.mirrors.kept[node] as Map<string, KeptMirror>
   switch (action.type) {
     case 'mirror-fetch':
-      hold(cluster, node, action, [...(cluster.mirrors.roots.get(`${action.record.root}`) ?? [])])
+      fetchAndClaim(cluster, node, action, [...(cluster.mirrors.roots.get(`${action.record.root}`) ?? [])])
       return
     case 'mirror-persist':
       later(cluster, node, PERSIST_MS, () => {
-        kept.set(id, action.kept)
+        stored.set(id, action.kept)
         feed(cluster, node, { type: 'mirror-persisted', id, generation: action.kept.generation })
       })
       return
     case 'mirror-free': {
       const { generation } = action
-      const left = action.all ? undefined : kept.get(id)?.complete?.record.root
-      const needed = new Set(cluster.mirrors.roots.get(`${left}`))
+      const remaining = action.all ? undefined : stored.get(id)?.complete?.record.root
+      const needed = new Set(cluster.mirrors.roots.get(`${remaining}`))
       later(cluster, node, disk.syncMs, () => {
-        end(disk, mirrorClaimAt(node, id, generation, false), (key) => !needed.has(key))
+        endClaims(disk, mirrorClaimAt(node, id, generation, false), (key) => !needed.has(key))
         reportChanges(cluster, node)
         feed(cluster, node, { type: 'mirror-freed', id, generation })
       })
       return
     }
     case 'mirror-drop':
-      kept.delete(id)
+      stored.delete(id)
       later(cluster, node, disk.syncMs, () => {
-        end(disk, mirrorClaimAt(node, id, Number.MAX_SAFE_INTEGER, false), () => true)
+        endClaims(disk, mirrorClaimAt(node, id, Number.MAX_SAFE_INTEGER, false), () => true)
         reportChanges(cluster, node)
       })
   }
 }
 
-function end(disk: SimulatedDisk, claim: HeldClaim, goes: (key: BlockKey) => boolean): void {
+function endClaims(disk: SimulatedDisk, claim: HeldClaim, isReleased: (key: BlockKey) => boolean): void {
   for (const [key, block] of [...disk.blocks]) {
-    if (!goes(key) || !block.claims.some((one) => one.live && one.claimant === claim.claimant)) continue
+    if (!isReleased(key) || !block.claims.some((one) => one.live && one.claimant === claim.claimant)) continue
     disk.version++
     block.claims = block.claims.filter((one) => one.claimant !== claim.claimant)
     if (block.claims.length === 0) erase(disk, key)
@@ -87,15 +87,15 @@ function end(disk: SimulatedDisk, claim: HeldClaim, goes: (key: BlockKey) => boo
 }
 
 /** Fetches and claims the blocks one at a time. */
-function hold(
+function fetchAndClaim(
   cluster: Cluster,
   node: number,
   action: Performed & { type: 'mirror-fetch' },
-  left: BlockKey[]
+  remaining: BlockKey[]
 ): void {
   const { id, generation, record } = action
   const disk = diskOf(cluster, node)
-  const key = left.shift()
+  const key = remaining.shift()
   if (key === undefined) {
     const all = cluster.mirrors.roots.get(`${record.root}`) ?? []
     const bytes = all.reduce((sum, one) => sum + (disk.blocks.get(one)?.size ?? 0), 0)
@@ -103,7 +103,7 @@ function hold(
     feed(cluster, node, { type: 'mirror-fetched', id, generation, outcome })
     return
   }
-  const next = (): void => hold(cluster, node, action, left)
+  const next = (): void => fetchAndClaim(cluster, node, action, remaining)
   const claim = mirrorClaimAt(node, id, generation)
   const persist = (size: number): void =>
     later(cluster, node, disk.syncMs, () => {

@@ -99,12 +99,12 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
   }
 }
 
-type Ask = { type: 'ref-draft'; want: RefWant } | { type: 'ref-read'; id: string; latest: boolean }
+type RefRequest = { type: 'ref-draft'; want: RefWant } | { type: 'ref-read'; id: string; latest: boolean }
 
 function ask<T extends RefAction['type']>(
   cluster: Cluster,
   node: number,
-  event: Ask | { type: 'ref-propose' | 'ref-finish'; record: RefRecord; blocks?: InlineBlock[] },
+  event: RefRequest | { type: 'ref-propose' | 'ref-finish'; record: RefRecord; blocks?: InlineBlock[] },
   done: (action: RefAction & { type: T }) => void
 ): void {
   const request = cluster.nextId++
@@ -121,21 +121,21 @@ export function setRef(
   done: (result: RefResult) => void
 ): void {
   const { writer, step } = newRefWriter(want, cluster.network.random)
-  const go = (next: RefStep): void => {
+  const runStep = (next: RefStep): void => {
     switch (next.type) {
       case 'draft': {
-        const asking = () =>
+        const request = () =>
           ask<'ref-drafted'>(cluster, node, { type: 'ref-draft', want: next.want }, ({ draft }) => {
-            go(onRefWriter(writer, { type: 'drafted', draft }))
+            runStep(onRefWriter(writer, { type: 'drafted', draft }))
           })
-        if (next.afterMs > 0) later(cluster, node, next.afterMs, asking)
-        else asking()
+        if (next.afterMs > 0) later(cluster, node, next.afterMs, request)
+        else request()
         return
       }
       case 'sign': {
         const record = signRef(next.body, { sha256: hash256, ...seals(want.owner) })
         cluster.refs.onSigned(record)
-        go(onRefWriter(writer, { type: 'signed', record }))
+        runStep(onRefWriter(writer, { type: 'signed', record }))
         return
       }
       case 'propose':
@@ -143,14 +143,14 @@ export function setRef(
           cluster,
           node,
           { record: next.record, isOwn: writer.signed.includes(next.record) },
-          ({ outcome }) => go(onRefWriter(writer, { type: 'updated', outcome }))
+          ({ outcome }) => runStep(onRefWriter(writer, { type: 'updated', outcome }))
         )
         return
       case 'end':
         done(next.result)
     }
   }
-  go(step)
+  runStep(step)
 }
 
 /** Performs a `renew-ref`. The core asks again if it fails. */
@@ -185,7 +185,7 @@ export function readRefAt(
   cluster: Cluster,
   node: number,
   { id, latest }: { id: string; latest: boolean },
-  done: (entry: RefEntry, quorum: boolean, begun: readonly RefRecord[]) => void
+  done: (entry: RefEntry, quorum: boolean, undecided: readonly RefRecord[]) => void
 ): void {
   ask<'ref-read-finished'>(cluster, node, { type: 'ref-read', id, latest }, ({ entry, quorum, begun }) =>
     done(entry, quorum, begun)

@@ -26,7 +26,7 @@ export function performRelease(cluster: Cluster, node: number, action: Action): 
       return
     case 'trim':
       later(cluster, node, SYNC_MS, () => {
-        for (const copy of action.copies) letGo(cluster, node, copy)
+        for (const copy of action.copies) releaseCopy(cluster, node, copy)
         reportChanges(cluster, node)
         feed(cluster, node, { type: 'gone', keys: action.copies.map(({ key }) => key) })
       })
@@ -61,7 +61,7 @@ function verify(cluster: Cluster, node: number, { token, keys }: Action & { type
   feed(cluster, node, { type: 'verified', token, known: knownOf(disk, keys) })
 }
 
-function letGo(cluster: Cluster, node: number, { key, claims, replicas, promised }: Going): void {
+function releaseCopy(cluster: Cluster, node: number, { key, claims, replicas, promised }: TrimmedCopy): void {
   const disk = diskOf(cluster, node)
   const block = disk.blocks.get(key)
   if (block === undefined || isMirrored(block.claims)) return
@@ -74,4 +74,4 @@ function letGo(cluster: Cluster, node: number, { key, claims, replicas, promised
   cluster.letGo.push({ node, key, atMs: nowMs, replicas, promised: others, sinceMs, promisedMs })
 }
 
-type Going = (CoreAction & { type: 'trim' })['copies'][number]
+type TrimmedCopy = (CoreAction & { type: 'trim' })['copies'][number]

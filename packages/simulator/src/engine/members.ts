@@ -104,12 +104,13 @@ export function metadataOf(node: number) {
  */
 export function seals(id: PeerId) {
   return {
-    sign: (bytes: Uint8Array) => seal(id, bytes),
-    verify: (by: PeerId, bytes: Uint8Array, signature: Uint8Array) => equalBytes(seal(by, bytes), signature)
+    sign: (bytes: Uint8Array) => fakeSignature(id, bytes),
+    verify: (by: PeerId, bytes: Uint8Array, signature: Uint8Array) =>
+      equalBytes(fakeSignature(by, bytes), signature)
   }
 }
 
-function seal(by: PeerId, bytes: Uint8Array): Uint8Array {
+function fakeSignature(by: PeerId, bytes: Uint8Array): Uint8Array {
   let hash = 0x811c9dc5 // FNV-1a
   for (const part of [toUtf8(by), bytes]) {
     for (let i = 0; i < part.length; i++) hash = Math.imul(hash ^ (part[i] as number), 0x01000193)

@@ -39,8 +39,8 @@ export const FAST = 100_000
 export function createNetwork(nodes: number, link: Link, random: Random): Network {
   const links = Array.from({ length: nodes }, () => new Set<number>())
   const each = (value: number) => new Array<number>(nodes).fill(value)
-  const ways = { rates: each(FAST), upMs: each(0), downMs: each(0) }
-  return { random, link, links, cuts: new Set(), sides: each(0), ...ways }
+  const bandwidth = { rates: each(FAST), upMs: each(0), downMs: each(0) }
+  return { random, link, links, cuts: new Set(), sides: each(0), ...bandwidth }
 }
 
 /**
@@ -79,12 +79,12 @@ export function partition(network: Network, groups: readonly (readonly number[])
   })
 }
 
-/** Splits the network into two sides, both of which only the node `over` can reach. */
-export function bridge(network: Network, over: number, side: readonly number[]): void {
-  const isHere = new Set(side)
+/** Splits the network into two sides, both of which only the node `via` can reach. */
+export function bridge(network: Network, via: number, side: readonly number[]): void {
+  const isOnSide = new Set(side)
   for (let a = 0; a < network.sides.length; a++) {
     for (let b = 0; b < network.sides.length; b++) {
-      if (a !== over && b !== over && isHere.has(a) !== isHere.has(b)) cut(network, a, b)
+      if (a !== via && b !== via && isOnSide.has(a) !== isOnSide.has(b)) cut(network, a, b)
     }
   }
 }

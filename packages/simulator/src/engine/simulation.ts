@@ -78,8 +78,8 @@ interface Node<Message, Event, Action> {
   boot: number
   up: boolean
   /** The end of a freeze. Events are queued until then. */
-  heldUntilMs: number
-  held: (Event | NetworkEvent<Message>)[]
+  frozenUntilMs: number
+  queued: (Event | NetworkEvent<Message>)[]
   /** When its timer fires. */
   timerMs: number
   /** Dials in progress, and when each completes. */
@@ -148,17 +148,17 @@ export function runTo<M, E, A>(sim: Simulation<M, E, A>, untilMs: number): void 
 }
 
 /**
- * Runs until `holds` is true, checking every `stepMs`. Returns the elapsed time, or undefined after
+ * Runs until `condition` is true, checking every `stepMs`. Returns the elapsed time, or undefined after
  * `limitMs`.
  */
 export function runUntil<M, E, A>(
   sim: Simulation<M, E, A>,
   limitMs: number,
-  holds: () => boolean,
+  condition: () => boolean,
   stepMs = 10
 ): number | undefined {
   const startMs = sim.nowMs
-  while (!holds()) {
+  while (!condition()) {
     if (sim.nowMs - startMs >= limitMs) return undefined
     runTo(sim, sim.nowMs + stepMs)
   }
@@ -201,10 +201,10 @@ export function restart<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
 export function stall<M, E, A>(sim: Simulation<M, E, A>, node: number, forMs: number): void {
   const state = at(sim, node)
   record(sim, node, 'stall')
-  state.heldUntilMs = sim.nowMs + forMs
+  state.frozenUntilMs = sim.nowMs + forMs
   if (forMs === Number.POSITIVE_INFINITY) return
   const { boot } = state
-  enqueue(sim.queue, state.heldUntilMs, () => {
+  enqueue(sim.queue, state.frozenUntilMs, () => {
     if (at(sim, node).boot === boot) release(sim, node)
   })
 }
@@ -214,7 +214,7 @@ export function freeze<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
 }
 
 export function thaw<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
-  at(sim, node).heldUntilMs = sim.nowMs
+  at(sim, node).frozenUntilMs = sim.nowMs
   release(sim, node)
 }
 
@@ -254,21 +254,21 @@ function createNode<M, E, A>(sim: Simulation<M, E, A>, node: number, boot: numbe
   const random = seeded((sim.options.seed * 1_000_003 + node * 8_191 + boot) | 0)
   const core = sim.options.create(node, boot, random, ownTime(sim, node))
   const timerMs = Number.POSITIVE_INFINITY
-  return { core, boot, up: true, heldUntilMs: 0, held: [], timerMs, dialling: new Map() }
+  return { core, boot, up: true, frozenUntilMs: 0, queued: [], timerMs, dialling: new Map() }
 }
 
 function release<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   const state = at(sim, node)
-  const waiting = state.held
-  state.held = []
+  const waiting = state.queued
+  state.queued = []
   for (const event of waiting) deliver(sim, node, event)
 }
 
 function deliver<M, E, A>(sim: Simulation<M, E, A>, node: number, event: E | NetworkEvent<M>): void {
   const state = at(sim, node)
   if (!state.up) return
-  if (sim.nowMs < state.heldUntilMs) {
-    state.held.push(event)
+  if (sim.nowMs < state.frozenUntilMs) {
+    state.queued.push(event)
     return
   }
   record(sim, node, (event as { type: string }).type)
@@ -336,9 +336,9 @@ function dial<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): numb
   const { network } = sim
   const [caller, callee] = [at(sim, from), at(sim, to)]
   if (from === to || isConnected(network, from, to)) return sim.nowMs
-  const under = caller.dialling.get(to) ?? callee.dialling.get(from)
-  if (under !== undefined && under > sim.nowMs) return under
-  if (!callee.up || callee.heldUntilMs > sim.nowMs) return undefined
+  const pending = caller.dialling.get(to) ?? callee.dialling.get(from)
+  if (pending !== undefined && pending > sim.nowMs) return pending
+  if (!callee.up || callee.frozenUntilMs > sim.nowMs) return undefined
   if (!reaches(network, from, to) || !reaches(network, to, from)) return undefined
   const readyMs = sim.nowMs + delayMs(network) + delayMs(network)
   const boots = [caller.boot, callee.boot]

@@ -27,11 +27,16 @@ interface Planned {
 }
 
 /** The attackers join after two days, and act once they have had seats for a few days. */
-const COME_MS = 2 * DAY_MS
-const ACT_MS = COME_MS + SEAT_RULES.ageingMs + 4 * DAY_MS
+const ATTACK_START_MS = 2 * DAY_MS
+const ACT_MS = ATTACK_START_MS + SEAT_RULES.ageingMs + 4 * DAY_MS
 const at = (world: World, ms: number) => world.nowMs > ms - STEP_MS && world.nowMs <= ms
 
-function come(world: World, count: number, ranges: number, name = (i: number) => `attacker-${i}`): void {
+function addAttackers(
+  world: World,
+  count: number,
+  ranges: number,
+  name = (i: number) => `attacker-${i}`
+): void {
   for (let i = 0; i < count; i++)
     join(world, name(i), { range: `203.0.${i % ranges}.0/24`, capacity: 2 ** 42 })
 }
@@ -58,7 +63,7 @@ function searched(world: World): string[] {
 export const PLANNED: readonly Planned[] = [
   {
     name: '10,000 identities from three address ranges within an hour',
-    attack: () => ({ step: (world) => at(world, COME_MS) && come(world, 10_000, 3) }),
+    attack: () => ({ step: (world) => at(world, ATTACK_START_MS) && addAttackers(world, 10_000, 3) }),
     broken: (world, quiet) =>
       firstBroken([
         [seatsOfAttackers(world) <= 12, `they have ${seatsOfAttackers(world)} seats`],
@@ -79,7 +84,7 @@ export const PLANNED: readonly Planned[] = [
     name: 'members that were made up, each at the address of somebody else',
     attack: () => ({
       step: (world) => {
-        if (at(world, COME_MS)) for (let i = 0; i < 1_000; i++) join(world, `phantom-${i}`, {})
+        if (at(world, ATTACK_START_MS)) for (let i = 0; i < 1_000; i++) join(world, `phantom-${i}`, {})
       }
     }),
     broken: (world) =>
@@ -93,7 +98,7 @@ export const PLANNED: readonly Planned[] = [
     name: 'three that say they offer 256 TiB',
     attack: () => ({
       step: (world) => {
-        if (!at(world, COME_MS)) return
+        if (!at(world, ATTACK_START_MS)) return
         for (let i = 0; i < 3; i++) join(world, `liar-${i}`, { range: `203.0.${i}.0/24`, capacity: 2 ** 48 })
       }
     }),
@@ -105,7 +110,7 @@ export const PLANNED: readonly Planned[] = [
     name: '40 in ten ranges age, vouch for a thousand friends and for nobody else, then drop everything',
     attack: () => ({
       step: (world) => {
-        if (at(world, COME_MS)) come(world, 40, 10)
+        if (at(world, ATTACK_START_MS)) addAttackers(world, 40, 10)
         if (at(world, ACT_MS)) for (let i = 0; i < 1_000; i++) join(world, `friend-${i}`, {})
         if (!at(world, ACT_MS + 5 * DAY_MS)) return
         world.behaves = false
@@ -127,7 +132,7 @@ export const PLANNED: readonly Planned[] = [
     name: 'they throw away what they promised to keep',
     attack: () => ({
       step: (world) => {
-        if (at(world, COME_MS)) come(world, 40, 40)
+        if (at(world, ATTACK_START_MS)) addAttackers(world, 40, 40)
         if (at(world, ACT_MS)) world.behaves = false
       }
     }),
@@ -144,9 +149,9 @@ export const PLANNED: readonly Planned[] = [
     attack: () => ({
       hasFriends: true,
       step: (world) => {
-        if (at(world, COME_MS)) {
+        if (at(world, ATTACK_START_MS)) {
           const names = searched(world)
-          come(world, names.length, names.length, (i) => names[i] as string)
+          addAttackers(world, names.length, names.length, (i) => names[i] as string)
         }
         if (at(world, ACT_MS)) world.behaves = false
       }
@@ -164,7 +169,7 @@ export const PLANNED: readonly Planned[] = [
     name: 'deaths in waves, so that the dead keep their places',
     attack: () => ({
       step: (world) => {
-        if (at(world, COME_MS)) come(world, 80, 20)
+        if (at(world, ATTACK_START_MS)) addAttackers(world, 80, 20)
         if (world.nowMs < ACT_MS) return
         const isUp = (world.nowMs / STEP_MS) % 2 === 0
         for (const member of world.members.values()) if (!member.isHonest) setOnline(world, member, isUp)

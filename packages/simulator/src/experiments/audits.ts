@@ -29,8 +29,8 @@ export function auditHonest(seed: number, rounds: number): HonestRun {
   const nodes = 4 + pick(random, 5)
   const link = pick(random, 2) === 0 ? LAN : LOSSY
   const slowMs = () => slowness(random)
-  const cluster = gather(simulateCluster({ seed, nodes, link, config: OFTEN, slowMs }))
-  const keys = putSome(cluster, random, 200)
+  const cluster = formCluster(simulateCluster({ seed, nodes, link, config: OFTEN, slowMs }))
+  const keys = putBlocks(cluster, random, 200)
   let done = summed(cluster)
   const before: HonestRun = { rounds: 0, silent: 0, proven: 0, absent: 0, accused: 0 }
   while (before.rounds + done.rounds < rounds) {
@@ -52,8 +52,8 @@ function add(to: HonestRun, { rounds, silent, proven, absent }: HonestRun): void
 
 /** Additional read latency, ms: usually small, sometimes beyond every timeout. */
 function slowness(random: Random): number {
-  const luck = pick(random, 100)
-  return luck < 70 ? pick(random, 50) : luck < 95 ? pick(random, 5_000) : pick(random, 120_000)
+  const roll = pick(random, 100)
+  return roll < 70 ? pick(random, 50) : roll < 95 ? pick(random, 5_000) : pick(random, 120_000)
 }
 
 /** Applies a random fault or write to one member. Returns true if the member was restarted. */
@@ -78,7 +78,7 @@ function disturb(cluster: Cluster, random: Random, keys: BlockKey[]): boolean {
       node,
       Array.from({ length: 10 }, () => keys[pick(random, keys.length)] as BlockKey)
     )
-  } else keys.push(...putSome(cluster, random, 20))
+  } else keys.push(...putBlocks(cluster, random, 20))
   return false
 }
 
@@ -110,8 +110,8 @@ export function auditLiar(seed: number, lie: 'wrong' | 'asks'): LiarRun {
   const random = seeded(seed * 7_103 + 5)
   const nodes = 5
   const config = { auditIntervalMs: ROUND_MS }
-  const cluster = gather(simulateCluster({ seed, nodes, link: LAN, config, lie }))
-  const keys = putSome(cluster, random, 300)
+  const cluster = formCluster(simulateCluster({ seed, nodes, link: LAN, config, lie }))
+  const keys = putBlocks(cluster, random, 300)
   const liar = pick(random, nodes)
   const { blocks, dropped } = diskOf(cluster, liar)
   for (const key of blocks.keys()) if (pick(random, 10) === 0) dropped.add(key)
@@ -126,11 +126,11 @@ export function auditLiar(seed: number, lie: 'wrong' | 'asks'): LiarRun {
   return { found: took !== undefined, cycle, falsely, repairedMs }
 }
 
-function gather(cluster: Cluster): Cluster {
+function formCluster(cluster: Cluster): Cluster {
   const all = cluster.nodes.length
   for (let node = 1; node < all; node++) joinOthers(cluster, node)
-  const together = () => cluster.cores.every(({ holders }) => holders.placement.size === all)
-  if (runUntil(cluster, 60_000, together) === undefined) throw new RangeError('the members do not meet')
+  const haveConverged = () => cluster.cores.every(({ holders }) => holders.placement.size === all)
+  if (runUntil(cluster, 60_000, haveConverged) === undefined) throw new RangeError('the members do not meet')
   return cluster
 }
 
@@ -138,7 +138,7 @@ function gather(cluster: Cluster): Cluster {
 const BATCH_BLOCKS = 20
 const BATCH_MS = 2_000
 
-function putSome(cluster: Cluster, random: Random, count: number): BlockKey[] {
+function putBlocks(cluster: Cluster, random: Random, count: number): BlockKey[] {
   const keys = freshKeys(cluster, count)
   for (let i = 0; i < count; i += BATCH_BLOCKS) {
     put(cluster, pick(random, cluster.nodes.length), keys.slice(i, i + BATCH_BLOCKS))

@@ -30,7 +30,7 @@ const LIARS = 2
 /** Members that the liars invent. They have keys but never respond. */
 const INVENTED = 24
 const LIE_MS = 500
-const MEET_MS = 60_000
+const CONVERGE_MS = 60_000
 const LYING_MS = 20_000
 /** Detection needs a failed probe by each member, then a suspicion with few confirmations. */
 const DEATH_MS = 60_000
@@ -68,8 +68,8 @@ function run(seed: number, isPublic: boolean): string | undefined {
   })
   for (const node of invented) kill(sim, node)
   for (const node of real) if (node > 0) feed(sim, node, { type: 'join', addresses: [peerOf(0)] })
-  const haveMet = () => real.every((node) => sees(sim, node, 'alive', real))
-  if (runUntil(sim, MEET_MS, haveMet) === undefined) return 'members did not meet'
+  const haveConverged = () => real.every((node) => sees(sim, node, 'alive', real))
+  if (runUntil(sim, CONVERGE_MS, haveConverged) === undefined) return 'members did not meet'
   lying = true
   runTo(sim, sim.nowMs + LYING_MS)
   const believed = honest.flatMap((by) => falselyBelieved(sim, by))[0]

@@ -76,8 +76,8 @@ export function write(
 type Found = number | 'absent' | 'removed' | 'unknown'
 
 function startRead(cluster: Cluster, node: number, name: string, done: (found: Found) => void): void {
-  readRefAt(cluster, node, { id: idOf(name), latest: true }, ({ best }, quorum, begun) => {
-    if (!quorum || begun.length > 0) done('unknown')
+  readRefAt(cluster, node, { id: idOf(name), latest: true }, ({ best }, quorum, undecided) => {
+    if (!quorum || undecided.length > 0) done('unknown')
     else done(best === undefined ? 'absent' : (best.record.root?.at(-1) ?? 'removed'))
   })
 }
@@ -98,28 +98,28 @@ export function read(cluster: Cluster, node: number, name: string): Found | unde
  */
 export function divergedRosters(seed: number, directory = true): string | undefined {
   const cluster = startNetwork({ seed, nodes: 15, directory }, 5)
-  const few = [seed % 5, (seed + 1 + (seed % 4)) % 5]
-  const most = range(0, 5).filter((node) => !few.includes(node))
+  const minorityNodes = [seed % 5, (seed + 1 + (seed % 4)) % 5]
+  const majorityNodes = range(0, 5).filter((node) => !minorityNodes.includes(node))
   const [minority, majority] = [
-    [...few, ...range(5, 10)],
-    [...most, ...range(10, 15)]
+    [...minorityNodes, ...range(5, 10)],
+    [...majorityNodes, ...range(10, 15)]
   ]
   partition(cluster.network, [minority, majority])
   runTo(cluster, cluster.nowMs + DETECT_MS)
-  join(cluster, range(5, 10), few[0] as number)
-  join(cluster, range(10, 15), most[0] as number)
-  forget(cluster, minority, most)
-  forget(cluster, majority, few)
+  join(cluster, range(5, 10), minorityNodes[0] as number)
+  join(cluster, range(10, 15), majorityNodes[0] as number)
+  forget(cluster, minority, majorityNodes)
+  forget(cluster, majority, minorityNodes)
   runTo(cluster, cluster.nowMs + DETECT_MS)
   const want = { name: 'photos', ifSequence: 0 }
   const created = write(cluster, 10 + (seed % 5), { ...want, value: 1 })
-  for (const node of [few[0] as number, 5 + (seed % 5)]) {
+  for (const node of [minorityNodes[0] as number, 5 + (seed % 5)]) {
     if (write(cluster, node, { ...want, value: 2 }) === 'acknowledged') return 'the minority creates the name'
     if (read(cluster, node, 'photos') !== 'unknown') return 'the minority answers a quorum read'
   }
   if (created !== 'acknowledged') return 'the majority cannot create the name'
   heal(cluster.network)
-  join(cluster, few, most[0] as number)
+  join(cluster, minorityNodes, majorityNodes[0] as number)
   runTo(cluster, cluster.nowMs + 2 * DETECT_MS)
   const reads = range(0, 15).map((node) => read(cluster, node, 'photos'))
   return reads.every((one) => one === 1) ? undefined : `after the partition the nodes read ${reads}`

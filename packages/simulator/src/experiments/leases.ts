@@ -34,30 +34,30 @@ export function leases(seed: number): string | undefined {
   const isFullySeated = () => cluster.cores.every((core) => core.holders.seating?.members.size === NODES)
   if (runUntil(cluster, 600 * SECOND_MS, isFullySeated) === undefined) return 'members got no seats'
   const keys = new Map([GONE, COMING, THERE].map((owner) => [owner, freshKeys(cluster, BLOCKS)]))
-  for (const [owner, some] of keys) {
-    const done = put(cluster, owner, some)
+  for (const [owner, ownerKeys] of keys) {
+    const done = put(cluster, owner, ownerKeys)
     if (runUntil(cluster, 60 * SECOND_MS, () => done.settled !== undefined) === undefined)
       return 'a put hangs'
   }
-  const goneMs = cluster.nowMs
+  const leftMs = cluster.nowMs
   disturb(cluster, (count) => pick(random, count))
-  const leftOf = (owner: number, least: number) =>
-    (keys.get(owner) ?? []).filter((key) => copiesOf(cluster, key).length >= least).length
-  if (runUntil(cluster, 3 * LEASE_MS, () => leftOf(GONE, 1) === 0) === undefined) {
-    return `${leftOf(GONE, 1)} blocks are kept though their owner is long gone`
+  const remainingOf = (owner: number, min: number) =>
+    (keys.get(owner) ?? []).filter((key) => copiesOf(cluster, key).length >= min).length
+  if (runUntil(cluster, 3 * LEASE_MS, () => remainingOf(GONE, 1) === 0) === undefined) {
+    return `${remainingOf(GONE, 1)} blocks are kept though their owner is long gone`
   }
   for (const owner of [COMING, THERE]) {
-    const isSafe = () => leftOf(owner, 3) === BLOCKS
+    const isSafe = () => remainingOf(owner, 3) === BLOCKS
     if (runUntil(cluster, 60 * SECOND_MS, isSafe) === undefined) return `blocks of ${owner} lack copies`
   }
-  return wronglyExpired(cluster, goneMs)
+  return wronglyExpired(cluster, leftMs)
 }
 
-function wronglyExpired({ expired }: Cluster, goneMs: number): string | undefined {
+function wronglyExpired({ expired }: Cluster, leftMs: number): string | undefined {
   for (const { node, owners, atMs } of expired) {
-    const when = `${Math.round((atMs - goneMs) / SECOND_MS)} s after one owner left`
+    const when = `${Math.round((atMs - leftMs) / SECOND_MS)} s after one owner left`
     if (owners.some((owner) => owner !== GONE)) return `${node} dropped a block of ${owners}, ${when}`
-    if (atMs < goneMs + LEASE_MS) return `${node} dropped a block too early, ${when}`
+    if (atMs < leftMs + LEASE_MS) return `${node} dropped a block too early, ${when}`
   }
   return undefined
 }

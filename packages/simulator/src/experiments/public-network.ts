@@ -39,7 +39,7 @@ const N = 3
 const REPAIR_DELAY_MS = 15_000
 /** Mean times of an honest member: online for three days, offline for six hours, and gone after a year. */
 const UP_MS = 3 * DAY_MS
-const AWAY_MS = 6 * HOUR_MS
+const OFFLINE_MS = 6 * HOUR_MS
 const DURATION_MS = 365 * DAY_MS
 /** A member that is offline for this long is forgotten. */
 const FORGET_MS = 7 * DAY_MS
@@ -216,7 +216,7 @@ function churn(world: World): void {
   for (const member of [...members.values()]) {
     if (member.nextMs <= nowMs && member.endMs > nowMs) {
       setOnline(world, member, !member.isUp)
-      member.nextMs = nowMs - (member.isUp ? UP_MS : AWAY_MS) * Math.log(1 - random())
+      member.nextMs = nowMs - (member.isUp ? UP_MS : OFFLINE_MS) * Math.log(1 - random())
     }
     if (member.endMs > nowMs) continue
     if (member.endMs > nowMs - STEP_MS) {
@@ -277,9 +277,9 @@ function repairSlot(world: World, slot: number, copies: Map<PeerId, number>): vo
   const { holders, members, metrics, behaves, nowMs } = world
   const isReal = (id: PeerId) => members.get(id)?.isHonest === true || behaves
   const acting = actingHolders(holders, slot, N)
-  const isThere = [...copies.keys()].some((id) => members.get(id)?.isUp && isReal(id))
+  const survives = [...copies.keys()].some((id) => members.get(id)?.isUp && isReal(id))
   for (const id of acting) {
-    if (!isReal(id) || !(isThere || copies.has(id))) continue
+    if (!isReal(id) || !(survives || copies.has(id))) continue
     if (!copies.has(id) && members.get(id)?.isHonest) metrics.copied++
     copies.set(id, nowMs)
   }

@@ -11,7 +11,7 @@ import { cut, heal, LAN, LOSSY, partition } from '../engine/network.ts'
 import { kill, restart, runTo, setClock, stall } from '../engine/simulation.ts'
 
 /** A caller's timeout, ms. The outcome of its update is then unknown. */
-const GIVE_UP_MS = 20_000
+const TIMEOUT_MS = 20_000
 const PAUSE_MS = 400
 const FAULT_GAP_MS = 3_000
 /** The ref that all writers update. */
@@ -102,8 +102,8 @@ export function runWriters(chaos: RefChaos, writers: number, forMs: number): voi
       faultMs = cluster.nowMs + pick(random, 2 * FAULT_GAP_MS)
     }
     open.forEach((op, i) => {
-      const over = op === undefined || op.endMs !== undefined || cluster.nowMs > op.startedMs + GIVE_UP_MS
-      if (op !== undefined && over) {
+      const isDone = op === undefined || op.endMs !== undefined || cluster.nowMs > op.startedMs + TIMEOUT_MS
+      if (op !== undefined && isDone) {
         open[i] = undefined
         next[i] = cluster.nowMs + pick(random, PAUSE_MS)
       } else if (op === undefined && cluster.nowMs >= (next[i] as number)) open[i] = begin(chaos)
@@ -140,10 +140,10 @@ function setOne(chaos: RefChaos, node: number, op: RefOp): void {
 function readLatest(chaos: RefChaos, node: number, op: RefOp): void {
   const { cluster } = chaos
   const id = refId(OF_WRITERS, hash256)
-  readRefAt(cluster, node, { id, latest: true }, ({ best }, quorum, begun) => {
+  readRefAt(cluster, node, { id, latest: true }, ({ best }, quorum, undecided) => {
     op.endMs = cluster.nowMs
     // The real node resolves possibly acknowledged records before it replies. Here that counts as no reply.
-    op.result = quorum && begun.length === 0 ? 'read' : 'undecided'
+    op.result = quorum && undecided.length === 0 ? 'read' : 'undecided'
     if (op.result === 'read') op.hash = best?.record.hash
   })
 }
@@ -278,7 +278,7 @@ export function finalUpdate(chaos: RefChaos): string | undefined {
     setRef(cluster, node, { ...OF_WRITERS, root, settle: true }, (result) => {
       if (result.type === 'acknowledged') last = result.record.hash
     })
-    runTo(cluster, cluster.nowMs + GIVE_UP_MS)
+    runTo(cluster, cluster.nowMs + TIMEOUT_MS)
   }
   return last
 }

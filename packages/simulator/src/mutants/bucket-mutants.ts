@@ -32,8 +32,8 @@ export const BUCKET_MUTANTS = [
     name: 'a minority decides that a bucket does not exist',
     experiment: 'minorityBucket',
     file: 'core/src/refs/rules/directory.ts',
-    find: 'group.filter(counts).length >= majorityOf(group)',
-    put: 'group.filter(counts).length >= 1'
+    find: 'group.filter(isCounted).length >= majorityOf(group)',
+    put: 'group.filter(isCounted).length >= 1'
   },
   {
     name: 'a batch that deduplication has forgotten counts as new',
@@ -75,8 +75,8 @@ export const BUCKET_MUTANTS = [
     name: 'a bucket has only N voters',
     experiment: 'twoNodesLost',
     file: 'core/src/refs/configuration.ts',
-    find: 'Math.min(most, 2 * replicas - 1)',
-    put: 'Math.min(most, replicas)'
+    find: 'Math.min(max, 2 * replicas - 1)',
+    put: 'Math.min(max, replicas)'
   },
   {
     name: 'a commit waits for every holder that gossip calls alive',

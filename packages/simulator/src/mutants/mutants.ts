@@ -64,7 +64,7 @@ export const MUTANTS: readonly Mutant[] = [
     seed: 3,
     experiment: 'expulsion',
     file: 'core/src/admission/merge.ts',
-    find: 'held.some(removesIssuer) || ',
+    find: 'valid.some(removesIssuer) || ',
     put: ''
   },
   {
@@ -114,40 +114,40 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a name has only N voters',
     experiment: 'twoVotersLost',
     file: 'core/src/refs/configuration.ts',
-    find: 'Math.min(most, 2 * replicas - 1)',
-    put: 'Math.min(most, replicas)'
+    find: 'Math.min(max, 2 * replicas - 1)',
+    put: 'Math.min(max, replicas)'
   },
   {
     name: 'a receipt is sent before the sync',
     seed: 6,
     file: SHELL,
-    find: 'synced(cluster, to, () => answer(items))',
-    put: 'answer(items); synced(cluster, to, () => undefined)'
+    find: 'afterSync(cluster, to, () => answer(items))',
+    put: 'answer(items); afterSync(cluster, to, () => undefined)'
   },
   {
     name: 'written blocks are not verified',
     file: SHELL,
-    find: "if (bytes && !isGood) return 'refused'",
+    find: "if (bytes && !isIntact) return 'refused'",
     put: ''
   },
   {
     name: 'repair stores a corrupt replica',
     seed: 9,
     file: SHELL,
-    find: "if (!isGood) return report(key, 'corrupt')",
+    find: "if (!isIntact) return report(key, 'corrupt')",
     put: [
-      "if (!isGood && purpose === 'read') return report(key, 'corrupt')",
-      'if (!isGood) {',
+      "if (!isIntact && purpose === 'read') return report(key, 'corrupt')",
+      'if (!isIntact) {',
       '  write(diskOf(cluster, node), key, { ...block, claims: sharedClaims(block.claims), corrupt: true })',
-      "  return synced(cluster, node, () => report(key, 'held'))",
+      "  return afterSync(cluster, node, () => report(key, 'held'))",
       '}'
     ].join('\n')
   },
   {
     name: 'read blocks are not verified',
     file: SHELL,
-    find: "if (!isGood) return report(key, 'corrupt')",
-    put: "if (!isGood && purpose === 'repair') return report(key, 'corrupt')"
+    find: "if (!isIntact) return report(key, 'corrupt')",
+    put: "if (!isIntact && purpose === 'repair') return report(key, 'corrupt')"
   },
   {
     name: 'the capacity limit is ignored',
@@ -342,14 +342,14 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'leases expire during a partition',
     file: 'core/src/seats/leases.ts',
-    find: 'isTogether ? 0 : nowMs - Math.max(checkedMs, one.sinceMs)',
-    put: 'isTogether ? 0 : 0',
+    find: 'seesMajority ? 0 : nowMs - Math.max(checkedMs, one.sinceMs)',
+    put: 'seesMajority ? 0 : 0',
     experiment: 'leases'
   },
   {
     name: 'a returning owner still counts as offline',
     file: 'core/src/seats/lease-expiry.ts',
-    find: '  ownerCame(leases, id)',
+    find: '  markOwnerOnline(leases, id)',
     put: '',
     experiment: 'leases'
   },

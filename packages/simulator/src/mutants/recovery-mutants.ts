@@ -20,22 +20,22 @@ export const RECOVERY_MUTANTS = [
     name: "a restored voter's answer counts for a read",
     experiment: 'restoredVoter',
     file: 'core/src/refs/answers.ts',
-    find: 'counts ? token : token + ABSTAINED',
+    find: 'isEligible ? token : token + ABSTAINED',
     put: 'token'
   },
   {
     name: "a restored registrar's answer counts for a lookup",
     experiment: 'restoredVoter',
     file: 'core/src/refs/registration.ts',
-    find: 'counts ? token : token + ABSTAINED',
+    find: 'isEligible ? token : token + ABSTAINED',
     put: 'token'
   },
   {
     name: 'a restored voter counts its own entry',
     experiment: 'restoredVoter',
     file: 'core/src/refs/quorum-read.ts',
-    find: 'open.own = eligibilityFor(refs, context, open.id)',
-    put: "open.own = 'counts'"
+    find: 'pending.own = eligibilityFor(refs, context, pending.id)',
+    put: "pending.own = 'counts'"
   },
   {
     name: 'a restart ends a catch-up',

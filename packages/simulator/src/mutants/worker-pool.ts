@@ -49,17 +49,17 @@ export async function playAll(
   { threads, mutant }: { threads: number; mutant: Mutant | undefined },
   onOutcome: (outcome: Outcome, scenario: Scenario) => boolean | Promise<boolean>
 ): Promise<void> {
-  let isOver = false
+  let isDone = false
   const one = async () => {
-    const crew = startWorker(mutant)
+    const worker = startWorker(mutant)
     try {
       for (;;) {
-        const next = isOver ? undefined : scenarios.next()
+        const next = isDone ? undefined : scenarios.next()
         if (next === undefined || next.done === true) return
-        if (await onOutcome(await crew.play(next.value), next.value)) isOver = true
+        if (await onOutcome(await worker.play(next.value), next.value)) isDone = true
       }
     } finally {
-      await crew.close()
+      await worker.close()
     }
   }
   await Promise.all(Array.from({ length: threads }, one))

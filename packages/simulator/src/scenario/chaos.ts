@@ -19,9 +19,9 @@ export interface Chaos extends World {
 }
 
 export function startChaos(seed: number): Chaos {
-  const drawn = drawScenario({ seed, nodes: 5 + (seed % 4), minutes: 0 })
-  const config = { ...drawn.config, replicas: REPLICAS, releaseAfterMs: 2_000 }
-  const world = createWorld({ ...drawn, replicas: REPLICAS, skewed: [], config })
+  const generated = drawScenario({ seed, nodes: 5 + (seed % 4), minutes: 0 })
+  const config = { ...generated.config, replicas: REPLICAS, releaseAfterMs: 2_000 }
+  const world = createWorld({ ...generated, replicas: REPLICAS, skewed: [], config })
   return {
     ...world,
     get removed() {
@@ -60,8 +60,8 @@ export function calm(chaos: Chaos): void {
  */
 export function signersOf(chaos: Chaos, record: Put, key: BlockKey): { all: PeerId[]; intact: PeerId[] } {
   const all = record.settled?.find((block) => block.key === key)?.receipts ?? []
-  const keepers = keepersOf(chaos, record, key)
-  return { all, intact: all.filter((id) => keepers.includes(nodeOf(id))) }
+  const expected = keepersOf(chaos, record, key)
+  return { all, intact: all.filter((id) => expected.includes(nodeOf(id))) }
 }
 
 /** Whether a node released its replica of a block. */

@@ -12,13 +12,13 @@ import type { World } from './world.ts'
 
 /** 632 hosts over 365 days, with 21,255 transient failures and 219 disk losses. */
 const HOST_S = 632 * 365 * 86_400
-const AWAY = 21_255
-const LOST = 219
+const OUTAGES = 21_255
+const DISK_LOSSES = 219
 /** The median downtime, s. Together with the mean it defines a lognormal distribution. */
-const AWAY_MEDIAN_S = 1_208
-const AWAY_MEAN_S = 104_647
-const AWAY_SIGMA = Math.sqrt(2 * Math.log(AWAY_MEAN_S / AWAY_MEDIAN_S))
-const UP_MEAN_S = HOST_S / (AWAY + LOST) - AWAY_MEAN_S
+const DOWNTIME_MEDIAN_S = 1_208
+const DOWNTIME_MEAN_S = 104_647
+const DOWNTIME_SIGMA = Math.sqrt(2 * Math.log(DOWNTIME_MEAN_S / DOWNTIME_MEDIAN_S))
+const UP_MEAN_S = HOST_S / (OUTAGES + DISK_LOSSES) - DOWNTIME_MEAN_S
 
 const REPLICAS = 3
 
@@ -44,12 +44,12 @@ export function drawChurn({ seed, nodes, days = 365, speed }: ChurnOptions): Ste
       atS += -UP_MEAN_S * Math.log(1 - random())
       if (atS >= days * 86_400) break
       const at = (s: number) => START_MS + Math.floor((s / speed) * 1_000)
-      if (random() * (AWAY + LOST) < LOST) {
+      if (random() * (OUTAGES + DISK_LOSSES) < DISK_LOSSES) {
         steps.push({ type: 'replace-disk', node, atMs: at(atS) })
         continue
       }
       steps.push({ type: 'crash', node, atMs: at(atS) })
-      atS += AWAY_MEDIAN_S * Math.exp(AWAY_SIGMA * normal(random))
+      atS += DOWNTIME_MEDIAN_S * Math.exp(DOWNTIME_SIGMA * normal(random))
       steps.push({ type: 'start', node, atMs: at(atS) })
     }
   }
@@ -81,12 +81,12 @@ export function playChurn(
   { releaseAfterMs, repairDelayMs }: Pick<Config, 'releaseAfterMs' | 'repairDelayMs'>
 ): ChurnResult {
   const minutes = days === undefined ? undefined : (days * 1_440) / speed
-  const drawn = traceScenario(steps, { seed, replicas: REPLICAS, nodes, minutes })
+  const generated = traceScenario(steps, { seed, replicas: REPLICAS, nodes, minutes })
   const times = { repairDelayMs: repairDelayMs / speed, forgetMs: DEFAULTS.forgetMs / speed }
-  const config = { ...drawn.config, ...times, releaseAfterMs: releaseAfterMs / speed }
+  const config = { ...generated.config, ...times, releaseAfterMs: releaseAfterMs / speed }
   let [blocks, known]: [number, Foreseen] = [0, { oracle: 0, keeping: 0 }]
-  const outcome = play({ ...drawn, config }, (world) => {
-    known = foreseen(world)
+  const outcome = play({ ...generated, config }, (world) => {
+    known = idealRepairs(world)
     blocks = world.puts.flatMap(({ keys }) => keys).length
   })
   return { outcome, blocks, put: REPLICAS * blocks, foreseen: known }
@@ -100,10 +100,10 @@ export interface Foreseen {
   keeping: number
 }
 
-function foreseen({ cluster, puts, scenario }: World): Foreseen {
+function idealRepairs({ cluster, puts, scenario }: World): Foreseen {
   const { nodes, replicas, steps } = scenario
   const placement = cluster.cores[0]?.holders.placement
-  const away = new Set<number>()
+  const offline = new Set<number>()
   const blocks = puts
     .flatMap(({ keys }) => keys)
     .map((key) => {
@@ -112,13 +112,13 @@ function foreseen({ cluster, puts, scenario }: World): Foreseen {
     })
   const count = { oracle: 0, keeping: 0 }
   for (const step of steps) {
-    if (step.type === 'crash') away.add(step.node)
-    else if (step.type === 'start') away.delete(step.node)
+    if (step.type === 'crash') offline.add(step.node)
+    else if (step.type === 'start') offline.delete(step.node)
     else if (step.type !== 'replace-disk') continue
     for (const { order, first, kept } of blocks) {
       if (step.type === 'replace-disk' && first.has(step.node)) count.oracle++
       if (step.type === 'replace-disk') kept.delete(step.node)
-      const up = order.filter((node) => !away.has(node))
+      const up = order.filter((node) => !offline.has(node))
       const lacking = replicas - up.filter((node) => kept.has(node)).length
       for (const node of up.filter((one) => !kept.has(one)).slice(0, Math.max(0, lacking))) {
         kept.add(node)

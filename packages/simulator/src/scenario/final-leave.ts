@@ -10,15 +10,15 @@ const LEAVE_MS = 300_000
 const POLL_MS = 250
 
 /** @throws Broken when the member may not leave, or does not finish */
-export function lastLeave(world: World): void {
+export function checkFinalLeave(world: World): void {
   const { cluster, scenario } = world
   const active = activeNodes(world)
   const node = active.at(-1)
   if (node === undefined || active.length <= scenario.replicas + 1) return
   const { repaired } = cluster
   const leaving = beginLeaving(cluster, node)
-  const isGone = () => leaving !== undefined && goOnLeaving(cluster, leaving) === 'gone'
-  if (runUntil(cluster, LEAVE_MS, isGone, POLL_MS) === undefined) {
+  const hasLeft = () => leaving !== undefined && goOnLeaving(cluster, leaving) === 'gone'
+  if (runUntil(cluster, LEAVE_MS, hasLeft, POLL_MS) === undefined) {
     const core = cluster.cores[node]
     throw new Broken(`${node} can't leave: ${JSON.stringify(core && mayLeave(core))}`)
   }

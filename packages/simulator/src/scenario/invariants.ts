@@ -27,44 +27,47 @@ import {
  * Surveys, a second apart, until the status must be accurate. A slow fetch moves to another member only after
  * up to half of `fetchTimeoutMs`, and surplus replicas do not count meanwhile.
  */
-const TRUTH_TRIES = 180
+const STATUS_TRIES = 180
 /**
  * Timeout for trimming surplus replicas. It covers attempts, retries and claim synchronisation. A member
  * learns that its surplus replica is unclaimed only when it offers it again, after 300 s.
  */
 const SURPLUS_RETENTION_MS = 420_000
 /** A block that was collected during a fetch is requested six more times, up to 30 s apart. */
-const GIVE_UP_MS = 180_000
+const TIMEOUT_MS = 180_000
 
 /** An invariant violation. */
 export class Broken extends Error {
   override readonly name = 'Broken'
 }
 
-function must(holds: boolean, what: () => string): void {
+function assertInvariant(holds: boolean, what: () => string): void {
   if (!holds) throw new Broken(what())
 }
 
 /** Checks the safety invariants. @throws Broken */
 export function alwaysHolds(world: World): void {
   const { cluster } = world
-  must(world.wrong.length === 0, () => world.wrong[0] ?? '')
+  assertInvariant(world.wrong.length === 0, () => world.wrong[0] ?? '')
   const [accused] = cluster.faults
-  must(
+  assertInvariant(
     accused === undefined,
     () => `node ${accused?.by} convicted the honest node ${accused?.of}: ${accused?.kind}`
   )
   for (const { node, key, isGood } of cluster.reads) {
-    must(isGood, () => `${node} was given wrong bytes as ${key}`)
+    assertInvariant(isGood, () => `${node} was given wrong bytes as ${key}`)
   }
   if (!isChanged(world)) return
-  promisesHold(world)
+  checkPromises(world)
   for (const { record } of world.puts) {
-    must(record.settlements <= 1 && record.overs <= 1, () => 'a put settled or ended twice')
+    assertInvariant(record.settlements <= 1 && record.overs <= 1, () => 'a put settled or ended twice')
     if (record.settled === undefined) continue
     for (const { receipts, wanted, reason, key } of record.settled) {
-      must(new Set(receipts).size === receipts.length, () => `two receipts of one member for ${key}`)
-      must(
+      assertInvariant(
+        new Set(receipts).size === receipts.length,
+        () => `two receipts of one member for ${key}`
+      )
+      assertInvariant(
         reason !== undefined || receipts.length >= wanted,
         () => `${key} has too few receipts and no reason`
       )
@@ -72,14 +75,14 @@ export function alwaysHolds(world: World): void {
     if (world.ends.has(record)) continue
     for (const { key, receipts } of record.settled) {
       if (receipts.length === 0) continue // not acknowledged
-      keepersHold(world, record, key)
+      checkExpectedHolders(world, record, key)
       recordReplicated(world, record, key)
     }
   }
   for (const [node, disk] of cluster.disks.entries()) {
-    must(disk.blocks.size <= disk.limit, () => `${node} holds more than its cap`)
+    assertInvariant(disk.blocks.size <= disk.limit, () => `${node} holds more than its cap`)
     for (const key of disk.rotten) {
-      must(world.rotted.has(`${node} ${key}`), () => `${node} keeps wrong bytes as ${key}`)
+      assertInvariant(world.rotted.has(`${node} ${key}`), () => `${node} keeps wrong bytes as ${key}`)
     }
   }
 }
@@ -98,47 +101,47 @@ function isChanged({ cluster, puts, lastCheck }: World): boolean {
   return !isSame
 }
 
-function keepersHold(world: World, record: World['puts'][0]['record'], key: BlockKey): void {
+function checkExpectedHolders(world: World, record: World['puts'][0]['record'], key: BlockKey): void {
   for (const node of keepersOf(world, record, key)) {
     const block = diskOf(world.cluster, node).blocks.get(key)
-    must(block !== undefined, () => `node ${node} lost ${key} without a fault`)
+    assertInvariant(block !== undefined, () => `node ${node} lost ${key} without a fault`)
     const claim = record.claims.get(key)
     const has = block?.claims.some(({ claimant }) => claimant === claim?.claimant)
-    must(has === true, () => `node ${node} lost a claim on ${key} without a fault`)
+    assertInvariant(has === true, () => `node ${node} lost a claim on ${key} without a fault`)
   }
 }
 
 /** Checks the replicas released since the last check. */
-function promisesHold(world: World): void {
+function checkPromises(world: World): void {
   const { cluster, letGo } = world
-  for (; letGo.judged < cluster.letGo.length; letGo.judged++) {
-    const [broken] = brokenBy(world, cluster.letGo[letGo.judged] as LetGo)
-    must(broken === undefined, () => `${broken}`)
+  for (; letGo.checked < cluster.letGo.length; letGo.checked++) {
+    const [broken] = violationsOf(world, cluster.letGo[letGo.checked] as LetGo)
+    assertInvariant(broken === undefined, () => `${broken}`)
   }
 }
 
 /** Violations among all releases so far. */
 export function brokenPromises(world: World): string[] {
-  return world.cluster.letGo.flatMap((gone) => brokenBy(world, gone))
+  return world.cluster.letGo.flatMap((release) => violationsOf(world, release))
 }
 
 /**
  * A release needs N promises from others. Each promiser must still have its replica, unless a fault destroyed
  * it, the node left, or it released the replica on later promises.
  */
-function brokenBy(world: World, gone: LetGo): string[] {
+function violationsOf(world: World, release: LetGo): string[] {
   const { cluster, taken, rotted, left } = world
-  const { node, key, atMs, replicas, promised } = gone
+  const { node, key, atMs, replicas, promised } = release
   const others = new Set(promised.filter((other) => other !== node))
   if (others.size < replicas) return [`node ${node} released ${key} with too few promises: ${[...others]}`]
-  const broke = promised.filter((other, i) => {
+  const violators = promised.filter((other, i) => {
     if (diskOf(cluster, other).blocks.get(key)?.corrupt === false || left.has(other)) return false
     const id = `${other} ${key}`
     const lostMs = Math.max(taken.get(id)?.at(-1) ?? -PROMISE_AGE_MS, rotted.get(id) ?? -PROMISE_AGE_MS)
-    if (lostMs > atMs - PROMISE_AGE_MS || wentSince(letGoOf(world, key), gone, i)) return false
+    if (lostMs > atMs - PROMISE_AGE_MS || wentSince(letGoOf(world, key), release, i)) return false
     return !cluster.collected.some((one) => one.node === other && one.key === key)
   })
-  return broke.map((other) => `${other} promised ${node} to keep ${key}, and does not have it`)
+  return violators.map((other) => `${other} promised ${node} to keep ${key}, and does not have it`)
 }
 
 /**
@@ -163,34 +166,37 @@ export function healWithinMs(
 /** Checks the liveness properties after the faults have ended. @throws Broken */
 export function finallyHolds(world: World): void {
   const { cluster } = world
-  const core = activeNodes(world).filter((node) => !world.scenario.cutOff?.nodes.includes(node))
-  const bytes = shortAmong(world, core).length * 3 * 2 ** 20
+  const live = activeNodes(world).filter((node) => !world.scenario.cutOff?.nodes.includes(node))
+  const bytes = shortAmong(world, live).length * 3 * 2 ** 20
   const limitMs = 2 * healWithinMs(world, bytes)
   const startMs = cluster.nowMs
-  const together = () => core.every((node) => knowsAll(world, core, node))
-  const met = runUntil(cluster, limitMs, together, 250)
-  must(met !== undefined, () => `the live nodes do not know each other: ${viewsOf(world, core)}`)
-  const deaths = deathsOf(world, core)
-  const healed = heals(world, core, limitMs - (cluster.nowMs - startMs))
-  must(
+  const haveConverged = () => live.every((node) => knowsAll(world, live, node))
+  const convergedMs = runUntil(cluster, limitMs, haveConverged, 250)
+  assertInvariant(
+    convergedMs !== undefined,
+    () => `the live nodes do not know each other: ${viewsOf(world, live)}`
+  )
+  const deaths = deathsOf(world, live)
+  const healed = heals(world, live, limitMs - (cluster.nowMs - startMs))
+  assertInvariant(
     healed,
-    () => `${shortAmong(world, core).length} of ${heldKeys(world).size} blocks stay under-replicated`
+    () => `${shortAmong(world, live).length} of ${heldKeys(world).size} blocks stay under-replicated`
   )
   alwaysHolds(world)
   nothingAcknowledgedIsLost(world)
   if (world.scenario.cutOff !== undefined) return
-  readsEnd(world, core)
-  statusIsAccurate(world, core)
-  claimsAreEverywhere(world, core)
-  if (core.some((node) => awaitsOthers(world, core, node))) return
+  readsEnd(world, live)
+  statusIsAccurate(world, live)
+  claimsAreEverywhere(world, live)
+  if (live.some((node) => awaitsOthers(world, live, node))) return
   if (retainsSurplus(world)) {
     garbageIsCollected(world)
-    quiesces(world, core)
+    quiesces(world, live)
   }
-  surplusIsTrimmed(world, core)
+  surplusIsTrimmed(world, live)
   garbageIsCollected(world)
-  quiesces(world, core)
-  must(deathsOf(world, core) === deaths, () => 'a live node was declared dead without a fault')
+  quiesces(world, live)
+  assertInvariant(deathsOf(world, live) === deaths, () => 'a live node was declared dead without a fault')
   alwaysHolds(world)
 }
 
@@ -198,9 +204,9 @@ export function finallyHolds(world: World): void {
  * Whether garbage collection may lack a quorum. A node whose departure message was lost counts as dead. If
  * the others are not a majority, collection waits until it is forgotten, which takes days.
  */
-function awaitsOthers({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
+function awaitsOthers({ cluster, scenario }: World, live: readonly number[], node: number): boolean {
   const { online, dead } = (cluster.cores[node] as Core).membership.table
-  return core.length <= Math.floor(Math.min(scenario.replicas, online.length + dead.length) / 2)
+  return live.length <= Math.floor(Math.min(scenario.replicas, online.length + dead.length) / 2)
 }
 
 /**
@@ -208,44 +214,44 @@ function awaitsOthers({ cluster, scenario }: World, core: readonly number[], nod
  * during the faults keeps its place for a while. A node that can send but not receive suspects all others for
  * good.
  */
-function knowsAll({ cluster, scenario }: World, core: readonly number[], node: number): boolean {
+function knowsAll({ cluster, scenario }: World, live: readonly number[], node: number): boolean {
   const { holders, membership } = cluster.cores[node] as Core
-  if (holders.placement.size !== core.length) return false
+  if (holders.placement.size !== live.length) return false
   if (scenario.cutOff !== undefined) return true
-  return core.every((other) => membership.table.known.get(peerOf(other))?.member.state === 'alive')
+  return live.every((other) => membership.table.known.get(peerOf(other))?.member.state === 'alive')
 }
 
-function viewsOf({ cluster }: World, core: readonly number[]): string {
-  return core.map((node) => `${node} places ${cluster.cores[node]?.holders.placement.size}`).join(', ')
+function viewsOf({ cluster }: World, live: readonly number[]): string {
+  return live.map((node) => `${node} places ${cluster.cores[node]?.holders.placement.size}`).join(', ')
 }
 
-function deathsOf({ cluster }: World, core: readonly number[]): number {
-  return cluster.deaths.filter(({ by, of }) => core.includes(by) && core.includes(of)).length
+function deathsOf({ cluster }: World, live: readonly number[]): number {
+  return cluster.deaths.filter(({ by, of }) => live.includes(by) && live.includes(of)).length
 }
 
 /** Waits until every block has N replicas, and checks that no status reports that too early. */
-function heals(world: World, core: readonly number[], limitMs: number): boolean {
+function heals(world: World, live: readonly number[], limitMs: number): boolean {
   const { cluster } = world
   const untilMs = cluster.nowMs + limitMs
   for (let i = 0; ; i++) {
-    const all = shortAmong(world, core)
+    const all = shortAmong(world, live)
     if (all.length === 0) return true
-    const before = all.filter((key) => !hasRotten(world, key))
+    const before = all.filter((key) => !hasUndetectedCorruption(world, key))
     if (cluster.nowMs > untilMs) return false
-    const survey = surveyOf(world, core[i % core.length] ?? 0)
+    const survey = surveyOf(world, live[i % live.length] ?? 0)
     const isSafe = survey !== undefined && reportsSafe(survey, heldKeys(world).size)
-    const short = new Set(shortAmong(world, core))
-    const lies = before.filter((key) => short.has(key))
-    must(
-      !isSafe || lies.length === 0,
-      () => `status reports healthy, but ${lies.length} blocks are under-replicated`
+    const short = new Set(shortAmong(world, live))
+    const misreported = before.filter((key) => short.has(key))
+    assertInvariant(
+      !isSafe || misreported.length === 0,
+      () => `status reports healthy, but ${misreported.length} blocks are under-replicated`
     )
     runTo(cluster, cluster.nowMs + 1_000)
   }
 }
 
 /** Whether the block has a corrupt replica that is still undetected, and therefore still counted. */
-function hasRotten({ cluster }: World, key: BlockKey): boolean {
+function hasUndetectedCorruption({ cluster }: World, key: BlockKey): boolean {
   return cluster.disks.some(({ rotten }) => rotten.has(key))
 }
 
@@ -270,15 +276,15 @@ function nothingAcknowledgedIsLost(world: World): void {
   for (const { record, keys: put } of world.puts) {
     if (world.ends.has(record)) continue
     for (const key of put) {
-      const isKept = keepersOf(world, record, key).length === 0 || keys.has(key)
-      must(isKept, () => `${key} was acknowledged and is lost`)
+      const isStored = keepersOf(world, record, key).length === 0 || keys.has(key)
+      assertInvariant(isStored, () => `${key} was acknowledged and is lost`)
     }
   }
 }
 
-function readsEnd(world: World, core: readonly number[]): void {
+function readsEnd(world: World, live: readonly number[]): void {
   const { cluster, scenario } = world
-  const reader = core[0] ?? 0
+  const reader = live[0] ?? 0
   let left = [...heldKeys(world)].filter((key) => !diskOf(cluster, reader).blocks.has(key))
   // Try twice: a read that joins one from before the end of the faults fails with it.
   for (let i = 0; i < 2 && left.length > 0; i++) {
@@ -286,23 +292,23 @@ function readsEnd(world: World, core: readonly number[]): void {
     runUntil(cluster, 60_000, () => reads.every(({ found }) => found !== undefined), 250)
     left = reads.filter(({ found }) => found !== true).map(({ key }) => key)
   }
-  must(left.length === 0, () => `${reader} can't read ${left[0]}`)
+  assertInvariant(left.length === 0, () => `${reader} can't read ${left[0]}`)
 }
 
-function statusIsAccurate(world: World, core: readonly number[]): void {
-  if (core.length < world.scenario.replicas) return // all blocks are rightly reported as under-replicated
-  const asker = core[0] ?? 0
-  let last = surveyOf(world, asker)
-  let truth = 0
-  const isTrue = () => {
-    truth = heldKeys(world).size // a put may still be in flight
-    return last !== undefined && reportsSafe(last, truth) && last.tally.blocks === truth
+function statusIsAccurate(world: World, live: readonly number[]): void {
+  if (live.length < world.scenario.replicas) return // all blocks are rightly reported as under-replicated
+  const requester = live[0] ?? 0
+  let last = surveyOf(world, requester)
+  let actual = 0
+  const isAccurate = () => {
+    actual = heldKeys(world).size // a put may still be in flight
+    return last !== undefined && reportsSafe(last, actual) && last.tally.blocks === actual
   }
-  for (let i = 0; i < TRUTH_TRIES && !isTrue(); i++) last = surveyOf(world, asker)
+  for (let i = 0; i < STATUS_TRIES && !isAccurate(); i++) last = surveyOf(world, requester)
   const { tally, silent } = last ?? {}
-  must(
-    isTrue(),
-    () => `${truth} blocks have N copies, but the survey reports ${JSON.stringify(tally)}, silent ${silent}`
+  assertInvariant(
+    isAccurate(),
+    () => `${actual} blocks have N copies, but the survey reports ${JSON.stringify(tally)}, silent ${silent}`
   )
 }
 
@@ -312,13 +318,13 @@ function retainsSurplus({ scenario }: World): boolean {
 }
 
 /** Surplus replicas must be trimmed; with a long retention, on `gc --now`. */
-function surplusIsTrimmed(world: World, core: readonly number[]): void {
+function surplusIsTrimmed(world: World, live: readonly number[]): void {
   const { cluster, scenario } = world
-  if (retainsSurplus(world)) for (const node of core) feed(cluster, node, { type: 'collect-now' })
-  const wanted = Math.min(scenario.replicas, core.length)
+  if (retainsSurplus(world)) for (const node of live) feed(cluster, node, { type: 'collect-now' })
+  const wanted = Math.min(scenario.replicas, live.length)
   const surplus = () => [...heldKeys(world)].filter((key) => copiesOf(cluster, key).length > wanted).length
   runUntil(cluster, SURPLUS_RETENTION_MS, () => surplus() === 0, 1_000)
-  must(surplus() === 0, () => `${surplus()} blocks have more than ${wanted} copies, and keep them`)
+  assertInvariant(surplus() === 0, () => `${surplus()} blocks have more than ${wanted} copies, and keep them`)
 }
 
 /** Unclaimed blocks must be collected everywhere and permanently, and no others. */
@@ -327,25 +333,28 @@ function garbageIsCollected(world: World): void {
   const wanted = new Set(world.puts.flatMap(({ record, keys }) => (world.ends.has(record) ? [] : keys)))
   const before = [...heldKeys(world)].filter((key) => wanted.has(key))
   runUntil(world.cluster, SURPLUS_RETENTION_MS, () => unwantedOf(world).length === 0, 1_000)
-  must(
+  assertInvariant(
     unwantedOf(world).length === 0,
     () => `${unwantedOf(world).length} unclaimed blocks were not collected`
   )
   const after = heldKeys(world)
-  must(
+  assertInvariant(
     before.every((key) => after.has(key)),
     () => 'a claimed block was garbage-collected'
   )
   const [undone] = undoneEnds(world)
-  must(undone === undefined, () => `${undone} was resurrected after its tombstone`)
+  assertInvariant(undone === undefined, () => `${undone} was resurrected after its tombstone`)
 }
 
 /** All holders of a block must have the same claims on it. */
-function claimsAreEverywhere(world: World, core: readonly number[]): void {
+function claimsAreEverywhere(world: World, live: readonly number[]): void {
   const { cluster } = world
-  const differs = () => [...heldKeys(world)].filter((key) => !haveSameClaims(world, key, core))
+  const differs = () => [...heldKeys(world)].filter((key) => !haveSameClaims(world, key, live))
   runUntil(cluster, 60_000, () => differs().length === 0, 1_000)
-  must(differs().length === 0, () => `holders disagree on the claims of ${differs().length} blocks`)
+  assertInvariant(
+    differs().length === 0,
+    () => `holders disagree on the claims of ${differs().length} blocks`
+  )
 }
 
 function haveSameClaims(world: World, key: BlockKey, core: readonly number[]): boolean {
@@ -364,16 +373,19 @@ function haveSameClaims(world: World, key: BlockKey, core: readonly number[]): b
 }
 
 /** The network must become quiescent: no leaks, no block transfers and no listings. */
-function quiesces(world: World, core: readonly number[]): void {
+function quiesces(world: World, live: readonly number[]): void {
   const { cluster } = world
   runTo(cluster, cluster.nowMs + 70_000) // puts and silent transfers have ended by now
   for (const { record } of world.puts) {
     if (cluster.nodes[record.by.node]?.boot !== record.by.boot || !isUp(world, record.by.node)) continue
-    must(record.settlements === 1 && record.overs === 1, () => `the put of ${record.startedMs} ms never ends`)
+    assertInvariant(
+      record.settlements === 1 && record.overs === 1,
+      () => `the put of ${record.startedMs} ms never ends`
+    )
   }
   for (const { found, node, boot, key } of cluster.reads) {
-    const isOver = found !== undefined || cluster.nodes[node]?.boot !== boot || !isUp(world, node)
-    must(isOver, () => `the read of ${key} by ${node} never ends`)
+    const isDone = found !== undefined || cluster.nodes[node]?.boot !== boot || !isUp(world, node)
+    assertInvariant(isDone, () => `the read of ${key} by ${node} never ends`)
   }
   // Transfers on slow links may still be finishing.
   let [moved, bytes] = [-1, 0]
@@ -382,20 +394,23 @@ function quiesces(world: World, core: readonly number[]): void {
     bytes = cluster.bytes
     runTo(cluster, cluster.nowMs + 20_000)
   }
-  must(cluster.repaired === moved, () => `${cluster.repaired - moved} blocks moved in an idle cluster`)
-  const rate = (cluster.bytes - bytes) / 20 / core.length
-  must(rate < 8_192, () => `${Math.round(rate)} bytes per second per node in an idle cluster`)
+  assertInvariant(
+    cluster.repaired === moved,
+    () => `${cluster.repaired - moved} blocks moved in an idle cluster`
+  )
+  const rate = (cluster.bytes - bytes) / 20 / live.length
+  assertInvariant(rate < 8_192, () => `${Math.round(rate)} bytes per second per node in an idle cluster`)
   const isWanting = (node: number) => (cluster.cores[node] as Core).fetches.wants.byKey.size > 0
-  runUntil(cluster, GIVE_UP_MS, () => !core.some(isWanting), 1_000)
+  runUntil(cluster, TIMEOUT_MS, () => !live.some(isWanting), 1_000)
   // A request that is being answered right now is not a leak: the next check no longer sees it.
-  const isAtRest = (node: number) =>
+  const isQuiescent = (node: number) =>
     Object.values(pendingOf(cluster.cores[node] as Core)).every((n) => n === 0)
-  runUntil(cluster, 1_000, () => core.every(isAtRest), 5)
-  for (const node of core) nothingLeaks(world, node)
+  runUntil(cluster, 1_000, () => live.every(isQuiescent), 5)
+  for (const node of live) nothingLeaks(world, node)
 }
 
 function nothingLeaks({ cluster }: World, node: number): void {
   for (const [what, count] of Object.entries(pendingOf(cluster.cores[node] as Core))) {
-    must(count === 0, () => `node ${node} is at rest with ${count} ${what}`)
+    assertInvariant(count === 0, () => `node ${node} is at rest with ${count} ${what}`)
   }
 }

@@ -5,7 +5,7 @@
 
 import { cut } from '../engine/network.ts'
 import { runTo } from '../engine/simulation.ts'
-import { lastLeave } from './final-leave.ts'
+import { checkFinalLeave } from './final-leave.ts'
 import { alwaysHolds, Broken, finallyHolds } from './invariants.ts'
 import type { Scenario } from './scenario.ts'
 import { act, endFaults } from './steps.ts'
@@ -61,7 +61,7 @@ export function play(scenario: Scenario, inspect?: (world: World) => void): Outc
 function run(world: World): void {
   const { cluster, scenario } = world
   let checkedMs = 0
-  const to = (atMs: number) => {
+  const advanceTo = (atMs: number) => {
     while (cluster.nowMs < atMs) {
       runTo(cluster, Math.min(atMs, Math.max(checkedMs + CHECK_MS, cluster.nowMs + 1)))
       if (cluster.nowMs < checkedMs + CHECK_MS) continue
@@ -70,15 +70,15 @@ function run(world: World): void {
     }
   }
   for (const { atMs, ...step } of scenario.steps) {
-    to(atMs)
+    advanceTo(atMs)
     act(world, step)
   }
-  to(scenario.untilMs)
+  advanceTo(scenario.untilMs)
   endFaults(world)
-  to(world.deliveredMs) // until the messages on slow links have arrived
+  advanceTo(world.deliveredMs) // until the messages on slow links have arrived
   cutOff(world)
   finallyHolds(world)
-  if (scenario.cutOff === undefined) lastLeave(world)
+  if (scenario.cutOff === undefined) checkFinalLeave(world)
 }
 
 /** Permanently cuts a minority off in one direction, so that it can only send or only receive. */

@@ -63,7 +63,7 @@ const STEP_GAP_MS = 1_500
 /** The length of a burst, ms. */
 const BURST_MS = 40_000
 /** Maximum length of a quiet period, as a fraction of the run. */
-const QUIET_PART = 0.4
+const QUIET_FRACTION = 0.4
 /**
  * Longer quiet periods are shortened to this. By then failures are detected and repaired, and all nodes have
  * synced and trimmed, so more time would show nothing new.
@@ -81,15 +81,16 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   for (let atMs = GATHER_MS; atMs < untilMs; ) {
     const endMs = Math.min(untilMs, atMs + BURST_MS)
     drawBurst(random, { nodes, replicas }, { atMs, endMs, steps })
-    const quietMs = pick(random, QUIET_PART * minutes * 60_000)
+    const quietMs = pick(random, QUIET_FRACTION * minutes * 60_000)
     const leftOutMs = whole ? 0 : Math.max(0, Math.min(quietMs, untilMs - endMs) - QUIET_MAX_MS)
     untilMs -= leftOutMs
     atMs = endMs + quietMs - leftOutMs
     if (pick(random, 2) === 0 && endMs < untilMs) steps.push({ type: 'calm', atMs: endMs })
   }
-  const few = Math.floor((nodes - outside.length - 1) / 3)
+  const minority = Math.floor((nodes - outside.length - 1) / 3)
   const how = pick(random, 2) === 0 ? 'deaf' : 'mute'
-  const cutOff = seed % 4 === 0 && few > 0 ? { nodes: ids.slice(-1 - pick(random, few)), how } : undefined
+  const cutOff =
+    seed % 4 === 0 && minority > 0 ? { nodes: ids.slice(-1 - pick(random, minority)), how } : undefined
   const skewed = pick(random, 4) === 0 ? ids.slice(0, Math.floor(nodes / 2)) : []
   const config = drawConfig(random, replicas)
   const link = pick(random, 2) === 0 ? LAN : LOSSY
@@ -152,29 +153,29 @@ function drawClient(random: Random, { nodes, replicas }: { nodes: number; replic
 const upTo = (random: Random, ms: number): number => 500 + pick(random, ms)
 
 /** Generates a step for a random node. */
-const toOne =
+const onRandomNode =
   (act: (node: number, random: Random) => Act): DrawAct =>
   (random, { nodes }) => [act(pick(random, nodes), random)]
 
 const FAULTS: Record<string, DrawAct> = {
-  crash: toOne((node) => ({ type: 'crash', node })),
-  restart: toOne((node, random) => ({ type: 'restart', node, downMs: upTo(random, 8_000) })),
+  crash: onRandomNode((node) => ({ type: 'crash', node })),
+  restart: onRandomNode((node, random) => ({ type: 'restart', node, downMs: upTo(random, 8_000) })),
   'restart-all': (random) => [{ type: 'restart-all', downMs: upTo(random, 3_000) }],
   'power-cut': (random, { nodes }) => [
     { type: 'power-cut', node: pick(random, nodes) },
     { type: 'power-cut-at-receipt', node: pick(random, nodes) }
   ],
-  start: toOne((node) => ({ type: 'start', node })),
-  stall: toOne((node, random) => ({ type: 'stall', node, forMs: upTo(random, 20_000) })),
-  garble: toOne((node, random) => ({ type: 'garble', node, forMs: upTo(random, 20_000) })),
-  unreadable: toOne((node, random) => ({ type: 'unreadable', node, forMs: upTo(random, 20_000) })),
-  lie: toOne((node, random) => ({ type: 'lie', node, forMs: upTo(random, 40_000) })),
-  'replace-disk': toOne((node) => ({ type: 'replace-disk', node })),
-  'back-up': toOne((node, random) => ({ type: pick(random, 2) === 0 ? 'back-up' : 'restore', node })),
-  rot: toOne((node, random) => ({ type: 'rot', node, count: 1 + pick(random, 4) })),
-  fill: toOne((node, random) => ({ type: 'fill', node, to: pick(random, 60) })),
-  'slow-disk': toOne((node, random) => ({ type: 'slow-disk', node, to: 2 + pick(random, 400) })),
-  'slow-link': toOne((node, random) => {
+  start: onRandomNode((node) => ({ type: 'start', node })),
+  stall: onRandomNode((node, random) => ({ type: 'stall', node, forMs: upTo(random, 20_000) })),
+  garble: onRandomNode((node, random) => ({ type: 'garble', node, forMs: upTo(random, 20_000) })),
+  unreadable: onRandomNode((node, random) => ({ type: 'unreadable', node, forMs: upTo(random, 20_000) })),
+  lie: onRandomNode((node, random) => ({ type: 'lie', node, forMs: upTo(random, 40_000) })),
+  'replace-disk': onRandomNode((node) => ({ type: 'replace-disk', node })),
+  'back-up': onRandomNode((node, random) => ({ type: pick(random, 2) === 0 ? 'back-up' : 'restore', node })),
+  rot: onRandomNode((node, random) => ({ type: 'rot', node, count: 1 + pick(random, 4) })),
+  fill: onRandomNode((node, random) => ({ type: 'fill', node, to: pick(random, 60) })),
+  'slow-disk': onRandomNode((node, random) => ({ type: 'slow-disk', node, to: 2 + pick(random, 400) })),
+  'slow-link': onRandomNode((node, random) => {
     return { type: 'slow-link', node, rate: 32 + pick(random, 1_000), forMs: upTo(random, 40_000) }
   }),
   cut: (random, { nodes }) => [{ type: 'cut', from: pick(random, nodes), to: pick(random, nodes) }],
@@ -186,8 +187,8 @@ const FAULTS: Record<string, DrawAct> = {
   },
   heal: () => [{ type: 'heal' }],
   weather: (random) => {
-    const bad = { ...LOSSY, loss: pick(random, 40) / 100, delayMsMax: 1 + pick(random, 400) }
-    return [{ type: 'weather', link: pick(random, 2) === 0 ? LAN : bad }]
+    const lossy = { ...LOSSY, loss: pick(random, 40) / 100, delayMsMax: 1 + pick(random, 400) }
+    return [{ type: 'weather', link: pick(random, 2) === 0 ? LAN : lossy }]
   },
   clock: (random, { nodes }) => {
     // up to a tenth fast or slow, far beyond any real clock
@@ -195,6 +196,6 @@ const FAULTS: Record<string, DrawAct> = {
     const node = pick(random, nodes)
     return [{ type: 'clock', node, jumpMs: pick(random, 2) * upTo(random, 60_000), rate }]
   },
-  join: toOne((node) => ({ type: 'join', node })),
-  leave: toOne((node) => ({ type: 'leave', node }))
+  join: onRandomNode((node) => ({ type: 'join', node })),
+  leave: onRandomNode((node) => ({ type: 'leave', node }))
 }

@@ -32,25 +32,25 @@ const LEAVE_POLL_MS = 250
 const LEAVE_POLLS = 160
 
 /** Client operations, which are not logged. */
-const OF_CLIENTS: readonly Act['type'][] = ['put', 'put-again', 'read', 'end']
+const CLIENT_ACTS: readonly Act['type'][] = ['put', 'put-again', 'read', 'end']
 /** Steps that a frozen node cannot take. It can still be killed, cut off, or lose its disk. */
-const OF_RUNNING: readonly Act['type'][] = [...OF_CLIENTS, 'leave', 'stall']
+const NEEDS_RUNNING: readonly Act['type'][] = [...CLIENT_ACTS, 'leave', 'stall']
 
 export function act(world: World, step: Act): void {
   if ('node' in step && !isActive(world, step.node)) {
-    bring(world, step)
+    actOnInactive(world, step)
     return
   }
   if (step.type === 'start' || step.type === 'join') return // already running
-  if ('node' in step && OF_RUNNING.includes(step.type) && isHeld(world, step.node)) return
-  if (!OF_CLIENTS.includes(step.type)) logEvent(world, JSON.stringify(step))
+  if ('node' in step && NEEDS_RUNNING.includes(step.type) && isHeld(world, step.node)) return
+  if (!CLIENT_ACTS.includes(step.type)) logEvent(world, JSON.stringify(step))
   // `ACTS` maps each step type to its function
   const perform = ACTS[step.type] as (world: World, step: Act) => void
   perform(world, step)
 }
 
 /** The only steps that apply to a node that is down or not a member: start and join. */
-function bring(world: World, { type, node }: Act & { node: number }): void {
+function actOnInactive(world: World, { type, node }: Act & { node: number }): void {
   if (type === 'start' && !world.cluster.nodes[node]?.up) start(world, node)
   else if (type === 'join' && world.outside.delete(node)) join(world, node)
   else return
@@ -83,12 +83,12 @@ const ACTS: {
     puts.push({ keys, record: put(cluster, step.node, keys, step) })
   },
   'put-again': ({ cluster, puts }, step) => {
-    const again = puts[step.put % Math.max(1, puts.length)]
-    if (again === undefined) return
-    const options = { ...step, size: again.record.size }
-    puts.push({ keys: again.keys, record: put(cluster, step.node, again.keys, options) })
+    const earlier = puts[step.put % Math.max(1, puts.length)]
+    if (earlier === undefined) return
+    const options = { ...step, size: earlier.record.size }
+    puts.push({ keys: earlier.keys, record: put(cluster, step.node, earlier.keys, options) })
   },
-  read: (world, step) => readSome(world, step.node, step.put),
+  read: (world, step) => readPut(world, step.node, step.put),
   end: (world, step) => end(world, step.node, step.put),
   leave: (world, { node }) => leave(world, node),
   stall: ({ cluster }, { node, forMs }) => stall(cluster, node, forMs),
@@ -112,7 +112,7 @@ const ACTS: {
   restore: (world, { node }) => {
     if (world.backups.has(node)) exchangeDisk(world, node, world.backups.get(node))
   },
-  rot: (world, { node, count }) => rotSome(world, node, count),
+  rot: (world, { node, count }) => corruptReplicas(world, node, count),
   fill: (world, { node, to }) => {
     const disk = diskOf(world.cluster, node)
     disk.limit = disk.blocks.size + disk.written.length + to
@@ -141,21 +141,24 @@ function during(world: World, set: Set<number>, { node, forMs }: { node: number;
   after(world, forMs, () => set.delete(node))
 }
 
-function readSome(world: World, node: number, nth: number): void {
+function readPut(world: World, node: number, nth: number): void {
   const { cluster, puts } = world
-  const some = puts[nth % Math.max(1, puts.length)]
-  for (const key of some?.keys ?? []) {
+  const chosen = puts[nth % Math.max(1, puts.length)]
+  for (const key of chosen?.keys ?? []) {
     if (!diskOf(cluster, node).blocks.has(key)) read(cluster, node, key, world.scenario.replicas)
   }
 }
 
 function end({ cluster, puts, ends }: World, node: number, nth: number): void {
-  const some = puts[nth % Math.max(1, puts.length)]
-  if (some === undefined) return
-  ends.set(some.record, [...(ends.get(some.record) ?? []), endPut(cluster, node, some.record, some.keys)])
+  const chosen = puts[nth % Math.max(1, puts.length)]
+  if (chosen === undefined) return
+  ends.set(chosen.record, [
+    ...(ends.get(chosen.record) ?? []),
+    endPut(cluster, node, chosen.record, chosen.keys)
+  ])
 }
 
-function rotSome(world: World, node: number, count: number): void {
+function corruptReplicas(world: World, node: number, count: number): void {
   const { cluster, random } = world
   const disk = diskOf(cluster, node)
   for (const key of shuffle(random, [...disk.blocks.keys()]).slice(0, count)) {
@@ -184,28 +187,28 @@ function leave(world: World, node: number): void {
     const disk = diskOf(cluster, node)
     if (!isUp(world, node) || cluster.nodes[node]?.boot !== boot) return
     const isBusy = isHeld(world, node) || disk.changed.size > 0 || disk.written.length > 0
-    const now = isBusy ? 'waits' : goOnLeaving(cluster, leaving)
-    if (now === 'waits' && polls > 0) after(world, LEAVE_POLL_MS, () => poll(polls - 1))
-    if (now !== 'gone') return
+    const progress = isBusy ? 'waits' : goOnLeaving(cluster, leaving)
+    if (progress === 'waits' && polls > 0) after(world, LEAVE_POLL_MS, () => poll(polls - 1))
+    if (progress !== 'gone') return
     world.left.add(node)
     logEvent(world, `${node} left`)
-    judgeLeaving(world, node, held)
+    checkHandoff(world, node, held)
     after(world, 100, () => kill(cluster, node))
   }
   after(world, LEAVE_POLL_MS, () => poll(LEAVE_POLLS))
 }
 
 /** Checks a completed handoff: other nodes must have every block that it held, except unclaimed ones. */
-function judgeLeaving(world: World, node: number, held: readonly BlockKey[]): void {
+function checkHandoff(world: World, node: number, held: readonly BlockKey[]): void {
   const keys = heldKeys(world)
   const unclaimed = unclaimedKeys(world, [...remaining(world), node])
   for (const key of held) {
     if (unclaimed.has(key)) continue
-    const wasTaken = [...world.cluster.nodes.keys()].some((other) => {
+    const wasDestroyed = [...world.cluster.nodes.keys()].some((other) => {
       return world.taken.has(`${other} ${key}`) || world.rotted.has(`${other} ${key}`)
     })
     const has = keys.has(key)
-    if (!has && !wasTaken) world.wrong.push(`${node} left with the last copy of ${key}`)
+    if (!has && !wasDestroyed) world.wrong.push(`${node} left with the last copy of ${key}`)
   }
 }
 
@@ -218,7 +221,7 @@ export function endFaults(world: World): void {
   network.link = LAN
   world.armed.clear()
   for (const set of [cluster.garbling, cluster.unreadable]) set.clear()
-  for (const [node, { heldUntilMs }] of cluster.nodes.entries()) {
+  for (const [node, { frozenUntilMs }] of cluster.nodes.entries()) {
     network.rates[node] = FAST
     network.upMs[node] = Math.min(network.upMs[node] ?? 0, cluster.nowMs)
     network.downMs[node] = Math.min(network.downMs[node] ?? 0, cluster.nowMs)
@@ -227,7 +230,7 @@ export function endFaults(world: World): void {
     if (world.left.has(node) || world.outside.has(node)) continue
     // A node that could not finish leaving is restarted as a normal member.
     if (!isUp(world, node) || cluster.cores[node]?.placementRecord.state === 'leaving') start(world, node)
-    else if (heldUntilMs > cluster.nowMs) thaw(cluster, node)
+    else if (frozenUntilMs > cluster.nowMs) thaw(cluster, node)
     setClock(cluster, node, { rate: 1 })
     freeCapacity(world, node)
     after(world, 1_000, () => scrub(world, node))

@@ -18,7 +18,7 @@ const NODES = HONEST + SWARM
 const RULES = { ...SEAT_RULES, ageingMs: 600 * SECOND_MS, roundMs: 10 * SECOND_MS }
 /** The network is older than the swarm ever gets. */
 const NETWORK_AGE_MS = 60 * SECOND_MS
-const STAYS_MS = 45 * SECOND_MS
+const SWARM_STAY_MS = 45 * SECOND_MS
 const BLOCKS = 60
 const COPIES = 3
 
@@ -39,9 +39,9 @@ export function surviveSwarm(seed: number): string | undefined {
     restart(cluster, node)
     feed(cluster, node, { type: 'join', addresses: [peerOf(pick(random, HONEST))] })
   }
-  runTo(cluster, cluster.nowMs + STAYS_MS / 2)
+  runTo(cluster, cluster.nowMs + SWARM_STAY_MS / 2)
   for (const node of honest.slice(1)) setClock(cluster, node, { jumpMs: 86_400 * SECOND_MS })
-  runTo(cluster, cluster.nowMs + STAYS_MS / 2)
+  runTo(cluster, cluster.nowMs + SWARM_STAY_MS / 2)
   const keys = freshKeys(cluster, BLOCKS)
   const done = put(cluster, pick(random, HONEST), keys)
   if (runUntil(cluster, 60 * SECOND_MS, () => done.settled !== undefined) === undefined)

@@ -23,7 +23,7 @@ const EVENTS: Readonly<Record<string, Act['type']>> = {
   leave: 'leave'
 }
 
-function bad(line: number, why: string): CairnError {
+function invalidLine(line: number, why: string): CairnError {
   return new CairnError('BAD_REQUEST', `line ${line} of the trace: ${why}`, {
     hint: 'each line is seconds,node,event with an event of up, down, lost, join or leave'
   })
@@ -32,18 +32,18 @@ function bad(line: number, why: string): CairnError {
 function stepOf(text: string, line: number): Step {
   const [seconds, node, event = ''] = text.split(',').map((part) => part.trim())
   const [atS, id] = [Number(seconds), Number(node)]
-  if (!(atS >= 0) || seconds === '') throw bad(line, `invalid time: ${seconds}`)
+  if (!(atS >= 0) || seconds === '') throw invalidLine(line, `invalid time: ${seconds}`)
   if (!Number.isInteger(id) || id < 0 || id >= NODES_MAX || node === '')
-    throw bad(line, `invalid node number: ${node}`)
+    throw invalidLine(line, `invalid node number: ${node}`)
   const type = Object.hasOwn(EVENTS, event) ? EVENTS[event] : undefined
-  if (type === undefined) throw bad(line, `unknown event: ${event}`)
+  if (type === undefined) throw invalidLine(line, `unknown event: ${event}`)
   return { type, node: id, atMs: START_MS + atS * 1_000 } as Step
 }
 
 /** @throws CairnError BAD_REQUEST naming the invalid line */
 export function readTrace(text: string): Step[] {
   const lines = text.split('\n')
-  if (lines.length > LINES_MAX) throw bad(LINES_MAX, 'too many lines')
+  if (lines.length > LINES_MAX) throw invalidLine(LINES_MAX, 'too many lines')
   const steps: Step[] = []
   lines.forEach((line, i) => {
     if (line.trim() !== '' && !line.startsWith('#') && !(i === 0 && line.startsWith('seconds')))

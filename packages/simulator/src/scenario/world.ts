@@ -48,7 +48,7 @@ export interface World {
   /** When all data sent on slow links before the faults ended has arrived. */
   deliveredMs: number
   /** Released replicas by key, with the numbers indexed and checked so far. */
-  readonly letGo: { byKey: Map<BlockKey, LetGo[]>; seen: number; judged: number }
+  readonly letGo: { byKey: Map<BlockKey, LetGo[]>; indexed: number; checked: number }
   /** The state at the last check: the disks, their versions, and a count of client results. */
   readonly lastCheck: { disks: SimulatedDisk[]; versions: number[]; releases: number }
 }
@@ -70,7 +70,7 @@ export function createWorld(scenario: Scenario): World {
   const sets = { outside: new Set(scenario.outside), left: new Set<number>() }
   const times = { taken: new Map(), rotted: new Map(), found: new Map<string, number[]>() }
   const maps = { ...times, replicated: new Map(), backups: new Map(), armed: new Set<number>() }
-  const letGo = { byKey: new Map(), seen: 0, judged: 0 }
+  const releases = { byKey: new Map(), indexed: 0, checked: 0 }
   const world: World = {
     scenario,
     cluster,
@@ -83,7 +83,7 @@ export function createWorld(scenario: Scenario): World {
     log: [],
     wrong: [],
     deliveredMs: 0,
-    letGo,
+    letGo: releases,
     lastCheck: { disks: [], versions: [], releases: -1 }
   }
   cluster.receipted = (node, keys) => {
@@ -110,7 +110,7 @@ export function isActive(world: World, node: number): boolean {
 }
 
 export function isHeld({ cluster }: World, node: number): boolean {
-  return (cluster.nodes[node]?.heldUntilMs ?? 0) > cluster.nowMs
+  return (cluster.nodes[node]?.frozenUntilMs ?? 0) > cluster.nowMs
 }
 
 export function activeNodes(world: World): number[] {
@@ -131,9 +131,9 @@ export function cutPowerOf(world: World, node: number): void {
   const { cluster } = world
   crash(world, node)
   const disk = diskOf(cluster, node)
-  const had = new Map([...disk.blocks].map(([key, { claims }]) => [key, claims]))
+  const claimsBefore = new Map([...disk.blocks].map(([key, { claims }]) => [key, claims]))
   cutPower(disk, cluster.nowMs)
-  recordTaken(world, node, had)
+  recordDestroyed(world, node, claimsBefore)
 }
 
 export function start(world: World, node: number): void {
@@ -155,17 +155,21 @@ function recordAt(times: Map<string, number[]>, id: string, atMs: number): void 
 }
 
 /** Records the replicas and claims that a fault destroyed on a node. */
-function recordTaken({ cluster, taken }: World, node: number, had: ReadonlyMap<BlockKey, HeldClaim[]>): void {
+function recordDestroyed(
+  { cluster, taken }: World,
+  node: number,
+  claimsBefore: ReadonlyMap<BlockKey, HeldClaim[]>
+): void {
   const { blocks } = diskOf(cluster, node)
-  for (const [key, claims] of had) {
+  for (const [key, claims] of claimsBefore) {
     const left = blocks.get(key)?.claims
     if (left === undefined) {
       recordAt(taken, `${node} ${key}`, cluster.nowMs)
       continue
     }
     for (const { claimant, sequence } of claims) {
-      const isLeft = left.some((one) => one.claimant === claimant && one.sequence >= sequence)
-      if (!isLeft) recordAt(taken, `${node} ${key} ${claimant}`, cluster.nowMs)
+      const survives = left.some((one) => one.claimant === claimant && one.sequence >= sequence)
+      if (!survives) recordAt(taken, `${node} ${key} ${claimant}`, cluster.nowMs)
     }
   }
 }
@@ -176,15 +180,15 @@ export function exchangeDisk(world: World, node: number, backup: SimulatedDisk |
   crash(world, node)
   const before = diskOf(cluster, node)
   const next = backup === undefined ? createDisk(before.sha256) : copyOf(backup)
-  const had = new Map([...before.blocks].map(([key, { claims }]) => [key, claims]))
+  const claimsBefore = new Map([...before.blocks].map(([key, { claims }]) => [key, claims]))
   // A receipt may be in flight, or be for a corrupt replica that is being fetched again.
   for (const { claims } of [...puts.map(({ record }) => record), ...[...ends.values()].flat()]) {
-    for (const [key, claim] of claims) had.set(key, [...(had.get(key) ?? []), claim])
+    for (const [key, claim] of claims) claimsBefore.set(key, [...(claimsBefore.get(key) ?? []), claim])
   }
   for (const key of next.rotten) world.rotted.set(`${node} ${key}`, cluster.nowMs)
   cluster.disks[node] = next
   world.diskSinceMs[node] = cluster.nowMs
-  recordTaken(world, node, had)
+  recordDestroyed(world, node, claimsBefore)
   start(world, node)
 }
 
@@ -215,8 +219,8 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
     for (const [other, ms] of successorsOf(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
   }
   const retains = ([node, ms]: [number, number]): boolean => {
-    const isRotten = diskOf(world.cluster, node).rotten.has(key) // the corruption is still undetected
-    return !isRotten && !world.left.has(node) && !isLost(world, { node, key, claimant }, ms)
+    const isCorrupt = diskOf(world.cluster, node).rotten.has(key) // the corruption is still undetected
+    return !isCorrupt && !world.left.has(node) && !isLost(world, { node, key, claimant }, ms)
   }
   return [...sinceMs].filter(retains).map(([node]) => node)
 }
@@ -262,8 +266,8 @@ function isLost(
 
 /** The releases of a block, in order. */
 export function letGoOf({ cluster, letGo }: World, key: BlockKey): readonly LetGo[] {
-  for (; letGo.seen < cluster.letGo.length; letGo.seen++) {
-    const one = cluster.letGo[letGo.seen] as LetGo
+  for (; letGo.indexed < cluster.letGo.length; letGo.indexed++) {
+    const one = cluster.letGo[letGo.indexed] as LetGo
     letGo.byKey.set(one.key, [...(letGo.byKey.get(one.key) ?? []), one])
   }
   return letGo.byKey.get(key) ?? []
@@ -275,7 +279,7 @@ export function remaining({ cluster, left }: World): number[] {
 }
 
 /** For each block with a tombstone: the merged claims of these nodes. */
-function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<BlockKey, HeldClaim[]> {
+function claimsWithTombstones({ cluster }: World, among: readonly number[]): Map<BlockKey, HeldClaim[]> {
   const claims = new Map<BlockKey, HeldClaim[]>()
   const disks = among.map((node) => diskOf(cluster, node))
   for (const disk of disks) {
@@ -294,7 +298,7 @@ function claimsWithEnds({ cluster }: World, among: readonly number[]): Map<Block
 
 /** Blocks that are unclaimed according to the merged claims of these nodes. */
 export function unclaimedKeys(world: World, among = remaining(world)): Set<BlockKey> {
-  const unclaimed = [...claimsWithEnds(world, among)].filter(([, claims]) => isUnclaimed(claims))
+  const unclaimed = [...claimsWithTombstones(world, among)].filter(([, claims]) => isUnclaimed(claims))
   return new Set(unclaimed.map(([key]) => key))
 }
 
@@ -306,7 +310,7 @@ export function unwantedOf(world: World): BlockKey[] {
 
 /** Resurrected blocks, whose acknowledged tombstone was undone without a fault destroying it. */
 export function undoneEnds(world: World): BlockKey[] {
-  const all = claimsWithEnds(world, remaining(world))
+  const all = claimsWithTombstones(world, remaining(world))
   return [...world.ends].flatMap(([put, ends]) =>
     [...put.claims.keys()].filter((key) => {
       const claimant = put.claims.get(key)?.claimant

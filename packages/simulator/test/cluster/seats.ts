@@ -98,7 +98,7 @@ seats('a lone founder keeps its seat across a restart, and does not bootstrap fr
   const done = put(cluster, 1, freshKeys(cluster, 3))
   assert.ok(runUntil(cluster, 15_000, () => done.settled !== undefined))
   assert.ok(done.settled?.every(({ receipts }) => receipts.includes(peerOf(0))))
-  assert.is(cluster.cores[0]?.rounds?.learning, undefined)
+  assert.is(cluster.cores[0]?.rounds?.bootstrap, undefined)
 })
 
 seats.run()

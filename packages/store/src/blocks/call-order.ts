@@ -18,7 +18,7 @@ export function createCallOrder(): CallOrder {
   /** Per key with a waiting call: resolves when its latest call has been submitted. Never rejects. */
   const last = new Map<BlockKey, Promise<void>>()
 
-  const later = async <T>(
+  const submitLater = async <T>(
     keys: readonly BlockKey[],
     ready: Promise<void> | undefined,
     submit: () => Promise<T>
@@ -39,7 +39,7 @@ export function createCallOrder(): CallOrder {
   return {
     run(keys, ready, submit) {
       const free = ready === undefined && (last.size === 0 || !keys.some((key) => last.has(key)))
-      return free ? submit() : later(keys, ready, submit)
+      return free ? submit() : submitLater(keys, ready, submit)
     },
     async settled() {
       await Promise.all(last.values())

@@ -17,7 +17,7 @@ import { type Row, type RowBlock, type RowClaim, without } from '../catalog/row.
 import { mergeClaims, newClaims, replaceClaims } from '../contract/claims.ts'
 import type { Entry, KnownCopy } from '../contract/store.ts'
 import { isBefore, type Position } from '../segments/record.ts'
-import { isLong } from '../segments/verify.ts'
+import { isLarge } from '../segments/verify.ts'
 
 export interface PutOp {
   type: 'put'
@@ -42,7 +42,7 @@ export function putOp(
   absent?: Set<BlockKey>
 ): Op {
   if (bytes === undefined) return { type: 'put', key, claims, tombstonedAtS, absent }
-  if (verified || isLong(bytes)) return { type: 'put', key, bytes, claims, tombstonedAtS }
+  if (verified || isLarge(bytes)) return { type: 'put', key, bytes, claims, tombstonedAtS }
   return { type: 'put', key, bytes, claims, tombstonedAtS, unverified: true }
 }
 
@@ -163,14 +163,14 @@ export function split(effect: Effect): Effect[] {
   for (let i = 0, bytes = 0; i < rest.claims.length; i++) {
     bytes += rest.claims[i]?.proof.length ?? 0
     if (bytes <= EFFECT_PROOF_BYTES_MAX || i === 0) continue
-    const [now, later] = [rest.claims.slice(0, i), rest.claims.slice(i)]
-    const missing = new Set(later.map(({ claim }) => claim.claimant))
+    const [now, submitLater] = [rest.claims.slice(0, i), rest.claims.slice(i)]
+    const missing = new Set(submitLater.map(({ claim }) => claim.claimant))
     const old = rest.before?.claims.filter(({ claimant }) => missing.has(claimant)) ?? []
     const claims = rest.after?.claims.filter(({ claimant }) => !missing.has(claimant)) ?? []
     const between: Row = { block: rest.after?.block, claims: replaceClaims(claims, old) }
     parts.push({ ...rest, after: between, claims: now })
     const { bytes: _, deletion: __, ...remaining } = rest
-    rest = { ...remaining, before: between, claims: later }
+    rest = { ...remaining, before: between, claims: submitLater }
     i = -1
     bytes = 0
   }
@@ -183,19 +183,19 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
     absent.add(key)
     return undefined
   }
-  const held = row?.claims ?? []
-  const claims = newClaims(held, op.claims).map((claim) => unplaced(claim, op.tombstonedAtS))
+  const stored = row?.claims ?? []
+  const claims = newClaims(stored, op.claims).map((claim) => withoutPosition(claim, op.tombstonedAtS))
   // Tombstones are stored even without the block: they prevent its resurrection.
-  if (row?.block === undefined && bytes === undefined && !isUnclaimed(op.claims)) notHeld(key)
+  if (row?.block === undefined && bytes === undefined && !isUnclaimed(op.claims)) notStored(key)
   if (row?.block !== undefined || bytes === undefined) {
     if (claims.length === 0) return undefined
-    return { key, before: row, after: { block: row?.block, claims: join(held, claims) }, claims }
+    return { key, before: row, after: { block: row?.block, claims: join(stored, claims) }, claims }
   }
   const block: RowBlock = { segment: 0, offset: 0, size: bytes.length }
-  return { key, before: row, after: { block, claims: join(held, claims) }, bytes, claims }
+  return { key, before: row, after: { block, claims: join(stored, claims) }, bytes, claims }
 }
 
-function notHeld(key: BlockKey): never {
+function notStored(key: BlockKey): never {
   throw new CairnError('NOT_FOUND', `cannot add claims to block ${key}: it is not stored here`, {
     hint: 'send the block together with its claims'
   })
@@ -213,15 +213,15 @@ function unmirror({ key, claim }: Op & { type: 'unmirror' }, row: Row | undefine
 function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined): Effect | undefined {
   if (row?.block === undefined || !isUnclaimed(row.claims)) return undefined
   if (!isUnchanged(sharedClaims(row.claims), claims)) return undefined
-  const kept = claims.map((claim) => unplaced(claim, tombstonedAt(row, claim)))
+  const remaining = claims.map((claim) => withoutPosition(claim, tombstonedAt(row, claim)))
   const after: Row = {
     block: undefined,
     claims: replaceClaims(
       [],
-      kept.map(({ claim }) => claim)
+      remaining.map(({ claim }) => claim)
     )
   }
-  return { key, before: row, after, claims: kept, deletion: 'here' }
+  return { key, before: row, after, claims: remaining, deletion: 'here' }
 }
 
 /**
@@ -230,7 +230,7 @@ function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined
  */
 export function tombstonesStart({ block, claims }: Row): Position | undefined {
   if (block === undefined || !isUnclaimed(claims) || claims.some(isMirrorClaim)) return undefined
-  const first = claims.reduce((least, claim) => (isBefore(claim, least) ? claim : least))
+  const first = claims.reduce((min, claim) => (isBefore(claim, min) ? claim : min))
   return isBefore(block, first) ? { segment: first.segment, offset: first.offset } : undefined
 }
 
@@ -248,7 +248,7 @@ function leave(op: Op & { type: 'leave' }, row: Row | undefined): Effect | undef
 function renew(op: Op & { type: 'renew' }, row: Row | undefined): Effect | undefined {
   const { key, bytes, kept, dropped } = op
   if (row?.block === undefined || !isUnchanged(row.claims, [...kept, ...dropped])) return undefined
-  const claims = kept.map((claim) => unplaced(claim, tombstonedAt(row, claim)))
+  const claims = kept.map((claim) => withoutPosition(claim, tombstonedAt(row, claim)))
   const after: Row = {
     block: { segment: 0, offset: 0, size: bytes.length },
     claims: replaceClaims(
@@ -264,14 +264,14 @@ function tombstonedAt({ claims }: Row, { claimant }: Register): number | undefin
   return claims.find((one) => one.claimant === claimant)?.tombstonedAtS
 }
 
-function join(held: readonly RowClaim[], added: readonly { claim: RowClaim }[]): RowClaim[] {
+function join(stored: readonly RowClaim[], added: readonly { claim: RowClaim }[]): RowClaim[] {
   return mergeClaims(
-    held,
+    stored,
     added.map(({ claim }) => claim)
   )
 }
 
-function unplaced(
+function withoutPosition(
   { claimant, sequence, live, replicas, proof }: HeldClaim,
   tombstonedAtS: number | undefined
 ): { claim: RowClaim; proof: Uint8Array } {
@@ -296,8 +296,8 @@ function move(op: Op & { type: 'move' }, row: Row | undefined): Effect | undefin
   const { key, from, bytes } = op
   const moves = from !== undefined && bytes !== undefined && row.block !== undefined && isAt(row.block, from)
   const claims = op.proofs.flatMap((moved) => {
-    const held = row.claims.find(({ claimant }) => claimant === moved.claimant)
-    return held !== undefined && isAt(held, moved) ? [{ claim: { ...held }, proof: moved.proof }] : []
+    const stored = row.claims.find(({ claimant }) => claimant === moved.claimant)
+    return stored !== undefined && isAt(stored, moved) ? [{ claim: { ...stored }, proof: moved.proof }] : []
   })
   if (!moves && claims.length === 0) return undefined
   const after: Row = {

@@ -12,25 +12,25 @@ import { maskedCrc32c } from './crc32c.ts'
 const BLOCK_BYTES = 32 * 1024
 /** Record header: CRC (4), length (2), type (1). A record never crosses a block boundary. */
 const HEAD_BYTES = 7
-export interface Cut {
+export interface Truncation {
   path: string
   size: number
 }
 
 /** The logs to truncate, and where: everything from the first corrupt record on is dropped. */
-export async function cutsOf(directory: string): Promise<Cut[]> {
-  const cuts: Cut[] = []
+export async function cutsOf(directory: string): Promise<Truncation[]> {
+  const truncations: Truncation[] = []
   for (const name of await logsIn(directory)) {
     const path = join(directory, name)
     const log = await readFile(path)
-    const size = cuts.length > 0 ? 0 : intactBytes(log)
-    if (size < log.length) cuts.push({ path, size })
+    const size = truncations.length > 0 ? 0 : intactBytes(log)
+    if (size < log.length) truncations.push({ path, size })
   }
-  return cuts
+  return truncations
 }
 
-export async function cut(cuts: readonly Cut[]): Promise<void> {
-  for (const { path, size } of [...cuts].reverse()) await truncate(path, size)
+export async function cut(truncations: readonly Truncation[]): Promise<void> {
+  for (const { path, size } of [...truncations].reverse()) await truncate(path, size)
 }
 
 /** Oldest first. */

@@ -107,12 +107,12 @@ export function decodeRow(from: Buffer): Row {
 }
 
 /** Size of the direct-mapped claimant intern table. An estimate. */
-const CLAIMANTS_KNOWN = 4_096
-const known = new Array<{ bytes: Uint8Array; text: string } | undefined>(CLAIMANTS_KNOWN).fill(undefined)
+const INTERNED_CLAIMANTS = 4_096
+const known = new Array<{ bytes: Uint8Array; text: string } | undefined>(INTERNED_CLAIMANTS).fill(undefined)
 
 /** Interns a claimant: blocks of one upload have the same claimants, so their rows share one string. */
 function claimantAt(from: Buffer, at: number, length: number): string {
-  const index = from.readUInt16BE(at + length - 2) % CLAIMANTS_KNOWN
+  const index = from.readUInt16BE(at + length - 2) % INTERNED_CLAIMANTS
   const last = known[index]
   if (last !== undefined && isAt(from, at, last.bytes, length)) return last.text
   const text = from.toString('hex', at, at + length)

@@ -217,9 +217,9 @@ export class DiskSet {
       .then(() => watchdog.stop())
   }
 
-  report(doing: string, cause: unknown): void {
+  report(operation: string, cause: unknown): void {
     const code = CairnError.is(cause) ? cause.code : 'DISK_FAILED'
-    this.#options.onError(new CairnError(code, `${doing}: ${(cause as Error).message}`, { cause }))
+    this.#options.onError(new CairnError(code, `${operation}: ${(cause as Error).message}`, { cause }))
   }
 
   /** Calls a disk's store. @throws DiskRefusal if another disk may serve the call, or the store's error */

@@ -6,7 +6,7 @@ import { type BlockKey, CairnError, isUnclaimed, slotOf } from '@cairn/core'
 import { createCallOrder } from '../blocks/call-order.ts'
 import type { Entry } from '../contract/store.ts'
 import { unite } from '../memory/ledger.ts'
-import { isLong, misnamed, type Named, refuse, verifyLong } from '../segments/verify.ts'
+import { isLarge, misnamed, type Named, refuse, verifyLong } from '../segments/verify.ts'
 import { type Disk, DiskRefusal, type DiskSet } from './disk-set.ts'
 import type { Mover } from './mover.ts'
 import type { Volume } from './volume.ts'
@@ -54,7 +54,7 @@ export class Writes {
       await Promise.all([bare.length > 0 && this.#mustHold(bare), verify(entries)])
     }
     const verified = entries.map((entry): Entry => (entry.verified ? entry : { ...entry, verified: true }))
-    const put: Write<Entry> = (store, some) => store.put(some, absent)
+    const put: Write<Entry> = (store, batch) => store.put(batch, absent)
     await this.write(verified, put, isUnverified || bare.length > 0 ? check : undefined)
   }
 
@@ -63,9 +63,9 @@ export class Writes {
     const set = this.#set
     const earlier = set.gate.settled()
     const firstAbsent = async (): Promise<BlockKey | undefined> => {
-      for (const [disk, some] of byDisk(set, entries, ({ key }) => slotOf(key))) {
-        const heads = await set.call(disk, (store) => store.heads(some.map(({ key }) => key)))
-        const key = some.find((_, i) => heads[i] === undefined)?.key
+      for (const [disk, batch] of byDisk(set, entries, ({ key }) => slotOf(key))) {
+        const heads = await set.call(disk, (store) => store.heads(batch.map(({ key }) => key)))
+        const key = batch.find((_, i) => heads[i] === undefined)?.key
         if (key !== undefined) return key
       }
       return undefined
@@ -89,17 +89,17 @@ export class Writes {
     let unchecked = check
     for (let attempt = 1; rest.length > 0; attempt++) {
       const refusals = new Map<DiskRefusal, I[]>()
-      const some = rest
+      const batch = rest
       const submit = (): Promise<void> => {
         unchecked = undefined
-        return this.#submit(some, write, refusals)
+        return this.#submit(batch, write, refusals)
       }
-      const keys = some.map(({ key }) => key)
+      const keys = batch.map(({ key }) => key)
       try {
-        await set.gate.write(some, () => this.#order.run(keys, unchecked?.(), submit))
+        await set.gate.write(batch, () => this.#order.run(keys, unchecked?.(), submit))
       } catch (cause) {
         if (!(cause instanceof DiskRefusal)) throw cause
-        refusals.set(cause, [...some]) // a disk went offline during the check
+        refusals.set(cause, [...batch]) // a disk went offline during the check
       }
       for (const [refusal, refused] of refusals) {
         const mayRetry = attempt < ATTEMPTS + set.disks.length && (await this.#reroute(refusal, refused))
@@ -113,7 +113,7 @@ export class Writes {
   /** Waits for every disk, even after a failure: the caller may reuse the bytes once the write settles. */
   async #submit<I extends Keyed>(items: readonly I[], write: Write<I>, refusals: Map<DiskRefusal, I[]>) {
     const groups = [...byDisk(this.#set, items, ({ key }) => slotOf(key))]
-    const calls = groups.map(([disk, some]) => this.#set.call(disk, (store) => write(store, some)))
+    const calls = groups.map(([disk, batch]) => this.#set.call(disk, (store) => write(store, batch)))
     for (const [i, call] of (await Promise.allSettled(calls)).entries()) {
       if (call.status === 'fulfilled') continue
       if (!(call.reason instanceof DiskRefusal)) throw call.reason
@@ -139,7 +139,7 @@ export class Writes {
 /** @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY */
 async function verify(entries: readonly Entry[]): Promise<void> {
   const small = entries.filter(
-    (entry): entry is Entry & Named => entry.bytes !== undefined && !entry.verified && !isLong(entry.bytes)
+    (entry): entry is Entry & Named => entry.bytes !== undefined && !entry.verified && !isLarge(entry.bytes)
   )
   const [wrong] = await Promise.all([misnamed(small), verifyLong(entries)])
   for (const { key, bytes } of wrong) refuse(key, bytes)

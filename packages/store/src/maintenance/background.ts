@@ -10,7 +10,7 @@ import { type CompactContext, compactOne } from './compact.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
 import { type ScrubContext, type ScrubReport, scrubSegment } from './scrub.ts'
-import { readAtMs, SCRUB_PROMISED_MS, scrubBytesPerSecond, scrubNext, scrubOrder } from './scrub-schedule.ts'
+import { readAtMs, SCRUB_PERIOD_MS, scrubBytesPerSecond, scrubNext, scrubOrder } from './scrub-schedule.ts'
 import { type MonitorContext, SegmentMonitor } from './segment-monitor.ts'
 
 /** A store is idle after this long without a read or write of a segment, ms. */
@@ -18,7 +18,7 @@ const STORE_IDLE_MS = 60_000
 /** Polling interval of the scrub while nothing is due, ms. */
 const SCRUB_IDLE_MS = 60_000
 /** Interval of the index checksum check, ms. It takes a second of CPU per million blocks. */
-const INDEX_EVERY_MS = 24 * 60 * 60 * 1000
+const INDEX_CHECK_INTERVAL_MS = 24 * 60 * 60 * 1000
 /** Polling interval of an idle compactor, ms. */
 const COMPACT_IDLE_MS = 10_000
 /** A quarter of an old disk's write throughput. */
@@ -44,23 +44,23 @@ export class Background {
   readonly #context: BackgroundContext
   readonly #compactLimiter: RateLimiter
   readonly #scrubLimiter: RateLimiter
-  readonly #watchLimiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
-  readonly #watch: SegmentMonitor
+  readonly #monitorLimiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
+  readonly #monitor: SegmentMonitor
   readonly #loops: Promise<void>[] = []
-  readonly #now = new Set<RateLimiter>()
+  readonly #manualScrubs = new Set<RateLimiter>()
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
   #lost = 0
   #isScrubbing = false
   /** Monotonic: the interval must not depend on corrections of the wall clock. */
   #indexReadMs = performance.now()
   /** Pending calls of `compactNow`. They suspend the rate limit. */
-  #hurried = 0
+  #urgentCompactions = 0
 
   constructor(context: BackgroundContext) {
     this.#context = context
-    this.#watch = new SegmentMonitor(context)
+    this.#monitor = new SegmentMonitor(context)
     this.#compactLimiter = new RateLimiter(() =>
-      this.#hurried > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
+      this.#urgentCompactions > 0 ? Number.POSITIVE_INFINITY : context.compactBytesPerSecond
     )
     this.#scrubLimiter = new RateLimiter(() =>
       scrubBytesPerSecond(context.freeSpace.segments, this.#isIdle())
@@ -71,26 +71,26 @@ export class Background {
     this.#loops.push(
       this.#loop(this.#compactLimiter, () => this.#compact()),
       this.#loop(this.#scrubLimiter, () => this.#scrub()),
-      this.#loop(this.#watchLimiter, async () => {
+      this.#loop(this.#monitorLimiter, async () => {
         await this.#checkSegments()
-        return this.#watch.everyMs
+        return this.#monitor.intervalMs
       })
     )
   }
 
   /** Salvages the segments that were found missing or truncated at open. */
   async mend(losses: readonly SegmentLoss[]): Promise<void> {
-    if (losses.length > 0) this.#count(await this.#exclusive(() => this.#watch.mend(losses)))
+    if (losses.length > 0) this.#count(await this.#exclusive(() => this.#monitor.salvage(losses)))
   }
 
   /** Checks the segment files against the index. Resolves with the affected blocks. */
   async #checkSegments(): Promise<Salvaged> {
-    return this.#count(await this.#exclusive(() => this.#watch.check()))
+    return this.#count(await this.#exclusive(() => this.#monitor.check()))
   }
 
-  #count(mended: Salvaged): Salvaged {
-    this.#lost += mended.saved.length + mended.lost.length
-    return mended
+  #count(salvaged: Salvaged): Salvaged {
+    this.#lost += salvaged.saved.length + salvaged.lost.length
+    return salvaged
   }
 
   /** Wakes the compactor, after a deletion or a write rejected with FULL. */
@@ -101,9 +101,9 @@ export class Background {
   async stop(): Promise<void> {
     this.#compactLimiter.stop()
     this.#scrubLimiter.stop()
-    this.#watchLimiter.stop()
-    this.#watch.stop()
-    for (const limiter of this.#now) limiter.stop()
+    this.#monitorLimiter.stop()
+    this.#monitor.stop()
+    for (const limiter of this.#manualScrubs) limiter.stop()
     await Promise.all(this.#loops)
   }
 
@@ -121,7 +121,7 @@ export class Background {
       if (row.size <= ALIGN_BYTES) continue
       const readMs = readAtMs(row, atMs)
       status.total += row.size
-      if (readMs > atMs - SCRUB_PROMISED_MS) status.verified += row.size
+      if (readMs > atMs - SCRUB_PERIOD_MS) status.verified += row.size
       oldestMs = Math.min(oldestMs, readMs)
     }
     return { ...status, oldestMs: Number.isFinite(oldestMs) ? oldestMs : 0, lost: this.#lost }
@@ -132,7 +132,7 @@ export class Background {
     const { segments, nowMs } = this.#context
     const row = segments.get(segment)
     const atMs = nowMs()
-    return row?.sealed === true && atMs - readAtMs(row, atMs) < SCRUB_PROMISED_MS
+    return row?.sealed === true && atMs - readAtMs(row, atMs) < SCRUB_PERIOD_MS
   }
 
   /** Scrubs the whole store without a rate limit. @throws CairnError STORE_DAMAGED, UNREACHABLE */
@@ -140,20 +140,20 @@ export class Background {
     const report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
     const limiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
     const stop = (): void => limiter.stop()
-    const aim = { report, limiter, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
+    const run = { report, limiter, nowMs: this.#context.nowMs, onGroup: () => onProgress?.(report) }
     signal?.throwIfAborted()
     const { lost, saved } = await this.#checkSegments()
-    if (this.#watch.gone !== undefined) throw this.#watch.gone
+    if (this.#monitor.gone !== undefined) throw this.#monitor.gone
     await verifyTables(this.#context.catalog.directory)
     signal?.addEventListener('abort', stop)
-    this.#now.add(limiter)
+    this.#manualScrubs.add(limiter)
     try {
       for (const segment of scrubOrder(this.#context.segments)) {
         if (limiter.stopped) break
-        await scrubSegment(this.#context, { segment, offset: ALIGN_BYTES }, aim)
+        await scrubSegment(this.#context, { segment, offset: ALIGN_BYTES }, run)
       }
     } finally {
-      this.#now.delete(limiter)
+      this.#manualScrubs.delete(limiter)
       signal?.removeEventListener('abort', stop)
       this.#lost += report.lost.length
     }
@@ -167,14 +167,14 @@ export class Background {
 
   /** Compacts until no segment is worth it. */
   async compactNow(): Promise<void> {
-    this.#hurried++
+    this.#urgentCompactions++
     this.#compactLimiter.wake()
     try {
       await this.#exclusive(async () => {
         while (await compactOne({ ...this.#context, limiter: this.#compactLimiter }));
       })
     } finally {
-      this.#hurried--
+      this.#urgentCompactions--
     }
   }
 
@@ -206,24 +206,26 @@ export class Background {
     const { writer } = this.#context
     await writer.check()
     if (writer.fenced || writer.stuck) return COMPACT_IDLE_MS
-    const did = await this.#exclusive(() => compactOne({ ...this.#context, limiter: this.#compactLimiter }))
-    return did ? 0 : COMPACT_IDLE_MS
+    const hasCompacted = await this.#exclusive(() =>
+      compactOne({ ...this.#context, limiter: this.#compactLimiter })
+    )
+    return hasCompacted ? 0 : COMPACT_IDLE_MS
   }
 
   async #scrub(): Promise<number> {
     const { segments, catalog, nowMs, writer } = this.#context
-    if (this.#watch.gone !== undefined) return SCRUB_IDLE_MS
-    if (performance.now() - this.#indexReadMs > INDEX_EVERY_MS) {
+    if (this.#monitor.gone !== undefined) return SCRUB_IDLE_MS
+    if (performance.now() - this.#indexReadMs > INDEX_CHECK_INTERVAL_MS) {
       this.#indexReadMs = performance.now()
       await verifyTables(catalog.directory)
     }
-    const segment = scrubNext(segments, { nowMs: nowMs(), worksAhead: this.#isScrubbing && this.#isIdle() })
+    const segment = scrubNext(segments, { nowMs: nowMs(), scrubsEarly: this.#isScrubbing && this.#isIdle() })
     this.#isScrubbing = segment !== undefined
     if (segment === undefined || writer.fenced) return SCRUB_IDLE_MS
-    const kept = await catalog.scrubbed()
-    const from = kept?.segment === segment ? kept.offset : ALIGN_BYTES
-    const aim = { report: this.#report, limiter: this.#scrubLimiter, nowMs }
-    await scrubSegment(this.#context, { segment, offset: from }, aim)
+    const progress = await catalog.scrubbed()
+    const from = progress?.segment === segment ? progress.offset : ALIGN_BYTES
+    const run = { report: this.#report, limiter: this.#scrubLimiter, nowMs }
+    await scrubSegment(this.#context, { segment, offset: from }, run)
     this.#lost += this.#report.lost.splice(0).length
     await catalog.setScrubbed({ segment: 0, offset: 0 })
     return 1

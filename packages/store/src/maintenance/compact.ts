@@ -48,7 +48,7 @@ export async function compactOne(context: CompactContext): Promise<boolean> {
   const victim = choose(context, scarce)
   if (victim === undefined) return scarce && (await sealActive(context))
   const row = context.segments.get(victim) as SegmentRow
-  if (!row.doomed && !(await empty(context, victim, scarce))) return false
+  if (!row.doomed && !(await evacuate(context, victim, scarce))) return false
   await dropSegment(context, victim)
   return true
 }
@@ -108,7 +108,7 @@ const emptyBatch = (): Batch => ({ ops: [], keys: new Set(), bytes: 0 })
  * Relocates all live data of the segment, reading it from start to end. Returns false if some remains, after
  * a stop or a failure.
  */
-async function empty(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
+async function evacuate(context: CompactContext, victim: number, scarce: boolean): Promise<boolean> {
   const { files, catalog, nonce, segments, writer, limiter, freeSpace } = context
   const { size } = segments.get(victim) as SegmentRow
   const bytesMax = Math.min(MOVE_BYTES_MAX, freeSpace.segmentBytesMax / 2)
@@ -133,7 +133,7 @@ async function empty(context: CompactContext, victim: number, scarce: boolean): 
     }
   }
   if (!(await write())) return false
-  return (!gaps && covered === size) || (await emptyByIndex(context, victim))
+  return (!gaps && covered === size) || (await evacuateByIndex(context, victim))
 }
 
 function isIn(victim: number, row: Row | undefined): row is Row {
@@ -168,7 +168,10 @@ function isNeeded(before: Position, victim: number, segments: ReadonlyMap<number
 }
 
 /** Fallback for a segment with corrupt records: finds its live data by scanning the whole index. */
-async function emptyByIndex({ catalog, reader, writer }: CompactContext, victim: number): Promise<boolean> {
+async function evacuateByIndex(
+  { catalog, reader, writer }: CompactContext,
+  victim: number
+): Promise<boolean> {
   const inVictim = ({ segment }: Position): boolean => segment === victim
   for await (const [key, row] of catalog.all()) {
     if (!isIn(victim, row)) continue

@@ -16,8 +16,8 @@ import { dropSegment } from './compact.ts'
 import type { ScrubContext } from './scrub.ts'
 
 /** Rows salvaged per batch. */
-const MEND_ROWS = 256
-const MEND_BYTES = 8 * 1024 * 1024
+const SALVAGE_ROWS = 256
+const SALVAGE_BYTES = 8 * 1024 * 1024
 
 export interface SegmentLoss {
   segment: number
@@ -55,7 +55,7 @@ export async function findLosses(
 /** Rewrites the readable data of these segments and drops the rest. Compaction must not run meanwhile. */
 export async function salvage(context: SalvageContext, losses: readonly SegmentLoss[]): Promise<Salvaged> {
   const { catalog, writer, segments, freeSpace } = context
-  const mended: Salvaged = { saved: [], lost: [] }
+  const salvaged: Salvaged = { saved: [], lost: [] }
   if (losses.some(({ segment }) => segment === writer.segment)) await writer.seal()
   const from = new Map(losses.map((loss) => [loss.segment, loss.from]))
   const isLost = (at: Position & { size?: number; length?: number }): boolean =>
@@ -66,12 +66,12 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
     if (!partsOf(row).some(isLost)) continue
     rows.push([key, row])
     bytes += row.block?.size ?? 0
-    if (rows.length < MEND_ROWS && bytes < MEND_BYTES) continue
-    await repairRows(context, rows, { isLost, mended })
+    if (rows.length < SALVAGE_ROWS && bytes < SALVAGE_BYTES) continue
+    await repairRows(context, rows, { isLost, mended: salvaged })
     rows = []
     bytes = 0
   }
-  await repairRows(context, rows, { isLost, mended })
+  await repairRows(context, rows, { isLost, mended: salvaged })
   for (const { segment, change, from } of losses) {
     const row = segments.get(segment)
     if (row === undefined) continue
@@ -81,7 +81,7 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
       await writer.setSegment(segment, { size: from, scrubbedAtMs: 0 }) // the remainder is scrubbed soon
     }
   }
-  return mended
+  return salvaged
 }
 
 async function repairRows(
@@ -93,13 +93,14 @@ async function repairRows(
   await Promise.all(
     ops.map(async (op, i) => {
       const [key, { block }] = rows[i] as [BlockKey, Row]
-      if (op !== undefined) await written(writer.submit([op], true), () => block && reader.lose(key, block))
+      if (op !== undefined)
+        await writeOrDrop(writer.submit([op], true), () => block && reader.lose(key, block))
     })
   )
-  const held = await catalog.rows(rows.map(([key]) => key))
+  const stored = await catalog.rows(rows.map(([key]) => key))
   rows.forEach(([key, { block }], i) => {
     if (block === undefined) return
-    if (held[i]?.block === undefined) mended.lost.push(key)
+    if (stored[i]?.block === undefined) mended.lost.push(key)
     else if (isSaved(ops[i])) {
       mended.saved.push(key)
       onSaved(key)
@@ -110,7 +111,7 @@ async function repairRows(
 const isSaved = (op: Op | undefined): boolean => op?.type === 'move' && op.bytes !== undefined
 
 /** A block that cannot be rewritten for lack of space is lost. */
-async function written(writing: Promise<void>, lose: () => Promise<void> | undefined): Promise<void> {
+async function writeOrDrop(writing: Promise<void>, lose: () => Promise<void> | undefined): Promise<void> {
   try {
     await writing
   } catch (cause) {
@@ -135,10 +136,10 @@ export function lossError(
   const [first] = losses as [SegmentLoss]
   const more = losses.length === 1 ? '' : `, and ${losses.length - 1} more changed`
   const what = `the disk lost data: ${files.path(first.segment)} ${MESSAGES[first.change]}${more}`
-  const kept = saved.length === 0 ? '' : `; salvaged: ${counted(saved.length, 'block')}`
+  const savedText = saved.length === 0 ? '' : `; salvaged: ${counted(saved.length, 'block')}`
   const fetched =
     lost.length === 0 ? '' : `; to be repaired from other nodes: ${counted(lost.length, 'block')}`
-  return new CairnError('DISK_FAILED', `${what}${kept}${fetched}`, {
+  return new CairnError('DISK_FAILED', `${what}${savedText}${fetched}`, {
     hint: 'check the system log for disk errors, and that no other program writes to this directory'
   })
 }

@@ -8,11 +8,11 @@ import { ALIGN_BYTES } from '../segments/format.ts'
 
 const DAY_MS = 24 * 60 * 60 * 1000
 /** The promised scrub period, ms. */
-export const SCRUB_PROMISED_MS = 7 * DAY_MS
+export const SCRUB_PERIOD_MS = 7 * DAY_MS
 /** The age at which a segment is due, ms. A day less than promised, to allow for downtime. */
-const SCRUB_EVERY_MS = 6 * DAY_MS
+const SCRUB_INTERVAL_MS = 6 * DAY_MS
 /** How far an idle store works ahead once it has begun, ms. */
-const AHEAD_MS = DAY_MS
+const EARLY_MS = DAY_MS
 /** Duration of a pass over a busy store, ms. It must be shorter than what working ahead leaves. */
 const BUSY_PASS_MS = 4 * DAY_MS
 /** Minimum rate of a busy store: 1 GiB in about an hour. */
@@ -22,11 +22,11 @@ const IDLE_BYTES_PER_SECOND = 64 * 1024 * 1024
 
 /** The scrub rate for a store of this size, in bytes per second. */
 export function scrubBytesPerSecond(bytes: number, isIdle = false): number {
-  const least = isIdle ? IDLE_BYTES_PER_SECOND : BUSY_BYTES_PER_SECOND_MIN
-  return Math.max(least, (1000 * bytes) / BUSY_PASS_MS)
+  const min = isIdle ? IDLE_BYTES_PER_SECOND : BUSY_BYTES_PER_SECOND_MIN
+  return Math.max(min, (1000 * bytes) / BUSY_PASS_MS)
 }
 
-function knownMs({ scrubbedAtMs, madeAtMs = 0 }: SegmentRow): number {
+function lastVerifiedMs({ scrubbedAtMs, madeAtMs = 0 }: SegmentRow): number {
   return Math.max(scrubbedAtMs, madeAtMs)
 }
 
@@ -34,7 +34,7 @@ function knownMs({ scrubbedAtMs, madeAtMs = 0 }: SegmentRow): number {
 export function scrubOrder(segments: ReadonlyMap<number, SegmentRow>): number[] {
   return [...segments]
     .filter(([, { doomed }]) => !doomed)
-    .sort(([a, x], [b, y]) => knownMs(x) - knownMs(y) || a - b)
+    .sort(([a, x], [b, y]) => lastVerifiedMs(x) - lastVerifiedMs(y) || a - b)
     .map(([segment]) => segment)
 }
 
@@ -49,15 +49,15 @@ export function readAtMs({ scrubbedAtMs }: SegmentRow, nowMs: number): number {
  */
 export function scrubNext(
   segments: ReadonlyMap<number, SegmentRow>,
-  { nowMs, worksAhead }: { nowMs: number; worksAhead: boolean }
+  { nowMs, scrubsEarly }: { nowMs: number; scrubsEarly: boolean }
 ): number | undefined {
   const rowOf = (segment: number) => segments.get(segment) as SegmentRow
   const order = scrubOrder(segments).filter((segment) => rowOf(segment).size > ALIGN_BYTES)
   const bytesPerMs = scrubBytesPerSecond(order.reduce((sum, one) => sum + rowOf(one).size, 0)) / 1000
-  let startMs = worksAhead ? nowMs + AHEAD_MS : nowMs
+  let startMs = scrubsEarly ? nowMs + EARLY_MS : nowMs
   for (const segment of order) {
-    if (startMs >= knownMs(rowOf(segment)) + SCRUB_EVERY_MS) return order[0]
+    if (startMs >= lastVerifiedMs(rowOf(segment)) + SCRUB_INTERVAL_MS) return order[0]
     startMs += rowOf(segment).size / bytesPerMs
   }
-  return order.find((segment) => readAtMs(rowOf(segment), nowMs) <= nowMs - SCRUB_EVERY_MS)
+  return order.find((segment) => readAtMs(rowOf(segment), nowMs) <= nowMs - SCRUB_INTERVAL_MS)
 }

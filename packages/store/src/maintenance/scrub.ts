@@ -41,7 +41,7 @@ export interface ScrubReport {
   records: number
 }
 
-export interface ScrubAim {
+export interface ScrubRun {
   report: ScrubReport
   limiter: RateLimiter
   nowMs: () => number
@@ -50,16 +50,16 @@ export interface ScrubAim {
 }
 
 /** Scrubs a segment from an offset. Ends early if the limiter stops or compaction removes the segment. */
-export async function scrubSegment(context: ScrubContext, from: Position, aim: ScrubAim): Promise<void> {
+export async function scrubSegment(context: ScrubContext, from: Position, run: ScrubRun): Promise<void> {
   const { files, segments, writer } = context
   const { segment } = from
-  const startMs = aim.nowMs()
+  const startMs = run.nowMs()
   const direct = await SequentialReader.open(files.path(segment), segments.get(segment)?.size ?? 0)
   if (direct === undefined) return
   try {
-    const gaps = await readGroups(context, from, direct, aim)
-    if (aim.limiter.stopped) return
-    if (gaps.length > 0) await rescue(context, segment, gaps, aim.report)
+    const gaps = await readGroups(context, from, direct, run)
+    if (run.limiter.stopped) return
+    if (gaps.length > 0) await rewriteIntact(context, segment, gaps, run.report)
     if (!writer.fenced) await writer.setSegment(segment, { scrubbedAtMs: startMs })
   } catch (cause) {
     const row = segments.get(segment)
@@ -75,7 +75,7 @@ async function readGroups(
   context: ScrubContext,
   { segment, offset: from }: Position,
   direct: SequentialReader,
-  { report, limiter, onGroup }: ScrubAim
+  { report, limiter, onGroup }: ScrubRun
 ): Promise<Span[]> {
   const { nonce, segments, catalog } = context
   const { size, sealed } = segments.get(segment) ?? { size: from, sealed: true }
@@ -122,18 +122,18 @@ async function scrubGroup(
 }
 
 /** Rewrites the intact data of groups with a corrupt record. The rest is lost. */
-async function rescue(
+async function rewriteIntact(
   { catalog, reader, writer }: ScrubContext,
   segment: number,
   gaps: readonly Span[],
   report: ScrubReport
 ): Promise<void> {
-  const lies = (at: Position): boolean =>
+  const isAffected = (at: Position): boolean =>
     at.segment === segment && gaps.some(([from, to]) => at.offset >= from && at.offset < to)
   report.records += gaps.length
   for await (const [key, row] of catalog.all()) {
-    if (!partsOf(row).some(lies)) continue
-    const op = await reader.moved(key, row, lies)
+    if (!partsOf(row).some(isAffected)) continue
+    const op = await reader.moved(key, row, isAffected)
     if (op !== undefined) await writer.submit([op], true)
     else if ((await catalog.row(key))?.block === undefined) report.lost.push(key)
   }

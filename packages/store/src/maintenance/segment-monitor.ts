@@ -31,7 +31,7 @@ export interface MonitorContext extends SalvageContext {
 export class SegmentMonitor {
   readonly #context: MonitorContext
   /** Unlimited; it only lets `stop` end the scrub of externally modified segments. */
-  readonly #pace = new RateLimiter(() => Number.POSITIVE_INFINITY)
+  readonly #limiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
   #gone: CairnError | undefined
 
   constructor(context: MonitorContext) {
@@ -43,53 +43,53 @@ export class SegmentMonitor {
     return this.#gone
   }
 
-  get everyMs(): number {
+  get intervalMs(): number {
     const ms = this.#context.segments.size * WATCH_MS_PER_SEGMENT
     return Math.min(WATCH_MS_MAX, Math.max(WATCH_MS_MIN, ms))
   }
 
   stop(): void {
-    this.#pace.stop()
+    this.#limiter.stop()
   }
 
   /** Runs one check and returns the affected blocks. Compaction must not run meanwhile. */
   async check(): Promise<Salvaged> {
     const { files, segments } = this.#context
     if (this.#gone !== undefined) return { saved: [], lost: [] }
-    if (await files.isThere()) return this.mend(await findLosses(files, segments))
-    this.#giveUp(`${files.directory} was removed or unmounted`)
+    if (await files.isThere()) return this.salvage(await findLosses(files, segments))
+    this.#markGone(`${files.directory} was removed or unmounted`)
     return { saved: [], lost: [] }
   }
 
-  async mend(losses: readonly SegmentLoss[]): Promise<Salvaged> {
+  async salvage(losses: readonly SegmentLoss[]): Promise<Salvaged> {
     const { files, onError, nowMs } = this.#context
     const written = losses.filter(({ change }) => change === 'written')
     const missing = losses.filter(({ change }) => change !== 'written')
     const report = { blocks: 0, bytes: 0, lost: [], records: 0 }
-    const mended: Salvaged = { saved: [], lost: report.lost }
+    const salvaged: Salvaged = { saved: [], lost: report.lost }
     try {
       for (const { segment } of written) {
         await scrubSegment(
           this.#context,
           { segment, offset: ALIGN_BYTES },
-          { report, limiter: this.#pace, nowMs }
+          { report, limiter: this.#limiter, nowMs }
         )
       }
       if (missing.length > 0) {
         const { saved, lost } = await salvage(this.#context, missing)
-        mended.saved.push(...saved)
-        mended.lost.push(...lost)
+        salvaged.saved.push(...saved)
+        salvaged.lost.push(...lost)
       }
     } catch (cause) {
       if (!CairnError.is(cause, 'READ_ONLY') && !CairnError.is(cause, 'DISK_FAILED')) throw cause
-      this.#giveUp(`${lossError(files, losses, mended).message}, and writes fail: ${cause.message}`)
-      return mended
+      this.#markGone(`${lossError(files, losses, salvaged).message}, and writes fail: ${cause.message}`)
+      return salvaged
     }
-    if (mended.saved.length + mended.lost.length > 0) onError(lossError(files, losses, mended))
-    return mended
+    if (salvaged.saved.length + salvaged.lost.length > 0) onError(lossError(files, losses, salvaged))
+    return salvaged
   }
 
-  #giveUp(why: string): void {
+  #markGone(why: string): void {
     this.#gone = new CairnError('DISK_FAILED', `the disk is gone, so its replicas no longer count: ${why}`, {
       hint: 'reattach the disk and restart the node; meanwhile other nodes replace its replicas'
     })

@@ -28,7 +28,7 @@ export interface DirectWriter {
 
 /** Callers must write one at a time, because writes share the slab. */
 export function directWriter(): DirectWriter {
-  let works = fs.constants.O_DIRECT !== undefined
+  let isSupported = fs.constants.O_DIRECT !== undefined
   let slab: Buffer | undefined
   let file: { path: string; fd: number } | undefined
 
@@ -44,7 +44,7 @@ export function directWriter(): DirectWriter {
     try {
       file = { path, fd: await openFd(path, fs.constants.O_WRONLY | fs.constants.O_DIRECT) }
     } catch (cause) {
-      works = !isErrno(cause, 'EINVAL') // unsupported on tmpfs and some network file systems
+      isSupported = !isErrno(cause, 'EINVAL') // unsupported on tmpfs and some network file systems
     }
     return file?.fd
   }
@@ -53,7 +53,7 @@ export function directWriter(): DirectWriter {
     async write(path, offset, buffers) {
       const length = buffers.reduce((sum, { length }) => sum + length, 0)
       const fits = length >= DIRECT_BYTES_MIN && length <= SLAB_BYTES
-      if (!works || !fits || length % ALIGN_BYTES !== 0 || offset % ALIGN_BYTES !== 0) return false
+      if (!isSupported || !fits || length % ALIGN_BYTES !== 0 || offset % ALIGN_BYTES !== 0) return false
       slab ??= paged(SLAB_BYTES)
       const fd = await open(path)
       if (fd === undefined) return false
@@ -69,7 +69,7 @@ export function directWriter(): DirectWriter {
         return true
       } catch (cause) {
         if (!isErrno(cause, 'EINVAL')) throw cause
-        works = false // the device needs a different alignment
+        isSupported = false // the device needs a different alignment
         return false
       }
     }
@@ -80,20 +80,20 @@ export function directWriter(): DirectWriter {
 function alignedPages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
   const pieces: Buffer[] = []
   let [from, to] = [0, 0]
-  const gathered = (): void => {
+  const flushSlab = (): void => {
     if (to > from) pieces.push(slab.subarray(from, to))
     from = to
   }
   for (const bytes of buffers) {
     if (to % ALIGN_BYTES === 0 && isPaged(bytes)) {
-      gathered()
+      flushSlab()
       pieces.push(bytes)
     } else {
       copyInto(slab, bytes, to)
       to += bytes.length
     }
   }
-  gathered()
+  flushSlab()
   return pieces
 }
 

@@ -6,7 +6,7 @@
 import { systemCode, systemErrorText } from '@cairn/blocks/fs'
 import { CairnError, type ErrorCode, isError, sized } from '@cairn/core'
 
-const MEANINGS: Record<string, ErrorCode> = {
+const ERROR_CODES: Record<string, ErrorCode> = {
   ENOSPC: 'FULL', // no blocks, or no inodes
   EDQUOT: 'FULL',
   EFBIG: 'FULL', // RLIMIT_FSIZE; Node ignores the SIGXFSZ that comes with it
@@ -17,7 +17,7 @@ const MEANINGS: Record<string, ErrorCode> = {
 }
 
 /** LevelDB reports the strerror text, not the errno. */
-const ERROR_TEXTS: readonly (readonly [string, keyof typeof MEANINGS])[] = [
+const ERROR_TEXTS: readonly (readonly [string, keyof typeof ERROR_CODES])[] = [
   ['No space left on device', 'ENOSPC'],
   ['Disk quota exceeded', 'EDQUOT'],
   ['File too large', 'EFBIG'],
@@ -34,11 +34,11 @@ const HINTS: Partial<Record<ErrorCode, string>> = {
 }
 
 /** Converts a file system or index error to a CairnError. A CairnError is returned unchanged. */
-export function storeError(cause: unknown, doing: string): CairnError {
+export function storeError(cause: unknown, operation: string): CairnError {
   if (CairnError.is(cause)) return cause
   const { code, reason } = classifyError(cause)
   const hint = HINTS[code] ?? ''
-  return new CairnError(code, `${doing}: ${reason}`, {
+  return new CairnError(code, `${operation}: ${reason}`, {
     cause,
     hint
   })
@@ -48,10 +48,11 @@ export function storeError(cause: unknown, doing: string): CairnError {
 function classifyError(cause: unknown): { code: ErrorCode; reason: string } {
   const reason = isError(cause) ? systemErrorText(cause) : String(cause)
   for (let error = cause; isError(error); error = error.cause) {
-    const code = MEANINGS[systemCode(error) ?? '']
+    const code = ERROR_CODES[systemCode(error) ?? '']
     if (code !== undefined) return { code, reason }
     const match = ERROR_TEXTS.find(([text]) => (error as Error).message.includes(text))
-    if (match !== undefined) return { code: MEANINGS[match[1]] as ErrorCode, reason: match[0].toLowerCase() }
+    if (match !== undefined)
+      return { code: ERROR_CODES[match[1]] as ErrorCode, reason: match[0].toLowerCase() }
   }
   return { code: 'DISK_FAILED', reason }
 }

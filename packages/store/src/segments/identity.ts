@@ -22,7 +22,7 @@ const ID_BYTES = 16
  * File systems without stable inode numbers, by Linux f_type: FAT, exFAT and FUSE. Copies cannot be detected
  * there.
  */
-const NUMBERED_ANEW = [0x4d44, 0x2011bab0, 0x65735546]
+const UNSTABLE_INODE_FILESYSTEMS = [0x4d44, 0x2011bab0, 0x65735546]
 
 export interface Identity {
   format: number
@@ -47,7 +47,7 @@ export interface Known {
 
 /** Whether the file system has stable inode numbers. */
 async function hasStableInodes(directory: string): Promise<boolean> {
-  return !NUMBERED_ANEW.includes((await statfs(directory)).type)
+  return !UNSTABLE_INODE_FILESYSTEMS.includes((await statfs(directory)).type)
 }
 
 /**
@@ -61,14 +61,14 @@ export async function identify(
   segmentNonce: Buffer | undefined,
   isNumbered = hasStableInodes
 ): Promise<Known> {
-  const kept = await readIdentity(directory, segmentNonce !== undefined)
-  if (kept === undefined) {
+  const stored = await readIdentity(directory, segmentNonce !== undefined)
+  if (stored === undefined) {
     const id = randomBytes(ID_BYTES).toString('hex')
     const nonce = (segmentNonce ?? randomBytes(NONCE_BYTES)).toString('hex')
     const fresh = { format: FORMAT, oldest: FORMAT_OLDEST, id, nonce, openings: 1, inode: '' }
     return { identity: await writeIdentity(directory, fresh), created: true, copied: false }
   }
-  const { identity, inode } = kept
+  const { identity, inode } = stored
   const next = { ...identity, format: Math.max(identity.format, FORMAT), openings: identity.openings + 1 }
   if (!(await isNumbered(directory))) {
     return { identity: await adopt(directory, next), created: false, copied: false }

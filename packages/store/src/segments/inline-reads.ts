@@ -5,9 +5,9 @@
  */
 
 /** A read slower than this, ms, is assumed to have missed the cache. */
-const WAITED_MS = 1
+const CACHE_MISS_MS = 1
 /** On a slow disk, at most one read per this interval blocks the event loop, ms. */
-const LEAVE_MS = 1_000
+const PROBE_INTERVAL_MS = 1_000
 
 export class InlineReads {
   readonly #clock: () => number
@@ -25,7 +25,7 @@ export class InlineReads {
       return read()
     } finally {
       const endMs = this.#clock()
-      if (endMs - startMs > WAITED_MS) this.#notBeforeMs = endMs + LEAVE_MS
+      if (endMs - startMs > CACHE_MISS_MS) this.#notBeforeMs = endMs + PROBE_INTERVAL_MS
     }
   }
 }

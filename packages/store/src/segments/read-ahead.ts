@@ -9,11 +9,11 @@ import type { Position } from './record.ts'
 /** Range size. A hard disk reads this much in a fifth of a seek time. */
 export const STRETCH_BYTES = 256 * 1024
 /** Number of ranges tracked: a gigabyte of small blocks. */
-const STRETCHES_MAX = 4_096
+const RANGES_MAX = 4_096
 /** How long a range is assumed to stay in the page cache, ms. */
 export const CACHED_MS = 10_000
 
-interface Stretch {
+interface Range {
   /** Undefined until the second miss. */
   reading: Promise<void> | undefined
   /** Expiry of this entry. */
@@ -22,7 +22,7 @@ interface Stretch {
 
 export class ReadAhead {
   readonly #clock: () => number
-  readonly #known = createLru<string, Stretch>({ max: STRETCHES_MAX })
+  readonly #ranges = createLru<string, Range>({ max: RANGES_MAX })
 
   constructor(clock: () => number = () => performance.now()) {
     this.#clock = clock
@@ -35,15 +35,15 @@ export class ReadAhead {
   async fetch({ segment, offset }: Position, read: (from: number) => Promise<unknown>): Promise<boolean> {
     const from = offset - (offset % STRETCH_BYTES)
     const key = `${segment} ${from}`
-    const stretch = this.#known.get(key)
-    if (stretch === undefined || this.#clock() >= stretch.untilMs) {
-      this.#known.set(key, { reading: undefined, untilMs: this.#clock() + CACHED_MS })
+    const range = this.#ranges.get(key)
+    if (range === undefined || this.#clock() >= range.untilMs) {
+      this.#ranges.set(key, { reading: undefined, untilMs: this.#clock() + CACHED_MS })
       return false
     }
-    stretch.reading ??= read(from).then(() => {
-      stretch.untilMs = this.#clock() + CACHED_MS
+    range.reading ??= read(from).then(() => {
+      range.untilMs = this.#clock() + CACHED_MS
     })
-    return await stretch.reading.then(
+    return await range.reading.then(
       () => true,
       () => false
     )

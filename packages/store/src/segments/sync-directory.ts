@@ -6,16 +6,16 @@ import { isErrno } from './disk-errors.ts'
  * Windows cannot flush a directory (EPERM), and NTFS journals its entries. Some network file systems lack the
  * call (EINVAL, ENOTSUP), and commit entries before they reply.
  */
-const HAS_NONE = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
+const UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
 
 type Open = (path: string, flags: 'r') => Promise<{ sync(): Promise<void>; close(): Promise<void> }>
 
-export async function syncDirectory(directory: string, openIt: Open = open): Promise<void> {
-  const handle = await openIt(directory, 'r')
+export async function syncDirectory(directory: string, openDirectory: Open = open): Promise<void> {
+  const handle = await openDirectory(directory, 'r')
   try {
     await handle.sync()
   } catch (cause) {
-    if (!HAS_NONE.some((code) => isErrno(cause, code))) throw cause
+    if (!UNSUPPORTED_CODES.some((code) => isErrno(cause, code))) throw cause
   } finally {
     await handle.close()
   }

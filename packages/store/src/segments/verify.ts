@@ -18,14 +18,14 @@ const HASH_BYTES_PER_TICK = 512 * 1024
  * BUSY
  */
 export function verifyLong(entries: readonly Entry[]): Promise<void> | undefined {
-  const long: Promise<void>[] = []
+  const large: Promise<void>[] = []
   for (const { key, bytes, verified } of entries) {
-    if (bytes !== undefined && !verified && isLong(bytes)) long.push(verifyInWorker(key, bytes))
+    if (bytes !== undefined && !verified && isLarge(bytes)) large.push(verifyInWorker(key, bytes))
   }
-  return long.length === 0 ? undefined : Promise.all(long).then(() => undefined)
+  return large.length === 0 ? undefined : Promise.all(large).then(() => undefined)
 }
 
-export function isLong(bytes: Uint8Array): boolean {
+export function isLarge(bytes: Uint8Array): boolean {
   return bytes.length >= OFF_THREAD_BYTES_MIN
 }
 
@@ -36,20 +36,20 @@ export interface Named {
 
 /** The small blocks that fail verification; `refuse` throws the reason. Yields to the event loop. */
 export async function misnamed<T extends Named>(blocks: readonly T[]): Promise<ReadonlySet<T>> {
-  const wrong = new Set<T>()
+  const corrupt = new Set<T>()
   let hashed = 0
   for (const block of blocks) {
     if (hashed >= HASH_BYTES_PER_TICK) {
       await new Promise((resolve) => setImmediate(resolve))
       hashed = 0
     }
-    if (!isNamed(block)) wrong.add(block)
+    if (!isIntact(block)) corrupt.add(block)
     hashed += block.bytes.length
   }
-  return wrong
+  return corrupt
 }
 
-function isNamed({ key, bytes }: Named): boolean {
+function isIntact({ key, bytes }: Named): boolean {
   try {
     return matches(key, bytes)
   } catch {
@@ -63,7 +63,7 @@ function isNamed({ key, bytes }: Named): boolean {
  * @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
  */
 export function verifySoon(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> | undefined {
-  if (isLong(bytes)) return verifyInWorker(key, bytes, isRead)
+  if (isLarge(bytes)) return verifyInWorker(key, bytes, isRead)
   verifyBytes(key, bytes)
   return undefined
 }
@@ -116,7 +116,7 @@ export function matches(key: BlockKey, bytes: Uint8Array): boolean {
 export function areSections(bytes: Buffer): boolean {
   for (let at = 0; at < bytes.length; ) {
     const section = readSection(bytes, at)
-    if (section === undefined || !isNamed(section)) return false
+    if (section === undefined || !isIntact(section)) return false
     at = section.end
   }
   return true

@@ -28,7 +28,7 @@ schedule('new writes do not starve the scrub of old segments', () => {
   const fresh = { ...row, madeAtMs: nowMs - dayMs, scrubbedAtMs: 0 }
   const empty = { ...row, size: ALIGN_BYTES, scrubbedAtMs: 0 }
   const next = (segments: [number, SegmentRow][]): number | undefined =>
-    scrubNext(new Map(segments), { nowMs, worksAhead: false })
+    scrubNext(new Map(segments), { nowMs, scrubsEarly: false })
   const late = { ...old, scrubbedAtMs: nowMs - 7 * dayMs }
   const inTime = { ...old, scrubbedAtMs: nowMs - 5 * dayMs }
   assert.is(
@@ -71,7 +71,7 @@ function month(bytes: number, isIdleOn: (day: number) => boolean) {
   let isScrubbing = false
   for (let nowMs = fromMs; nowMs < fromMs + 30 * DAY_MS; ) {
     const isIdle = isIdleOn((nowMs - fromMs) / DAY_MS)
-    const row = segments.get(scrubNext(segments, { nowMs, worksAhead: isScrubbing && isIdle }) ?? 0)
+    const row = segments.get(scrubNext(segments, { nowMs, scrubsEarly: isScrubbing && isIdle }) ?? 0)
     if (row !== undefined && !isScrubbing) seen.wakeUps++
     isScrubbing = row !== undefined
     const tookMs = row === undefined ? HOUR_MS / 2 : (1000 * size) / scrubBytesPerSecond(bytes, isIdle)

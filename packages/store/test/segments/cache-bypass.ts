@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { paged } from '@cairn/blocks/hashing'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CacheBypass, REMEMBERED_MAX, type Readable } from '../../src/segments/cache-bypass.ts'
+import { CacheBypass, RECENT_READS_MAX, type Readable } from '../../src/segments/cache-bypass.ts'
 import { ALIGN_BYTES } from '../../src/segments/format.ts'
 import { inScratch } from '../scratch.ts'
 
@@ -38,7 +38,7 @@ once('a large block bypasses the page cache, except on a repeated read', () =>
     assert.ok(await read({ offset: ALIGN_BYTES }))
     assert.ok(CONTENT.subarray(ALIGN_BYTES, ALIGN_BYTES + LENGTH).equals(memory.subarray(0, LENGTH)))
     assert.not(await read({ offset: ALIGN_BYTES }))
-    for (let i = 0; i < REMEMBERED_MAX; i++) await read({ segment: 2 + i, offset: CONTENT.length })
+    for (let i = 0; i < RECENT_READS_MAX; i++) await read({ segment: 2 + i, offset: CONTENT.length })
     assert.ok(await read({ offset: ALIGN_BYTES }))
   })
 )

@@ -49,9 +49,9 @@ export function newBallot(): Ballot {
 
 /** Reason for a refusal. `unproven` is temporary; with the others, the voter knows conflicting records. */
 export type Refusal = 'not-a-voter' | 'stale' | 'rival' | 'bad-ancestry' | 'unproven'
-export type Judgement = { type: 'vote' } | { type: 'again' } | { type: 'refuse'; why: Refusal }
+export type VoteDecision = { type: 'vote' } | { type: 'again' } | { type: 'refuse'; why: Refusal }
 
-const refuse = (why: Refusal): Judgement => ({ type: 'refuse', why })
+const refuse = (why: Refusal): VoteDecision => ({ type: 'refuse', why })
 
 /** A proposed record, with its predecessors and their receipts. */
 export interface Proposal {
@@ -59,7 +59,7 @@ export interface Proposal {
   chain: readonly KnownRef[]
 }
 
-export function judge(ballot: Ballot, entry: RefEntry, proposal: Proposal, self: PeerId): Judgement {
+export function decideVote(ballot: Ballot, entry: RefEntry, proposal: Proposal, self: PeerId): VoteDecision {
   const { record } = proposal
   if (!record.voters.some((group) => group.includes(self))) return refuse('not-a-voter')
   if (supersedesBest(entry, proposal)) return refuse('stale')
@@ -102,17 +102,17 @@ export function isRecovery({ epoch, sequence, since }: RefRecord): boolean {
 
 /** Whether a record follows a committed one, or settles all that this voter may have helped to commit. */
 export function hasValidAncestry(ballot: Ballot, entry: RefEntry, { record, chain }: Proposal): boolean {
-  const first = record.predecessors.length === 0
-  if (first || isRecovery(record)) return sameGroups(record.voters, [record.electorate])
+  const isFirst = record.predecessors.length === 0
+  if (isFirst || isRecovery(record)) return sameGroups(record.voters, [record.electorate])
   const known = new Map([...recordsOf(entry), ...chain].map((one) => [one.record.hash, one]))
-  const followed = record.predecessors.map((hash) => known.get(hash))
-  if (!followed.every((one) => one !== undefined)) return false
-  const before = followed.map((one) => (one as KnownRef).record)
-  const last = Math.max(...before.map(({ sequence }) => sequence))
-  if (record.sequence !== last + 1 || before.some(({ epoch }) => epoch !== record.epoch)) return false
+  const predecessors = record.predecessors.map((hash) => known.get(hash))
+  if (!predecessors.every((one) => one !== undefined)) return false
+  const before = predecessors.map((one) => (one as KnownRef).record)
+  const maxSequence = Math.max(...before.map(({ sequence }) => sequence))
+  if (record.sequence !== maxSequence + 1 || before.some(({ epoch }) => epoch !== record.epoch)) return false
   if (before.some(({ since }) => since !== record.since)) return false
   if (!sameGroups(record.voters, votersAfter(before))) return false
-  if (followed.length === 1) return knownAcknowledged(followed[0] as KnownRef)
+  if (predecessors.length === 1) return knownAcknowledged(predecessors[0] as KnownRef)
   return coversLastVote(ballot, known, record)
 }
 
@@ -133,7 +133,7 @@ function coversLastVote({ vote }: Ballot, known: ReadonlyMap<string, KnownRef>, 
 }
 
 function sameGroups(a: readonly (readonly PeerId[])[], b: readonly (readonly PeerId[])[]): boolean {
-  const names = (groups: readonly (readonly PeerId[])[]) =>
+  const canonical = (groups: readonly (readonly PeerId[])[]) =>
     [...new Set(groups.map((group) => [...group].sort().join(' ')))].sort().join('\n')
-  return names(a) === names(b)
+  return canonical(a) === canonical(b)
 }

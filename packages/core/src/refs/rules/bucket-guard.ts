@@ -21,11 +21,11 @@ const CHECKED_MARK = 'bucket.checked'
 
 const FEATURES: Readonly<Record<string, string>> = { quota: 'a quota', versioning: 'versioning' }
 
-type Terms = Pick<RefBody, 'name' | 'epoch' | 'sequence' | 'root' | 'lifetimeMs' | 'metadata'>
+type GuardedFields = Pick<RefBody, 'name' | 'epoch' | 'sequence' | 'root' | 'lifetimeMs' | 'metadata'>
 
-type Replicated = Terms & Pick<RefBody, 'replicas'>
+type ReplicatedFields = GuardedFields & Pick<RefBody, 'replicas'>
 
-const markOf = ({ metadata }: Terms, mark: string) => metadata.find(({ key }) => key === mark)?.value
+const markOf = ({ metadata }: GuardedFields, mark: string) => metadata.find(({ key }) => key === mark)?.value
 
 const MARKS: readonly string[] = [RULES_MARK, COUNTED_MARK]
 
@@ -44,13 +44,17 @@ export function writtenByNodesOnly(name: string): CairnError {
  * @param isCommit the update has obeyed the bucket's rules
  * @throws CairnError OBJECT_LOCKED
  */
-export function guardRefUpdate<T extends Terms>(before: Terms | undefined, next: T, isCommit: boolean): T {
+export function guardRefUpdate<T extends GuardedFields>(
+  before: GuardedFields | undefined,
+  next: T,
+  isCommit: boolean
+): T {
   const mark = rulesOf(before)
   if (!isCommit && !isHarmless(before, next)) throw refusal(next, mark)
-  const kept =
+  const retained =
     next.root === undefined ? next.metadata.filter(({ key }) => !MARKS.includes(key)) : next.metadata
-  if (mark === undefined) return { ...next, metadata: kept }
-  const others = kept.filter(({ key }) => key !== CHECKED_MARK)
+  if (mark === undefined) return { ...next, metadata: retained }
+  const others = retained.filter(({ key }) => key !== CHECKED_MARK)
   // The marks come first, so that only the user's metadata can be cut off.
   const marks = others.filter(({ key }) => MARKS.includes(key))
   const metadata = [{ key: CHECKED_MARK, value: rankOf(next) }, ...new Set([...marks, ...others])]
@@ -63,7 +67,7 @@ export function guardRefUpdate<T extends Terms>(before: Terms | undefined, next:
  * @param marks an undefined value removes its key
  * @throws CairnError OBJECT_LOCKED if a lifetime was requested
  */
-export function withBucketMarks<T extends Terms>(
+export function withBucketMarks<T extends GuardedFields>(
   next: T,
   marks: Readonly<Record<string, string | undefined>>,
   requestedLifetimeMs = 0
@@ -80,7 +84,7 @@ export function withBucketMarks<T extends Terms>(
  * Fewer replicas and a recovery can both lose locked versions, so a restricted token may ask for neither.
  * @throws CairnError FORBIDDEN
  */
-export function checkRestrictedUpdate(before: Replicated | undefined, next: Replicated): void {
+export function checkRestrictedUpdate(before: ReplicatedFields | undefined, next: ReplicatedFields): void {
   const mark = rulesOf(before)
   if (before === undefined || mark === undefined || Object.hasOwn(FEATURES, mark)) return
   if (next.replicas >= before.replicas && next.epoch === before.epoch) return
@@ -93,15 +97,15 @@ export function checkRestrictedUpdate(before: Replicated | undefined, next: Repl
 }
 
 /** True if a node that does not know the guard has signed a record that the guard would refuse. */
-export function skipsGuard(before: Terms | undefined, next: Terms): boolean {
+export function skipsGuard(before: GuardedFields | undefined, next: GuardedFields): boolean {
   return markOf(next, CHECKED_MARK) !== rankOf(next) && !isHarmless(before, next)
 }
 
-const rankOf = ({ epoch, sequence }: Terms): string => `${epoch}.${sequence}`
-const rulesOf = (record: Terms | undefined) => record?.root && markOf(record, RULES_MARK)
+const rankOf = ({ epoch, sequence }: GuardedFields): string => `${epoch}.${sequence}`
+const rulesOf = (record: GuardedFields | undefined) => record?.root && markOf(record, RULES_MARK)
 
 /** An update may change voters, replicas and the user's metadata, and remove a bucket without object lock. */
-function isHarmless(before: Terms | undefined, next: Terms): boolean {
+function isHarmless(before: GuardedFields | undefined, next: GuardedFields): boolean {
   const mark = rulesOf(before)
   if (before?.root === undefined || mark === undefined) return true
   if (next.root === undefined) return Object.hasOwn(FEATURES, mark)
@@ -109,7 +113,7 @@ function isHarmless(before: Terms | undefined, next: Terms): boolean {
   return hasMarks && next.lifetimeMs === 0 && equalBytes(next.root, before.root)
 }
 
-function refusal({ name, root }: Terms, mark = '', hint?: string): CairnError {
+function refusal({ name, root }: GuardedFields, mark = '', hint?: string): CairnError {
   const feature = FEATURES[mark] ?? 'object lock'
   const message = `${fromRefName(name)} was not changed: it is a bucket with ${feature}`
   return new CairnError('OBJECT_LOCKED', message, {

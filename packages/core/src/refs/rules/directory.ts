@@ -45,8 +45,8 @@ export function needsAdoption(record: RefRecord): boolean {
   return isOpening(record) || registrarGroups(record).length > 1
 }
 
-export function hasMajorities(groups: readonly Group[], counts: (peer: PeerId) => boolean): boolean {
-  return groups.every((group) => group.filter(counts).length >= majorityOf(group))
+export function hasMajorities(groups: readonly Group[], isCounted: (peer: PeerId) => boolean): boolean {
+  return groups.every((group) => group.filter(isCounted).length >= majorityOf(group))
 }
 
 /** One group per node, so that a majority of each group is all of them. */

@@ -26,7 +26,7 @@ import {
  * The reason not to sign a draft, or undefined. `chain` must be verified already. Drafts the record again
  * from `want`, which determines all fields but the electorate and a first record's N.
  */
-export function doubtOf(body: RefBody, { want, chain, network, sha256 }: Grounds): string | undefined {
+export function doubtOf(body: RefBody, { want, chain, network, sha256 }: DraftEvidence): string | undefined {
   if (body.owner !== want.owner || body.name !== want.name || body.network !== network) return 'another ref'
   if (chain.some(({ record }) => record.owner !== want.owner || record.name !== want.name))
     return 'the history of another ref'
@@ -41,22 +41,22 @@ export function doubtOf(body: RefBody, { want, chain, network, sha256 }: Grounds
   const { replicas, electorate } = body
   const draft = draftRef(entry, want, { network, replicas, electorate: () => electorate })
   return draft.type === 'draft'
-    ? differing(body, draft.body)
+    ? firstDifference(body, draft.body)
     : `a new record, but the expected result is: ${draft.type}`
 }
 
-interface Grounds {
+interface DraftEvidence {
   want: RefWant
   chain: readonly KnownRef[]
   network: string
   sha256: Sha256
 }
 
-function differing(body: RefBody, right: RefBody): string | undefined {
-  const same = (other: RefBody): boolean => equalBytes(refSigned(other), refSigned(right))
-  if (same(body)) return undefined
-  const fields = Object.keys(right) as (keyof RefBody)[]
-  return `another ${fields.find((field) => !same({ ...right, [field]: body[field] }))}`
+function firstDifference(body: RefBody, expected: RefBody): string | undefined {
+  const isExpected = (other: RefBody): boolean => equalBytes(refSigned(other), refSigned(expected))
+  if (isExpected(body)) return undefined
+  const fields = Object.keys(expected) as (keyof RefBody)[]
+  return `another ${fields.find((field) => !isExpected({ ...expected, [field]: body[field] }))}`
 }
 
 /**
@@ -69,10 +69,12 @@ export function hasExpectedVoters(
   sha256: Sha256
 ): boolean {
   const { electorate, replicas } = body
-  const wanted = Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
-  if (electorate.length < Math.min(wanted, members.length)) return false
-  const near = new Set<PeerId>(holders(refSlot(refId(body, sha256)), members, wanted + LIMITS.standIns))
-  return electorate.filter((peer) => near.has(peer)).length >= majorityOf(electorate)
+  const voterCount = Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
+  if (electorate.length < Math.min(voterCount, members.length)) return false
+  const candidates = new Set<PeerId>(
+    holders(refSlot(refId(body, sha256)), members, voterCount + LIMITS.standIns)
+  )
+  return electorate.filter((peer) => candidates.has(peer)).length >= majorityOf(electorate)
 }
 
 type Sha256 = Parameters<typeof refId>[1]

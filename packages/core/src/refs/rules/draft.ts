@@ -64,25 +64,26 @@ export interface DraftContext {
 export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
   const { best } = entry
   const before = best?.record
-  if (want.recover === true) return recovery(entry, want, context)
-  const begun = headsOf(entry)
-  const [first, second] = begun
+  if (want.recover === true) return draftRecovery(entry, want, context)
+  const heads = headsOf(entry)
+  const [first, second] = heads
   // A single first record has nothing to be settled with. A voter that chose another reports it in its
   // refusal.
-  const isAlone = best === undefined && second === undefined
-  if (first !== undefined && (want.settle !== true || isAlone)) {
-    if (second !== undefined) return { type: 'split', rivals: begun.map(({ record }) => record) }
+  const isSoleFirstRecord = best === undefined && second === undefined
+  if (first !== undefined && (want.settle !== true || isSoleFirstRecord)) {
+    if (second !== undefined) return { type: 'split', rivals: heads.map(({ record }) => record) }
     return { type: 'finish', record: first.record, chain: chainOf(entry, first.record) }
   }
   // Its proposer may be about to report a rival as unanimous, so only contested ones are settled.
-  const open = begun.find((rival) => !isContested(entry, rival))?.record
-  if (open !== undefined) return { type: 'finish', record: open, chain: chainOf(entry, open) }
-  if (moved(before, want)) return { type: 'moved', best }
+  const uncontested = heads.find((rival) => !isContested(entry, rival))?.record
+  if (uncontested !== undefined)
+    return { type: 'finish', record: uncontested, chain: chainOf(entry, uncontested) }
+  if (failsCondition(before, want)) return { type: 'moved', best }
   if (want.root === 'same' && before?.root === undefined) return { type: 'absent' }
-  const follows = predecessorsOf(entry, begun).slice(0, PREDECESSORS_MAX)
-  const records = follows.map(({ record }) => record)
-  const last = records.reduce((most, { sequence }) => Math.max(most, sequence), 0)
-  const body = bodyOf(want, context, { before, follows: records, sequence: last + 1 })
+  const predecessors = predecessorsOf(entry, heads).slice(0, PREDECESSORS_MAX)
+  const records = predecessors.map(({ record }) => record)
+  const maxSequence = records.reduce((max, { sequence }) => Math.max(max, sequence), 0)
+  const body = bodyOf(want, context, { before, predecessors: records, sequence: maxSequence + 1 })
   const draft = { ...body, voters: records.length === 0 ? [body.electorate] : votersAfter(records) }
   return { type: 'draft', body: draft, chain: chainOf(entry, draft) }
 }
@@ -107,16 +108,16 @@ export function headsOf({ rivals }: Pick<RefEntry, 'rivals'>): KnownRef[] {
  * The rivals that silent voters may have committed. Each voter in `responders` has reported all its votes.
  */
 export function maybeAcknowledged({ rivals }: RefEntry, responders: ReadonlySet<PeerId>): RefRecord[] {
-  const open = rivals.filter(({ record, receipts }) =>
+  const undecided = rivals.filter(({ record, receipts }) =>
     record.voters.every((group) => {
-      const may = group.filter((peer) => receipts.has(peer) || !responders.has(peer))
-      return may.length >= majorityOf(group)
+      const possibleVoters = group.filter((peer) => receipts.has(peer) || !responders.has(peer))
+      return possibleVoters.length >= majorityOf(group)
     })
   )
-  return headsOf({ rivals: open }).map(({ record }) => record)
+  return headsOf({ rivals: undecided }).map(({ record }) => record)
 }
 
-function moved(before: RefRecord | undefined, { ifSequence, ifRoot }: RefWant): boolean {
+function failsCondition(before: RefRecord | undefined, { ifSequence, ifRoot }: RefWant): boolean {
   if (ifSequence !== undefined && (before?.sequence ?? 0) !== ifSequence) return true
   return ifRoot !== undefined && before?.root?.join() !== ifRoot.join()
 }
@@ -124,16 +125,16 @@ function moved(before: RefRecord | undefined, { ifSequence, ifRoot }: RefWant): 
 function bodyOf(
   want: RefWant,
   context: DraftContext,
-  line: { before: RefRecord | undefined; follows: readonly RefRecord[]; sequence: number }
+  ancestry: { before: RefRecord | undefined; predecessors: readonly RefRecord[]; sequence: number }
 ): RefBody {
-  const { before, follows, sequence } = line
+  const { before, predecessors, sequence } = ancestry
   const replicas = want.replicas ?? before?.replicas ?? context.replicas
   const root = want.root === 'same' ? before?.root : want.root
   const metadata = metadataAfter(before?.metadata ?? [], {
     metadata: want.metadata,
     share: want.share === true || want.recover === true
   })
-  const alone = standsAlone({ metadata })
+  const soleVoter = standsAlone({ metadata })
   return {
     network: context.network,
     owner: want.owner,
@@ -142,21 +143,22 @@ function bodyOf(
     since: before?.since ?? 1,
     sequence,
     root,
-    predecessors: follows.map(({ hash }) => hash),
+    predecessors: predecessors.map(({ hash }) => hash),
     replicas,
     lifetimeMs: want.lifetimeMs ?? before?.lifetimeMs ?? 0,
-    electorate: alone === undefined ? context.electorate(replicas) : [alone],
+    electorate: soleVoter === undefined ? context.electorate(replicas) : [soleVoter],
     voters: [],
     keep: want.keep ?? before?.keep ?? 1,
-    history: historyOf(before, follows),
+    history: historyOf(before, predecessors),
     metadata
   }
 }
 
 /** The ref's earlier roots, newest first: settled rivals, then their ancestors. */
-function historyOf(before: RefRecord | undefined, follows: readonly RefRecord[]): RefPast[] {
-  const line = before === undefined || follows.includes(before) ? follows : [...follows, before]
-  const latest = [...line].sort((a, b) => compareRefs(b, a))
+function historyOf(before: RefRecord | undefined, predecessors: readonly RefRecord[]): RefPast[] {
+  const ancestors =
+    before === undefined || predecessors.includes(before) ? predecessors : [...predecessors, before]
+  const latest = [...ancestors].sort((a, b) => compareRefs(b, a))
   const past = latest.map(({ sequence, root }) => ({ sequence, root }))
   const all = [...past, ...(before?.history ?? [])]
   // Repeated roots, as reconfigurations leave them, are dropped first, so that they evict no others.
@@ -166,13 +168,13 @@ function historyOf(before: RefRecord | undefined, follows: readonly RefRecord[])
   return all.slice(0, HISTORY_MAX)
 }
 
-function recovery(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
+function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
   const known = [...entry.rivals, ...(entry.best === undefined ? [] : [entry.best])]
   const before = entry.best?.record ?? entry.rivals.at(-1)?.record
   if (before === undefined) return { type: 'absent' }
-  const epoch = known.reduce((most, { record }) => Math.max(most, record.epoch), 0) + 1
+  const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
-  const body = bodyOf(want, context, { before, follows: [before], sequence })
+  const body = bodyOf(want, context, { before, predecessors: [before], sequence })
   // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
 }

@@ -73,11 +73,11 @@ export function readEntry(
 ): KnownRef[] {
   const before = new Map((known === undefined ? [] : recordsOf(known)).map((one) => [one.record.hash, one]))
   return from.records.map(({ record: raw, receipts: votes }) => {
-    const same = before.get(toHex(crypto.sha256(raw)))
-    const record = same?.record ?? readRef(raw, network, crypto)
+    const existing = before.get(toHex(crypto.sha256(raw)))
+    const record = existing?.record ?? readRef(raw, network, crypto)
     const receipts = new Map<PeerId, RefReceipt>()
     for (const bytes of votes) {
-      const seen = same && [...same.receipts.values()].find((one) => equalBytes(one.bytes, bytes))
+      const seen = existing && [...existing.receipts.values()].find((one) => equalBytes(one.bytes, bytes))
       const vote = seen ?? readVote(bytes, network, crypto)
       const isVoter = record.voters.some((group) => group.includes(vote.voter))
       if (isVoter && vote.hash === record.hash) receipts.set(vote.voter, vote)
@@ -103,17 +103,17 @@ export function writeEntry(entry: RefEntry, bytesMax = ENTRY_BYTES_MAX): RefEntr
  * Merges records and receipts into an entry. Returns whether anything changed.
  * @param ownVote the record that this node voted for, which is kept however many rivals there are
  */
-export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], ownVote?: string): boolean {
+export function mergeEntry(entry: RefEntry, incoming: readonly KnownRef[], ownVote?: string): boolean {
   const before = entryText(entry)
   const byHash = new Map(recordsOf(entry).map((one) => [one.record.hash, one]))
-  for (const { record, receipts, forked } of more) {
+  for (const { record, receipts, forked } of incoming) {
     if (record.id !== entry.id) continue
     const known = byHash.get(record.hash)
     if (known === undefined) byHash.set(record.hash, { record, receipts: new Map(receipts) })
     else for (const [voter, vote] of receipts) if (!known.receipts.has(voter)) known.receipts.set(voter, vote)
     if (forked === true) (byHash.get(record.hash) as KnownRef).forked = true
   }
-  arrange(entry, [...byHash.values()], ownVote)
+  classifyRecords(entry, [...byHash.values()], ownVote)
   return entryText(entry) !== before
 }
 
@@ -121,21 +121,21 @@ export function mergeEntry(entry: RefEntry, more: readonly KnownRef[], ownVote?:
  * Sorts records into best, rivals and forks. Of too many rivals, those with the most latest votes stay,
  * because a voter only accepts a settlement that covers its last vote. Ties go to the higher rank.
  */
-function arrange(entry: RefEntry, all: readonly KnownRef[], ownVote: string | undefined): void {
+function classifyRecords(entry: RefEntry, all: readonly KnownRef[], ownVote: string | undefined): void {
   const ranked = [...all].sort((a, b) => compareRefs(b.record, a.record) || byHash(a, b))
   const acknowledged = ranked.filter(knownAcknowledged)
   const best = acknowledged[0]
   entry.best = best
-  const open = ranked.filter(
+  const uncommitted = ranked.filter(
     (one) => !knownAcknowledged(one) && (best === undefined || compareRefs(one.record, best.record) > 0)
   )
   const lastVotes = new Map<PeerId, string>()
-  for (const { record, receipts } of open.toReversed())
+  for (const { record, receipts } of uncommitted.toReversed())
     for (const voter of receipts.keys()) lastVotes.set(voter, record.hash)
   const support = ({ record: { hash } }: KnownRef): number =>
     [...lastVotes.values()].filter((one) => one === hash).length + (hash === ownVote ? Number.MAX_VALUE : 0)
-  // `open` is sorted by descending rank, and the sort is stable
-  entry.rivals = [...open].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
+  // `uncommitted` is sorted by descending rank, and the sort is stable
+  entry.rivals = [...uncommitted].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
   entry.forks = acknowledged.filter((one) => best !== undefined && isFork(one, best)).slice(0, FORKS_MAX)
   for (const one of acknowledged) {
@@ -152,11 +152,11 @@ function arrange(entry: RefEntry, all: readonly KnownRef[], ownVote: string | un
 function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef): boolean {
   if (record.hash === best.hash || isResolvedFork(best, record)) return false
   if (record.sequence >= (record.epoch === best.epoch ? best.sequence : best.since)) return true
-  const line = best.history.filter(({ sequence }) => sequence === record.sequence)
+  const sameSequence = best.history.filter(({ sequence }) => sequence === record.sequence)
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
   const isComplete = new Set(later).size === later.length
-  if (line.some(({ root }) => root?.join() === record.root?.join())) return false
-  return forked || (isComplete && line.length > 0)
+  if (sameSequence.some(({ root }) => root?.join() === record.root?.join())) return false
+  return forked || (isComplete && sameSequence.length > 0)
 }
 
 function byHash(a: KnownRef, b: KnownRef): number {

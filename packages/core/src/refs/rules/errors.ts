@@ -17,11 +17,11 @@ export interface QuorumCount {
 }
 
 /** The error for a missing quorum. `outcome` completes the sentence, such as "nothing was changed". */
-export function noQuorum(written: string, outcome: string, count?: QuorumCount): CairnError {
+export function noQuorum(refName: string, outcome: string, count?: QuorumCount): CairnError {
   const online = count === undefined ? '' : ` (${countText(count)})`
   const unknown = count?.isDirectory === true ? 'cairn recover' : 'cairn forget NODE for each of them'
-  const remedy = count?.isKnown === false ? unknown : `cairn ref recover ${refNameArgument(written)}`
-  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(written)}${online}: ${outcome}`, {
+  const remedy = count?.isKnown === false ? unknown : `cairn ref recover ${refNameArgument(refName)}`
+  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(refName)}${online}: ${outcome}`, {
     hint: `retry when more nodes are online; if they are lost for good, run ${remedy}`
   })
 }
@@ -33,30 +33,32 @@ function countText({ online, voters, behind }: QuorumCount): string {
   return online < needed ? text : `${text}, but too few answered in time`
 }
 
-/** The error for a failed update. `written` is the name as records spell it; `rootText` formats a root. */
+/** The error for a failed update. `refName` is the name as records spell it; `rootText` formats a root. */
 export function refFailure(
-  written: string,
+  refName: string,
   result: Exclude<RefResult, { type: 'acknowledged' }>,
   rootText: (root: Uint8Array) => string,
   count?: QuorumCount
 ): CairnError {
-  const name = fromRefName(written)
-  const argument = refNameArgument(written)
+  const name = fromRefName(refName)
+  const argument = refNameArgument(refName)
   const target = ({ root }: RefRecord) => (root === undefined ? 'its removal' : rootText(root))
   switch (result.type) {
     case 'conflict': {
-      const each = result.rivals.map((one) => `${target(one)} as ${one.sequence} (${one.hash.slice(0, 12)})`)
+      const descriptions = result.rivals.map(
+        (one) => `${target(one)} as ${one.sequence} (${one.hash.slice(0, 12)})`
+      )
       return new CairnError(
         'REF_CONFLICT',
-        `concurrent updates of ${name} conflict, and none is acknowledged: ${each.join(', ')}`,
+        `concurrent updates of ${name} conflict, and none is acknowledged: ${descriptions.join(', ')}`,
         { hint: `cairn ref get ${argument} shows them; cairn ref set --settle replaces them with yours` }
       )
     }
     case 'moved': {
       const { best } = result
-      const now = best === undefined ? 'there is none' : `it is ${best.sequence}: ${target(best)}`
+      const current = best === undefined ? 'there is none' : `it is ${best.sequence}: ${target(best)}`
       const hint = `cairn ref get ${argument} shows the current value; check it before you retry`
-      return new CairnError('REF_STALE', `${name} is not what was expected: ${now}`, { hint })
+      return new CairnError('REF_STALE', `${name} is not what was expected: ${current}`, { hint })
     }
     case 'too-few': {
       const silent = result.silent.length === 0 ? '' : `no answer from ${result.silent.join(', ')}; `
@@ -64,7 +66,7 @@ export function refFailure(
         result.record === undefined
           ? 'nothing was changed'
           : 'the outcome is unknown, and the update may still take effect'
-      return noQuorum(written, `${silent}${outcome}`, count)
+      return noQuorum(refName, `${silent}${outcome}`, count)
     }
     case 'absent':
       return new CairnError('NOT_FOUND', `there is no name ${name}`, { hint: 'cairn ref ls lists all names' })

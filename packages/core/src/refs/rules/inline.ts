@@ -67,7 +67,7 @@ export interface InlineWrite {
 export interface InlineWait {
   readonly record: RefRecord
   readonly startedMs: number
-  askAtMs: number
+  queryAtMs: number
 }
 
 export interface InlineCommits {

@@ -12,7 +12,7 @@ export const COPIES_NAME = 'copies-of-this-network'
 /**
  * Escapes for characters that a record cannot hold. `%` is escaped only where it would look like an escape.
  */
-const WRITTEN: readonly (readonly [typed: RegExp, written: string, char: string])[] = [
+const ESCAPES: readonly (readonly [typed: RegExp, escaped: string, char: string])[] = [
   [/%(?=20|25|2F|40)/g, '%25', '%'],
   [/ /g, '%20', ' '],
   [/\//g, '%2F', '/'],
@@ -47,9 +47,9 @@ const PLAIN = /^[A-Za-z0-9][A-Za-z0-9._-]{0,62}$/
  */
 export function toRefName(typed: string): string {
   if (PLAIN.test(typed)) return typed
-  const written = WRITTEN.reduce((text, [from, to]) => text.replace(from, to), typed.trim().normalize('NFC'))
-  if (!isRefName(written)) throw badName(typed)
-  return written
+  const escaped = ESCAPES.reduce((text, [from, to]) => text.replace(from, to), typed.trim().normalize('NFC'))
+  if (!isRefName(escaped)) throw badName(typed)
+  return escaped
 }
 
 function badName(name: string): CairnError {
@@ -60,7 +60,7 @@ function badName(name: string): CairnError {
 
 /** The name as users see it. */
 export function fromRefName(name: string): string {
-  return name.replace(/%(20|25|2F|40)/g, (code) => WRITTEN.find(([, to]) => to === code)?.[2] as string)
+  return name.replace(/%(20|25|2F|40)/g, (code) => ESCAPES.find(([, to]) => to === code)?.[2] as string)
 }
 
 /** The name quoted as a shell argument, for hints. */

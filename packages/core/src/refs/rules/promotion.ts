@@ -10,13 +10,13 @@ import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './
 import { keptRoots } from './retention.ts'
 
 /** Metadata key that names a ref's only voter. */
-const ALONE = 'alone'
+const SOLE_VOTER_KEY = 'alone'
 /** Prefix of the metadata keys that describe a ref's origin. */
 export const LINEAGE_PREFIX = 'promoted.'
 
 /** The ref's only voter, if it has not been shared since its promotion. */
 export function standsAlone({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
-  return metadata.find(({ key }) => key === ALONE)?.value as PeerId | undefined
+  return metadata.find(({ key }) => key === SOLE_VOTER_KEY)?.value as PeerId | undefined
 }
 
 export interface Promotion {
@@ -32,25 +32,25 @@ export interface Promotion {
 /**
  * The sequence given to the original ref's roots in the new history, so that they rank below all new records.
  */
-const BEFORE = 0
+const INHERITED_SEQUENCE = 0
 
 /** The first record of a promoted ref, to be signed by its owner. */
 export function promotedBody({ owner, name, self, from, lineage }: Promotion): RefBody {
   const { network, root, replicas, lifetimeMs, keep, metadata } = from
-  const entries = [...lineage, { key: ALONE, value: self }]
-  const rest = metadata.filter(({ key }) => !isKept(key)).slice(0, METADATA_MAX - entries.length)
+  const entries = [...lineage, { key: SOLE_VOTER_KEY, value: self }]
+  const rest = metadata.filter(({ key }) => !isInherited(key)).slice(0, METADATA_MAX - entries.length)
   const [, ...earlier] = keptRoots(from)
   return {
     ...{ network, owner, name, root, replicas, lifetimeMs, keep },
     ...{ epoch: 0, since: 1, sequence: 1, predecessors: [] },
-    history: earlier.map((past) => ({ sequence: BEFORE, root: past })),
+    history: earlier.map((past) => ({ sequence: INHERITED_SEQUENCE, root: past })),
     ...{ electorate: [self], voters: [[self]] },
     metadata: [...rest, ...entries]
   }
 }
 
-function isKept(key: string): boolean {
-  return key === ALONE || key.startsWith(LINEAGE_PREFIX)
+function isInherited(key: string): boolean {
+  return key === SOLE_VOTER_KEY || key.startsWith(LINEAGE_PREFIX)
 }
 
 /**
@@ -61,9 +61,9 @@ export function metadataAfter(
   before: RefMetadata,
   { metadata, share = false }: { metadata?: RefMetadata | undefined; share?: boolean }
 ): RefMetadata {
-  const kept = before.filter(({ key }) => isKept(key) && !(share && key === ALONE))
+  const inherited = before.filter(({ key }) => isInherited(key) && !(share && key === SOLE_VOTER_KEY))
   const resolved = [...(metadata ?? []), ...before].find(({ key }) => key === RESOLVED_FORKS)
-  if (resolved !== undefined) kept.push(resolved)
-  const rest = (metadata ?? before).filter(({ key }) => !isKept(key) && key !== RESOLVED_FORKS)
-  return [...rest.slice(0, METADATA_MAX - kept.length), ...kept]
+  if (resolved !== undefined) inherited.push(resolved)
+  const rest = (metadata ?? before).filter(({ key }) => !isInherited(key) && key !== RESOLVED_FORKS)
+  return [...rest.slice(0, METADATA_MAX - inherited.length), ...inherited]
 }

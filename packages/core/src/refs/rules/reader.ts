@@ -23,11 +23,16 @@ export type ReadStep =
 
 export const newRefReader = (): RefReader => ({ bound: undefined, tried: new Set() })
 
-/** @param begun the rivals that silent voters may have committed */
-export function onQuorumRead(reader: RefReader, { best }: RefEntry, begun: readonly RefRecord[]): ReadStep {
+/** @param undecided the rivals that silent voters may have committed */
+export function onQuorumRead(
+  reader: RefReader,
+  { best }: RefEntry,
+  undecided: readonly RefRecord[]
+): ReadStep {
   // Behind a change of configuration there may be commits that the voters just asked do not know.
-  if (begun.every(preservesConfiguration)) reader.bound ??= begun.toSorted(compareRefs).at(-1) ?? best?.record
-  const [rival, other] = isPastBound(reader, best) ? [] : begun
+  if (undecided.every(preservesConfiguration))
+    reader.bound ??= undecided.toSorted(compareRefs).at(-1) ?? best?.record
+  const [rival, other] = isPastBound(reader, best) ? [] : undecided
   const record = rival ?? (best === undefined || isFinal(best) ? undefined : best.record)
   if (record === undefined) return { type: 'answer' }
   const type = rival === undefined ? 'confirm' : 'finish'

@@ -66,8 +66,8 @@ export function signVote(
 /** Reads and checks a receipt. @throws CairnError BAD_MESSAGE */
 export function readVote(from: Uint8Array, network: string, crypto: Pick<Crypto, 'verify'>): RefReceipt {
   const { statement, signature } = decode(receipt, from)
-  const good = statement.version === VERSION && statement.network === network
-  if (!good || !crypto.verify(statement.voter, signedBytes(statement), signature)) {
+  const isSupported = statement.version === VERSION && statement.network === network
+  if (!isSupported || !crypto.verify(statement.voter, signedBytes(statement), signature)) {
     throw new CairnError('BAD_MESSAGE', 'refused a vote receipt: wrong signature, version or network')
   }
   const { voter, hash, timeMs } = statement

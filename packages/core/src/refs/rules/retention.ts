@@ -26,12 +26,12 @@ export function claimSequence({ epoch, sequence }: Pick<RefRecord, 'epoch' | 'se
  */
 export function keptRoots({ root, history, keep }: Roots): Uint8Array[] {
   if (root === undefined) return []
-  const kept = new Map([[toHex(root), root]])
+  const retained = new Map([[toHex(root), root]])
   for (const past of history) {
-    if (past.root === undefined || kept.size > keep) break
-    kept.set(toHex(past.root), past.root)
+    if (past.root === undefined || retained.size > keep) break
+    retained.set(toHex(past.root), past.root)
   }
-  return [...kept.values()]
+  return [...retained.values()]
 }
 
 /** The roots that an update claims, and the roots whose trees are already claimed. */
@@ -49,14 +49,14 @@ export interface ToClaim {
  */
 export function toClaim(record: RefRecord, before: RefRecord | undefined): ToClaim {
   const roots = keptRoots(record)
-  const counts =
+  const isReusable =
     before !== undefined &&
     before.epoch === record.epoch &&
     record.predecessors.length === 1 &&
     record.predecessors[0] === before.hash &&
     before.replicas === record.replicas &&
     before.lifetimeMs === 0
-  return { roots, claimed: counts ? keptRoots(before) : [] }
+  return { roots, claimed: isReusable ? keptRoots(before) : [] }
 }
 
 /** Roots whose blocks are released at the record's own sequence, except those that a retained root needs. */
@@ -67,10 +67,11 @@ export interface ToEnd {
 
 /** @param expired a majority of the holders agrees that the record has expired, so it retains nothing */
 export function toEnd(record: RefRecord, expired: boolean): ToEnd {
-  const kept = expired ? [] : keptRoots(record)
-  const names = new Set(kept.map(toHex))
+  const retained = expired ? [] : keptRoots(record)
+  const retainedIds = new Set(retained.map(toHex))
   const all = [record.root, ...record.history.map((past) => past.root)]
   const roots = new Map<string, Uint8Array>()
-  for (const root of all) if (root !== undefined && !names.has(toHex(root))) roots.set(toHex(root), root)
-  return { roots: [...roots.values()], kept }
+  for (const root of all)
+    if (root !== undefined && !retainedIds.has(toHex(root))) roots.set(toHex(root), root)
+  return { roots: [...roots.values()], kept: retained }
 }

@@ -64,12 +64,12 @@ export function recordBoot(
 ): number {
   const before = bootReplies.get(peer)
   if (before?.start === start) return before.known
-  const known = boots.get(peer) ?? 0
+  const highestBoot = boots.get(peer) ?? 0
   bootReplies.delete(peer)
-  bootReplies.set(peer, { start, known })
+  bootReplies.set(peer, { start, known: highestBoot })
   evictOldest(bootReplies, BOOTS_MAX)
   boots.delete(peer)
-  boots.set(peer, Math.max(boot, known))
+  boots.set(peer, Math.max(boot, highestBoot))
   evictOldest(boots, BOOTS_MAX)
-  return known
+  return highestBoot
 }

@@ -12,7 +12,7 @@ import { isAcknowledged, majorityOf, type RefRecord } from './record.ts'
 /**
  * First retransmission delay, ms. It doubles, to spare an overloaded voter. Above a round trip and two syncs.
  */
-export const PROPOSE_AGAIN_MS = 500
+export const PROPOSE_RETRY_MS = 500
 /** Timeout of a proposal, ms. The next update proposes the same record again. */
 export const PROPOSE_TIMEOUT_MS = 8_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
@@ -24,7 +24,7 @@ export const QUORUM_TIMEOUT_MS = 30_000
 export const SPLIT_MS = 1_000
 /** Interval between checks of which voters are online, ms. */
 export const RECHECK_MS = 1_000
-const AGAIN_MAX_MS = 4_000
+const RETRY_MAX_MS = 4_000
 /** Concurrent proposals per node. */
 export const UPDATES_MAX = 256
 
@@ -41,7 +41,7 @@ export type UpdateOutcome =
 /** The second phase of a record that is committed but not yet final. */
 export interface Confirmation {
   readonly startedMs: number
-  askAtMs: number
+  queryAtMs: number
   /** Whether each voter that has answered confirms the record. */
   readonly answers: Map<PeerId, boolean>
 }
@@ -55,12 +55,12 @@ export interface Update {
   /** Whether the record is durable here. No commit is reported to the caller before that. */
   kept: boolean
   /** Whether voters are asked while it is still being written here. */
-  readonly early: boolean
+  readonly sendsEarly: boolean
   /**
    * Whether this node has voted for a settlement that supersedes this record. Later votes do not count, or
    * the caller would see a commit that was replaced.
    */
-  overtaken: boolean
+  isSuperseded: boolean
   confirmation?: Confirmation | undefined
   isFinal?: boolean
   againAtMs: number
@@ -69,7 +69,7 @@ export interface Update {
 }
 
 export function newUpdate(
-  { request, early }: Pick<Update, 'request' | 'early'>,
+  { request, sendsEarly }: Pick<Update, 'request' | 'sendsEarly'>,
   known: KnownRef,
   chain: readonly KnownRef[],
   nowMs: number
@@ -84,8 +84,8 @@ export function newUpdate(
     receipts: own,
     refusals: new Map(),
     kept: false,
-    early,
-    overtaken: false,
+    sendsEarly,
+    isSuperseded: false,
     againAtMs: nowMs,
     startedMs: nowMs,
     untilMs
@@ -97,20 +97,20 @@ export function votersOf({ voters }: Pick<RefRecord, 'voters'>): PeerId[] {
 }
 
 /** When to ask silent voters again: after as long as they have been waited for, within limits. */
-export function askAgainAt({ startedMs }: { startedMs: number }, leastMs: number, nowMs: number): number {
-  return nowMs + Math.min(AGAIN_MAX_MS, Math.max(leastMs, nowMs - startedMs))
+export function nextRetryMs({ startedMs }: { startedMs: number }, minMs: number, nowMs: number): number {
+  return nowMs + Math.min(RETRY_MAX_MS, Math.max(minMs, nowMs - startedMs))
 }
 
 /** The time of the update's next retransmission or timeout. */
-export function nextOf({ kept, early, againAtMs, untilMs, confirmation }: Update): number {
-  if (confirmation !== undefined) return Math.min(againAtMs, confirmation.askAtMs)
-  return kept || early ? Math.min(againAtMs, untilMs) : untilMs
+export function updateDeadline({ kept, sendsEarly, againAtMs, untilMs, confirmation }: Update): number {
+  if (confirmation !== undefined) return Math.min(againAtMs, confirmation.queryAtMs)
+  return kept || sendsEarly ? Math.min(againAtMs, untilMs) : untilMs
 }
 
 /** The voters to ask now. */
-export function toAsk(update: Update, nowMs: number): PeerId[] {
-  if (!(update.kept || update.early) || update.overtaken || nowMs < update.againAtMs) return []
-  update.againAtMs = askAgainAt(update, PROPOSE_AGAIN_MS, nowMs)
+export function votersToSend(update: Update, nowMs: number): PeerId[] {
+  if (!(update.kept || update.sendsEarly) || update.isSuperseded || nowMs < update.againAtMs) return []
+  update.againAtMs = nextRetryMs(update, PROPOSE_RETRY_MS, nowMs)
   return votersOf(update.record).filter((peer) => !update.receipts.has(peer))
 }
 
@@ -122,18 +122,18 @@ export function outcomeOf(
 ): UpdateOutcome | undefined {
   const { record, receipts, refusals } = update
   const result = { record, receipts: [...receipts.values()] }
-  if (update.overtaken) return { type: 'refused', ...result, refusals: [...refusals] }
+  if (update.isSuperseded) return { type: 'refused', ...result, refusals: [...refusals] }
   if (update.kept && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
   if (isRefused(update, nowMs, isOnline)) return { type: 'refused', ...result, refusals: [...refusals] }
   if (nowMs < update.untilMs) return undefined
-  const mayCome = record.voters.every((group) => {
+  const isQuorumPossible = record.voters.every((group) => {
     return group.filter((peer) => receipts.has(peer) || isOnline(peer)).length >= majorityOf(group)
   })
-  if (mayCome && nowMs < update.startedMs + QUORUM_TIMEOUT_MS) {
+  if (isQuorumPossible && nowMs < update.startedMs + QUORUM_TIMEOUT_MS) {
     update.untilMs = nowMs + RECHECK_MS
     return undefined
   }
-  const silent = votersOf(record).filter((peer) => !receipts.has(peer) && !isFinal(refusals.get(peer)))
+  const silent = votersOf(record).filter((peer) => !receipts.has(peer) && !isFinalRefusal(refusals.get(peer)))
   return { type: 'too-few', ...result, silent }
 }
 
@@ -145,13 +145,13 @@ function isRefused(
 ): boolean {
   const isWaitedFor = (peer: PeerId) => nowMs < startedMs + SPLIT_MS && isOnline(peer)
   return record.voters.some((group) => {
-    const rest = group.filter((peer) => receipts.has(peer) || !isFinal(refusals.get(peer)))
-    const may = rest.filter((peer) => receipts.has(peer) || isWaitedFor(peer))
-    return rest.length < group.length && may.length < majorityOf(group)
+    const notRefusing = group.filter((peer) => receipts.has(peer) || !isFinalRefusal(refusals.get(peer)))
+    const possibleVoters = notRefusing.filter((peer) => receipts.has(peer) || isWaitedFor(peer))
+    return notRefusing.length < group.length && possibleVoters.length < majorityOf(group)
   })
 }
 
 /** A voter that abstains may still vote later. All other refusals of a record are final. */
-function isFinal(refusal: Refusal | undefined): boolean {
+function isFinalRefusal(refusal: Refusal | undefined): boolean {
   return refusal !== undefined && refusal !== 'unproven'
 }

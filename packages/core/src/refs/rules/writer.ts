@@ -65,17 +65,17 @@ export function newRefWriter(want: RefWant, random: Random = () => 0): { writer:
   return { writer, step: { type: 'draft', want: { ...want, settle: false }, afterMs: 0 } }
 }
 
-export function onRefWriter(writer: RefWriter, news: RefNews): RefStep {
-  switch (news.type) {
+export function onRefWriter(writer: RefWriter, event: RefNews): RefStep {
+  switch (event.type) {
     case 'drafted':
-      return drafted(writer, news.draft)
+      return onDrafted(writer, event.draft)
     case 'signed':
-      writer.signed.push(news.record)
-      return propose(writer, news.record)
+      writer.signed.push(event.record)
+      return propose(writer, event.record)
     case 'updated':
-      return updated(writer, news.outcome)
+      return onOutcome(writer, event.outcome)
     case 'lost':
-      return again(writer, false)
+      return nextRound(writer, false)
   }
 }
 
@@ -84,7 +84,7 @@ function end(result: RefResult): RefStep {
 }
 
 /** Another node has committed this writer's record. Unless it is final, proposing it again confirms it. */
-function committed(writer: RefWriter, known: readonly KnownRef[], record: RefRecord): RefStep {
+function onCommittedElsewhere(writer: RefWriter, known: readonly KnownRef[], record: RefRecord): RefStep {
   const own = known.find((one) => one.record.hash === record.hash)
   if (own === undefined || !isFinal(own)) return propose(writer, record)
   return end({ type: 'acknowledged', record, receipts: [...own.receipts.values()] })
@@ -95,30 +95,32 @@ function propose(writer: RefWriter, record: RefRecord): RefStep {
   return { type: 'propose', record }
 }
 
-function again(writer: RefWriter, settle: boolean): RefStep {
+function nextRound(writer: RefWriter, settle: boolean): RefStep {
   writer.proposed = undefined
   if (writer.rounds++ >= ROUNDS_MAX) return end({ type: 'too-few', record: writer.signed.at(-1), silent: [] })
   const afterMs = pick(writer.random, ROUND_MS * 2 ** (writer.rounds - 1))
   return { type: 'draft', want: { ...writer.want, settle }, afterMs }
 }
 
-function drafted(writer: RefWriter, draft: Draft | { type: 'unknown' }): RefStep {
+function onDrafted(writer: RefWriter, draft: Draft | { type: 'unknown' }): RefStep {
   switch (draft.type) {
     case 'draft': {
-      const made = writer.signed.find(({ hash }) => draft.body.predecessors.includes(hash))
-      const alone = draft.body.predecessors.length === 1
-      if (made !== undefined && alone) return committed(writer, draft.chain, made)
+      const ownRecord = writer.signed.find(({ hash }) => draft.body.predecessors.includes(hash))
+      const hasOnePredecessor = draft.body.predecessors.length === 1
+      if (ownRecord !== undefined && hasOnePredecessor)
+        return onCommittedElsewhere(writer, draft.chain, ownRecord)
       return { type: 'sign', body: draft.body }
     }
     case 'finish':
-      if (writer.refused.has(draft.record.hash)) return split(writer, [draft.record])
+      if (writer.refused.has(draft.record.hash)) return onSplitVote(writer, [draft.record])
       return propose(writer, draft.record)
     case 'split':
-      return split(writer, draft.rivals)
+      return onSplitVote(writer, draft.rivals)
     case 'moved': {
       const best = draft.best?.record
-      const made = writer.signed.find(({ hash }) => hash === best?.hash)
-      if (made !== undefined) return committed(writer, draft.best === undefined ? [] : [draft.best], made)
+      const ownRecord = writer.signed.find(({ hash }) => hash === best?.hash)
+      if (ownRecord !== undefined)
+        return onCommittedElsewhere(writer, draft.best === undefined ? [] : [draft.best], ownRecord)
       return end({ type: 'moved', best })
     }
     case 'absent':
@@ -128,7 +130,7 @@ function drafted(writer: RefWriter, draft: Draft | { type: 'unknown' }): RefStep
   }
 }
 
-function updated(writer: RefWriter, outcome: UpdateOutcome | { type: 'failed'; reason: string }): RefStep {
+function onOutcome(writer: RefWriter, outcome: UpdateOutcome | { type: 'failed'; reason: string }): RefStep {
   if (outcome.type === 'failed') return end(outcome)
   const { record } = outcome
   const own = writer.signed.some(({ hash }) => hash === record.hash)
@@ -136,17 +138,17 @@ function updated(writer: RefWriter, outcome: UpdateOutcome | { type: 'failed'; r
     case 'acknowledged':
       // The same change, proposed by another device of the owner or by an earlier attempt, counts as this
       // update.
-      if (own || isSame(record, writer.want)) return end(outcome)
-      return again(writer, false)
+      if (own || satisfiesRequest(record, writer.want)) return end(outcome)
+      return nextRound(writer, false)
     case 'refused':
       writer.refused.add(record.hash)
-      return own ? again(writer, false) : split(writer, [record])
+      return own ? nextRound(writer, false) : onSplitVote(writer, [record])
     case 'too-few':
       return end({ type: 'too-few', record, silent: outcome.silent })
   }
 }
 
-function isSame(record: RefRecord, want: RefWant): boolean {
+function satisfiesRequest(record: RefRecord, want: RefWant): boolean {
   const { root, replicas, lifetimeMs, keep, metadata, ifSequence, recover } = want
   if (recover === true || root === 'same' || root?.join() !== record.root?.join()) return false
   if (ifSequence !== undefined && record.sequence !== ifSequence + 1) return false
@@ -158,6 +160,6 @@ function isSame(record: RefRecord, want: RefWant): boolean {
   )
 }
 
-function split(writer: RefWriter, rivals: RefRecord[]): RefStep {
-  return writer.want.settle === true ? again(writer, true) : end({ type: 'conflict', rivals })
+function onSplitVote(writer: RefWriter, rivals: RefRecord[]): RefStep {
+  return writer.want.settle === true ? nextRound(writer, true) : end({ type: 'conflict', rivals })
 }

@@ -1,7 +1,7 @@
 import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Ballot, judge, newBallot } from '../../../src/refs/rules/ballot.ts'
+import { type Ballot, decideVote, newBallot } from '../../../src/refs/rules/ballot.ts'
 import { guardRefUpdate, RULES_MARK } from '../../../src/refs/rules/bucket-guard.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import { ids, record, voted } from '../../support/refs.ts'
@@ -19,7 +19,7 @@ function judged(
 ): string {
   const entry = emptyEntry(first.id)
   mergeEntry(entry, known)
-  const reported = judge({ ...newBallot(), ...ballot }, entry, { record: one, chain }, 'a' as PeerId)
+  const reported = decideVote({ ...newBallot(), ...ballot }, entry, { record: one, chain }, 'a' as PeerId)
   return reported.type === 'refuse' ? reported.why : reported.type
 }
 

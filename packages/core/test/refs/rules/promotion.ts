@@ -1,7 +1,7 @@
 import { type PeerId, signRef } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { judge, newBallot } from '../../../src/refs/rules/ballot.ts'
+import { decideVote, newBallot } from '../../../src/refs/rules/ballot.ts'
 import { draftRef } from '../../../src/refs/rules/draft.ts'
 import { emptyEntry, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import {
@@ -36,8 +36,8 @@ promotion('a promoted ref is a first record of another owner, committed by one n
   const read = readRef(promoted.bytes, NETWORK, cryptoOf('any'))
   const proposal = { record: read, chain: [] }
   const ballot = newBallot()
-  assert.equal(judge(ballot, emptyEntry(read.id), proposal, SELF), { type: 'vote' })
-  assert.equal(judge(ballot, emptyEntry(read.id), proposal, 'a' as PeerId).type, 'refuse')
+  assert.equal(decideVote(ballot, emptyEntry(read.id), proposal, SELF), { type: 'vote' })
+  assert.equal(decideVote(ballot, emptyEntry(read.id), proposal, 'a' as PeerId).type, 'refuse')
 })
 
 promotion('a promoted ref retains the roots of the original', () => {

@@ -4,11 +4,11 @@ import * as assert from 'uvu/assert'
 import {
   newUpdate,
   outcomeOf,
-  PROPOSE_AGAIN_MS,
+  PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
   SPLIT_MS,
-  toAsk,
-  votersOf
+  votersOf,
+  votersToSend
 } from '../../../src/refs/rules/update.ts'
 import { ids, record, voted } from '../../support/refs.ts'
 
@@ -18,7 +18,7 @@ const allLive = () => true
 const noneOnline = () => false
 
 function update(...voters: string[]) {
-  const one = newUpdate({ request: 1, early: false }, { record: first, receipts: new Map() }, [], 0)
+  const one = newUpdate({ request: 1, sendsEarly: false }, { record: first, receipts: new Map() }, [], 0)
   one.kept = true
   for (const voter of voters)
     one.receipts.set(voter as PeerId, [...voted(first, voter).receipts.values()][0]!)
@@ -28,12 +28,12 @@ function update(...voters: string[]) {
 primary('voters are asked once the record is durable, and silent ones again', () => {
   const one = update()
   one.kept = false
-  assert.equal(toAsk(one, 0), [])
+  assert.equal(votersToSend(one, 0), [])
   one.kept = true
-  assert.equal(toAsk(one, 0), ids('a', 'b', 'c'))
-  assert.equal(toAsk(one, 1), [])
+  assert.equal(votersToSend(one, 0), ids('a', 'b', 'c'))
+  assert.equal(votersToSend(one, 1), [])
   one.receipts.set('b' as PeerId, [...voted(first, 'b').receipts.values()][0]!)
-  assert.equal(toAsk(one, PROPOSE_AGAIN_MS), ids('a', 'c'))
+  assert.equal(votersToSend(one, PROPOSE_RETRY_MS), ids('a', 'c'))
 })
 
 primary('a majority commits the record', () => {
