@@ -1,6 +1,6 @@
 /**
- * Lifecycle decisions: when a version expires, and the time at which a sweep judges. Every delete that they
- * ask for is conditional on the version that was judged.
+ * Lifecycle decisions: when a version expires, and the time that a sweep compares with. Every delete
+ * that they ask for is conditional on the version that was evaluated.
  */
 import type { AgreedTime } from '@cairn/core'
 import type { ObjectChange } from './change.ts'
@@ -80,7 +80,7 @@ export function abortDaysOf(rules: readonly LifecycleRule[], key: string): numbe
   return days.length === 0 ? undefined : Math.min(...days)
 }
 
-/** A version's place in the history of its key. */
+/** A version's position in the history of its key. */
 export interface VersionPosition {
   /** When the next version was put. Undefined for the latest one. */
   readonly replacedMs: number | undefined
@@ -149,7 +149,7 @@ export function withDateFloor<T extends ObjectChange>(change: T, floorMs: number
 export interface SweepTimes {
   /** The bucket's new clock. New objects are never older, whatever the clock of their node says. */
   readonly clockMs: number
-  /** The time at which versions are judged. It lags by one sweep, as the times of such objects may. */
+  /** The time at which versions are evaluated. It lags by one sweep, as the times of such objects may. */
   readonly judgeMs: number
 }
 

@@ -214,7 +214,7 @@ async function newId({ entries, nowMs }: Bucket, { key, newVersionId }: Requeste
   return createVersionId(Math.max(nowMs, rank + 1), new Uint8Array(VERSION_ID_RANDOM_BYTES))
 }
 
-/** A copied object does not bring its source's place in a history. */
+/** A copied object does not bring its source's position in a history. */
 function newObject<T extends ObjectAttributes>(
   settings: BucketSettings,
   from: T,

@@ -38,7 +38,7 @@ export type Gossip =
   | { type: 'ack'; seq: number; digest: Digest; rumours: Rumour[] }
   /** Requests an indirect probe of `target`. */
   | { type: 'probe'; seq: number; target: PeerId; rumours: Rumour[] }
-  /** The result of an indirect probe. `heard: false` is Lifeguard's nack. */
+  /** The result of an indirect probe. `reached: false` is Lifeguard's nack. */
   | { type: 'probed'; seq: number; reached: boolean }
   | { type: 'news'; rumours: Rumour[] }
   /** Opens a table sync with the digests of 2^bits parts of the sender's table. */

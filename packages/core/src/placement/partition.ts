@@ -1,4 +1,4 @@
-/** The pair (slot, replication factor), called a place: the unit that anti-entropy compares. */
+/** A partition is a pair of slot and replication factor: the unit that anti-entropy compares. */
 
 import { SLOTS } from '../base/block.ts'
 import { type Codec, u8 } from '../base/codec.ts'

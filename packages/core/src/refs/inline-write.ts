@@ -70,8 +70,8 @@ export function sendInline(
 }
 
 /**
- * Notes that a node has logged a proposal's blocks. Only its answer to that proposal shows this: it may also
- * vote without them, once the record is committed. A lagging node that passes its test is awaited again.
+ * Records that a node has logged a proposal's blocks. Only its answer to that proposal shows this: it may
+ * also vote without them, once the record is committed. A lagging node that passes its test is awaited again.
  */
 export function recordInlineAnswer(
   { inline }: Refs,

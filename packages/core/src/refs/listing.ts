@@ -233,7 +233,7 @@ export function onListed(
 }
 
 /**
- * Returns the record if a majority of its voters has signed it. Otherwise notes its name as pending.
+ * Returns the record if a majority of its voters has signed it. Otherwise marks its name as pending.
  * @throws CairnError BAD_MESSAGE, WRONG_NETWORK
  */
 function verifyListed(

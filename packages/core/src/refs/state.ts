@@ -182,7 +182,7 @@ export interface RefContext {
   supports(peer: PeerId, feature: Feature): boolean
 }
 
-/** The scene inside this module, where a message to the node itself is delivered at once. */
+/** The context inside this module, where a message to the node itself is delivered at once. */
 export interface RefStage extends RefContext {
   receive(from: PeerId, message: RefMessage): RefAction[]
 }

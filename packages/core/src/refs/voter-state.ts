@@ -76,7 +76,7 @@ export interface VoterState {
   hasVoted: boolean
   markAtMs: number
   readonly witnesses: Map<PeerId, Witness>
-  /** When to look for due announcements, and the membership version of the last look. */
+  /** When to check for due announcements, and the membership version at the last check. */
   announceAtMs: number
   view: number
   catchUp: CatchUp | undefined

@@ -1,5 +1,5 @@
 /**
- * Voter (the acceptor of Paxos): judges each proposal by `rules/ballot.ts`, and makes a vote durable before
+ * Voter (the acceptor of Paxos): checks each proposal by `rules/ballot.ts`, and makes a vote durable before
  * sending it. It abstains unless it counts in the record's groups (`eligibility.ts`).
  */
 

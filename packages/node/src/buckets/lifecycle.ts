@@ -21,7 +21,7 @@ import { hasStopped } from './flatten.ts'
 
 /** Deletes in flight. They share commits. */
 const DELETES_MAX = 200
-/** Versions that are judged on one snapshot, and so by rules that may have changed since. */
+/** Versions that are evaluated on one snapshot, and so by rules that may have changed since. */
 const VERSIONS_PER_SNAPSHOT = 1_000
 /** Keys that the report of a sweep lists. */
 const EXAMPLES_MAX = 20

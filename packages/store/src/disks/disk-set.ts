@@ -30,7 +30,7 @@ export interface Disk {
   watchdog: Watchdog
   /** Counts the events that may have left rows here in slots of other disks. */
   strays: number
-  /** The free space of its file system at the last look, bytes. */
+  /** The free space of its file system at the last check, bytes. */
   available: number
   /** Resolves once its last store is closed. */
   closed: Promise<void>

@@ -28,7 +28,7 @@ export interface Ballot {
   floor: number
   /** The last boot counter seen from each voter of version 0.2.0. */
   boots: Map<PeerId, number>
-  /** The answer given to each peer voter's first question in its current run. Not stored. */
+  /** The answer given to each peer voter's first request in its current run. Not stored. */
   bootReplies: Map<PeerId, { start: string; known: number }>
 }
 

@@ -179,7 +179,7 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
 }
 
-/** The ancestors that a voter needs to judge a record, back to a committed one. */
+/** The ancestors that a voter needs to validate a record, back to a committed one. */
 export function chainOf(entry: RefEntry, { predecessors }: Pick<RefRecord, 'predecessors'>): KnownRef[] {
   const { best, rivals } = entry
   if (predecessors.length === 0) return []
