@@ -4,6 +4,7 @@
  */
 import type { CairnError } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'
+import { within } from './within.ts'
 
 /** Time allowed for closing one resource, ms. After that it is left to process exit. An estimate. */
 const PART_LIMIT_MS = 5_000
@@ -55,11 +56,5 @@ async function closeAll(parts: readonly (() => Promise<unknown>)[]): Promise<voi
 
 /** Waits for `work`, for at most `limitMs`. */
 export async function withinLimit(work: Promise<unknown>, limitMs = PART_LIMIT_MS): Promise<void> {
-  const { promise: timeout, resolve } = Promise.withResolvers<void>()
-  const timer = setTimeout(resolve, limitMs)
-  try {
-    await Promise.race([work, timeout])
-  } finally {
-    clearTimeout(timer)
-  }
+  await within(limitMs, work)
 }
