@@ -7,8 +7,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
-import { acceptsNdjson, HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
-import { isWildcard, LOOPBACK, schemeOf } from './http/host.ts'
+import { HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
+import { isWildcard, LOOPBACK } from './http/host.ts'
 import {
   createHttpServer,
   inBrackets,
@@ -21,7 +21,7 @@ import { createReadiness } from './http/readiness.ts'
 import { createSignIns, pathToSignIn } from './http/sign-in-codes.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
 import { createBulk } from './routes/bulk.ts'
-import { createGuard, type Guard, type GuardedRequest } from './routes/guard.ts'
+import { createGuard, type Guard } from './routes/guard.ts'
 import { recordHistory } from './routes/history.ts'
 import { createMetrics } from './routes/metrics.ts'
 import type { ApiServer, ServerContext } from './routes/route.ts'
@@ -128,39 +128,26 @@ function limitBody(req: IncomingMessage): void {
 async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   const { server, req, res } = context
   for (const [name, value] of Object.entries(SAFE_HEADERS)) res.setHeader(name, value)
-  const guarded = guardedRequestOf(req)
-  if (guarded.origin !== undefined) {
+  if (req.headers.origin !== undefined) {
     // Also for an origin that is then refused, or its page would see no reason and keep retrying.
-    setCorsHeaders(res, guarded.origin)
+    setCorsHeaders(res, req.headers.origin)
     if (req.method === 'OPTIONS') return preflight(res)
   }
-  guard.checkOrigin(guarded)
+  guard.checkOrigin(req)
   const url = URL.parse(req.url ?? '/', 'http://node')
   const match = matchRoute(DEFINITIONS, req.method ?? 'GET', url?.pathname ?? '')
   if ('methods' in match) return noRoute(req, res, match.methods)
   const { route, params } = match
   if (route.body !== 'file') limitBody(req)
-  const principal = guard.authorize(guarded, match)
+  const principal = guard.authorize(req, match)
   if (route.name === 'hint' && wantsPage(req)) return sendPage(context)
   const request = { params, query: (url as URL).searchParams, readJson: (max: number) => readJson(req, max) }
-  if (route.kind === 'stream') await route.run(request, context)
-  else {
-    const options = { ...server.heartbeat, lines: acceptsNdjson(req) }
-    await sendWithHeartbeat(res, (work) => route.run(request, { ...context, principal, work }), options)
-  }
-}
-
-function guardedRequestOf(req: IncomingMessage): GuardedRequest {
-  const { host, origin, authorization } = req.headers
-  const address = req.socket.remoteAddress ?? ''
-  return {
-    scheme: schemeOf(req),
-    host,
-    origin,
-    authorization,
-    contentType: req.headers['content-type'],
-    address
-  }
+  if (route.kind === 'stream') return void (await route.run(request, context))
+  await sendWithHeartbeat(
+    res,
+    (work) => route.run(request, { ...context, principal, work }),
+    server.heartbeat
+  )
 }
 
 function setCorsHeaders(res: ServerResponse, origin: string): void {

@@ -1,5 +1,6 @@
 /** Bearer token authentication, with a rate limit on failed attempts per address. */
 import { createHash, timingSafeEqual } from 'node:crypto'
+import type { IncomingMessage } from 'node:http'
 import { CairnError, createLru } from '@cairn/core'
 import type { AccessToken, CairnNode } from '@cairn/node'
 import type { Principal } from '@cairn/node/routes'
@@ -10,12 +11,6 @@ const FAILURES_REGAINED_PER_S = 5
 /** Limit on tracked addresses. The one with the oldest failure is evicted. */
 const ADDRESSES_MAX = 1_024
 
-export interface Bearer {
-  authorization: string | undefined
-  /** The client's IP address. */
-  address: string
-}
-
 /**
  * Returns the function that authenticates a request. It throws CairnError UNAUTHORIZED for a missing, unknown
  * or expired token, and BUSY after too many failures.
@@ -23,10 +18,10 @@ export interface Bearer {
 export function createTokenCheck(
   { token, access }: Pick<CairnNode, 'token' | 'access'>,
   nowMs: () => number
-): (request: Bearer) => Principal {
+): (req: IncomingMessage) => Principal {
   const own = sha256(token)
   const failures = countFailures(nowMs)
-  return ({ authorization, address }) => {
+  return ({ headers: { authorization }, socket: { remoteAddress: address = '' } }) => {
     const presented = /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
     if (presented === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     if (!failures.allows(address)) {

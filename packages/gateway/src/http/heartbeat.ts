@@ -3,7 +3,7 @@
  * sent early, because clients time out on silence (Node's `fetch` after 300 s): NDJSON with progress for
  * clients that accept it, and JSON after white space for the others.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { ServerResponse } from 'node:http'
 import type { CairnError } from '@cairn/core'
 import { toJson } from '@cairn/node'
 import { disconnectSignal, errorHeaders, sendError, sendJson, toCairnError } from './streams.ts'
@@ -42,10 +42,10 @@ export interface HeartbeatSettings {
 }
 
 export interface HeartbeatOptions<T = object> extends HeartbeatSettings {
-  /** Whether the client accepts NDJSON. */
-  lines: boolean
-  /** The response waits for this, because a client that is still sending does not read. */
-  after?: Promise<unknown>
+  /** Whether to send NDJSON. By default if the client accepts it. */
+  lines?: boolean
+  /** Delays the heartbeats until the body has arrived, because a client that is sending does not read. */
+  afterBody?: boolean
   /** The keep-alive line. A heartbeat by default. */
   heartbeatLine?: string
   /** Sends a result that is ready before the response has begun. JSON by default. */
@@ -54,24 +54,15 @@ export interface HeartbeatOptions<T = object> extends HeartbeatSettings {
   throws?: boolean
 }
 
-export function acceptsNdjson({ headers }: IncomingMessage): boolean {
-  return headers.accept?.includes(LINES_TYPE) === true
-}
-
-/** Resolves once the whole request body has arrived. */
-export function bodyReceived(req: IncomingMessage): Promise<void> {
-  return new Promise((resolve) => req.once('end', resolve))
-}
-
 /** Runs the work and sends its result or its error. */
 export async function sendWithHeartbeat<T extends object>(
   res: ServerResponse,
   work: (context: WorkContext) => Promise<T> | T,
   {
     heartbeat,
-    lines,
+    lines = res.req.headers.accept?.includes(LINES_TYPE) === true,
     onBug,
-    after,
+    afterBody = false,
     heartbeatLine = lines ? HEARTBEAT : '\n',
     send = sendJson,
     throws = false
@@ -96,8 +87,8 @@ export async function sendWithHeartbeat<T extends object>(
     if (waitMs === 0) begin()
     else timer = setTimeout(begin, waitMs)
   }
-  if (after === undefined) beginLater()
-  else void after.then(beginLater)
+  if (afterBody) res.req.once('end', beginLater)
+  else beginLater()
   let sentMs = Number.NEGATIVE_INFINITY
   const onProgress = (progress: object): void => {
     if (!lines || heartbeatTimer === undefined || performance.now() - sentMs < PROGRESS_MS) return

@@ -1,6 +1,6 @@
 /** Request and response streams on node:http, with backpressure and stall timeouts, and JSON errors. */
 
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { finished } from 'node:stream'
 import { diskError } from '@cairn/blocks/fs'
 import { freeNow } from '@cairn/blocks/hashing'
@@ -53,10 +53,20 @@ export function errorHeaders(error: CairnError): Record<string, string> {
   return {}
 }
 
+/** Sends a complete response. Without a length, some clients wait for the connection to close. */
+export function sendBody(
+  res: ServerResponse,
+  status: number,
+  type: string,
+  body: string | Buffer,
+  headers?: OutgoingHttpHeaders
+): void {
+  const bytes = typeof body === 'string' ? Buffer.from(body) : body
+  res.writeHead(status, { 'content-type': type, ...headers, 'content-length': bytes.length }).end(bytes)
+}
+
 export function sendJson(res: ServerResponse, value: unknown, status = 200): void {
-  const body = Buffer.from(toJson(value))
-  res.writeHead(status, { 'content-type': 'application/json', 'content-length': body.length })
-  res.end(body)
+  sendBody(res, status, CONTENT_TYPES.json, toJson(value))
 }
 
 /** Sends the error, or aborts a response that has begun, so that a truncated one never looks complete. */
@@ -219,22 +229,22 @@ export function watchSender(limitMs: number, onTimeout: () => void) {
   }
 }
 
-/** The whole body as JSON. @throws TOO_LARGE, BAD_REQUEST */
-export async function readJson(req: IncomingMessage, bytesMax: number): Promise<unknown> {
-  const parts: Uint8Array[] = []
+/** @throws TOO_LARGE */
+export async function* withSizeLimit(body: AsyncIterable<Uint8Array>, bytesMax: number) {
   let length = 0
-  for await (const part of readBody(req)) {
+  for await (const part of body) {
     length += part.length
     if (length > bytesMax) throw tooLarge(bytesMax)
-    parts.push(part)
+    yield part
   }
-  return parseJson(Buffer.concat(parts).toString())
 }
 
-/** @throws BAD_REQUEST */
-export function parseJson(text: string): unknown {
+/** @throws TOO_LARGE, BAD_REQUEST */
+export async function readJson(req: IncomingMessage, bytesMax: number): Promise<unknown> {
+  const parts: Uint8Array[] = []
+  for await (const part of withSizeLimit(readBody(req), bytesMax)) parts.push(part)
   try {
-    return JSON.parse(text)
+    return JSON.parse(Buffer.concat(parts).toString())
   } catch (cause) {
     throw new CairnError('BAD_REQUEST', 'the body is not JSON', { cause, hint: 'send one JSON object' })
   }

@@ -1,9 +1,11 @@
 /** Assets of the web UI, served with a Content-Security-Policy that allows only its own script. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { CairnError } from '@cairn/core'
 import { builtPage } from '@cairn/page'
+import { sendBody } from './streams.ts'
 
 const RULES = [
   "default-src 'none'",
@@ -26,13 +28,10 @@ export async function sendAsset(
   const file = (await builtPage()).find((one) => one.name === name)
   if (file === undefined) throw new CairnError('NOT_FOUND', 'the web UI has no such file', { hint: 'open /' })
   const useGzip = /\bgzip\b/.test(String(req.headers['accept-encoding'] ?? ''))
-  const body = useGzip ? await promisify(gzip)(file.text) : Buffer.from(file.text)
-  res.writeHead(200, {
-    'content-type': `${file.type}; charset=utf-8`,
-    'content-length': body.length,
+  const body = useGzip ? await promisify(gzip)(file.text) : file.text
+  sendBody(res, 200, `${file.type}; charset=utf-8`, body, {
     'content-security-policy': [...RULES, `img-src ${media}`, `media-src ${media}`].join('; '),
     vary: 'accept, accept-encoding',
     ...(useGzip ? { 'content-encoding': 'gzip' } : {})
   })
-  res.end(req.method === 'HEAD' ? undefined : body)
 }

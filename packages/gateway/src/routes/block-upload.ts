@@ -6,8 +6,8 @@ import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon 
 import { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import type { TrackedTransfer } from '../http/admission.ts'
-import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
-import { COPIED, readBody, tooLarge } from '../http/streams.ts'
+import { sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
+import { COPIED, readBody, tooLarge, withSizeLimit } from '../http/streams.ts'
 import type { MemoryLease } from '../http/upload-memory.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
@@ -27,15 +27,11 @@ export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/bloc
   body: 'car',
   response: outcome,
   run(request) {
-    const { server, req, res, params, query } = request
+    const { server, res, params, query } = request
     return server.bulk.admit(params.id, request, (transfer) => {
       const store = ({ signal }: WorkContext) =>
         receive(request, transfer, { ...putOptionsIn(query), signal })
-      return sendWithHeartbeat(res, store, {
-        ...server.heartbeat,
-        lines: acceptsNdjson(req),
-        after: bodyReceived(req)
-      })
+      return sendWithHeartbeat(res, store, { ...server.heartbeat, afterBody: true })
     })
   }
 })
@@ -51,7 +47,9 @@ async function receive(
   if (declared > bytesMax) throw tooLarge(bytesMax)
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
-  const body = await awaitFirstBytes(limited(withIdleTracking(readBody(req, COPIED), transfer), bytesMax))
+  const body = await awaitFirstBytes(
+    withIdleTracking(withSizeLimit(readBody(req, COPIED), bytesMax), transfer)
+  )
   const announcedBytes = Math.min(declared, BATCH_BYTES + BLOCK_BYTES_MAX)
   const memory = await server.bulk.uploadMemory.reserve(transfer, options.signal, announcedBytes)
   try {
@@ -100,15 +98,6 @@ async function* withIdleTracking(
     transfer.awaitClient()
   }
   transfer.resume()
-}
-
-async function* limited(body: AsyncIterable<Uint8Array>, bytesMax: number): AsyncGenerator<Uint8Array> {
-  let length = 0
-  for await (const part of body) {
-    length += part.length
-    if (length > bytesMax) throw tooLarge(bytesMax)
-    yield part
-  }
 }
 
 /** Hashes long blocks on other threads while the next are read. Each would hold the event loop for 3 ms. */

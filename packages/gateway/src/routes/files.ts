@@ -4,7 +4,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
 import { cid, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
 import * as z from 'zod'
-import { acceptsNdjson, bodyReceived, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
+import { sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
 import { parseAddress } from '../web/address.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
@@ -21,7 +21,7 @@ export const FILE_ROUTES = [
     body: 'files',
     response: z.object({ files: z.array(z.object({ name: text.optional(), cid, size: number })) }),
     run({ node, server, req, res, query }) {
-      const options = { ...server.heartbeat, lines: acceptsNdjson(req), after: bodyReceived(req) }
+      const options = { ...server.heartbeat, afterBody: true }
       return sendWithHeartbeat(res, (work) => storeFiles(node, req, query, work), options)
     }
   }),

@@ -3,11 +3,12 @@
  * pages in the user's browser (DNS rebinding as in CVE-2018-5702, cross-site forms) and against token
  * guessing. The only state is the failure count, whose clock is injected.
  */
+import type { IncomingMessage } from 'node:http'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Match, Principal, Route } from '@cairn/node/routes'
 import { createTokenCheck } from '../http/bearer-token.ts'
-import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
+import { hostName, isAddress, LOOPBACK, schemeOf } from '../http/host.ts'
 import { CONTENT_TYPES } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 
@@ -26,27 +27,14 @@ export interface GuardOptions {
   anyAddress?: boolean
 }
 
-/** The request fields that the guard checks. Header values are as in node:http. */
-export interface GuardedRequest {
-  /** `http` by default. */
-  scheme?: string
-  host: string | undefined
-  origin: string | undefined
-  authorization: string | undefined
-  contentType: string | undefined
-  address: string
-}
-
 export interface Guard {
   /** Host and Origin, for every request, known route or not. @throws FORBIDDEN */
-  checkOrigin(request: GuardedRequest): void
+  checkOrigin(req: IncomingMessage): void
   /**
    * Checks the token and content type for a route, and returns the principal if a token is required.
    * @throws UNAUTHORIZED, FORBIDDEN, BUSY, BAD_REQUEST
    */
-  authorize(request: GuardedRequest, match: Match): Principal | undefined
-  /** Whether a page of this origin, not our own, may read answers. */
-  isAllowedOrigin(origin: string | undefined): origin is string
+  authorize(req: IncomingMessage, match: Match): Principal | undefined
 }
 
 export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
@@ -54,35 +42,29 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
   const origins = new Set(options.origins)
   const { access } = options.node
   const checkToken = createTokenCheck(options.node, nowMs)
-  const isAllowedOrigin = (origin: string | undefined): origin is string =>
-    origin !== undefined && (origins.has(origin) || access.origins.has(origin))
 
   return {
-    isAllowedOrigin,
-    checkOrigin({ scheme = 'http', host, origin }) {
+    checkOrigin(req) {
+      const { host, origin } = req.headers
       const name = hostName(host)
       if (name === undefined || !(hosts.has(name) || (options.anyAddress && isAddress(name)))) {
         throw new CairnError('FORBIDDEN', `this node does not answer to the host ${quoted(host)}`, {
           hint: 'use its IP address, or add the name to its `hostname` setting'
         })
       }
+      if (origin === undefined || origins.has(origin) || access.origins.has(origin)) return
       // `null` (a sandboxed frame, a file) is foreign too
-      if (
-        origin === undefined ||
-        origin.toLowerCase() === `${scheme}://${host?.toLowerCase()}` ||
-        isAllowedOrigin(origin)
-      )
-        return
+      if (origin.toLowerCase() === `${schemeOf(req)}://${host?.toLowerCase()}`) return
       throw new CairnError('FORBIDDEN', `pages of ${quoted(origin)} may not use this node`, {
         hint: 'if you trust that page, allow it: cairn origin add https://…'
       })
     },
-    authorize(request, match) {
+    authorize(req, match) {
       const { access, may: scopes } = match.route
       const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
-      const principal = needsToken ? checkToken(request) : undefined
+      const principal = needsToken ? checkToken(req) : undefined
       if (principal !== undefined) checkScope(principal, scopes, targetName(match))
-      checkContentType(request.contentType, match.route)
+      checkContentType(req.headers['content-type'], match.route)
       return principal
     }
   }

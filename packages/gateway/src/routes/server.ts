@@ -1,7 +1,8 @@
 /** Routes about the server itself: the web UI, health checks, the API's description, and metrics. */
-import type { ServerResponse } from 'node:http'
+
 import { flag, number, text } from '@cairn/node/routes'
 import * as z from 'zod'
+import { sendBody } from '../http/streams.ts'
 import { METRICS_TYPE } from './metrics.ts'
 import { describeApi } from './openapi.ts'
 import { jsonRoute, streamRoute } from './route.ts'
@@ -52,14 +53,14 @@ export const SERVER_ROUTES = [
     async run({ node, server, res }) {
       const { PAGE_POLICY, pageOf } = await import('./openapi-html.ts') // on demand, for a faster start
       res.setHeader('content-security-policy', PAGE_POLICY)
-      sendText(res, 'text/html; charset=utf-8', pageOf(describeApi(server.routes, node.version)))
+      sendBody(res, 200, 'text/html; charset=utf-8', pageOf(describeApi(server.routes, node.version)))
     }
   }),
   streamRoute('metrics', 'GET /metrics', {
     summary: 'Prometheus metrics.',
     access: 'read',
     response: { contentType: 'text/plain' },
-    run: async ({ server, res }) => sendText(res, METRICS_TYPE, await server.metrics.text())
+    run: async ({ server, res }) => sendBody(res, 200, METRICS_TYPE, await server.metrics.text())
   }),
   jsonRoute('history', 'GET /v1/history', {
     summary: "Reports this node's disk usage and requests for each minute of the last day.",
@@ -70,8 +71,3 @@ export const SERVER_ROUTES = [
     run: ({ server }) => ({ samples: server.history.samples() })
   })
 ]
-
-function sendText(res: ServerResponse, contentType: string, body: string): void {
-  res.writeHead(200, { 'content-type': contentType, 'content-length': Buffer.byteLength(body) })
-  res.end(body)
-}

@@ -1,23 +1,24 @@
 /** Bucket operations: list, create, head, location and delete. */
+
 import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { allowsBucket } from './actions.ts'
-import { escapeBucketName, isBucketName } from './address.ts'
+import { escapeBucketName, isBucketName, queryValue } from './address.ts'
 import { authorize } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
-import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings } from './settings-change.ts'
 import { BUCKET_TAGS_MAX, readTagList, type Tags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 
 export async function listBuckets(request: S3Request): Promise<void> {
   const { s3, signed } = request
-  const prefix = queryOf(request, 'prefix') ?? ''
+  const prefix = queryValue(request, 'prefix') ?? ''
   const buckets = (await s3.buckets.list({ latest: true }))
     .filter(({ name }) => !isHidden(name) && allowsBucket(signed.access, name) && name.startsWith(prefix))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
@@ -37,10 +38,10 @@ function pageOf<T extends { name: string }>(
   buckets: readonly T[],
   request: S3Request
 ): { page: readonly T[]; next: string | undefined } {
-  const limit = Number(queryOf(request, 'max-buckets') ?? 10_000)
+  const limit = Number(queryValue(request, 'max-buckets') ?? 10_000)
   if (!(Number.isInteger(limit) && limit >= 1 && limit <= 10_000))
     throw new S3Error('InvalidArgument', 'max-buckets must be an integer from 1 to 10000.')
-  const after = Buffer.from(queryOf(request, 'continuation-token') ?? '', 'base64url').toString()
+  const after = Buffer.from(queryValue(request, 'continuation-token') ?? '', 'base64url').toString()
   const rest = buckets.filter(({ name }) => name > after)
   const page = rest.slice(0, limit)
   const next = rest.length > limit ? Buffer.from(page.at(-1)?.name ?? '').toString('base64url') : undefined

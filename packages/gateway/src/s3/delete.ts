@@ -2,17 +2,18 @@
  * DeleteObject and DeleteObjects. Deleting what does not exist succeeds. In a versioned bucket a delete
  * without a version id adds a delete marker.
  */
+
 import { NULL_VERSION } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Applied, Change, StoredObject } from '@cairn/node'
 import { plainEtag } from '../http/conditions.ts'
-import { KEY_BYTES_MAX } from './address.ts'
+import { KEY_BYTES_MAX, queryValue } from './address.ts'
 import { authorize } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
 import { changeOne } from './conditions.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import { bypassOf } from './object-lock.ts'
-import { headerOf, queryOf, type S3Request, sendEmpty, sendXml } from './request.ts'
+import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { checkVersionId, lookUpVersion, MARKER_HEADER, newVersionId, setVersionHeader } from './versions.ts'
 import { childText, element, maybe, readXml, type Xml, type XmlElement } from './xml.ts'
 
@@ -30,7 +31,7 @@ interface Target {
 
 export async function deleteObject(request: S3Request): Promise<void> {
   const etag = headerOf(request, 'if-match')
-  const versionId = queryOf(request, 'versionId')
+  const versionId = queryValue(request, 'versionId')
   const markerId = await remove(request, await bypassOf(request), {
     key: request.key,
     versionId,

@@ -1,7 +1,9 @@
 /** Health paths of the S3 port, under Cairn's and MinIO's names. They need no key. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError } from '@cairn/core'
 import type { Readiness } from '../http/readiness.ts'
+import { sendBody } from '../http/streams.ts'
 
 const PATH = /^\/(?:(healthz|readyz)$|minio\/health\/(live|ready|cluster|cluster\/read)(?:\?|$))/
 
@@ -24,11 +26,5 @@ export async function sendHealth(res: ServerResponse, check: Readiness | undefin
     status = 503
     text = error.message
   }
-  const body = Buffer.from(`${text}\n`)
-  res.writeHead(status, {
-    'content-type': 'text/plain; charset=utf-8',
-    'cache-control': 'no-store',
-    'content-length': body.length
-  })
-  res.end(body)
+  sendBody(res, status, 'text/plain; charset=utf-8', `${text}\n`, { 'cache-control': 'no-store' })
 }

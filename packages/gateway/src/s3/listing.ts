@@ -1,10 +1,11 @@
 /** Paginated listings: ListObjectsV2 and ListObjects. */
+
 import type { Page, StoredObject } from '@cairn/node'
-import { encode, escapeBucketName } from './address.ts'
+import { encode, escapeBucketName, queryValue } from './address.ts'
 import { OWNER } from './authorization.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { S3Error } from './errors.ts'
-import { numberOf, queryOf, type S3Request, sendXml } from './request.ts'
+import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, maybe, type Xml } from './xml.ts'
 
 /** The most entries of one page. S3's own limit. */
@@ -19,7 +20,7 @@ export function keyWriter(request: S3Request): {
   write: (key: string) => string
   encodingElement: Xml | undefined
 } {
-  const type = queryOf(request, 'encoding-type')
+  const type = queryValue(request, 'encoding-type')
   if (type === undefined || type === '') return { write: (key) => key, encodingElement: undefined }
   if (type !== 'url') throw new S3Error('InvalidArgument', 'encoding-type must be url.')
   return { write: (key) => encode(key, '/'), encodingElement: element('EncodingType', type) }
@@ -43,8 +44,8 @@ async function listed(
 ): Promise<Listed> {
   const { s3, bucket, signal } = request
   const { write, encodingElement } = keyWriter(request)
-  const prefix = queryOf(request, 'prefix')
-  const delimiter = queryOf(request, 'delimiter')
+  const prefix = queryValue(request, 'prefix')
+  const delimiter = queryValue(request, 'delimiter')
   const limit = numberOf(request, 'max-keys', PAGE_MAX, PAGE_MAX)
   const found = await s3.buckets.page(bucket, {
     limit: Math.max(limit, 1), // at least one, so that a missing bucket is detected
@@ -76,11 +77,11 @@ function markerOf(entry: Page['entries'][number]): string {
 }
 
 export async function listObjectsV2(request: S3Request): Promise<void> {
-  const token = queryOf(request, 'continuation-token')
-  const startAfter = queryOf(request, 'start-after')
+  const token = queryValue(request, 'continuation-token')
+  const startAfter = queryValue(request, 'start-after')
   const list = await listed(request, token ? readToken(token) : startAfter)
   const { page, next, echoed, write } = list
-  const withOwner = queryOf(request, 'fetch-owner') === 'true'
+  const withOwner = queryValue(request, 'fetch-owner') === 'true'
   sendXml(request, 'ListBucketResult', [
     ...echoed,
     element('KeyCount', page.entries.length),
@@ -92,7 +93,7 @@ export async function listObjectsV2(request: S3Request): Promise<void> {
 }
 
 export async function listObjects(request: S3Request): Promise<void> {
-  const marker = queryOf(request, 'marker')
+  const marker = queryValue(request, 'marker')
   // botocore decodes every key of this response except the prefix.
   const list = await listed(request, marker, (prefix) => prefix)
   const { next, echoed, write } = list

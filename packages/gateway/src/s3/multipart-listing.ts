@@ -1,5 +1,5 @@
 /** ListMultipartUploads and ListParts. */
-import { escapeBucketName } from './address.ts'
+import { escapeBucketName, queryValue } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { keyWriter, owner, PAGE_MAX } from './listing.ts'
@@ -11,7 +11,7 @@ import {
   uploadKey,
   uploadsOf
 } from './multipart-state.ts'
-import { numberOf, queryOf, type S3Request, sendXml } from './request.ts'
+import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, type Xml } from './xml.ts'
 
 type Entry = { upload: Upload } | { prefix: string }
@@ -24,18 +24,18 @@ export async function listMultipartUploads(request: S3Request): Promise<void> {
   const { entries, more } = await entriesOf(request, limit)
   const last = entries.at(-1)
   const next = last === undefined || !more ? undefined : last
-  const delimiter = queryOf(request, 'delimiter')
+  const delimiter = queryValue(request, 'delimiter')
   sendXml(request, 'ListMultipartUploadsResult', [
     element('Bucket', escapeBucketName(bucket)),
-    element('KeyMarker', write(queryOf(request, 'key-marker') ?? '')),
-    element('UploadIdMarker', queryOf(request, 'upload-id-marker') ?? ''),
+    element('KeyMarker', write(queryValue(request, 'key-marker') ?? '')),
+    element('UploadIdMarker', queryValue(request, 'upload-id-marker') ?? ''),
     ...(next === undefined
       ? []
       : [
           element('NextKeyMarker', write('upload' in next ? next.upload.key : next.prefix)),
           element('NextUploadIdMarker', 'upload' in next ? next.upload.id : '')
         ]),
-    element('Prefix', write(queryOf(request, 'prefix') ?? '')),
+    element('Prefix', write(queryValue(request, 'prefix') ?? '')),
     delimiter ? element('Delimiter', write(delimiter)) : undefined,
     element('MaxUploads', limit),
     encodingElement,
@@ -61,10 +61,10 @@ function renderEntry(entry: Entry, write: (key: string) => string): Xml {
 /** Groups by the delimiter here, because the stored keys end in an upload id that must not be searched. */
 async function entriesOf(request: S3Request, limit: number): Promise<{ entries: Entry[]; more: boolean }> {
   const { s3, bucket } = request
-  const prefix = queryOf(request, 'prefix') ?? ''
-  const delimiter = queryOf(request, 'delimiter')
-  const keyMarker = queryOf(request, 'key-marker') ?? ''
-  const idMarker = queryOf(request, 'upload-id-marker') ?? ''
+  const prefix = queryValue(request, 'prefix') ?? ''
+  const delimiter = queryValue(request, 'delimiter')
+  const keyMarker = queryValue(request, 'key-marker') ?? ''
+  const idMarker = queryValue(request, 'upload-id-marker') ?? ''
   const entries: Entry[] = []
   let group: string | undefined
   // A key marker alone skips all uploads of that key; every id sorts before `g`.
@@ -82,7 +82,7 @@ async function entriesOf(request: S3Request, limit: number): Promise<{ entries: 
 
 export async function listParts(request: S3Request): Promise<void> {
   const { s3, bucket, key } = request
-  const id = queryOf(request, 'uploadId') ?? ''
+  const id = queryValue(request, 'uploadId') ?? ''
   const { headers } = await findUpload(s3.buckets, bucket, { key, id })
   const limit = numberOf(request, 'max-parts', PAGE_MAX, PAGE_MAX)
   const after = numberOf(request, 'part-number-marker', 0, 99_999)

@@ -5,7 +5,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
 import { schemeOf } from '../http/host.ts'
-import { escapeBucketName } from './address.ts'
+import { escapeBucketName, queryValue } from './address.ts'
 import { openBody, openChecksums, readAll } from './body.ts'
 import {
   ALGORITHMS,
@@ -52,15 +52,7 @@ import {
 } from './objects.ts'
 import { writePartChecksums } from './part-checksums.ts'
 import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
-import {
-  headerOf,
-  inlinePayloadOf,
-  queryOf,
-  type S3Request,
-  sendEmpty,
-  sendXml,
-  withStoredFile
-} from './request.ts'
+import { headerOf, inlinePayloadOf, type S3Request, sendEmpty, sendXml, withStoredFile } from './request.ts'
 import { settingsOf } from './shared-snapshot.ts'
 import { newVersionId, reportNewVersion, setVersionHeader } from './versions.ts'
 import { childText, element, readXml, type XmlElement } from './xml.ts'
@@ -116,7 +108,7 @@ function algorithmOf({ headers }: StoredObject): { algorithm: Algorithm; type: C
 }
 
 function uploadOf(request: S3Request): { key: string; id: string } {
-  return { key: request.key, id: queryOf(request, 'uploadId') ?? '' }
+  return { key: request.key, id: queryValue(request, 'uploadId') ?? '' }
 }
 
 /** The upload that the request changes. @throws S3Error NoSuchUpload, AccessDenied */
@@ -128,7 +120,7 @@ async function requestedUpload(request: S3Request): Promise<StoredObject> {
 
 export async function uploadPart(request: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = request
-  const number = partNumber(queryOf(request, 'partNumber'))
+  const number = partNumber(queryValue(request, 'partNumber'))
   const { id } = uploadOf(request)
   const upload = await requestedUpload(request)
   const body = openBody(req, res, signed, { algorithm: algorithmOf(upload)?.algorithm })
@@ -143,7 +135,7 @@ export async function uploadPart(request: S3Request): Promise<void> {
 
 export async function uploadPartCopy(request: S3Request): Promise<void> {
   const { s3, bucket, signal } = request
-  const number = partNumber(queryOf(request, 'partNumber'))
+  const number = partNumber(queryValue(request, 'partNumber'))
   const { id } = uploadOf(request)
   const upload = await requestedUpload(request)
   checkCopyTarget(request.signed, upload)

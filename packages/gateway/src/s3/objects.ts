@@ -5,9 +5,9 @@ import { omitUndefined } from '@cairn/core'
 import type { Change, StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
-import { headerBytes } from '../http/stored-headers.ts'
+import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_HEADER, aclHeaders } from './acl-header.ts'
-import { decode, unescapeBucketName } from './address.ts'
+import { decode, queryValue, unescapeBucketName } from './address.ts'
 import { authorize } from './authorization.ts'
 import { type Body, openBody, openChecksums } from './body.ts'
 import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
@@ -24,7 +24,6 @@ import { parseRange, partOf } from './range.ts'
 import {
   headerOf,
   inlinePayloadOf,
-  queryOf,
   type S3Request,
   sendEmpty,
   sendSlowXml,
@@ -108,15 +107,8 @@ export function objectOf(
   return { ...attributes, cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: nowMs }
 }
 
-/** Query parameters that override response headers. */
-const OVERRIDES = [
-  'content-type',
-  'content-language',
-  'expires',
-  'cache-control',
-  'content-disposition',
-  'content-encoding'
-]
+/** The response headers that a `response-` query parameter overrides. */
+export const OVERRIDES = [...STORED_HEADERS, 'content-type']
 
 /** Answers GET and HEAD. */
 export async function getObject(request: S3Request): Promise<void> {
@@ -124,7 +116,7 @@ export async function getObject(request: S3Request): Promise<void> {
   const object = await requestedObject(request)
   // Tools send HEAD first, and its response could not say what is wrong.
   if (req.method !== 'HEAD') checkNotLost(object)
-  if (queryOf(request, 'versionId') === undefined) (await expirationReporter(request))(object)
+  if (queryValue(request, 'versionId') === undefined) (await expirationReporter(request))(object)
   const verdict = evaluateConditions(request, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')
@@ -139,7 +131,7 @@ export async function getObject(request: S3Request): Promise<void> {
   const headers = { ...headersOf(object, checksum && isFullObject), ...lockHeaders(object) }
   if (checksum && number !== undefined) Object.assign(headers, partChecksumHeaders(object, number))
   for (const name of OVERRIDES) {
-    const value = queryOf(request, `response-${name}`)
+    const value = queryValue(request, `response-${name}`)
     if (value) headers[name] = headerBytes(value)
   }
   if (status === 206 && range !== undefined)
@@ -174,7 +166,7 @@ interface RequestedBytes {
 }
 
 function requestedBytes(request: S3Request, object: StoredObject): RequestedBytes {
-  const text = queryOf(request, 'partNumber')
+  const text = queryValue(request, 'partNumber')
   if (text === undefined) {
     const isSame = matchesIfRange(headerOf(request, 'if-range'), object)
     const range = isSame ? parseRange(headerOf(request, 'range'), object.size) : undefined

@@ -30,11 +30,11 @@ import {
   putObjectRetention
 } from './object-lock.ts'
 import { deleteObjectTagging, getObjectTagging, putObjectTagging } from './object-tags.ts'
-import { copyObject, getObject, putObject } from './objects.ts'
+import { copyObject, getObject, OVERRIDES, putObject } from './objects.ts'
 import { postObject } from './post-object.ts'
 import type { S3Request } from './request.ts'
 import { SETTING_OPERATIONS } from './setting-operations.ts'
-import { getBucketSetting } from './settings.ts'
+import { FIXED_SETTING_OPERATIONS } from './settings.ts'
 import { listObjectVersions } from './version-listing.ts'
 
 export interface S3Operation {
@@ -58,18 +58,7 @@ export interface S3Operation {
 const LIST = ['prefix', 'delimiter', 'encoding-type']
 const VERSION = ['versionId']
 const READ = {
-  query: [
-    ...VERSION,
-    'partNumber',
-    ...[
-      'cache-control',
-      'content-disposition',
-      'content-encoding',
-      'content-language',
-      'content-type',
-      'expires'
-    ].map((name) => `response-${name}`)
-  ],
+  query: [...VERSION, 'partNumber', ...OVERRIDES.map((name) => `response-${name}`)],
   headers: ['checksum-mode']
 }
 const NEW_OBJECT = [
@@ -85,18 +74,6 @@ const NEW_OBJECT = [
 const BYPASS = 'bypass-governance-retention'
 const COPY = 'x-amz-copy-source'
 const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner']
-
-/** Settings that cannot be changed. Reading one returns its default, or S3's error for "not set". */
-const FIXED_SETTINGS = {
-  GetBucketAccelerateConfiguration: 'accelerate',
-  GetBucketEncryption: 'encryption',
-  GetBucketLogging: 'logging',
-  GetBucketNotificationConfiguration: 'notification',
-  GetBucketOwnershipControls: 'ownershipControls',
-  GetBucketReplication: 'replication',
-  GetBucketRequestPayment: 'requestPayment',
-  GetBucketWebsite: 'website'
-}
 
 /** Among rows with the same route, those with a selector come first. */
 export const S3_OPERATIONS: readonly S3Operation[] = [
@@ -151,12 +128,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     headers: ['bucket-object-lock-token'],
     run: putObjectLockConfiguration
   },
-  ...Object.entries(FIXED_SETTINGS).map(([name, setting]) => ({
-    name,
-    action: 'read-settings' as const,
-    route: `GET /bucket?${setting}`,
-    run: (request: S3Request) => getBucketSetting(request, setting)
-  })),
+  ...FIXED_SETTING_OPERATIONS,
   {
     name: 'ListObjects',
     action: 'list',

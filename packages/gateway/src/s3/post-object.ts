@@ -2,7 +2,9 @@
 
 import { createHmac } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
+import { schemeOf } from '../http/host.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
+import { sendBody } from '../http/streams.ts'
 import { ACL_HEADER } from './acl-header.ts'
 import { encode, escapeBucketName, KEY_BYTES_MAX } from './address.ts'
 import { authorizeRequest } from './authorization.ts'
@@ -145,9 +147,8 @@ function sendResult(request: S3Request, fields: Fields): void {
     sendEmpty(request, 303)
     return
   }
-  const scheme = 'encrypted' in req.socket ? 'https' : 'http'
   const path = `${hostBucket === undefined ? `/${encode(bucket)}` : ''}/${encode(key, '/')}`
-  const location = `${scheme}://${req.headers.host ?? ''}${path}`
+  const location = `${schemeOf(req)}://${req.headers.host ?? ''}${path}`
   res.setHeader('location', location)
   const status = fields.get('success_action_status')
   if (status !== '201') {
@@ -156,6 +157,5 @@ function sendResult(request: S3Request, fields: Fields): void {
   }
   const responseFields = Object.entries({ Location: location, Bucket: bucket, Key: key, ETag: etag })
   const { xml } = element('PostResponse', ...responseFields.map(([name, value]) => element(name, value)))
-  const body = Buffer.from(XML_DECLARATION + xml)
-  res.writeHead(201, { 'content-type': 'application/xml', 'content-length': body.length }).end(body)
+  sendBody(res, 201, 'application/xml', XML_DECLARATION + xml)
 }

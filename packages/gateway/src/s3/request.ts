@@ -1,6 +1,8 @@
 /** The parsed request that every operation receives, and functions that send its response. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Buckets, Change, Files, OpenBucket, StoredFile } from '@cairn/node'
+import { sendBody } from '../http/streams.ts'
 import type { Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error, toS3Error } from './errors.ts'
@@ -38,10 +40,6 @@ export interface S3Request extends Address {
   signal: AbortSignal
 }
 
-export function queryOf(request: S3Request, name: string): string | undefined {
-  return queryValue(request, name)
-}
-
 export function headerOf({ req }: S3Request, name: string): string | undefined {
   return headerText(req.headers, name)
 }
@@ -52,9 +50,7 @@ export function sendXml(
   contents: Parameters<typeof documentOf>[1][],
   status = 200
 ): void {
-  const body = Buffer.from(documentOf(name, ...contents))
-  res.writeHead(status, { 'content-type': 'application/xml', 'content-length': body.length })
-  res.end(body)
+  sendBody(res, status, 'application/xml', documentOf(name, ...contents))
 }
 
 /**
@@ -96,7 +92,7 @@ export function numberOf(
   defaultValue: number,
   max = Number.MAX_SAFE_INTEGER
 ): number {
-  const text = queryOf(request, name)
+  const text = queryValue(request, name)
   if (text === undefined || text === '') return defaultValue
   if (/^\d{1,10}$/.test(text)) return Math.min(Number(text), max)
   throw new S3Error('InvalidArgument', `${name} must be a non-negative integer.`, { ArgumentName: name })

@@ -9,7 +9,7 @@ import { type Buckets, createSemaphore, type Files, type StoredFile } from '@cai
 import { hostName } from '../http/host.ts'
 import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
 import type { Readiness } from '../http/readiness.ts'
-import { disconnectSignal } from '../http/streams.ts'
+import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { authenticate } from './authentication.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
@@ -241,10 +241,7 @@ function sendError(req: IncomingMessage, res: ServerResponse, error: S3Error): v
     element('HostId', 'cairn')
   ]
   const fields = [element('Code', error.code), element('Message', error.message)]
-  const body = Buffer.from(errorDocument(...fields, ...details, ...resourceFields))
-  // Without a length, some clients wait for the connection to close, even after a HEAD.
-  res.writeHead(error.status, { 'content-type': 'application/xml', 'content-length': body.length })
-  res.end(req.method === 'HEAD' ? undefined : body)
+  sendBody(res, error.status, 'application/xml', errorDocument(...fields, ...details, ...resourceFields))
 }
 
 interface Releases {

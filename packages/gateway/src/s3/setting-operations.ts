@@ -1,5 +1,7 @@
 /** The Get, Put and Delete operations of each stored bucket setting, as rows of the operation table. */
+
 import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
+import { sendBody } from '../http/streams.ts'
 import { openBody, readAll } from './body.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
@@ -105,10 +107,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     absent: 'NoSuchBucketPolicy',
     putStatus: 204,
     parse: (body) => new TextDecoder().decode(body),
-    send({ res }, policy) {
-      res.writeHead(200, { 'content-type': 'application/json', 'content-length': Buffer.byteLength(policy) })
-      res.end(policy)
-    }
+    send: ({ res }, policy) => sendBody(res, 200, 'application/json', policy)
   }),
   {
     name: 'GetBucketPolicyStatus',

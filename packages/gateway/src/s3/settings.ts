@@ -5,23 +5,26 @@ import { type S3Code, S3Error } from './errors.ts'
 import { type S3Request, sendXml } from './request.ts'
 import { element, type Xml } from './xml.ts'
 
-type Setting = { root: string; contents: Xml[] } | { code: S3Code }
-
-const SETTINGS: Readonly<Record<string, Setting>> = {
-  logging: { root: 'BucketLoggingStatus', contents: [] },
-  notification: { root: 'NotificationConfiguration', contents: [] },
-  accelerate: { root: 'AccelerateConfiguration', contents: [] },
-  requestPayment: { root: 'RequestPaymentConfiguration', contents: [element('Payer', 'BucketOwner')] },
-  website: { code: 'NoSuchWebsiteConfiguration' },
-  encryption: { code: 'ServerSideEncryptionConfigurationNotFoundError' },
-  replication: { code: 'ReplicationConfigurationNotFoundError' },
-  ownershipControls: { code: 'OwnershipControlsNotFoundError' }
+/** A row of the operation table. `fixed` is the default document, or S3's error for "not set". */
+function operation(name: string, subresource: string, fixed: { root: string; content?: Xml } | S3Code) {
+  const run = async (request: S3Request): Promise<void> => {
+    await bucketExists(request)
+    if (typeof fixed === 'object') return sendXml(request, fixed.root, [fixed.content])
+    throw new S3Error(fixed, `The bucket has no ${subresource}.`, { BucketName: request.bucket })
+  }
+  return { name, action: 'read-settings', route: `GET /bucket?${subresource}`, run } as const
 }
 
-export async function getBucketSetting(request: S3Request, name: string): Promise<void> {
-  await bucketExists(request)
-  const setting = SETTINGS[name] as Setting
-  if ('code' in setting)
-    throw new S3Error(setting.code, `The bucket has no ${name}.`, { BucketName: request.bucket })
-  sendXml(request, setting.root, setting.contents)
-}
+export const FIXED_SETTING_OPERATIONS = [
+  operation('GetBucketAccelerateConfiguration', 'accelerate', { root: 'AccelerateConfiguration' }),
+  operation('GetBucketEncryption', 'encryption', 'ServerSideEncryptionConfigurationNotFoundError'),
+  operation('GetBucketLogging', 'logging', { root: 'BucketLoggingStatus' }),
+  operation('GetBucketNotificationConfiguration', 'notification', { root: 'NotificationConfiguration' }),
+  operation('GetBucketOwnershipControls', 'ownershipControls', 'OwnershipControlsNotFoundError'),
+  operation('GetBucketReplication', 'replication', 'ReplicationConfigurationNotFoundError'),
+  operation('GetBucketRequestPayment', 'requestPayment', {
+    root: 'RequestPaymentConfiguration',
+    content: element('Payer', 'BucketOwner')
+  }),
+  operation('GetBucketWebsite', 'website', 'NoSuchWebsiteConfiguration')
+]

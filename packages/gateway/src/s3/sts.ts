@@ -1,5 +1,7 @@
 /** Refusal of STS and IAM requests, which clients send to the S3 endpoint, in their own error format. */
+
 import type { ServerResponse } from 'node:http'
+import { sendBody } from '../http/streams.ts'
 import { element } from './xml.ts'
 
 const MESSAGE =
@@ -8,6 +10,5 @@ const MESSAGE =
 
 export function refuseSts(res: ServerResponse): void {
   const error = element('Error', element('Code', 'InvalidAction'), element('Message', MESSAGE))
-  const body = Buffer.from(element('ErrorResponse', error).xml)
-  res.writeHead(400, { 'content-type': 'text/xml', 'content-length': body.length }).end(body)
+  sendBody(res, 400, 'text/xml', element('ErrorResponse', error).xml)
 }

@@ -1,4 +1,5 @@
 /** ListObjectVersions. */
+
 import {
   findVersion,
   groupVersions,
@@ -11,10 +12,10 @@ import {
 } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
-import { escapeBucketName } from './address.ts'
+import { escapeBucketName, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import { keyWriter, objectElements, owner, PAGE_MAX } from './listing.ts'
-import { numberOf, queryOf, type S3Request, sendXml } from './request.ts'
+import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, maybe, type Xml } from './xml.ts'
 
 type Entry = ObjectVersion | { prefix: string }
@@ -26,7 +27,7 @@ export async function listObjectVersions(request: S3Request): Promise<void> {
     'delimiter',
     'key-marker',
     'version-id-marker'
-  ].map((name) => queryOf(request, name))
+  ].map((name) => queryValue(request, name))
   const limit = numberOf(request, 'max-keys', PAGE_MAX, PAGE_MAX)
   const snapshot = await request.snapshot()
   const after = await positionOf(snapshot, keyMarker, versionMarker)

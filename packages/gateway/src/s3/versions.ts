@@ -1,4 +1,5 @@
 /** Object versions in requests: finding the one that a request names, adding one, and amending one. */
+
 import { randomBytes } from 'node:crypto'
 import {
   type Amendment,
@@ -12,8 +13,9 @@ import {
 } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Applied, OpenBucket, StoredObject } from '@cairn/node'
+import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
-import { queryOf, type S3Request } from './request.ts'
+import type { S3Request } from './request.ts'
 
 export const VERSION_HEADER = 'x-amz-version-id'
 export const MARKER_HEADER = 'x-amz-delete-marker'
@@ -52,7 +54,7 @@ export function noSuchObject(key: string, versionId: string | undefined): S3Erro
  */
 export async function requestedObject(request: S3Request): Promise<StoredObject> {
   const { key, res } = request
-  const versionId = checkVersionId(queryOf(request, 'versionId'))
+  const versionId = checkVersionId(queryValue(request, 'versionId'))
   const found = await lookUpVersion(await request.snapshot(), key, versionId)
   if (found === undefined) {
     res.setHeader(MARKER_HEADER, 'false')
@@ -85,7 +87,7 @@ export async function amendObject(
   const { s3, bucket, key } = request
   // The version that the response names is amended, even if another has become current meanwhile.
   const { version } = await requestedObject(request)
-  const versionId = version?.id ?? queryOf(request, 'versionId')
+  const versionId = version?.id ?? queryValue(request, 'versionId')
   try {
     await s3.buckets.change(bucket, [{ key, amend, ...omitUndefined({ versionId }), ...options }])
   } catch (error) {

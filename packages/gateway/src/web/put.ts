@@ -4,13 +4,7 @@ import { CairnError, fromRefName } from '@cairn/core'
 import { bucketIn, changeObject } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
-import {
-  acceptsNdjson,
-  bodyReceived,
-  type HeartbeatSettings,
-  sendWithHeartbeat,
-  type WorkContext
-} from '../http/heartbeat.ts'
+import { type HeartbeatSettings, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
 import { COPIED, readBody, sendJson } from '../http/streams.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
@@ -28,7 +22,7 @@ export interface WriteRequest {
 export async function changeFile(site: WritableSite, address: Address, request: WriteRequest): Promise<void> {
   const { req, res, heartbeat } = request
   const destination = destinationOf(address)
-  const options = { ...heartbeat, lines: acceptsNdjson(req), throws: true }
+  const options = { ...heartbeat, throws: true }
   if (req.method === 'DELETE') {
     const remove = async (): Promise<object> => {
       await changeObject(site.buckets, bucketIn(destination), {
@@ -44,7 +38,7 @@ export async function changeFile(site: WritableSite, address: Address, request: 
     sendJson(res, result)
   }
   const put = ({ signal }: WorkContext): Promise<PutResult> => putFile(site, destination, request, signal)
-  return sendWithHeartbeat(res, put, { ...options, after: bodyReceived(req), send })
+  return sendWithHeartbeat(res, put, { ...options, afterBody: true, send })
 }
 
 function sendNothing(res: ServerResponse): void {

@@ -7,7 +7,7 @@ import { isInlined } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { originOf, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
-import { type Bearer, createTokenCheck } from '../http/bearer-token.ts'
+import { createTokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import {
@@ -19,7 +19,7 @@ import {
   rejectMalformedRequests
 } from '../http/listen.ts'
 import { SANDBOX } from '../http/sandbox.ts'
-import { disconnectSignal, errorHeaders, toCairnError } from '../http/streams.ts'
+import { disconnectSignal, errorHeaders, sendBody, toCairnError } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
 import { createLimiter, type Limiter } from './admission.ts'
@@ -56,7 +56,7 @@ interface ServerState {
   site: Site
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
-  checkToken: (request: Bearer) => Principal
+  checkToken: (req: IncomingMessage) => Principal
   limitReads: Limiter
   /** Separate from reads, so that stalled uploads delay no download. */
   limitWrites: Limiter
@@ -125,9 +125,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   } else if (method === 'GET' || method === 'HEAD')
     await state.limitReads(res, signal, () => read(state, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
-    const { authorization } = req.headers
-    const principal = state.checkToken({ authorization, address: req.socket.remoteAddress ?? '' })
-    checkScope(principal, ['name'], address.root.name)
+    checkScope(state.checkToken(req), ['name'], address.root.name)
     const change = { req, res, nowMs: Date.now(), heartbeat: state.heartbeat }
     await state.limitWrites(res, signal, () => changeFile(state.site, address, change))
   } else {
@@ -209,13 +207,8 @@ function sendRefusal(
     res.destroy()
     return
   }
-  const body = Buffer.from(asJson ? JSON.stringify({ error }) : `${message}\n`)
+  const body = asJson ? JSON.stringify({ error }) : `${message}\n`
   for (const name of ['content-disposition', 'etag', 'last-modified']) res.removeHeader(name)
-  res.writeHead(status, {
-    'content-type': asJson ? 'application/json' : 'text/plain; charset=utf-8',
-    'cache-control': 'no-store',
-    ...headers,
-    'content-length': body.length
-  })
-  res.end(body)
+  const type = asJson ? 'application/json' : 'text/plain; charset=utf-8'
+  sendBody(res, status, type, body, { 'cache-control': 'no-store', ...headers })
 }
