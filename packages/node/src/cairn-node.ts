@@ -98,7 +98,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     revokeInvites: (options) => revokeInvites(shell, options),
     expel: (node, options) => expelNode(shell, node, options),
     announceHttp(http) {
-      if (transport.isAmongStrangers()) return
+      if (transport.hasUntrustedPeers()) return
       // validate here, so that the caller gets the error; in the event loop it would stop the node
       checkMetadata({ ...core.placementRecord, http })
       shell.dispatch({ type: 'describe', metadata: { http } })
@@ -326,7 +326,7 @@ function peersOf(shell: Shell): ReturnType<CairnNode['peers']> {
     const isGone = member.state !== 'alive' && member.state !== 'leaving'
     const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
     // clients fetch blocks from this URL, so an untrusted peer could direct them into the local network
-    if (!self && transport.isAmongStrangers()) member.http = undefined
+    if (!self && transport.hasUntrustedPeers()) member.http = undefined
     return {
       ...member,
       version: withoutFeatures(member.version),

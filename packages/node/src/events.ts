@@ -10,7 +10,7 @@ import {
 import { throttleLog } from './base/log-throttle.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
 import { outdatedPeer } from './net/handshake-errors.ts'
-import type { Found } from './net/joining.ts'
+import type { DiscoveredPeers } from './net/joining.ts'
 import type { TransportEvents } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
@@ -27,7 +27,7 @@ const SILENT_MS = 10_000
 export function transportEvents(to: {
   dispatch(event: CoreEvent): void
   log: Shell['log']
-  found: Found
+  found: DiscoveredPeers
   crypto: Pick<Crypto, 'verify'>
   /** The running node. Undefined while it starts. */
   shell(): TransportEventsDeps | undefined

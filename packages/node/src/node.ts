@@ -35,9 +35,9 @@ import { isPublic } from './home/network.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
 import {
-  keptMembers,
   networkToMake,
   resolveSettings,
+  savedMembers,
   stableListen,
   warnIfIgnored
 } from './home/startup-settings.ts'
@@ -46,9 +46,9 @@ import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/siblings.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import { announceAddressChanges, foundPeers, joinNetwork, otherSeeds } from './net/joining.ts'
+import { announceAddressChanges, createDiscoveredPeers, joinNetwork, otherSeeds } from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
-import { timeoutsOf } from './net/timeouts.ts'
+import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
@@ -78,7 +78,7 @@ export function createNode(input: NodeOptions): Promise<CairnNode> {
 /** Fault injection hooks, for testing how other nodes cope with a misbehaving one. */
 export interface FaultHooks {
   serve?: (honest: BulkServer, shell: () => Shell) => BulkServer
-  servedOn?: (channel: ByteChannel) => ByteChannel
+  wrapChannel?: (channel: ByteChannel) => ByteChannel
   perform?: (shell: Shell, action: CoreAction) => void
 }
 
@@ -129,9 +129,9 @@ async function start(
   const created = known ?? networkToMake(options)
   warnIfIgnored(options, known, notices)
   const { credentials, addresses: input } = joinNetwork.credentials(created, options.join)
-  const expected = { isNamed: credentials.id !== undefined, isDiscovering: options.mdns === true }
+  const expected = { hasNetworkId: credentials.id !== undefined, isDiscovering: options.mdns === true }
   const settings = await resolveSettings(options, { home, notes: notices, isPublic: isPublic(credentials) })
-  const members = await keptMembers(home, notices)
+  const members = await savedMembers(home, notices)
   const events = broadcast<NodeEvent>((count) => {
     return { type: 'log', level: 'warn', text: `${count} events were dropped: read faster`, atMs: Date.now() }
   })
@@ -157,7 +157,7 @@ async function start(
     there
   })
   const { store, damage, scrub } = disk
-  const found = foundPeers()
+  const found = createDiscoveredPeers()
   // runs after the transport has closed, so that no new work arrives
   ending.add(async () => shell && withinLimit(shell.drained()))
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
@@ -174,7 +174,7 @@ async function start(
     privateAdmission,
     local: settings.local,
     mdns: options.mdns ?? false,
-    timeoutFactor: timeoutsOf(options.config),
+    timeoutFactor: timeoutFactorOf(options.config),
     bulkPort: options.bulkPort,
     on: {
       ...on,
@@ -184,9 +184,9 @@ async function start(
         if (shell !== undefined) shareForgotten(shell, peer)
       }
     },
-    answererOf: (subject) => countingResponder(rpcHandlers.get(subject), counters),
+    responderOf: (subject) => countingResponder(rpcHandlers.get(subject), counters),
     bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
-    ...(ways.servedOn === undefined ? {} : { servedOn: ways.servedOn })
+    ...(ways.wrapChannel === undefined ? {} : { wrapChannel: ways.wrapChannel })
   })
   ending.add(() => withinLimit(transport.close()))
   const gatekeeper = privateAdmission?.gatekeeper
@@ -197,7 +197,7 @@ async function start(
   }
   notices.push(...transport.notes)
   // Without a network id, whichever network answers at a seed would be joined.
-  const contacts = [...input, ...(expected.isNamed ? otherSeeds(settings.seeds, transport) : [])]
+  const contacts = [...input, ...(expected.hasNetworkId ? otherSeeds(settings.seeds, transport) : [])]
   const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts
   const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, expected))
   const backlog = createBlockBacklog(store, {

@@ -40,7 +40,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'seek-address': ({ outside }) => outside.seek(),
   async reach({ transport, dispatch }, { peer, addresses }) {
     // For a peer that cannot be dialled, use the observed address of its connection.
-    const address = (await transport.reach(peer, addresses)) ?? transport.hostOf(peer)
+    const address = (await transport.probeAddresses(peer, addresses)) ?? transport.hostOf(peer)
     dispatch({ type: 'reached', peer, address })
   },
   member(shell, { member, was }) {

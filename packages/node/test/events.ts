@@ -2,7 +2,7 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { transportEvents } from '../src/events.ts'
-import { foundPeers } from '../src/net/joining.ts'
+import { createDiscoveredPeers } from '../src/net/joining.ts'
 
 const events = suite('events')
 
@@ -11,7 +11,7 @@ events('a peer that was refused is named once in the warning', () => {
   const { rejected } = transportEvents({
     dispatch: () => assert.unreachable(),
     log: (_level, text) => void output.push(text),
-    found: foundPeers(),
+    found: createDiscoveredPeers(),
     crypto: { verify: () => true },
     shell: () => undefined
   })

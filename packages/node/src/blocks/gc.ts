@@ -18,7 +18,7 @@ import {
 import type { ClaimHead, Entry } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
-import type { Got } from '../net/bulk.ts'
+import type { FetchedBlock } from '../net/bulk.ts'
 import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { heldByDownloads } from './download-holds.ts'
@@ -33,7 +33,7 @@ type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?:
 /** Every request gets an answer, because the core waits for it. */
 export async function takeClaims(shell: GcDeps, action: ActionOf<'take-claims'>): Promise<void> {
   const { transfer, from, keys, tombstoneAgeMs } = action
-  const results: Got[] = []
+  const results: FetchedBlock[] = []
   const exhausted = new Set<BlockKey>()
   try {
     await shell.transport.fetchBlocks(from, keys, {
@@ -61,9 +61,9 @@ const CLAIM_WINDOWS_MAX = 512
  * shared block, such as the root of every empty bucket, would otherwise need one anti-entropy round per
  * window.
  */
-async function withAllProofs(shell: GcDeps, from: PeerId, first: Got): Promise<Got> {
+async function withAllProofs(shell: GcDeps, from: PeerId, first: FetchedBlock): Promise<FetchedBlock> {
   const proofs = new Map<string, Uint8Array>()
-  const onBlock = (got: Got): void => {
+  const onBlock = (got: FetchedBlock): void => {
     for (const proof of got.proofs) proofs.set(Buffer.from(proof).toString('latin1'), proof)
   }
   onBlock(first)
@@ -82,7 +82,7 @@ interface Source extends Pick<ActionOf<'take-claims'>, 'from' | 'tombstoneAgeMs'
 /** Stores validly signed claims in one write. Live claims on blocks that are not held are dropped. */
 async function storeClaims(
   shell: GcDeps,
-  results: readonly Got[],
+  results: readonly FetchedBlock[],
   { from, tombstoneAgeMs, exhausted }: Source
 ): Promise<Outcomes> {
   const outcomes: Outcomes = new Map()

@@ -11,7 +11,7 @@ import {
   slotOf
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import type { Got } from '../net/bulk.ts'
+import type { FetchedBlock } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type ClaimCheckDeps = Pick<Shell, 'network' | 'crypto' | 'trusted' | 'nameOf' | 'log'>
@@ -53,7 +53,7 @@ async function claimsAt(shell: KnownClaimsDeps, holder: PeerId, key: BlockKey): 
 }
 
 /** The claims that came with a block and have a good signature. */
-export function checkedClaims(shell: ClaimCheckDeps, got: Got, from: PeerId): HeldClaim[] {
+export function checkedClaims(shell: ClaimCheckDeps, got: FetchedBlock, from: PeerId): HeldClaim[] {
   const { network, crypto, trusted } = shell
   const claims: HeldClaim[] = []
   for (const proof of got.proofs) {

@@ -10,7 +10,7 @@ import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import { reasonOf } from '../channels/frame.ts'
-import type { Got } from '../net/bulk.ts'
+import type { FetchedBlock } from '../net/bulk.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Reads } from '../shell/subsystems.ts'
@@ -213,7 +213,7 @@ function startTransfer(state: State, action: Fetch): void {
 async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promise<string | undefined> {
   const storing = new Map<Promise<void>, number>()
   let bytes = 0
-  const onBlock = async (got: Got): Promise<void> => {
+  const onBlock = async (got: FetchedBlock): Promise<void> => {
     const size = got.bytes?.length ?? 0
     const done: Promise<void> = takeBlock(state, action, got).finally(() => {
       bytes -= size
@@ -237,7 +237,7 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
 }
 
 /** Verifies a block, delivers it to its readers, stores it if it is a repair, and reports to core. */
-async function takeBlock(state: State, action: Fetch, got: Got): Promise<void> {
+async function takeBlock(state: State, action: Fetch, got: FetchedBlock): Promise<void> {
   const shell = state.shell()
   const { transfer, from, purpose } = action
   const { key, bytes } = got
@@ -325,7 +325,7 @@ function repairs(shell: () => ReadsDeps) {
 }
 
 /** Why the holder did not give the block. An entry without bytes has the reason in place of a proof. */
-function absenceReason({ proofs: [why] }: Got): string {
+function absenceReason({ proofs: [why] }: FetchedBlock): string {
   return why === undefined || why.length === 0 ? ABSENT : reasonOf(Buffer.from(why).toString())
 }
 

@@ -47,7 +47,6 @@ export function usableAddresses(advertised: readonly string[], seen: Multiaddr):
   return read.filter((address) => isLoopback(seen) || !isLoopback(address)).map(withoutPeer)
 }
 
-/** The user-facing error for a failed dial. */
 export function dialError(cause: unknown, addresses: readonly Multiaddr[]): CairnError {
   if (CairnError.is(cause)) return cause
   const where = addresses.map(String).join(', ')

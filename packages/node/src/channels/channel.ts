@@ -30,10 +30,9 @@ export interface ByteChannel {
   send(parts: Parts): Promise<void>
   /**
    * Fills `target`. Resolves with false if the stream ends cleanly before the first byte. One call at a time.
-   * @param patient allows unlimited silence before the first byte, as between frames
+   * @param mayIdle allows unlimited silence before the first byte, as between frames
    */
-  fill(target: Uint8Array, patient?: boolean): Promise<boolean>
-  /** Reads bytes and drops them. */
+  fill(target: Uint8Array, mayIdle?: boolean): Promise<boolean>
   skip(bytes: number): Promise<void>
   close(): Promise<void>
   abort(reason: Error): void
@@ -114,16 +113,17 @@ export function makeChannel(
     },
     gone: gone.signal,
     send(parts) {
-      const mine = tail.then(async () => {
+      const sending = tail.then(async () => {
         for (const chunk of chunksOf(partsOf(parts))) await write(chunk)
       })
-      tail = mine.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
-      return mine
+      tail = sending.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
+      return sending
     },
-    fill: (target, patient) => incoming.fill(target, patient),
+    fill: (target, mayIdle) => incoming.fill(target, mayIdle),
     async skip(bytes) {
-      const scrap = new Uint8Array(Math.min(bytes, READ_AHEAD_BYTES_LOW))
-      for (let left = bytes; left > 0; left -= scrap.length) await incoming.fill(scrap.subarray(0, left))
+      const discarded = new Uint8Array(Math.min(bytes, READ_AHEAD_BYTES_LOW))
+      for (let left = bytes; left > 0; left -= discarded.length)
+        await incoming.fill(discarded.subarray(0, left))
     },
     async close() {
       await tail

@@ -41,7 +41,7 @@ const LENGTH_BYTES = 4
  * Small parts up to this total share one buffer, so retaining one retains all. A larger block gets its own
  * buffer, which hashing workers can access.
  */
-const TOGETHER_BYTES_MAX = 64 * 1024 - 1
+const SHARED_BUFFER_BYTES_MAX = 64 * 1024 - 1
 
 /** A block to send, or only claims on it. */
 export interface OutEntry {
@@ -79,7 +79,6 @@ const message = union(
     blocks: struct({ id: varint, entries: listing }),
     /** Flow control: the receiver has consumed this many bytes of a request. */
     credit: struct({ id: varint, bytes: varint }),
-    /** Cancels a request. */
     cancel: struct({ id: varint }),
     /** The request cannot be served. */
     failed: struct({ id: varint, reason: text(REASON_BYTES_MAX) }),
@@ -183,7 +182,7 @@ async function readParts(channel: ByteChannel, lengths: readonly number[]): Prom
   for (let from = 0; from < lengths.length; ) {
     let to = from
     let together = 0
-    while (to < lengths.length && together + (lengths[to] as number) <= TOGETHER_BYTES_MAX)
+    while (to < lengths.length && together + (lengths[to] as number) <= SHARED_BUFFER_BYTES_MAX)
       together += lengths[to++] as number
     if (to <= from + 1) parts.push(await filled(channel, lengths[from++] as number))
     else {

@@ -1,15 +1,15 @@
 /** Per-host concurrency limit, so that one host cannot exhaust a shared resource. */
 import type { Multiaddr } from '@multiformats/multiaddr'
 
-export interface PerHost {
+export interface HostLimit {
   /** Takes a permit for a host. Returns its release function, or undefined if the host is at its limit. */
-  enter(address: Multiaddr): (() => void) | undefined
+  acquire(address: Multiaddr): (() => void) | undefined
 }
 
-export function perHost(max: number): PerHost {
+export function createHostLimit(max: number): HostLimit {
   const open = new Map<string, number>()
   return {
-    enter(address) {
+    acquire(address) {
       const host = address.getComponents()[0]?.value ?? ''
       const count = open.get(host) ?? 0
       if (count >= max) return undefined

@@ -18,7 +18,7 @@ const TTL_SECONDS = 120
 /** Minimum interval between responses, ms, because each is multicast (RFC 6762, section 6). */
 const ANSWER_MS = 1_000
 /** Interval between queries of a node that searches continuously, ms. */
-const ASK_MS = 5_000
+const QUERY_MS = 5_000
 
 export interface LanOptions {
   listen: readonly string[]
@@ -38,30 +38,30 @@ export interface Lan {
 export function createLan(options: LanOptions): Lan {
   const label = `${randomBytes(16).toString('hex')}.${SERVICE}`
   let sockets: MulticastDNS[] = []
-  let asking: NodeJS.Timeout | undefined
-  let answering: NodeJS.Timeout | undefined
+  let queryTimer: NodeJS.Timeout | undefined
+  let responseTimer: NodeJS.Timeout | undefined
   let answeredMs = Number.NEGATIVE_INFINITY
-  let broken = false
+  let isFailing = false
 
-  const sent = (cause: Error | null | undefined): void => {
-    if (cause && !broken) options.failed(lanError(cause))
-    broken = Boolean(cause)
+  const onSent = (cause: Error | null | undefined): void => {
+    if (cause && !isFailing) options.failed(lanError(cause))
+    isFailing = Boolean(cause)
   }
-  const ask = (): void => {
-    for (const socket of sockets) socket.query([{ name: SERVICE, type: 'PTR' }], sent)
+  const query = (): void => {
+    for (const socket of sockets) socket.query([{ name: SERVICE, type: 'PTR' }], onSent)
   }
   const answer = (): void => {
-    answering = undefined
+    responseTimer = undefined
     answeredMs = performance.now()
     const answers = recordsOf(options.addresses(), label)
-    if (answers.length > 1) for (const socket of sockets) socket.respond(answers, sent)
+    if (answers.length > 1) for (const socket of sockets) socket.respond(answers, onSent)
   }
   const open = (host: string | undefined): MulticastDNS => {
     const socket = multicastDns(host === undefined ? {} : { interface: host, bind: '0.0.0.0' })
-    socket.on('error', sent)
+    socket.on('error', onSent)
     socket.on('query', ({ questions = [] }) => {
-      if (answering !== undefined || !questions.some(({ name }) => name === SERVICE)) return
-      answering = setTimeout(answer, Math.max(0, answeredMs + ANSWER_MS - performance.now()))
+      if (responseTimer !== undefined || !questions.some(({ name }) => name === SERVICE)) return
+      responseTimer = setTimeout(answer, Math.max(0, answeredMs + ANSWER_MS - performance.now()))
     })
     socket.on('response', (packet, { address }) => {
       for (const [peer, addresses] of peersIn(packet, address)) options.found(peer, addresses)
@@ -69,10 +69,10 @@ export function createLan(options: LanOptions): Lan {
     return socket
   }
   const close = (): void => {
-    clearInterval(asking)
-    clearTimeout(answering)
-    asking = undefined
-    answering = undefined
+    clearInterval(queryTimer)
+    clearTimeout(responseTimer)
+    queryTimer = undefined
+    responseTimer = undefined
     for (const socket of sockets) socket.destroy()
     sockets = []
   }
@@ -81,8 +81,8 @@ export function createLan(options: LanOptions): Lan {
     discover(how) {
       if (how === 'off') return close()
       if (sockets.length === 0) sockets = interfacesOf(options.listen).map(open)
-      if (how !== 'answer') ask()
-      if (how === 'always') asking ??= setInterval(ask, ASK_MS)
+      if (how !== 'answer') query()
+      if (how === 'always') queryTimer ??= setInterval(query, QUERY_MS)
     },
     close
   }

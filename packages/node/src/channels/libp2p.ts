@@ -10,8 +10,8 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { errnoOf } from '../base/files.ts'
 import { readAddress } from './address.ts'
-import { perHost } from './host-limit.ts'
-import { lowCopyNoise, signingOnce } from './noise.ts'
+import { createHostLimit } from './host-limit.ts'
+import { lowCopyNoise, withCachedSignature } from './noise.ts'
 import { withBatchedWindowUpdates } from './yamux-window.ts'
 
 const CONNECTIONS_MAX = 1_024
@@ -19,11 +19,11 @@ const CONNECTIONS_MAX = 1_024
  * Inbound connections per host and second. Tests and clusters start a hundred nodes on one host; with
  * libp2p's default of 5, seven of twelve were refused.
  */
-const INBOUND_A_SECOND_AND_HOST_MAX = 256
+const INBOUND_RATE_PER_HOST_MAX = 256
 /** Pending inbound connections, in total and per host. A stalled one times out after 10 s. */
 const INBOUND_PENDING_MAX = 256
-const INBOUND_PENDING_OF_HOST_MAX = 64
-const DIALS_AT_ONCE_MAX = 32
+const INBOUND_PENDING_PER_HOST_MAX = 64
+const PARALLEL_DIALS_MAX = 32
 const DIALS_QUEUED_MAX = 512
 const ADDRESS_DIAL_MS = 5_000
 const UPGRADE_MS = 10_000
@@ -32,14 +32,14 @@ const UPGRADE_MS = 10_000
  * pings are most of an idle node's traffic.
  */
 const KEEP_ALIVE_MS = 90_000
-const STREAMS_A_CONNECTION_MAX = 32
+const STREAMS_PER_CONNECTION_MAX = 32
 /** Streams of one protocol on one connection. Two are in use. The others are for reopening. */
-export const STREAMS_A_PROTOCOL_MAX = 4
+export const STREAMS_PER_PROTOCOL_MAX = 4
 /** A stream's window must fit its read buffer, because more bytes during a pause would abort the stream. */
 const STREAM_WINDOW_BYTES = 4 * 1024 * 1024
 const READ_BUFFER_BYTES = STREAM_WINDOW_BYTES + 64 * 1024
 
-export interface Parts extends Record<string, unknown> {
+export interface Extensions extends Record<string, unknown> {
   listeners: { addresses(): Multiaddr[] }
 }
 
@@ -47,31 +47,30 @@ export interface Parts extends Record<string, unknown> {
 export async function makeLibp2p(options: {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
-  /** Multiplier for all timeouts. */
   timeoutFactor?: number | undefined
-}): Promise<Libp2p<Parts>> {
+}): Promise<Libp2p<Extensions>> {
   const { timeoutFactor = 1 } = options
   const muxers = yamux({
     keepAliveInterval: KEEP_ALIVE_MS,
-    maxInboundStreams: STREAMS_A_CONNECTION_MAX,
-    maxOutboundStreams: STREAMS_A_CONNECTION_MAX,
+    maxInboundStreams: STREAMS_PER_CONNECTION_MAX,
+    maxOutboundStreams: STREAMS_PER_CONNECTION_MAX,
     streamOptions: { maxStreamWindowSize: STREAM_WINDOW_BYTES, maxReadBufferLength: READ_BUFFER_BYTES }
   })
-  const pending = perHost(INBOUND_PENDING_OF_HOST_MAX)
-  const leaving = new WeakMap<object, () => void>()
-  const libp2p = await createLibp2p<Parts>({
+  const pending = createHostLimit(INBOUND_PENDING_PER_HOST_MAX)
+  const releases = new WeakMap<object, () => void>()
+  const libp2p = await createLibp2p<Extensions>({
     start: false,
     ...(process.env.DEBUG === undefined && { logger: { forComponent: () => silent } }),
-    privateKey: signingOnce(options.privateKey),
+    privateKey: withCachedSignature(options.privateKey),
     addresses: { listen: [...options.listen] },
     transports: [tcp()],
     connectionEncrypters: [lowCopyNoise()],
     streamMuxers: [() => withBatchedWindowUpdates(muxers())],
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
-      inboundConnectionThreshold: INBOUND_A_SECOND_AND_HOST_MAX,
+      inboundConnectionThreshold: INBOUND_RATE_PER_HOST_MAX,
       maxIncomingPendingConnections: INBOUND_PENDING_MAX,
-      maxParallelDials: DIALS_AT_ONCE_MAX,
+      maxParallelDials: PARALLEL_DIALS_MAX,
       maxDialQueueLength: DIALS_QUEUED_MAX,
       addressDialTimeout: timeoutFactor * ADDRESS_DIAL_MS,
       inboundUpgradeTimeout: timeoutFactor * UPGRADE_MS,
@@ -83,14 +82,14 @@ export async function makeLibp2p(options: {
     connectionMonitor: { enabled: false },
     connectionGater: {
       denyInboundConnection(connection) {
-        const leave = pending.enter(connection.remoteAddr)
-        if (leave === undefined) return true
-        leaving.set(connection, leave)
-        connection.addEventListener('close', leave)
+        const release = pending.acquire(connection.remoteAddr)
+        if (release === undefined) return true
+        releases.set(connection, release)
+        connection.addEventListener('close', release)
         return false
       },
       denyInboundUpgradedConnection(_peer, connection) {
-        leaving.get(connection)?.()
+        releases.get(connection)?.()
         return false
       },
       denyInboundEncryptedConnection: (peer) => peer.type !== 'Ed25519',
@@ -118,15 +117,15 @@ const silent: Logger = Object.assign(() => {}, {
  * Disables libp2p's peer store. The membership table makes it redundant, and it costs 30 ms per start plus
  * some time per connection.
  */
-function disablePeerStore({ peerStore }: Libp2p<Parts>): void {
-  const forget = async (id: PeerId): Promise<Peer> => {
+function disablePeerStore({ peerStore }: Libp2p<Extensions>): void {
+  const emptyPeer = async (id: PeerId): Promise<Peer> => {
     return { id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }
   }
-  Object.assign(peerStore, { get: forget, merge: forget, patch: forget })
+  Object.assign(peerStore, { get: emptyPeer, merge: emptyPeer, patch: emptyPeer })
 }
 
 /** Starts listening. @throws CairnError PORT_IN_USE, BAD_CONFIG */
-export async function startLibp2p(libp2p: Libp2p<Parts>, addresses: readonly string[]): Promise<void> {
+export async function startLibp2p(libp2p: Libp2p<Extensions>, addresses: readonly string[]): Promise<void> {
   try {
     await libp2p.start()
   } catch (cause) {

@@ -53,7 +53,7 @@ function partsOf(address: Multiaddr | string) {
 }
 
 /** Policy for the addresses that this node dials and advertises. */
-export interface Gate {
+export interface DialPolicy {
   mayDial(address: Multiaddr): boolean
   /** Whether peers are untrusted, so that private addresses are neither advertised nor accepted. */
   isStrict(): boolean
@@ -65,7 +65,7 @@ export interface Gate {
 const FOUND_MAX = 512
 
 /** @param isStrict whether this node is in a permissionless network that is not marked as local */
-export function gateOf(isStrict: () => boolean): Gate {
+export function createDialPolicy(isStrict: () => boolean): DialPolicy {
   const found = new Set<string>()
   return {
     mayDial: (address) => !isStrict() || isPublicAddress(address) || found.has(bare(address)),

@@ -9,11 +9,10 @@ import type { CairnError } from '@cairn/core'
 const READ_AHEAD_BYTES_MAX = 1024 * 1024
 export const READ_AHEAD_BYTES_LOW = 256 * 1024
 
-/** A pending read. */
-interface Due {
+interface PendingRead {
   target: Uint8Array
   filled: number
-  patient: boolean
+  mayIdle: boolean
   sinceMs: number
   resolve(isComplete: boolean): void
   reject(error: Error): void
@@ -31,13 +30,13 @@ export class ReadAhead {
   readonly #options: ReadAheadOptions
   /** Unread pieces, their total size, and the read offset in the first piece. */
   readonly #pieces: Uint8Array[] = []
-  #held = 0
+  #buffered = 0
   #offset = 0
-  #movedMs = 0
+  #receivedMs = 0
   #isPaused = false
   #end: 'open' | 'ended' | 'failed' = 'open'
-  #due: Due | undefined
-  #watch: NodeJS.Timeout | undefined
+  #read: PendingRead | undefined
+  #stallTimer: NodeJS.Timeout | undefined
   /** Received so far. */
   bytes = 0
 
@@ -46,18 +45,18 @@ export class ReadAhead {
   }
 
   /** As `ByteChannel.fill`. */
-  fill(target: Uint8Array, patient = false): Promise<boolean> {
-    if (this.#due !== undefined) return Promise.reject(new RangeError('two reads at once'))
+  fill(target: Uint8Array, mayIdle = false): Promise<boolean> {
+    if (this.#read !== undefined) return Promise.reject(new RangeError('two reads at once'))
     let filled = 0
-    // Loop, because `#take` may resume the wire, which may deliver more bytes synchronously.
-    while (this.#held > 0 && filled < target.length) {
-      filled += this.#take(filled === 0 ? target : target.subarray(filled))
+    // Loop, because `#dequeue` may resume the wire, which may deliver more bytes synchronously.
+    while (this.#buffered > 0 && filled < target.length) {
+      filled += this.#dequeue(filled === 0 ? target : target.subarray(filled))
     }
     if (filled === target.length) return Promise.resolve(true)
     return new Promise((resolve, reject) => {
-      const due = { target, filled, patient, sinceMs: performance.now(), resolve, reject }
-      if (this.#end !== 'open') return this.#conclude(due)
-      this.#due = due
+      const read = { target, filled, mayIdle, sinceMs: performance.now(), resolve, reject }
+      if (this.#end !== 'open') return this.#conclude(read)
+      this.#read = read
       if (this.#isAwaited()) this.#arm(this.#options.stallMs)
     })
   }
@@ -65,12 +64,12 @@ export class ReadAhead {
   /** As `WireEvents.received`. */
   received(piece: Uint8Array, isReused = false): boolean {
     this.bytes += piece.length
-    this.#movedMs = performance.now()
-    const due = this.#due
-    const part = due === undefined ? 0 : Math.min(piece.length, due.target.length - due.filled)
-    if (due !== undefined && part > 0) {
-      copyInto(due.target, part === piece.length ? piece : piece.subarray(0, part), due.filled)
-      this.#advance(due, part)
+    this.#receivedMs = performance.now()
+    const read = this.#read
+    const part = read === undefined ? 0 : Math.min(piece.length, read.target.length - read.filled)
+    if (read !== undefined && part > 0) {
+      copyInto(read.target, part === piece.length ? piece : piece.subarray(0, part), read.filled)
+      this.#advance(read, part)
     }
     if (part === piece.length) return true
     const rest = piece.subarray(part)
@@ -91,14 +90,14 @@ export class ReadAhead {
 
   #enqueue(piece: Uint8Array): void {
     this.#pieces.push(piece)
-    this.#held += piece.length
-    if (this.#held < READ_AHEAD_BYTES_MAX || this.#isPaused) return
+    this.#buffered += piece.length
+    if (this.#buffered < READ_AHEAD_BYTES_MAX || this.#isPaused) return
     this.#isPaused = true
     this.#options.wire().pause()
   }
 
   /** Copies buffered bytes to the target and returns their count. */
-  #take(target: Uint8Array): number {
+  #dequeue(target: Uint8Array): number {
     let at = 0
     for (let piece = this.#pieces[0]; piece !== undefined && at < target.length; piece = this.#pieces[0]) {
       const part = piece.subarray(this.#offset, this.#offset + target.length - at)
@@ -109,55 +108,55 @@ export class ReadAhead {
       this.#pieces.shift()
       this.#offset = 0
     }
-    this.#held -= at
-    if (this.#isPaused && this.#held <= READ_AHEAD_BYTES_LOW && this.#end !== 'failed') {
+    this.#buffered -= at
+    if (this.#isPaused && this.#buffered <= READ_AHEAD_BYTES_LOW && this.#end !== 'failed') {
       this.#isPaused = false
       this.#options.wire().resume()
     }
     return at
   }
 
-  #advance(due: Due, length: number): void {
-    due.filled += length
-    if (due.filled < due.target.length) this.#arm(this.#options.stallMs)
+  #advance(read: PendingRead, length: number): void {
+    read.filled += length
+    if (read.filled < read.target.length) this.#arm(this.#options.stallMs)
     else {
-      this.#due = undefined
-      due.resolve(true)
+      this.#read = undefined
+      read.resolve(true)
     }
   }
 
   /** Whether a pending read is subject to the stall timeout. */
   #isAwaited(): boolean {
-    return this.#due !== undefined && (!this.#due.patient || this.#due.filled > 0)
+    return this.#read !== undefined && (!this.#read.mayIdle || this.#read.filled > 0)
   }
 
   /** Uses one timer per channel rather than per read. */
   #arm(ms: number): void {
-    this.#watch ??= setTimeout(() => this.#checkPending(), ms).unref()
+    this.#stallTimer ??= setTimeout(() => this.#checkPending(), ms).unref()
   }
 
   #checkPending(): void {
-    this.#watch = undefined
+    this.#stallTimer = undefined
     // let the event loop deliver bytes buffered by the kernel first
     setImmediate(() => {
-      if (!this.#isAwaited() || this.#watch !== undefined) return
+      if (!this.#isAwaited() || this.#stallTimer !== undefined) return
       const { stallMs, stalled } = this.#options
-      const quietMs = performance.now() - Math.max(this.#movedMs, this.#due?.sinceMs ?? 0)
+      const quietMs = performance.now() - Math.max(this.#receivedMs, this.#read?.sinceMs ?? 0)
       if (quietMs >= stallMs) stalled()
       else this.#arm(stallMs - quietMs)
     })
   }
 
   #clear(): void {
-    clearTimeout(this.#watch)
-    this.#watch = undefined
-    const due = this.#due
-    this.#due = undefined
-    if (due !== undefined) this.#conclude(due)
+    clearTimeout(this.#stallTimer)
+    this.#stallTimer = undefined
+    const read = this.#read
+    this.#read = undefined
+    if (read !== undefined) this.#conclude(read)
   }
 
-  #conclude({ filled, patient, resolve, reject }: Due): void {
-    if (this.#end === 'ended' && filled === 0 && patient) resolve(false)
+  #conclude({ filled, mayIdle, resolve, reject }: PendingRead): void {
+    if (this.#end === 'ended' && filled === 0 && mayIdle) resolve(false)
     else reject(this.#options.lost())
   }
 }

@@ -5,7 +5,7 @@
 import { lookup } from 'node:dns/promises'
 
 /** Addresses used per name. */
-const ADDRESSES_A_NAME_MAX = 4
+const ADDRESSES_PER_NAME_MAX = 4
 
 export type Lookup = (name: string) => Promise<{ address: string; family: number }[]>
 
@@ -23,6 +23,6 @@ async function resolveName(address: string, lookup: Lookup): Promise<string[]> {
   const found = await lookup(name).catch(() => [])
   return found
     .filter(({ family }) => kind === '' || Number(kind) === family)
-    .slice(0, ADDRESSES_A_NAME_MAX)
+    .slice(0, ADDRESSES_PER_NAME_MAX)
     .map(({ address, family }) => `/ip${family}/${address}${rest}`)
 }

@@ -12,8 +12,8 @@ export function streamChannel(stream: Stream, peer: string, limits: ChannelLimit
 }
 
 function streamWire(stream: Stream, events: WireEvents): Wire {
-  let handedBytes = 0
-  let holding = false
+  let writtenBytes = 0
+  let isPaused = false
   stream.addEventListener('message', ({ data }) => {
     for (const piece of ArrayBuffer.isView(data) ? [data] : data) events.received(piece)
   })
@@ -21,34 +21,34 @@ function streamWire(stream: Stream, events: WireEvents): Wire {
   stream.addEventListener('close', (event) => events.closed(event.error))
   if (stream.readableEnded) queueMicrotask(() => events.onEnd())
   // If the connection is already closed, no event will report it.
-  if (OVER.includes(stream.status)) queueMicrotask(() => events.closed())
+  if (CLOSED_STATES.includes(stream.status)) queueMicrotask(() => events.closed())
 
   return {
     get sentBytes() {
-      return handedBytes - stream.writeBufferLength
+      return writtenBytes - stream.writeBufferLength
     },
     async write(chunk, stallMs) {
       if (stream.writeStatus !== 'writable') throw new Error('the stream is not writable')
-      for (const part of chunk) handedBytes += part.length
+      for (const part of chunk) writtenBytes += part.length
       // copied, because the lower layers do not signal when they release the bytes
       stream.send(Uint8ArrayList.fromUint8Arrays(chunk.map((part) => new Uint8Array(part))))
       for (let left = stream.writeBufferLength; left > 0; left = stream.writeBufferLength) {
-        const moved = await anyEvent(stream, stallMs)
+        const hasChanged = await anyEvent(stream, stallMs)
         if (stream.status !== 'open') throw new Error('the stream was closed')
-        if (!moved && stream.writeBufferLength >= left) return false
+        if (!hasChanged && stream.writeBufferLength >= left) return false
       }
       return true
     },
     pause() {
-      holding = true
+      isPaused = true
       if (stream.readStatus === 'readable') stream.pause()
     },
     resume() {
-      holding = false
+      isPaused = false
       if (stream.readStatus !== 'paused') return
       // delivers buffered data synchronously, and undoes a `pause` called during the delivery
       stream.resume()
-      if (holding) stream.pause()
+      if (isPaused) stream.pause()
     },
     end: (limitMs) => stream.close({ signal: AbortSignal.timeout(limitMs) }),
     destroy: (reason) => stream.abort(reason)
@@ -60,14 +60,14 @@ function anyEvent(stream: Stream, limitMs: number): Promise<boolean> {
   return new Promise((resolve) => {
     const finish = (changed: boolean): void => {
       clearTimeout(timer)
-      for (const type of WRITE_EVENTS) stream.removeEventListener(type, yes)
+      for (const type of WRITE_EVENTS) stream.removeEventListener(type, onEvent)
       resolve(changed)
     }
-    const yes = (): void => finish(true)
+    const onEvent = (): void => finish(true)
     const timer = setTimeout(() => finish(false), limitMs)
-    for (const type of WRITE_EVENTS) stream.addEventListener(type, yes)
+    for (const type of WRITE_EVENTS) stream.addEventListener(type, onEvent)
   })
 }
 
-const OVER: readonly Stream['status'][] = ['closed', 'aborted', 'reset']
+const CLOSED_STATES: readonly Stream['status'][] = ['closed', 'aborted', 'reset']
 const WRITE_EVENTS = ['drain', 'idle', 'close'] as const

@@ -9,12 +9,12 @@ import type { ByteChannel } from './channel.ts'
 
 export const TICKET_PROTOCOL = '/cairn/bulk-ticket/1'
 /** Reverse dial: a node with blocks to send passes a ticket for its own port, and the peer dials it. */
-export const CALL_PROTOCOL = '/cairn/bulk-call/1'
+export const DIAL_BACK_PROTOCOL = '/cairn/bulk-call/1'
 /** Ticket lifetime, ms. Connecting takes one round trip, but seconds on a loaded machine. */
 export const TICKET_MS = 10_000
 /** Unused tickets, in total and per peer. A peer uses two channels, and each may be reopened. */
 export const TICKETS_MAX = 64
-export const TICKETS_A_PEER_MAX = 4
+export const TICKETS_PER_PEER_MAX = 4
 const IDENTITY_BYTES = 16
 const KEY_BYTES = 32
 /** An answer takes 51 bytes. */
@@ -34,12 +34,12 @@ interface Issued {
   peer: PeerId
   key: Uint8Array
   /** Receives the channel that the ticket opens. If absent, the bulk server handles the channel. */
-  take?: (channel: ByteChannel) => void
+  onChannel?: (channel: ByteChannel) => void
 }
 
 export interface Tickets {
   /** Undefined if there are too many unused ones. */
-  issue(peer: PeerId, nowMs: number, take?: Issued['take']): Ticket | undefined
+  issue(peer: PeerId, nowMs: number, onChannel?: Issued['onChannel']): Ticket | undefined
   /** Consumes a ticket. Returns undefined if it is unknown, used or expired. */
   redeem(identity: string, nowMs: number): Issued | undefined
   /** Unused tickets. */
@@ -56,12 +56,12 @@ export function createTickets(): Tickets {
     }
   }
   return {
-    issue(peer, nowMs, take) {
+    issue(peer, nowMs, onChannel) {
       expire(nowMs)
       const own = [...open.values()].filter((ticket) => ticket.peer === peer)
-      if (open.size >= TICKETS_MAX || own.length >= TICKETS_A_PEER_MAX) return undefined
+      if (open.size >= TICKETS_MAX || own.length >= TICKETS_PER_PEER_MAX) return undefined
       const ticket = { identity: randomBytes(IDENTITY_BYTES).toString('hex'), key: randomBytes(KEY_BYTES) }
-      const details = { peer, key: ticket.key, ...(take === undefined ? {} : { take }) }
+      const details = { peer, key: ticket.key, ...(onChannel === undefined ? {} : { onChannel }) }
       open.set(ticket.identity, { ...details, untilMs: nowMs + TICKET_MS })
       return ticket
     },

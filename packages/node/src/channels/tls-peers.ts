@@ -17,40 +17,39 @@ import {
 } from '@multiformats/multiaddr'
 import { readAddress } from './address.ts'
 import type { ByteChannel } from './channel.ts'
-import { STREAMS_A_PROTOCOL_MAX } from './libp2p.ts'
-import type { Gate } from './public-addresses.ts'
+import { STREAMS_PER_PROTOCOL_MAX } from './libp2p.ts'
+import type { DialPolicy } from './public-addresses.ts'
 import {
-  CALL_PROTOCOL,
   createTickets,
+  DIAL_BACK_PROTOCOL,
   TICKET_BYTES_MAX,
   TICKET_PROTOCOL,
   type Tickets,
   ticketCodec
 } from './ticket.ts'
 import { connectChannel } from './tls.ts'
-import { addChannel, listenSecure, type SecureListener, SILENT_MS } from './tls-port.ts'
+import { addChannel, IDLE_MS, listenTls, type TlsListener } from './tls-port.ts'
 
 /** Timeouts for the ticket and for the connection, ms. Each takes one round trip when idle. */
 const TICKET_WAIT_MS = 3_000
 const CONNECT_MS = 3_000
 /** Timeout for a reverse dial, ms. It is shorter because a put is waiting and this node can still dial. */
-const CALL_MS = 1_500
+const DIAL_BACK_MS = 1_500
 const DIALLED = Uint8Array.of(1)
 /**
  * Initial backoff after a failure, ms; the peer may just have been busy. It doubles with each failure,
  * because a closed port seldom opens. Estimates.
  */
-const BLOCKED_MS = 10_000
-const BLOCKED_MS_MAX = 5 * 60_000
-const BLOCKED_MAX = 1_000
+const BACKOFF_MS = 10_000
+const BACKOFF_MS_MAX = 5 * 60_000
+const BACKOFF_PEERS_MAX = 1_000
 
-export interface Secure {
+export interface TlsChannels {
   /**
-   * Opens a TLS bulk channel, or returns undefined if TLS is unavailable. `gives`: the channel carries blocks
-   * to the peer.
+   * Returns undefined if TLS is unavailable. `isPush`: the channel carries blocks to the peer.
    * @throws if the peer is unreachable
    */
-  open(peer: PeerId, how: { signal: AbortSignal; gives: boolean }): Promise<ByteChannel | undefined>
+  open(peer: PeerId, options: { signal: AbortSignal; isPush: boolean }): Promise<ByteChannel | undefined>
   /** Answers a request for a ticket, on an admitted connection. */
   answer(stream: Stream, peer: PeerId): Promise<void>
   /** Handles a reverse dial request on an admitted connection, and serves the new channel. */
@@ -58,21 +57,21 @@ export interface Secure {
   /** @throws the system's error */
   listen(hosts: readonly string[], port: number): Promise<void>
   /** Clears the backoff of a peer that has reconnected. */
-  forgive(peer: PeerId): void
+  clearBackoff(peer: PeerId): void
   disconnect(peer: PeerId): void
   /** Numbers of open outbound and inbound channels. */
   channels(): { dialled: number; accepted: number }
   close(): Promise<void>
 }
 
-interface Blocked {
+interface Backoff {
   untilMs: number
   forMs: number
 }
 
-export interface SecureOptions {
+export interface TlsChannelsOptions {
   /** Decides whether the peer's host may be dialled on a ticket's port. */
-  gate: Pick<Gate, 'mayDial'>
+  gate: Pick<DialPolicy, 'mayDial'>
   /** An admitted control connection. */
   connection(peer: PeerId): Promise<Connection>
   /** Whether the peer cannot be dialled, so that it must dial every channel itself. */
@@ -81,61 +80,59 @@ export interface SecureOptions {
   stallMs: number
 }
 
-interface State extends SecureOptions {
+interface State extends TlsChannelsOptions {
   tickets: Tickets
-  listener: SecureListener | undefined
-  /** Backoff for dialling a peer (`blocked`) and for asking it to dial (`mute`). */
-  blocked: Lru<PeerId, Blocked>
-  mute: Lru<PeerId, Blocked>
-  /** Channels that this node dialled. */
+  listener: TlsListener | undefined
+  dialBackoff: Lru<PeerId, Backoff>
+  dialBackBackoff: Lru<PeerId, Backoff>
   dialled: Map<ByteChannel, PeerId>
   /** The dialled channels that the peer requested. */
   called: Map<PeerId, ByteChannel[]>
   closing: AbortController
 }
 
-export function createSecure(options: SecureOptions): Secure {
+export function createTlsChannels(options: TlsChannelsOptions): TlsChannels {
   const state: State = {
     ...options,
     tickets: createTickets(),
     listener: undefined,
-    blocked: createLru({ max: BLOCKED_MAX }),
-    mute: createLru({ max: BLOCKED_MAX }),
+    dialBackoff: createLru({ max: BACKOFF_PEERS_MAX }),
+    dialBackBackoff: createLru({ max: BACKOFF_PEERS_MAX }),
     dialled: new Map(),
     called: new Map(),
     closing: new AbortController()
   }
-  const { blocked, mute, dialled } = state
+  const { dialBackoff, dialBackBackoff, dialled } = state
   return {
-    open: (peer, how) => openTo(state, peer, how),
-    called: (stream, peer, from) => dialCaller(state, stream, peer, from),
-    answer: (stream, peer) => giveTicket(state, stream, peer),
+    open: (peer, options) => openTo(state, peer, options),
+    called: (stream, peer, from) => dialBack(state, stream, peer, from),
+    answer: (stream, peer) => issueTicket(state, stream, peer),
     async listen(hosts, port) {
-      if (hosts.length > 0) state.listener = await listenSecure({ ...state, hosts, port })
+      if (hosts.length > 0) state.listener = await listenTls({ ...state, hosts, port })
     },
-    forgive(peer) {
-      blocked.delete(peer)
-      mute.delete(peer)
+    clearBackoff(peer) {
+      dialBackoff.delete(peer)
+      dialBackBackoff.delete(peer)
     },
     disconnect(peer) {
       state.listener?.disconnect(peer)
-      for (const [channel, to] of [...dialled]) if (to === peer) channel.abort(abandoned(peer))
+      for (const [channel, to] of [...dialled]) if (to === peer) channel.abort(droppedError(peer))
     },
     channels: () => ({ dialled: dialled.size, accepted: state.listener?.channels() ?? 0 }),
     async close() {
       state.closing.abort(new CairnError('UNREACHABLE', 'this node is closing'))
-      for (const [channel, peer] of [...dialled]) channel.abort(abandoned(peer))
+      for (const [channel, peer] of [...dialled]) channel.abort(droppedError(peer))
       await state.listener?.close()
     }
   }
 }
 
-function block(map: Lru<PeerId, Blocked>, peer: PeerId): void {
-  const forMs = Math.min(BLOCKED_MS_MAX, 2 * (map.get(peer)?.forMs ?? BLOCKED_MS / 2))
+function backOff(map: Lru<PeerId, Backoff>, peer: PeerId): void {
+  const forMs = Math.min(BACKOFF_MS_MAX, 2 * (map.get(peer)?.forMs ?? BACKOFF_MS / 2))
   map.set(peer, { untilMs: performance.now() + forMs, forMs })
 }
 
-function isBlocked(map: Lru<PeerId, Blocked>, peer: PeerId): boolean {
+function isBackedOff(map: Lru<PeerId, Backoff>, peer: PeerId): boolean {
   return (map.get(peer)?.untilMs ?? 0) > performance.now()
 }
 
@@ -147,85 +144,88 @@ function register({ dialled }: State, channel: ByteChannel, peer: PeerId): void 
 async function openTo(
   state: State,
   peer: PeerId,
-  { signal, gives }: { signal: AbortSignal; gives: boolean }
+  { signal, isPush }: { signal: AbortSignal; isPush: boolean }
 ): Promise<ByteChannel | undefined> {
-  const { blocked, mute } = state
+  const { dialBackoff, dialBackBackoff } = state
   const isHidden = state.isHidden(peer)
-  const isCalled = gives || isHidden
-  if ((isHidden || isBlocked(blocked, peer)) && (!isCalled || isBlocked(mute, peer))) return undefined
-  const over = await state.connection(peer)
-  const taken = isCalled ? await requestDialBack(state, peer, { over, signal }) : undefined
+  const prefersDialBack = isPush || isHidden
+  if (
+    (isHidden || isBackedOff(dialBackoff, peer)) &&
+    (!prefersDialBack || isBackedOff(dialBackBackoff, peer))
+  )
+    return undefined
+  const connection = await state.connection(peer)
+  const accepted = prefersDialBack ? await requestDialBack(state, peer, { connection, signal }) : undefined
   signal.throwIfAborted()
-  if (taken !== undefined || isHidden || isBlocked(blocked, peer)) return taken
-  const channel = await dial(state, peer, { over, signal })
+  if (accepted !== undefined || isHidden || isBackedOff(dialBackoff, peer)) return accepted
+  const channel = await dial(state, peer, { connection, signal })
   signal.throwIfAborted()
   if (channel !== undefined) register(state, channel, peer)
   return channel
 }
 
 interface ControlPath {
-  /** The control connection to the peer. */
-  over: Connection
+  connection: Connection
   signal: AbortSignal
 }
 
 /** Asks the peer to dial this node, because only the dialling side can read without copying. */
 async function requestDialBack(
-  { listener, mute, tickets }: State,
+  { listener, dialBackBackoff, tickets }: State,
   peer: PeerId,
-  { over, signal }: ControlPath
+  { connection, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
-  if (listener === undefined || isBlocked(mute, peer)) return undefined
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(CALL_MS)])
+  if (listener === undefined || isBackedOff(dialBackBackoff, peer)) return undefined
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(DIAL_BACK_MS)])
   const { promise, resolve } = Promise.withResolvers<ByteChannel | undefined>()
   let waiting = true
-  const take = (channel: ByteChannel): void =>
+  const onChannel = (channel: ByteChannel): void =>
     waiting ? resolve(channel) : channel.abort(new Error('the channel arrived after the timeout'))
-  const ticket = tickets.issue(peer, performance.now(), take)
+  const ticket = tickets.issue(peer, performance.now(), onChannel)
   if (ticket === undefined) return undefined
   const giveUp = (): void => resolve(undefined)
-  limit.addEventListener('abort', giveUp, { once: true })
+  deadline.addEventListener('abort', giveUp, { once: true })
   const content = encode(ticketCodec, { port: listener.port, ...ticket })
-  request(CALL_PROTOCOL, { over, signal: limit }, content).then(
+  request(DIAL_BACK_PROTOCOL, { connection, signal: deadline }, content).then(
     ([reply]) => reply === DIALLED[0] || giveUp(),
     giveUp
   )
   const channel = await promise
   waiting = false
   tickets.redeem(ticket.identity, performance.now()) // invalidates an unused ticket
-  if (channel === undefined && !signal.aborted) block(mute, peer)
+  if (channel === undefined && !signal.aborted) backOff(dialBackBackoff, peer)
   return channel
 }
 
 async function dial(
-  { blocked, gate, stallMs }: State,
+  { dialBackoff, gate, stallMs }: State,
   peer: PeerId,
-  { over, signal }: ControlPath
+  { connection, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
-  const host = gate.mayDial(over.remoteAddr) ? hostOf(over.remoteAddr) : undefined
-  const ticket = host === undefined ? 'unsupported' : await askTicket(over, signal)
+  const host = gate.mayDial(connection.remoteAddr) ? hostOf(connection.remoteAddr) : undefined
+  const ticket = host === undefined ? 'unsupported' : await requestTicket(connection, signal)
   if (host === undefined || ticket === 'unsupported') {
-    block(blocked, peer)
+    backOff(dialBackoff, peer)
     return undefined
   }
   if (ticket === undefined) return undefined
   try {
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)])
-    return await connectChannel({ host, ...ticket }, { peer, limits: { stallMs }, signal: limit })
+    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)])
+    return await connectChannel({ host, ...ticket }, { peer, limits: { stallMs }, signal: deadline })
   } catch {
-    block(blocked, peer) // the caller falls back, and gets a clear error if the peer itself is gone
+    backOff(dialBackoff, peer) // the caller falls back, and gets a clear error if the peer itself is gone
     return undefined
   }
 }
 
-async function dialCaller(state: State, stream: Stream, peer: PeerId, from: Multiaddr): Promise<void> {
+async function dialBack(state: State, stream: Stream, peer: PeerId, from: Multiaddr): Promise<void> {
   const { called, closing, gate, serve, stallMs } = state
-  const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(CALL_MS)])
+  const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(DIAL_BACK_MS)])
   await respond(stream, signal, async (frames) => {
     const ticket = decode(ticketCodec, (await frames.read({ signal })).subarray())
     const host = gate.mayDial(from) ? hostOf(from) : undefined
     if (ticket === undefined || host === undefined) throw new Error('a dial-back without a ticket or host')
-    const options = { peer, limits: { stallMs }, signal, silentMs: SILENT_MS }
+    const options = { peer, limits: { stallMs }, signal, idleMs: IDLE_MS }
     const channel = await connectChannel({ host, ...ticket }, options)
     register(state, channel, peer)
     addChannel(called, peer, channel)
@@ -234,7 +234,7 @@ async function dialCaller(state: State, stream: Stream, peer: PeerId, from: Mult
   })
 }
 
-function giveTicket({ listener, tickets }: State, stream: Stream, peer: PeerId): Promise<void> {
+function issueTicket({ listener, tickets }: State, stream: Stream, peer: PeerId): Promise<void> {
   return respond(stream, AbortSignal.timeout(TICKET_WAIT_MS), async () => {
     const ticket = listener && tickets.issue(peer, performance.now())
     return encode(ticketCodec, ticket && listener && { port: listener.port, ...ticket })
@@ -261,10 +261,13 @@ async function respond(
 /** Opens a stream, sends the content if there is any, and returns the one response. */
 async function request(
   protocol: string,
-  { over, signal }: ControlPath,
+  { connection, signal }: ControlPath,
   content?: Uint8Array
 ): Promise<Uint8Array> {
-  const stream = await over.newStream(protocol, { signal, maxOutboundStreams: STREAMS_A_PROTOCOL_MAX })
+  const stream = await connection.newStream(protocol, {
+    signal,
+    maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX
+  })
   const frames = framesOf(stream)
   try {
     if (content !== undefined) await frames.write(content, { signal })
@@ -277,13 +280,13 @@ async function request(
   }
 }
 
-const abandoned = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
+const droppedError = (peer: PeerId) => new CairnError('UNREACHABLE', `the connection to ${peer} was dropped`)
 
 /** Returns undefined if the peer has no ticket now or does not answer. The fallback may still work. */
-async function askTicket(over: Connection, signal: AbortSignal) {
-  const limit = AbortSignal.any([signal, AbortSignal.timeout(TICKET_WAIT_MS)])
+async function requestTicket(connection: Connection, signal: AbortSignal) {
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(TICKET_WAIT_MS)])
   try {
-    return decode(ticketCodec, await request(TICKET_PROTOCOL, { over, signal: limit }))
+    return decode(ticketCodec, await request(TICKET_PROTOCOL, { connection, signal: deadline }))
   } catch (cause) {
     const isUnsupported = isError(cause, 'UnsupportedProtocolError') || CairnError.is(cause, 'BAD_MESSAGE')
     return isUnsupported ? 'unsupported' : undefined

@@ -9,19 +9,19 @@ import type { PeerId } from '@cairn/core'
 import { errnoOf } from '../base/files.ts'
 import type { ByteChannel } from './channel.ts'
 import type { Tickets } from './ticket.ts'
-import { acceptedChannel, SECURE } from './tls.ts'
+import { acceptedChannel, TLS_OPTIONS } from './tls.ts'
 
 /** Limit on connections in the handshake, and the handshake timeout in ms. */
-export const STRANGERS_MAX = 64
+export const UNAUTHENTICATED_MAX = 64
 const HANDSHAKE_MS = 5_000
 /** Channels per peer; two are in use. The oldest are evicted, because the peer may have restarted. */
-export const CHANNELS_A_PEER_MAX = 4
+export const CHANNELS_PER_PEER_MAX = 4
 /** Idle timeout of a channel, ms. The other end closes it after half that time. */
-export const SILENT_MS = 120_000
+export const IDLE_MS = 120_000
 /** All hosts share one port, and a port that is free on the first host may be taken on another. */
 const PORT_TRIES_MAX = 8
 
-export interface SecureListener {
+export interface TlsListener {
   readonly port: number
   /** Channels open now. */
   channels(): number
@@ -29,7 +29,7 @@ export interface SecureListener {
   close(): Promise<void>
 }
 
-export interface SecureListenerOptions {
+export interface TlsListenerOptions {
   hosts: readonly string[]
   /** 0 lets the system choose. */
   port: number
@@ -42,15 +42,15 @@ export interface SecureListenerOptions {
 }
 
 /** @throws the system's error when a host or the port can't be listened on */
-export async function listenSecure(options: SecureListenerOptions): Promise<SecureListener> {
+export async function listenTls(options: TlsListenerOptions): Promise<TlsListener> {
   const channels = new Map<PeerId, ByteChannel[]>()
   const sockets = new Set<Socket>()
-  const accept = ({ peer, take }: Known, socket: TLSSocket): void => {
-    socket.setTimeout(SILENT_MS, () => socket.destroy())
+  const accept = ({ peer, onChannel }: RedeemedTicket, socket: TLSSocket): void => {
+    socket.setTimeout(IDLE_MS, () => socket.destroy())
     const channel = acceptedChannel(socket, peer, { stallMs: options.stallMs })
     addChannel(channels, peer, channel)
-    if (take === undefined) void options.serve(peer, channel)
-    else take(channel)
+    if (onChannel === undefined) void options.serve(peer, channel)
+    else onChannel(channel)
   }
   const make = (): Server => makeServer(options, sockets, accept)
   const { servers, port } = await listenAll(make, options.hosts, options.port)
@@ -78,59 +78,58 @@ export function addChannel(channels: Map<PeerId, ByteChannel[]>, peer: PeerId, c
     own.splice(own.indexOf(channel), 1)
     if (own.length === 0 && channels.get(peer) === own) channels.delete(peer)
   })
-  if (own.length > CHANNELS_A_PEER_MAX) own[0]?.abort(new Error('replaced by a newer one'))
+  if (own.length > CHANNELS_PER_PEER_MAX) own[0]?.abort(new Error('replaced by a newer one'))
 }
 
-/** A redeemed ticket, with its authenticated peer. */
-type Known = NonNullable<ReturnType<Tickets['redeem']>>
+type RedeemedTicket = NonNullable<ReturnType<Tickets['redeem']>>
 
 function makeServer(
-  { tickets, handshakeMs = HANDSHAKE_MS }: SecureListenerOptions,
+  { tickets, handshakeMs = HANDSHAKE_MS }: TlsListenerOptions,
   sockets: Set<Socket>,
-  accept: (known: Known, socket: TLSSocket) => void
+  accept: (ticket: RedeemedTicket, socket: TLSSocket) => void
 ): Server {
-  const knownBy = new WeakMap<TLSSocket, Known>()
-  const strangers = new Map<string, NodeJS.Timeout>()
-  const greeted = (name: string): void => {
-    clearTimeout(strangers.get(name))
-    strangers.delete(name)
+  const ticketOf = new WeakMap<TLSSocket, RedeemedTicket>()
+  const handshakeTimers = new Map<string, NodeJS.Timeout>()
+  const clearTimer = (endpoint: string): void => {
+    clearTimeout(handshakeTimers.get(endpoint))
+    handshakeTimers.delete(endpoint)
   }
   const server = createServer({
-    ...SECURE,
+    ...TLS_OPTIONS,
     ca: [], // without this, Node reads the certificates of all public authorities
     noDelay: true,
     pskCallback(socket, identity) {
       const ticket = tickets.redeem(identity, performance.now())
       if (ticket === undefined) return null
-      knownBy.set(socket, ticket)
+      ticketOf.set(socket, ticket)
       return ticket.key
     }
   })
   server.on('connection', (socket: Socket) => {
-    const name = nameOf(socket)
-    if (strangers.size >= STRANGERS_MAX) return socket.destroy()
+    const endpoint = endpointOf(socket)
+    if (handshakeTimers.size >= UNAUTHENTICATED_MAX) return socket.destroy()
     sockets.add(socket)
-    strangers.set(
-      name,
+    handshakeTimers.set(
+      endpoint,
       setTimeout(() => socket.destroy(), handshakeMs)
     )
     socket.on('close', () => {
-      greeted(name)
+      clearTimer(endpoint)
       sockets.delete(socket)
     })
   })
   server.on('secureConnection', (socket) => {
-    greeted(nameOf(socket))
-    const known = knownBy.get(socket)
-    if (known === undefined) socket.destroy()
-    else accept(known, socket)
+    clearTimer(endpointOf(socket))
+    const ticket = ticketOf.get(socket)
+    if (ticket === undefined) socket.destroy()
+    else accept(ticket, socket)
   })
   // a client without a ticket or without TLS
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   return server
 }
 
-const nameOf = ({ remoteAddress, remotePort }: Socket) => `${remoteAddress} ${remotePort}`
+const endpointOf = ({ remoteAddress, remotePort }: Socket) => `${remoteAddress} ${remotePort}`
 
 async function listenAll(
   make: () => Server,
@@ -151,8 +150,8 @@ async function listenAll(
       return { servers, port }
     } catch (cause) {
       await Promise.all(servers.map(closeServer))
-      const again = wanted === 0 && errnoOf(cause) === 'EADDRINUSE' && tries < PORT_TRIES_MAX
-      if (!again) throw cause
+      const mayRetry = wanted === 0 && errnoOf(cause) === 'EADDRINUSE' && tries < PORT_TRIES_MAX
+      if (!mayRetry) throw cause
     }
   }
 }

@@ -14,7 +14,7 @@ import { type ByteChannel, type ChannelLimits, makeChannel, type Wire, type Wire
  * TLS options of both ends. The cipher is the fastest measured, and uses the default PSK hash. A single curve
  * avoids a HelloRetryRequest. Session tickets are off, because each key is single-use.
  */
-export const SECURE = {
+export const TLS_OPTIONS = {
   minVersion: 'TLSv1.3',
   maxVersion: 'TLSv1.3',
   ciphers: 'TLS_AES_128_GCM_SHA256',
@@ -27,7 +27,7 @@ const SLICE_BYTES = 256 * 1024
 /** Size of the read buffer: the largest TLS record (RFC 8446 §5.1). */
 const RECORD_BYTES = 16 * 1024
 
-export interface SecureTarget {
+export interface TlsTarget {
   host: string
   port: number
   /** The PSK identity. Sent in the clear. */
@@ -40,7 +40,7 @@ export interface ConnectOptions {
   limits: ChannelLimits
   signal: AbortSignal
   /** Idle timeout, ms. Absent if the channel's user handles it. */
-  silentMs?: number
+  idleMs?: number
 }
 
 /** A channel on the side that accepted the connection, after the handshake. */
@@ -59,8 +59,8 @@ export function acceptedChannel(socket: TLSSocket, peer: string, limits: Channel
  * @throws CairnError UNREACHABLE, TIMEOUT
  */
 export async function connectChannel(
-  { host, port, identity, key }: SecureTarget,
-  { peer, limits, signal, silentMs }: ConnectOptions
+  { host, port, identity, key }: TlsTarget,
+  { peer, limits, signal, idleMs }: ConnectOptions
 ): Promise<ByteChannel> {
   let socket: TLSSocket | undefined
   const channel = makeChannel(peer, limits, (events) => {
@@ -69,7 +69,7 @@ export async function connectChannel(
     const onread = { buffer, callback: (count: number) => events.received(buffer.subarray(0, count), true) }
     // The types of tls.connect lack `onread`.
     const options: ConnectionOptions & { onread: typeof onread } = {
-      ...SECURE,
+      ...TLS_OPTIONS,
       host,
       port,
       onread,
@@ -79,11 +79,11 @@ export async function connectChannel(
     }
     socket = connect(options)
     socket.setNoDelay()
-    if (silentMs !== undefined) socket.setTimeout(silentMs, () => socket?.destroy())
+    if (idleMs !== undefined) socket.setTimeout(idleMs, () => socket?.destroy())
     return socketWire(socket, events)
   })
   try {
-    await secured(socket as unknown as TLSSocket, signal)
+    await awaitHandshake(socket as unknown as TLSSocket, signal)
     return channel
   } catch (cause) {
     const message = `${peer} can't be reached by TLS at ${host}:${port}`
@@ -94,15 +94,15 @@ export async function connectChannel(
 }
 
 /** Resolves once the handshake is complete and the peer has proved the key. */
-function secured(socket: TLSSocket, signal: AbortSignal): Promise<void> {
+function awaitHandshake(socket: TLSSocket, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    const quit = (): void => reject(signal.reason)
-    if (signal.aborted) return quit()
-    signal.addEventListener('abort', quit, { once: true })
+    const onAbort = (): void => reject(signal.reason)
+    if (signal.aborted) return onAbort()
+    signal.addEventListener('abort', onAbort, { once: true })
     socket.once('error', reject)
     socket.once('close', () => reject(new Error('closed during the handshake')))
     socket.once('secureConnect', () => {
-      signal.removeEventListener('abort', quit)
+      signal.removeEventListener('abort', onAbort)
       // A PSK handshake counts as a reused session. The key exchange is required for forward secrecy.
       if (!socket.isSessionReused()) reject(new Error('a certificate instead of the key'))
       else if (!isEphemeral(socket.getEphemeralKeyInfo()))
@@ -129,12 +129,12 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
     wake?.()
   })
   /** Uses the write callback, because `drain` does not fire below the socket's high-water mark. */
-  const taken = (slice: Uint8Array, limitMs: number): Promise<boolean> =>
+  const writeSlice = (slice: Uint8Array, limitMs: number): Promise<boolean> =>
     new Promise((resolve) => {
-      const finish = (moved: boolean): void => {
+      const finish = (isWritten: boolean): void => {
         clearTimeout(timer)
         wake = undefined
-        resolve(moved)
+        resolve(isWritten)
       }
       const timer = setTimeout(() => finish(false), limitMs)
       wake = () => finish(true)
@@ -149,7 +149,7 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
       for (const part of chunk) {
         for (let from = 0; from < part.length; from += SLICE_BYTES) {
           const slice = part.subarray(from, from + SLICE_BYTES)
-          if (!(await taken(slice, stallMs))) return false
+          if (!(await writeSlice(slice, stallMs))) return false
           // checked here, because `closed` comes in a later turn, which a sender in a loop would never reach
           if (socket.destroyed) throw problem ?? new Error('the socket is closed')
           sentBytes += slice.length

@@ -34,18 +34,18 @@ function batchWindowUpdates(muxer: StreamMuxer): StreamMuxer {
   const yamux = muxer as Yamux
   const send = yamux.send.bind(yamux)
   /** Withheld credit in bytes, by stream id. */
-  const heldBack = new Map<number, number>()
+  const withheld = new Map<number, number>()
   yamux.send = (frame) => {
     const grant = grantOf(frame)
     if (grant === undefined) return send(frame)
     const stream = grant.getUint32(STREAM_AT)
-    const bytes = grant.getUint32(BYTES_AT) + (heldBack.get(stream) ?? 0)
+    const bytes = grant.getUint32(BYTES_AT) + (withheld.get(stream) ?? 0)
     if (bytes < GRANT_BYTES_LEAST) {
-      heldBack.set(stream, bytes)
-      if (heldBack.size > HELD_BACK_MAX) forgetClosedStreams(heldBack, yamux)
+      withheld.set(stream, bytes)
+      if (withheld.size > HELD_BACK_MAX) forgetClosedStreams(withheld, yamux)
       return true
     }
-    heldBack.delete(stream)
+    withheld.delete(stream)
     grant.setUint32(BYTES_AT, bytes)
     return send(frame)
   }
@@ -63,7 +63,7 @@ function grantOf(frame: unknown): DataView | undefined {
   return isGrant ? view : undefined
 }
 
-function forgetClosedStreams(heldBack: Map<number, number>, { streams }: StreamMuxer): void {
+function forgetClosedStreams(withheld: Map<number, number>, { streams }: StreamMuxer): void {
   const open = new Set(streams.map(({ id }) => id))
-  for (const stream of heldBack.keys()) if (!open.has(`${stream}`)) heldBack.delete(stream)
+  for (const stream of withheld.keys()) if (!open.has(`${stream}`)) withheld.delete(stream)
 }

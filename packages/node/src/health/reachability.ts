@@ -93,7 +93,7 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
     }
     if (seen.length === 0) return
     const agreed = agreedAddresses(seen)
-    transport.learned(agreed)
+    transport.setExternal(agreed)
     if (agreed.length > 0 && agreed.join() !== lastLogged)
       log('info', `others reach this node at ${agreed.join(', ')}`)
     lastLogged = agreed.join()
@@ -124,7 +124,7 @@ export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): 
     if (host === undefined || dialling.has(from)) return { host, reached: [] }
     dialling.add(from)
     try {
-      const tries = ports.map(async (port) => ((await shell.transport.reaches(from, port)) ? [port] : []))
+      const tries = ports.map(async (port) => ((await shell.transport.probePort(from, port)) ? [port] : []))
       return { host, reached: (await Promise.all(tries)).flat() }
     } finally {
       dialling.delete(from)

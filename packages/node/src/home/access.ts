@@ -11,7 +11,7 @@ const ID_BYTES = 4
 /** Token prefix, so that people and secret scanners recognize a leaked token. */
 const PREFIX = 'cairn_'
 /** How long an expired token stays listed and is refused as expired rather than unknown, ms. */
-const EXPIRED_KEPT_MS = 30 * 86_400_000
+const EXPIRED_RETENTION_MS = 30 * 86_400_000
 
 /** The stored record. It contains only the hexadecimal SHA-256 of each token. */
 export interface AccessRecord {
@@ -23,21 +23,21 @@ const NO_ACCESS: AccessRecord = { tokens: [], origins: [] }
 
 /** @param save persists a record; a change takes effect only after it is saved */
 export function createAccess(
-  kept: AccessRecord = NO_ACCESS,
+  stored: AccessRecord = NO_ACCESS,
   save: (record: AccessRecord) => Promise<void> = async () => {},
   now: () => number = Date.now
 ): Access {
-  let record = kept
-  const inOrder = serialQueue()
+  let record = stored
+  const serialize = serialQueue()
   const change = <T>(plan: () => { to: AccessRecord; result: T }): Promise<T> =>
-    inOrder(async () => {
+    serialize(async () => {
       const { to, result } = plan()
       if (to !== record) await save(to)
       record = to
       return result
     })
   const isListed = ({ expiresMs }: AccessToken): boolean =>
-    expiresMs === undefined || expiresMs + EXPIRED_KEPT_MS > now()
+    expiresMs === undefined || expiresMs + EXPIRED_RETENTION_MS > now()
 
   return {
     tokens: {
@@ -54,8 +54,8 @@ export function createAccess(
       remove: (id) =>
         change(() => {
           const tokens = record.tokens.filter((token) => token.id !== id)
-          const isThere = tokens.length < record.tokens.length
-          return { to: isThere ? { ...record, tokens } : record, result: isThere }
+          const exists = tokens.length < record.tokens.length
+          return { to: exists ? { ...record, tokens } : record, result: exists }
         }),
       find(text) {
         // compare hashes, so that timing reveals nothing about a similar token
@@ -76,9 +76,9 @@ export function createAccess(
       list: () => [...record.origins],
       remove: (origin) =>
         change(() => {
-          const isThere = record.origins.includes(origin)
+          const exists = record.origins.includes(origin)
           const origins = record.origins.filter((other) => other !== origin)
-          return { to: isThere ? { ...record, origins } : record, result: isThere }
+          return { to: exists ? { ...record, origins } : record, result: exists }
         }),
       has: (origin) => record.origins.includes(origin)
     }
@@ -94,8 +94,8 @@ function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-function tooMany(what: string, most: number): CairnError {
-  return new CairnError('BAD_REQUEST', `the limit of ${most} ${what} has been reached`, {
+function tooMany(what: string, limit: number): CairnError {
+  return new CairnError('BAD_REQUEST', `the limit of ${limit} ${what} has been reached`, {
     hint: 'remove an unused one'
   })
 }

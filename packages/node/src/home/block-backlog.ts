@@ -63,8 +63,9 @@ export function createBlockBacklog(store: Pick<Store, 'put'>, on: BacklogEvents)
     try {
       await store.put(batch.map(({ key, bytes, claim }) => ({ key, bytes, claims: [claim], verified: true })))
     } catch (error) {
-      const isNews = retryAtMs === 0 && !CairnError.is(error, 'FULL')
-      if (isNews) on.log('error', `could not store logged blocks, will retry: ${asCairnError(error).message}`)
+      const isFirstFailure = retryAtMs === 0 && !CairnError.is(error, 'FULL')
+      if (isFirstFailure)
+        on.log('error', `could not store logged blocks, will retry: ${asCairnError(error).message}`)
       retryAtMs = performance.now() + RETRY_MS
       return
     }

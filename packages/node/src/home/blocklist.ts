@@ -17,10 +17,10 @@ export interface Blocklist {
 
 /** @param save persists the list; a change takes effect only after it is saved */
 export function createBlocklist(
-  kept: readonly string[],
+  stored: readonly string[],
   save: (cids: readonly string[]) => Promise<void>
 ): Blocklist {
-  let refused: ReadonlyMap<BlockKey, CID> = mapOf(kept.map(parseCid))
+  let refused: ReadonlyMap<BlockKey, CID> = mapOf(stored.map(parseCid))
   const change = async (next: ReadonlyMap<BlockKey, CID>): Promise<void> => {
     await save([...next.values()].map(String))
     refused = next
@@ -42,8 +42,8 @@ export function createBlocklist(
       await change(next)
     },
     async remove(cids) {
-      const gone = mapOf(cids)
-      await change(new Map([...refused].filter(([key]) => !gone.has(key))))
+      const removed = mapOf(cids)
+      await change(new Map([...refused].filter(([key]) => !removed.has(key))))
     }
   }
 }

@@ -26,9 +26,9 @@ export interface Egress {
   hours(nowMs: number): EgressHours
 }
 
-export function createEgress(kept: EgressHours, limits: EgressLimits): Egress {
+export function createEgress(saved: EgressHours, limits: EgressLimits): Egress {
   const { hourBytes = Number.POSITIVE_INFINITY, dayBytes = Number.POSITIVE_INFINITY } = limits
-  const hours = new Map(Object.entries(kept).map(([hour, bytes]) => [Number(hour), bytes]))
+  const hours = new Map(Object.entries(saved).map(([hour, bytes]) => [Number(hour), bytes]))
   const now = (nowMs: number): number => Math.floor(nowMs / HOUR_MS)
   const usage = (nowMs: number): EgressUsage => {
     const hour = now(nowMs)
@@ -65,12 +65,12 @@ export function persistEgress(
   egress: Pick<Egress, 'hours'>,
   { save, failed }: { save(hours: EgressHours): Promise<void>; failed(error: unknown): void }
 ): () => Promise<void> {
-  let kept = JSON.stringify(egress.hours(Date.now()))
+  let saved = JSON.stringify(egress.hours(Date.now()))
   const check = async (): Promise<void> => {
     const hours = egress.hours(Date.now())
     const now = JSON.stringify(hours)
-    if (now === kept) return
-    kept = now
+    if (now === saved) return
+    saved = now
     await save(hours).catch(failed)
   }
   const timer = setInterval(check, SAVE_MS)

@@ -22,10 +22,10 @@ export interface Forgotten {
 
 /** @param save persists the list; a change takes effect only after it is saved */
 export function createForgotten(
-  kept: readonly ForgottenMember[],
+  stored: readonly ForgottenMember[],
   save: (members: readonly ForgottenMember[]) => Promise<void>
 ): Forgotten {
-  let members = kept
+  let members = stored
   let saved: Promise<unknown> = Promise.resolve()
   const update = (removed: readonly ForgottenMember[], added: ForgottenMember[]): Promise<void> => {
     const saving = saved.then(async () => {

@@ -28,7 +28,6 @@ export const GENESIS_BYTES_MAX = 2_048
 const DOMAIN = 'cairn-genesis/1\0'
 
 export interface Genesis {
-  /** The replication factor. */
   replicas: number
   rules: SeatRules
   /** When the network was founded, ms since 1970. */
@@ -37,7 +36,7 @@ export interface Genesis {
   salt: string
 }
 
-interface Written {
+interface EncodedGenesis {
   replicas: number
   madeMs: number
   salt: Uint8Array
@@ -45,7 +44,7 @@ interface Written {
   rules: { name: string; value: number }[]
 }
 
-const codec: Codec<Written> = struct({
+const codec: Codec<EncodedGenesis> = struct({
   replicas: u8,
   madeMs: varint,
   salt: fixed(SALT_BYTES),

@@ -26,7 +26,7 @@ import { createSharedLinks } from './shared-links.ts'
 const HOME_VERSION = 1
 const TOKEN_BYTES = 32
 /** Number of nodes whose addresses are saved for a restart. One live node is enough to rejoin. */
-const KEPT_MEMBERS_MAX = 1_000
+const SAVED_MEMBERS_MAX = 1_000
 
 const version = { version: z.literal(HOME_VERSION) }
 
@@ -137,7 +137,7 @@ export interface Settings {
 }
 
 /** A previously seen node and its addresses. */
-export interface KeptMember {
+export interface SavedMember {
   id: PeerId
   name?: string | undefined
   addresses: string[]
@@ -185,8 +185,8 @@ export interface Home {
   saveLedger(network: string, ledger: Uint8Array): Promise<void>
   settings(): Promise<Settings | undefined>
   saveSettings(settings: Settings): Promise<void>
-  members(): Promise<KeptMember[]>
-  saveMembers(members: readonly KeptMember[]): Promise<void>
+  members(): Promise<SavedMember[]>
+  saveMembers(members: readonly SavedMember[]): Promise<void>
   /** Records the departure, so that `cairn start` does not rejoin. Opening the directory clears it. */
   saveLeft(): Promise<void>
   /** Releases the lock on the directory. */
@@ -229,7 +229,7 @@ export async function openHome(path: string): Promise<Home> {
     await readRecord(home, 'node.json', settingsFile)
     const identity = await openIdentity(join(home, 'identity.key'))
     const token = await openToken(join(home, 'token'))
-    const gone = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
+    const forgotten = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
     const refused = (await readRecord(home, 'refused.json', refusedFile))?.cids ?? []
     const links = (await readRecord(home, 'links.json', linksFile))?.links ?? []
     const egressHours = (await readRecord(home, 'lent.json', egressFile))?.hours ?? {}
@@ -241,7 +241,7 @@ export async function openHome(path: string): Promise<Home> {
       identity,
       token,
       access: createAccess(allowed, (record) => writeRecord(home, 'access.json', record)),
-      forgotten: createForgotten(gone as ForgottenMember[], (members) =>
+      forgotten: createForgotten(forgotten as ForgottenMember[], (members) =>
         writeRecord(home, 'forgotten.json', { members })
       ),
       refused: createBlocklist(refused, (cids) => writeRecord(home, 'refused.json', { cids })),
@@ -252,18 +252,18 @@ export async function openHome(path: string): Promise<Home> {
       network: () => readNetwork(home, true),
       saveNetwork: (network) => writeRecord(home, 'network.json', network),
       async ledger(network) {
-        const kept = await readRecord(home, 'admission.json', admissionFile)
+        const stored = await readRecord(home, 'admission.json', admissionFile)
         // That of another network is left from a first join that did not finish.
-        return kept?.network === network ? Buffer.from(kept.ledger, 'base64') : undefined
+        return stored?.network === network ? Buffer.from(stored.ledger, 'base64') : undefined
       },
       saveLedger: (network, ledger) =>
         writeRecord(home, 'admission.json', { network, ledger: Buffer.from(ledger).toString('base64') }),
       settings: () => readRecord(home, 'node.json', settingsFile),
       saveSettings: (settings) => writeRecord(home, 'node.json', settings),
       members: async () =>
-        ((await readRecord(home, 'members.json', membersFile))?.members ?? []) as KeptMember[],
+        ((await readRecord(home, 'members.json', membersFile))?.members ?? []) as SavedMember[],
       saveMembers: (members) =>
-        writeRecord(home, 'members.json', { members: members.slice(0, KEPT_MEMBERS_MAX) }),
+        writeRecord(home, 'members.json', { members: members.slice(0, SAVED_MEMBERS_MAX) }),
       saveLeft: () => writeRecord(home, 'left.json', {}),
       release: () => lock.release()
     }
@@ -274,14 +274,14 @@ export async function openHome(path: string): Promise<Home> {
 }
 
 async function openToken(path: string): Promise<string> {
-  const kept = await readIfExists(path)
-  if (kept === undefined) {
+  const stored = await readIfExists(path)
+  if (stored === undefined) {
     const token = randomBytes(TOKEN_BYTES).toString('base64url')
     await writeAtomically(path, `${token}\n`)
     return token
   }
   await makePrivate(path)
-  const token = kept.toString().trim()
+  const token = stored.toString().trim()
   if (token.length >= TOKEN_BYTES) return token
   throw new CairnError('BAD_CONFIG', `${path} does not contain a token`, {
     hint: 'delete the file; the next start creates a new token'
@@ -289,10 +289,10 @@ async function openToken(path: string): Promise<string> {
 }
 
 async function readNetwork(home: string, guard: boolean): Promise<Network | undefined> {
-  const kept = await readRecord(home, 'network.json', networkFile)
-  if (kept === undefined) return undefined
+  const stored = await readRecord(home, 'network.json', networkFile)
+  if (stored === undefined) return undefined
   if (guard) await makePrivate(join(home, 'network.json'))
-  const { id, open, replicas, secret, genesis } = kept
+  const { id, open, replicas, secret, genesis } = stored
   if (genesis !== undefined) {
     // validated like a genesis from a peer: a rule edited by hand would harm the other nodes
     return networkOf(decodeGenesis(encodeGenesis(genesis as unknown as Genesis), id))

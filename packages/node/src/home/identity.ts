@@ -23,11 +23,11 @@ const SEED_BYTES = 32
 /** Cache size for parsed public keys, enough for 10,000 nodes. Parsing costs as much as a verification. */
 const PARSED_KEYS_MAX = 10_000
 /** Cache size for verified signatures, at about 100 bytes each. */
-const GOOD_SIGNATURES_MAX = 20_000
+const VERIFIED_SIGNATURES_MAX = 20_000
 
 /** Shared by all nodes in the process, since they verify the same gossip. */
 const parsed = createLru<PeerId, KeyObject>({ max: PARSED_KEYS_MAX })
-const good = createLru<string, true>({ max: GOOD_SIGNATURES_MAX })
+const verified = createLru<string, true>({ max: VERIFIED_SIGNATURES_MAX })
 
 export interface Identity {
   readonly id: PeerId
@@ -36,10 +36,10 @@ export interface Identity {
 
 /** Reads the node's key, or creates it if it is missing. @throws CairnError BAD_CONFIG */
 export async function openIdentity(path: string): Promise<Identity> {
-  const kept = await readIdentity(path)
-  if (kept !== undefined) {
+  const stored = await readIdentity(path)
+  if (stored !== undefined) {
     await makePrivate(path)
-    return kept
+    return stored
   }
   const privateKey = await generateKeyPair('Ed25519')
   await writeAtomically(path, privateKeyToProtobuf(privateKey))
@@ -86,17 +86,17 @@ export function verifier(): Pick<Crypto, 'sha256' | 'verify'> {
   return {
     sha256: (bytes) => digest('sha2-256', bytes),
     verify(peer, bytes, signature) {
-      const what = createHash('sha256')
+      const hash = createHash('sha256')
         .update(`${peer}\n${signature.length}\n`)
         .update(signature)
         .update(bytes)
-      const name = what.digest('base64')
-      if (good.get(name)) return true
+      const cacheKey = hash.digest('base64')
+      if (verified.get(cacheKey)) return true
       const key = parsed.get(peer) ?? publicKeyOf(peer)
       if (key === undefined) return false
       parsed.set(peer, key)
       if (!verify(null, bytes, key, signature)) return false
-      good.set(name, true)
+      verified.set(cacheKey, true)
       return true
     }
   }

@@ -44,21 +44,21 @@ export interface MirrorFiles {
   persist(one: MirrorFile): Promise<void>
 }
 
-interface Reading {
+interface ReadContext {
   network: string
   crypto: Crypto
   log: (level: 'error', text: string) => void
 }
 
 /** A damaged file is logged and skipped. Its blocks are released when the mirror is added again. */
-export async function openMirrorFiles(home: string, reading: Reading): Promise<MirrorFiles> {
+export async function openMirrorFiles(home: string, context: ReadContext): Promise<MirrorFiles> {
   const directory = join(home, 'mirrors')
   await makeDirectory(directory)
   const found: MirrorFile[] = []
   for (const entry of (await readdir(directory)).sort()) {
     if (!/^[0-9a-f]{64}\.json$/.test(entry)) continue
     const bytes = await readIfExists(join(directory, entry))
-    const one = bytes && readFile(bytes.toString(), join(directory, entry), reading)
+    const one = bytes && readFile(bytes.toString(), join(directory, entry), context)
     if (one !== undefined) found.push(one)
   }
   const serial = serialQueue()
@@ -77,7 +77,7 @@ export async function openMirrorFiles(home: string, reading: Reading): Promise<M
   }
 }
 
-function readFile(text: string, path: string, { network, crypto, log }: Reading): MirrorFile | undefined {
+function readFile(text: string, path: string, { network, crypto, log }: ReadContext): MirrorFile | undefined {
   try {
     const { owner, name, lagMs, leaseMs, generation, whole, removed } = file.parse(JSON.parse(text))
     const ref = { owner: owner as PeerId, name }

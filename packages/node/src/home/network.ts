@@ -62,7 +62,6 @@ export interface Invite {
   secret?: string
   /** Present instead of the secret if the invite is limited, or the founding secret has been replaced. */
   key?: InviteKey
-  /** Whether the network is permissionless. */
   isPublic?: true
 }
 
@@ -80,7 +79,6 @@ export function newNetwork(options: {
   return { id, open: false, replicas, secret: randomBytes(SECRET_BYTES).toString('base64url') }
 }
 
-/** The permissionless network defined by a genesis. */
 export function networkOf(genesis: Genesis): Network {
   return { id: genesisId(encodeGenesis(genesis)), open: true, replicas: genesis.replicas, genesis }
 }

@@ -16,15 +16,15 @@ export const VOTER_FILE = 'voter'
 /** The boot in which a loss of state was found. It exists until the voter state has taken that over. */
 export const RESTORED_FILE = 'restored'
 /** Leftovers of a crash: temporary files, and the lists of released blocks that 0.2.0 wrote. */
-const LEFT = /^\.|\.ending$/
+const LEFTOVER_FILE = /^\.|\.ending$/
 
-interface Loading {
+interface LoadContext {
   network: string
   crypto: Crypto
   log: (level: 'error', text: string) => void
 }
 
-export async function loadRefDirectory(directory: string, { network, crypto, log }: Loading) {
+export async function loadRefDirectory(directory: string, { network, crypto, log }: LoadContext) {
   const names = (await readdir(directory)).sort()
   const files = new Map<string, Uint8Array>()
   for (const [name, id, suffix] of names.map((one) => NAME.exec(one) ?? [])) {
@@ -62,7 +62,7 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
   if (merged.size > 0) await write(merged)
   await write(new Map())
   if (replayed.blocks.length === 0) await removeJournals(directory)
-  for (const name of names) if (LEFT.test(name)) await rm(join(directory, name), { force: true })
+  for (const name of names) if (LEFTOVER_FILE.test(name)) await rm(join(directory, name), { force: true })
   const options: RefOptions = {
     ...{ network, boot, start: randomBytes(START_BYTES).toString('hex'), lost },
     voter: voter === 'damaged' ? undefined : voter,

@@ -13,7 +13,7 @@ const NONCE_BYTES = 12
 const TAG_BYTES = 16
 const VERSION = 1
 /** HKDF info string, for domain separation from other uses of the secret. */
-const USE = 'cairn sealed 1'
+const HKDF_INFO = 'cairn sealed 1'
 
 export interface Sealer {
   seal(bytes: Uint8Array): Uint8Array
@@ -23,7 +23,7 @@ export interface Sealer {
 
 export function sealerOf(network: Pick<Network, 'id' | 'secret'>, own: Pick<Identity, 'privateKey'>): Sealer {
   const secret = network.secret === undefined ? own.privateKey.raw : Buffer.from(network.secret, 'base64url')
-  const key = Buffer.from(hkdfSync('sha256', secret, Buffer.from(network.id, 'hex'), USE, KEY_BYTES))
+  const key = Buffer.from(hkdfSync('sha256', secret, Buffer.from(network.id, 'hex'), HKDF_INFO, KEY_BYTES))
   return {
     seal(bytes) {
       const nonce = randomBytes(NONCE_BYTES)

@@ -13,30 +13,30 @@ export async function resolveSettings(
   options: NodeOptions,
   { home, notes, isPublic }: { home: Home; notes: string[]; isPublic: boolean }
 ): Promise<Settings> {
-  const kept = await home.settings()
-  const local = options.local ?? kept?.local
-  const isReached = options.mdns === true || (isPublic && local !== true)
-  const zone = options.zone ?? kept?.zone
-  let capacity = options.capacity ?? kept?.capacity
+  const saved = await home.settings()
+  const local = options.local ?? saved?.local
+  const listensOnAll = options.mdns === true || (isPublic && local !== true)
+  const zone = options.zone ?? saved?.zone
+  let capacity = options.capacity ?? saved?.capacity
   if (capacity === undefined) {
     capacity = await defaultCapacity(home.path)
     const notice = `capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`
     if (!options.disks?.length) notes.push(notice)
   }
   return {
-    listen: options.listen ?? kept?.listen ?? [...(isReached ? LISTEN_ALL : LISTEN_DEFAULT)],
+    listen: options.listen ?? saved?.listen ?? [...(listensOnAll ? LISTEN_ALL : LISTEN_DEFAULT)],
     ...omitUndefined({
-      advertise: options.advertise ?? kept?.advertise,
-      seeds: options.seeds ?? kept?.seeds
+      advertise: options.advertise ?? saved?.advertise,
+      seeds: options.seeds ?? saved?.seeds
     }),
     capacity,
     ...(zone === undefined ? {} : { zone }),
-    name: options.name ?? kept?.name ?? nameOf(home.identity.id),
-    incarnation: kept?.incarnation ?? 0,
-    ...omitUndefined({ lend: options.lend ?? kept?.lend }),
+    name: options.name ?? saved?.name ?? nameOf(home.identity.id),
+    incarnation: saved?.incarnation ?? 0,
+    ...omitUndefined({ lend: options.lend ?? saved?.lend }),
     ...(local === undefined ? {} : { local }),
-    ...(kept?.hidden === true ? { hidden: true } : {}),
-    ...omitUndefined({ expectsDirectory: kept?.expectsDirectory })
+    ...(saved?.hidden === true ? { hidden: true } : {}),
+    ...omitUndefined({ expectsDirectory: saved?.expectsDirectory })
   }
 }
 
@@ -70,7 +70,7 @@ export function warnIfIgnored({ create }: NodeOptions, known: Network | undefine
 }
 
 /** Reads the saved peer addresses. A damaged file is tolerated, because peers also dial this node. */
-export async function keptMembers(home: Home, notices: string[]) {
+export async function savedMembers(home: Home, notices: string[]) {
   try {
     return await home.members()
   } catch (cause) {

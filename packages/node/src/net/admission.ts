@@ -7,98 +7,108 @@ import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
-import { countOf, idOf, lost, notPublicError, peerAt, refuse, type State } from './peers.ts'
+import {
+  connectionCount,
+  connectionLost,
+  ensurePeer,
+  idOf,
+  type LinkState,
+  notPublicError,
+  recordRefusal
+} from './peers.ts'
 import { privateHandshake } from './private-handshake.ts'
 import { publicHandshake } from './public-handshake.ts'
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
-const CONNECTIONS_A_PEER_MAX = 8
+const CONNECTIONS_PER_PEER_MAX = 8
 /** Inbound connections awaiting admission. The per-host limit is in `links.ts`. */
-const STRANGERS_MAX = 256
+const UNADMITTED_MAX = 256
 /** Time for the peer to read a refusal before the connection is closed, ms. */
 const REFUSAL_LINGER_MS = 500
 
-/** Closes an inbound connection that is not admitted within `helloMs`. */
-export function awaitHello({ strangers, ofHost, helloMs, on }: State, connection: Connection): void {
+/** Closes an inbound connection that is not admitted within `handshakeMs`. */
+export function limitUnadmitted(
+  { unadmitted, hostLimit, handshakeMs, on }: LinkState,
+  connection: Connection
+): void {
   if (connection.direction === 'outbound') return
-  const leave = strangers.size < STRANGERS_MAX ? ofHost.enter(connection.remoteAddr) : undefined
-  if (leave === undefined) {
+  const release = unadmitted.size < UNADMITTED_MAX ? hostLimit.acquire(connection.remoteAddr) : undefined
+  if (release === undefined) {
     connection.abort(new Error('too many connections without a hello'))
     return
   }
-  strangers.set(connection, leave)
+  unadmitted.set(connection, release)
   const timer = setTimeout(() => {
-    if (!strangers.has(connection)) return
+    if (!unadmitted.has(connection)) return
     on.rejected(
       idOf(connection),
       new CairnError('TIMEOUT', `${idOf(connection)} connected but sent no handshake`)
     )
     connection.abort(new Error('no hello'))
-  }, helloMs)
+  }, handshakeMs)
   connection.addEventListener('close', () => {
     clearTimeout(timer)
-    known(strangers, connection)
+    releasePermit(unadmitted, connection)
   })
 }
 
-/** Releases a connection's pre-admission permit, once it is admitted or closed. */
-export function known(strangers: State['strangers'], connection: Connection): void {
-  strangers.get(connection)?.()
-  strangers.delete(connection)
+function releasePermit(unadmitted: LinkState['unadmitted'], connection: Connection): void {
+  unadmitted.get(connection)?.()
+  unadmitted.delete(connection)
 }
 
-function contextOf(state: State, connection: Connection): HandshakeContext {
+function contextOf(state: LinkState, connection: Connection): HandshakeContext {
   const { self, credentials } = state
-  const signal = AbortSignal.timeout(state.helloMs)
+  const signal = AbortSignal.timeout(state.handshakeMs)
   return { self, peer: idOf(connection), credentials, addresses: state.addresses(), signal }
 }
 
 /** Registers a connection after a successful handshake. @throws CairnError UNREACHABLE if it closed, BUSY */
-function admit(state: State, connection: Connection, hello: Admitted): void {
+function admit(state: LinkState, connection: Connection, result: Admitted): void {
   const id = idOf(connection)
-  if (state.closed || connection.status !== 'open') throw lost(id)
+  if (state.closed || connection.status !== 'open') throw connectionLost(id)
   // the secret was replaced during the handshake
   if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
-  const peer = peerAt(state, id)
-  const before = countOf(peer)
-  if (before >= CONNECTIONS_A_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
-  const advertised = usableAddresses(hello.addresses, connection.remoteAddr)
+  const peer = ensurePeer(state, id)
+  const before = connectionCount(peer)
+  if (before >= CONNECTIONS_PER_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
+  const advertised = usableAddresses(result.addresses, connection.remoteAddr)
   const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
   peer.addresses = [...new Set([...dialled, ...advertised])]
-  peer.rttMs = hello.rttMs
+  peer.rttMs = result.rttMs
   peer.notBeforeMs = 0
-  state.admitted.set(connection, hello)
+  state.admitted.set(connection, result)
   state.refusals.delete(id)
   state.privateAdmission?.refusals.delete(id)
-  known(state.strangers, connection)
-  const list = peer.connections[hello.role]
+  releasePermit(state.unadmitted, connection)
+  const list = peer.connections[result.role]
   list.push(connection)
   connection.addEventListener('close', () => {
     list.splice(list.indexOf(connection), 1)
-    if (countOf(peer) === 0 && !state.closed) state.on.disconnected(id)
+    if (connectionCount(peer) === 0 && !state.closed) state.on.disconnected(id)
   })
   if (before === 0) state.on.connected(id, [...peer.addresses])
-  if (hello.role === 'control') peer.awaited?.(connection)
+  if (result.role === 'control') peer.onDialBack?.(connection)
 }
 
 /** Runs the handshake once on an outbound connection. */
-export function greet(state: State, connection: Connection, role: Role): Promise<Admitted> {
-  const known = state.greetings.get(connection)
+export function initiateOnce(state: LinkState, connection: Connection, role: Role): Promise<Admitted> {
+  const known = state.handshakes.get(connection)
   if (known !== undefined) return known
   const { invite, secret } = state.credentials
-  const exchange = () => exchangeHello(state, connection, role)
+  const exchange = () => initiate(state, connection, role)
   // Two members that redeem a single-use invite at once would compete for the same ref.
-  const greeting =
+  const pending =
     invite?.terms.once !== undefined && secret === undefined ? state.serialize(exchange) : exchange()
-  state.greetings.set(connection, greeting)
-  greeting.catch((cause) => {
-    if (CairnError.is(cause)) refuse(state, idOf(connection), cause)
+  state.handshakes.set(connection, pending)
+  pending.catch((cause) => {
+    if (CairnError.is(cause)) recordRefusal(state, idOf(connection), cause)
     connection.abort(cause)
   })
-  return greeting
+  return pending
 }
 
-async function exchangeHello(state: State, connection: Connection, role: Role): Promise<Admitted> {
+async function initiate(state: LinkState, connection: Connection, role: Role): Promise<Admitted> {
   const { credentials } = state
   const context = contextOf(state, connection)
   const { stream, handshake } = await negotiate(state, connection, context.signal)
@@ -113,11 +123,11 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
   if (isNew) {
     // The invite may come from a node with a private address, which a public network must not dial.
     if (!state.gate.mayDial(connection.remoteAddr)) {
-      forgetNetwork(credentials, before)
+      restoreCredentials(credentials, before)
       throw notPublicError([connection.remoteAddr])
     }
     await serveHandshake(state, publicHandshake)
-    await state.joinedPublic?.()
+    await state.onJoinedPublic?.()
   }
   admit(state, connection, result)
   stream.close().catch((cause) => stream.abort(cause))
@@ -125,26 +135,26 @@ async function exchangeHello(state: State, connection: Connection, role: Role): 
 }
 
 /** Restores the credentials. Otherwise this node would count as joined but be unable to dial any peer. */
-function forgetNetwork(credentials: Credentials, before: Credentials): void {
+function restoreCredentials(credentials: Credentials, before: Credentials): void {
   for (const key of Object.keys(credentials)) delete credentials[key as keyof Credentials]
   Object.assign(credentials, before)
 }
 
 /** Answers a handshake on inbound connections from now on, and closes each one that it refuses. */
-export function serveHandshake(state: State, handshake: Handshake): Promise<void> {
+export function serveHandshake(state: LinkState, handshake: Handshake): Promise<void> {
   const answer = async (stream: Stream, connection: Connection): Promise<void> => {
-    const { greetings, outdated } = state
+    const { handshakes, outdated } = state
     const id = idOf(connection)
     try {
-      if (connection.direction === 'outbound' || greetings.has(connection)) throw new Error('a second hello')
-      greetings.set(connection, Promise.reject(new Error('the other side starts the handshake')))
-      greetings.get(connection)?.catch(() => {}) // only marks that the handshake has started
+      if (connection.direction === 'outbound' || handshakes.has(connection)) throw new Error('a second hello')
+      handshakes.set(connection, Promise.reject(new Error('the other side starts the handshake')))
+      handshakes.get(connection)?.catch(() => {}) // only marks that the handshake has started
       const context = { ...contextOf(state, connection), isOutdated: outdated.get(id) === true }
       outdated.delete(id) // its next connection may come from an upgraded node
       await handshake.accept(stream, context, (result) => admit(state, connection, result))
       await stream.close()
     } catch (cause) {
-      if (CairnError.is(cause)) refuse(state, id, cause)
+      if (CairnError.is(cause)) recordRefusal(state, id, cause)
       setTimeout(() => connection.abort(cause as Error), REFUSAL_LINGER_MS)
     }
   }
@@ -154,22 +164,22 @@ export function serveHandshake(state: State, handshake: Handshake): Promise<void
 export type StreamServer = (stream: Stream, peer: PeerId, from: Multiaddr) => Promise<void>
 
 /** Passes a stream on only if its connection is admitted for the role. Waits for an outbound handshake. */
-export function onlyAdmitted({ admitted, greetings }: State, role: Role, serve: StreamServer) {
+export function onlyAdmitted({ admitted, handshakes }: LinkState, role: Role, serve: StreamServer) {
   return async (stream: Stream, connection: Connection): Promise<void> => {
-    const result = admitted.get(connection) ?? (await greetings.get(connection)?.catch(() => undefined))
+    const result = admitted.get(connection) ?? (await handshakes.get(connection)?.catch(() => undefined))
     if (result?.role === role) await serve(stream, idOf(connection), connection.remoteAddr)
     else stream.abort(new Error('not admitted'))
   }
 }
 
 /** The handshake of this node's kind of network, then the open one, which explains any mismatch. */
-export function handshakesOf({ credentials, privateAdmission }: State): Handshake[] {
+export function handshakesOf({ credentials, privateAdmission }: LinkState): Handshake[] {
   if (privateAdmission !== undefined) return [privateHandshake(privateAdmission), openHandshake]
   return isPublic(credentials) ? [publicHandshake, openHandshake] : [openHandshake]
 }
 
 /** Offers handshakes in order of preference. If the kind of network is unknown, the peer decides. */
-async function negotiate(state: State, connection: Connection, signal: AbortSignal) {
+async function negotiate(state: LinkState, connection: Connection, signal: AbortSignal) {
   const { credentials } = state
   const id = idOf(connection)
   let offers = handshakesOf(state)

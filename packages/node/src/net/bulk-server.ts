@@ -44,7 +44,7 @@ const READING_BYTES_MAX = 32 * 1024 * 1024
 /** A separate read limit for repair, so that readers and repair do not block each other. */
 const PULLING_BYTES_MAX = 16 * 1024 * 1024
 /** Concurrent reads per request, so that reads of small blocks can be batched. */
-const READS_AT_ONCE = 64
+const CONCURRENT_READS_MAX = 64
 /** A requester that returns no credit for this long is disconnected, ms. An estimate. */
 const CREDIT_WAIT_MS = 60_000
 
@@ -62,9 +62,9 @@ export interface Answer {
 export interface BulkServer {
   /**
    * Resolves once everything is durable, with one item per entry in the same order. The entries' buffers are
-   * reused afterwards, so copy anything that is retained. `signs`: include a receipt.
+   * reused afterwards, so copy anything that is retained.
    */
-  receive(from: PeerId, entries: OutEntry[], signs: boolean): Promise<Answer>
+  receive(from: PeerId, entries: OutEntry[], withReceipt: boolean): Promise<Answer>
   /** Called with all keys of a request on arrival. Returns the size of each stored block. */
   sizes(from: PeerId, keys: readonly BlockKey[]): Promise<(number | undefined)[]>
   /**
@@ -82,9 +82,9 @@ export interface BulkServer {
 
 export interface ServerBudgets {
   receiving: Budget
-  reading: Budget
+  readingBytes: Budget
   pulling: Budget
-  courtesy: ReadPriority
+  readPriority: ReadPriority
   /** Block bytes served to other nodes since startup. */
   servedBytes: number
   /** Block bytes pushed to this node since startup. */
@@ -94,9 +94,9 @@ export interface ServerBudgets {
 export function serverBudgets(): ServerBudgets {
   return {
     receiving: createSemaphore(RECEIVING_BYTES_MAX),
-    reading: createSemaphore(READING_BYTES_MAX),
+    readingBytes: createSemaphore(READING_BYTES_MAX),
     pulling: createSemaphore(PULLING_BYTES_MAX),
-    courtesy: createReadPriority(),
+    readPriority: createReadPriority(),
     servedBytes: 0,
     receivedBytes: 0
   }
@@ -119,10 +119,10 @@ interface Want {
   keys: BlockKey[]
   /** Bytes of each block; 0 if it is not held. */
   sizes: number[]
-  requestedBytes: number
+  nextIndex: number
   /** Reads in progress, in key order, and their total size. */
   reads: Promise<Read>[]
-  reading: number
+  readingBytes: number
   /** The blocks for the next frame, and their total size. */
   frame: Read[]
   frameBytes: number
@@ -138,19 +138,19 @@ interface Session {
   server: BulkServer
   budgets: ServerBudgets
   wants: Map<number, Want>
-  unanswered: number
+  unacknowledgedBytes: number
 }
 
 /** Serves one stream until it ends. @throws CairnError BAD_MESSAGE, or UNREACHABLE when it was lost */
 export async function serveBulk(
   channel: ByteChannel,
   from: PeerId,
-  at: { server: BulkServer; budgets: ServerBudgets }
+  shared: { server: BulkServer; budgets: ServerBudgets }
 ): Promise<void> {
-  const session: Session = { channel, from, ...at, wants: new Map(), unanswered: 0 }
+  const session: Session = { channel, from, ...shared, wants: new Map(), unacknowledgedBytes: 0 }
   try {
     for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
-      if (next.type === 'push') await takePush(session, next.id, next.entries)
+      if (next.type === 'push') await readPush(session, next.id, next.entries)
       else if (next.type === 'want' || next.type === 'pull' || next.type === 'ask') startWant(session, next)
       else if (next.type === 'credit') addCredit(session, next.id, next.bytes)
       else if (next.type === 'cancel') cancelWant(session, next.id)
@@ -161,11 +161,11 @@ export async function serveBulk(
   }
 }
 
-async function takePush(session: Session, id: number, listing: Listing): Promise<void> {
+async function readPush(session: Session, id: number, listing: Listing): Promise<void> {
   const { channel, budgets } = session
   const bytes = bytesOf(listing)
-  session.unanswered += frameCost(bytes)
-  if (session.unanswered > PUSH_CREDIT_BYTES) throw malformed('more than the credit allows')
+  session.unacknowledgedBytes += frameCost(bytes)
+  if (session.unacknowledgedBytes > PUSH_CREDIT_BYTES) throw malformed('more than the credit allows')
   await budgets.receiving.take(bytes, channel.gone)
   try {
     const entries = await readEntries(channel, listing)
@@ -185,7 +185,7 @@ async function answerPush(session: Session, id: number, entries: OutEntry[]): Pr
     outcome,
     reason: reason === undefined ? undefined : reasonOf(reason)
   }))
-  session.unanswered -= cost // before the answer is sent, because the peer may use the credit at once
+  session.unacknowledgedBytes -= cost // before the answer, because the peer may use the credit at once
   try {
     await session.channel.send([encodeHeader({ type: 'answer', id, outcomes, receipt })])
   } catch {
@@ -193,9 +193,9 @@ async function answerPush(session: Session, id: number, entries: OutEntry[]): Pr
   }
 }
 
-async function receive(session: Session, entries: OutEntry[], signs: boolean): Promise<Answer> {
+async function receive(session: Session, entries: OutEntry[], withReceipt: boolean): Promise<Answer> {
   try {
-    const answer = await session.server.receive(session.from, entries, signs)
+    const answer = await session.server.receive(session.from, entries, withReceipt)
     if (answer.items.length === entries.length) return answer
     throw new RangeError(`${answer.items.length} outcomes for ${entries.length} entries`)
   } catch (cause) {
@@ -208,9 +208,9 @@ function startWant(session: Session, { type, id, keys }: Message & { type: Want[
   if (session.wants.size >= WANTS_MAX) throw malformed(`more than ${WANTS_MAX} requests at once`)
   const fresh = {
     sizes: [],
-    requestedBytes: 0,
+    nextIndex: 0,
     reads: [],
-    reading: 0,
+    readingBytes: 0,
     frame: [],
     frameBytes: 0,
     outstanding: 0
@@ -240,24 +240,24 @@ function cancelWant(session: Session, id: number): void {
 async function serveWant(session: Session, want: Want): Promise<void> {
   const { budgets, wants, server, from } = session
   const { type } = want
-  const over = type === 'want' ? budgets.courtesy.reading() : undefined
+  const endRead = type === 'want' ? budgets.readPriority.beginRead() : undefined
   try {
     want.sizes =
       type === 'ask'
         ? want.keys.map(() => CLAIMS_BYTES_MAX)
         : (await server.sizes(from, want.keys)).map((size) => size ?? 0)
-    while (!want.cancelled && (want.requestedBytes < want.keys.length || want.reads.length > 0)) {
-      if (type === 'pull') await budgets.courtesy.giveWay()
+    while (!want.cancelled && (want.nextIndex < want.keys.length || want.reads.length > 0)) {
+      if (type === 'pull') await budgets.readPriority.yieldToReaders()
       while (canStartRead(want)) startRead(session, want)
-      if (want.reads.length > 0) await takeRead(session, want)
+      if (want.reads.length > 0) await appendRead(session, want)
       else if (want.frame.length > 0) await flush(session, want)
-      else await changed(session, want)
+      else await nextCredit(session, want)
     }
     if (!want.cancelled) await flush(session, want, true)
   } catch (cause) {
     await fail(session, want, cause)
   } finally {
-    over?.()
+    endRead?.()
     const memory = memoryFor(session, want)
     for (const read of [...want.frame, ...(await settled(want.reads))]) memory.give(read.bytes)
     if (wants.get(want.id) === want) wants.delete(want.id)
@@ -265,23 +265,23 @@ async function serveWant(session: Session, want: Want): Promise<void> {
 }
 
 function canStartRead(want: Want): boolean {
-  if (want.requestedBytes === want.keys.length || want.reads.length === READS_AT_ONCE) return false
-  const under = want.outstanding + want.frameBytes + want.reading
-  return under === 0 || under + (want.sizes[want.requestedBytes] as number) <= WANT_CREDIT_BYTES
+  if (want.nextIndex === want.keys.length || want.reads.length === CONCURRENT_READS_MAX) return false
+  const inFlight = want.outstanding + want.frameBytes + want.readingBytes
+  return inFlight === 0 || inFlight + (want.sizes[want.nextIndex] as number) <= WANT_CREDIT_BYTES
 }
 
 function startRead(session: Session, want: Want): void {
-  const size = want.sizes[want.requestedBytes] as number
-  const read = readOne(session, want, { key: want.keys[want.requestedBytes++] as BlockKey, bytes: size })
+  const size = want.sizes[want.nextIndex] as number
+  const read = readOne(session, want, { key: want.keys[want.nextIndex++] as BlockKey, bytes: size })
   read.catch(() => {}) // awaited by takeRead
   want.reads.push(read)
-  want.reading += size
+  want.readingBytes += size
 }
 
-async function takeRead(session: Session, want: Want): Promise<void> {
+async function appendRead(session: Session, want: Want): Promise<void> {
   const read = await (want.reads[0] as Promise<Read>)
   want.reads.shift()
-  want.reading -= read.bytes
+  want.readingBytes -= read.bytes
   const bytes = entryBytes(read.entry)
   if (want.frame.length > 0 && want.frameBytes + bytes > BLOCKS_FRAME_BYTES) await flush(session, want)
   want.frame.push(read)
@@ -291,7 +291,7 @@ async function takeRead(session: Session, want: Want): Promise<void> {
 async function flush(session: Session, want: Want, last = false): Promise<void> {
   const { frame, frameBytes } = want
   if (frame.length === 0) return
-  while (!want.cancelled && want.outstanding + frameBytes > WANT_CREDIT_BYTES) await changed(session, want)
+  while (!want.cancelled && want.outstanding + frameBytes > WANT_CREDIT_BYTES) await nextCredit(session, want)
   if (want.cancelled) return
   want.frame = []
   want.frameBytes = 0
@@ -309,16 +309,16 @@ async function flush(session: Session, want: Want, last = false): Promise<void> 
 }
 
 function memoryFor({ budgets }: Session, { type }: Want): Budget {
-  return type === 'pull' ? budgets.pulling : budgets.reading
+  return type === 'pull' ? budgets.pulling : budgets.readingBytes
 }
 
 /** Resolves at the next credit or cancel. @throws CairnError TIMEOUT when neither comes */
-function changed(session: Session, want: Want): Promise<void> {
+function nextCredit(session: Session, want: Want): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      const late = new CairnError('TIMEOUT', `${session.from} read nothing for ${CREDIT_WAIT_MS / 1000} s`)
-      reject(late)
-      session.channel.abort(late)
+      const timeout = new CairnError('TIMEOUT', `${session.from} read nothing for ${CREDIT_WAIT_MS / 1000} s`)
+      reject(timeout)
+      session.channel.abort(timeout)
     }, CREDIT_WAIT_MS)
     want.wake = () => {
       clearTimeout(timer)

@@ -26,10 +26,9 @@ import { type Lane, type LaneOptions, openLane, type Pending } from './lane.ts'
  */
 export const PUSH_FRAME_BYTES = 3.25 * 1024 * 1024
 /** Credit is returned in steps of a quarter of the window, to keep credit frames rare. */
-const CREDIT_BACK_BYTES = WANT_CREDIT_BYTES / 4
+const CREDIT_STEP_BYTES = WANT_CREDIT_BYTES / 4
 
-/** The response for one requested block. */
-export interface Got {
+export interface FetchedBlock {
   key: BlockKey
   /** Absent if the peer does not have it. The caller must verify the bytes. */
   bytes?: Uint8Array
@@ -46,12 +45,11 @@ export interface SendOptions {
 
 export interface FetchOptions {
   signal?: AbortSignal
-  /** Fetch only the claims. */
   claimsOnly?: boolean
   /** For repair: uses a separate stream, and has lower priority than readers. */
   yields?: boolean
   /** Called once per key, in any order. The returned promise applies backpressure to the sender. */
-  onBlock(got: Got): void | Promise<void>
+  onBlock(block: FetchedBlock): void | Promise<void>
 }
 
 export interface Bulk {
@@ -59,11 +57,11 @@ export interface Bulk {
   sendBlocks(to: PeerId, entries: readonly OutEntry[], options: SendOptions): Promise<void>
   fetchBlocks(from: PeerId, keys: readonly BlockKey[], options: FetchOptions): Promise<void>
   /** Transfers in progress, and block bytes pushed and fetched since startup. */
-  moved(): Moved
+  stats(): TransferStats
   close(): void
 }
 
-interface Moved {
+interface TransferStats {
   transfers: number
   pushedBytes: number
   fetchedBytes: number
@@ -74,18 +72,18 @@ type Purpose = 'push' | 'fetch' | 'repair'
 export function createBulk(options: LaneOptions): Bulk {
   const lanes = new Map<string, Promise<Lane>>()
   const closing = new AbortController()
-  const moved: Moved = { transfers: 0, pushedBytes: 0, fetchedBytes: 0 }
+  const stats: TransferStats = { transfers: 0, pushedBytes: 0, fetchedBytes: 0 }
   const counted = (transfer: Promise<void>): Promise<void> => {
-    moved.transfers++
-    return transfer.finally(() => moved.transfers--)
+    stats.transfers++
+    return transfer.finally(() => stats.transfers--)
   }
 
   const laneOf = (peer: PeerId, purpose: Purpose): Promise<Lane> => {
     const name = `${purpose} ${peer}`
     const known = lanes.get(name)
     if (known !== undefined) return known
-    const how = { signal: closing.signal, gives: purpose === 'push' }
-    const opening = openLane(peer, options, how)
+    const openOptions = { signal: closing.signal, isPush: purpose === 'push' }
+    const opening = openLane(peer, options, openOptions)
     const forget = (): void => {
       if (lanes.get(name) === opening) lanes.delete(name)
     }
@@ -103,13 +101,13 @@ export function createBulk(options: LaneOptions): Bulk {
       signal?.throwIfAborted()
       if (entries.length === 0) return
       const lane = await orAbort(laneOf(to, 'push'), signal)
-      const pushing = all([lane.channel.gone, signal], async (start, until) => {
+      const pushing = runConcurrently([lane.channel.gone, signal], async (start, signal) => {
         for (const frame of framesOf(entries)) {
-          await lane.pushCredit.take(frame.cost, until)
-          if (until.aborted) lane.pushCredit.give(frame.cost) // it was aborted at the same moment
-          until.throwIfAborted()
-          const pushed = pushFrame(lane, frame, { until, unsigned, onAnswer }).then(() => {
-            moved.pushedBytes += frame.bytes
+          await lane.pushCredit.take(frame.cost, signal)
+          if (signal.aborted) lane.pushCredit.give(frame.cost) // it was aborted at the same moment
+          signal.throwIfAborted()
+          const pushed = pushFrame(lane, frame, { until: signal, unsigned, onAnswer }).then(() => {
+            stats.pushedBytes += frame.bytes
           })
           start(pushed)
         }
@@ -121,19 +119,21 @@ export function createBulk(options: LaneOptions): Bulk {
       if (keys.length === 0) return
       const lane = await orAbort(laneOf(from, yields ? 'repair' : 'fetch'), signal)
       const type = claimsOnly ? 'ask' : yields ? 'pull' : 'want'
-      const taken = (got: Got): void | Promise<void> => {
-        moved.fetchedBytes += got.bytes?.length ?? 0
-        return onBlock(got)
+      const deliver = (block: FetchedBlock): void | Promise<void> => {
+        stats.fetchedBytes += block.bytes?.length ?? 0
+        return onBlock(block)
       }
-      const fetching = all([lane.channel.gone, signal], async (start, until) => {
+      const fetching = runConcurrently([lane.channel.gone, signal], async (start, signal) => {
         for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
-          await lane.wants.take(1, until)
-          start(wantKeys(lane, keys.slice(at, at + WANT_KEYS_MAX), { until, type, onBlock: taken }))
+          await lane.wants.take(1, signal)
+          start(
+            requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { until: signal, type, onBlock: deliver })
+          )
         }
       })
       await counted(fetching)
     },
-    moved: () => ({ ...moved }),
+    stats: () => ({ ...stats }),
     close() {
       const end = new CairnError('UNREACHABLE', 'this node is stopping')
       closing.abort(end)
@@ -148,31 +148,31 @@ export function createBulk(options: LaneOptions): Bulk {
 }
 
 /**
- * Runs tasks concurrently. The first failure aborts the rest and is thrown. `until` aborts on a failure or
+ * Runs tasks concurrently. The first failure aborts the rest and is thrown. `signal` aborts on a failure or
  * with any of the given signals. It uses listeners, because `AbortSignal.any` signals are garbage-collected
  * late.
  */
-async function all(
-  enders: readonly (AbortSignal | undefined)[],
-  run: (start: (part: Promise<void>) => void, until: AbortSignal) => Promise<void>
+async function runConcurrently(
+  signals: readonly (AbortSignal | undefined)[],
+  run: (start: (part: Promise<void>) => void, signal: AbortSignal) => Promise<void>
 ): Promise<void> {
   const stop = new AbortController()
-  const leave = ({ target }: Event): void => stop.abort((target as AbortSignal).reason)
+  const propagate = ({ target }: Event): void => stop.abort((target as AbortSignal).reason)
   const parts: Promise<void>[] = []
   let failure: unknown
   const recordFailure = (cause: unknown): void => {
     failure ??= cause
     stop.abort(cause)
   }
-  for (const ender of enders) {
-    if (ender?.aborted === true) stop.abort(ender.reason)
-    ender?.addEventListener('abort', leave)
+  for (const source of signals) {
+    if (source?.aborted === true) stop.abort(source.reason)
+    source?.addEventListener('abort', propagate)
   }
   try {
     await run((part) => parts.push(part.catch(recordFailure)), stop.signal).catch(recordFailure)
     await Promise.all(parts)
   } finally {
-    for (const ender of enders) ender?.removeEventListener('abort', leave)
+    for (const source of signals) source?.removeEventListener('abort', propagate)
   }
   if (failure !== undefined) throw failure
 }
@@ -216,15 +216,19 @@ function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
 function pushFrame(
   lane: Lane,
   frame: Frame,
-  { until, unsigned, onAnswer }: { until: AbortSignal } & Required<Pick<SendOptions, 'unsigned' | 'onAnswer'>>
+  {
+    until: signal,
+    unsigned,
+    onAnswer
+  }: { until: AbortSignal } & Required<Pick<SendOptions, 'unsigned' | 'onAnswer'>>
 ): Promise<void> {
   const id = lane.nextId++ + (unsigned ? UNSIGNED_FROM : 0)
   return new Promise((resolve, reject) => {
-    const giveUp = (error: unknown): void => void sending.then(() => reject(error))
-    const quit = (): void => giveUp(until.reason)
-    until.addEventListener('abort', quit, { once: true })
+    const rejectAfterSend = (error: unknown): void => void sending.then(() => reject(error))
+    const onAbort = (): void => rejectAfterSend(signal.reason)
+    signal.addEventListener('abort', onAbort, { once: true })
     const settle = (act: () => void): void => {
-      until.removeEventListener('abort', quit)
+      signal.removeEventListener('abort', onAbort)
       lane.pending.delete(id)
       lane.pushCredit.give(frame.cost)
       act()
@@ -238,20 +242,20 @@ function pushFrame(
         }
         const answer = answerOf(frame, message)
         settle(() => {
-          if (!until.aborted) attempt(() => onAnswer(answer), resolve, reject)
+          if (!signal.aborted) attempt(() => onAnswer(answer), resolve, reject)
         })
       },
-      fail: (error) => settle(() => giveUp(error))
+      fail: (error) => settle(() => rejectAfterSend(error))
     }
     let isWanted = true
     const parts = (): readonly Uint8Array[] => {
-      isWanted = !until.aborted
+      isWanted = !signal.aborted
       return isWanted ? encodeEntries('push', id, frame.entries) : []
     }
     const sent = (): void => {
       pending.busy = false
       pending.lastMessageMs = performance.now()
-      if (!isWanted) pending.fail(until.reason)
+      if (!isWanted) pending.fail(signal.reason)
     }
     lane.pending.set(id, pending)
     const sending = lane.channel.send(parts).then(sent, (cause) => lane.pending.get(id)?.fail(cause))
@@ -276,19 +280,19 @@ function answerOf(frame: Frame, { outcomes, receipt }: Extract<Message, { type: 
 }
 
 /** Requests keys and delivers the responses, within the credit of one request. */
-async function wantKeys(
+async function requestBlocks(
   lane: Lane,
   keys: readonly BlockKey[],
   {
-    until,
+    until: signal,
     type,
     onBlock
   }: { until: AbortSignal; type: 'want' | 'pull' | 'ask'; onBlock: FetchOptions['onBlock'] }
 ): Promise<void> {
   const id = lane.nextId++
   const missing = new Set(keys)
-  let under = 0
-  let used = 0
+  let unconsumedBytes = 0
+  let consumedBytes = 0
   let consuming: Promise<void> = Promise.resolve()
   try {
     await new Promise<void>((resolve, reject) => {
@@ -303,32 +307,32 @@ async function wantKeys(
           }
           if (message.type !== 'blocks') throw malformed('a response that matches no request')
           const bytes = bytesOf(message.entries)
-          under += bytes
-          if (under > WANT_CREDIT_BYTES) throw malformed('more than the credit allows')
+          unconsumedBytes += bytes
+          if (unconsumedBytes > WANT_CREDIT_BYTES) throw malformed('more than the credit allows')
           for (const { key } of message.entries) {
             if (!missing.delete(key)) throw malformed('a block that was not asked for')
           }
           const entries = await readEntries(lane.channel, message.entries)
           consuming = consuming.then(async () => {
             pending.busy = true
-            for (const entry of entries) if (!until.aborted) await onBlock(entry)
+            for (const entry of entries) if (!signal.aborted) await onBlock(entry)
             pending.busy = false
             pending.lastMessageMs = performance.now()
-            under -= bytes
-            used += bytes
+            unconsumedBytes -= bytes
+            consumedBytes += bytes
             if (missing.size === 0) return
-            if (used < CREDIT_BACK_BYTES) return
-            const back = used
-            used = 0
-            await lane.channel.send([encodeHeader({ type: 'credit', id, bytes: back })])
+            if (consumedBytes < CREDIT_STEP_BYTES) return
+            const credit = consumedBytes
+            consumedBytes = 0
+            await lane.channel.send([encodeHeader({ type: 'credit', id, bytes: credit })])
           })
           consuming.catch(reject)
           if (missing.size === 0) consuming.then(resolve, reject)
         },
         fail: reject
       }
-      if (until.aborted) return reject(until.reason)
-      until.addEventListener('abort', () => reject(until.reason), { once: true })
+      if (signal.aborted) return reject(signal.reason)
+      signal.addEventListener('abort', () => reject(signal.reason), { once: true })
       lane.pending.set(id, pending)
       lane.channel.send([encodeHeader({ type, id, keys: [...missing] })]).catch(reject)
     })

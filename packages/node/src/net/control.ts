@@ -32,7 +32,7 @@ export interface Control {
   dropped(): number
 }
 
-interface Lane {
+interface SendQueue {
   queue: Uint8Array[]
   bytes: number
   running: boolean
@@ -46,20 +46,20 @@ export function createControl(options: {
 }): Control {
   const { isPrivate = () => false } = options
   const frameBytesMax = (): number => (isPrivate() ? INLINE_MESSAGE_BYTES_MAX : CONTROL_FRAME_BYTES_MAX)
-  const lanes = new Map<PeerId, Lane>()
+  const sendQueues = new Map<PeerId, SendQueue>()
   const limits = new Map<PeerId, { rateLimit: RateLimit; streams: number }>()
   let dropped = 0
 
-  const dropOldest = (lane: Lane): void => {
-    lane.bytes -= lane.queue.shift()?.length ?? 0
+  const dropOldest = (sendQueue: SendQueue): void => {
+    sendQueue.bytes -= sendQueue.queue.shift()?.length ?? 0
     dropped++
   }
-  const run = async (peer: PeerId, lane: Lane): Promise<void> => {
+  const run = async (peer: PeerId, sendQueue: SendQueue): Promise<void> => {
     const channel = await options.open(peer)
     try {
-      while (lane.queue.length > 0) {
-        const batch = lane.queue.splice(0, BATCH_FRAMES_MAX)
-        for (const frame of batch) lane.bytes -= frame.length
+      while (sendQueue.queue.length > 0) {
+        const batch = sendQueue.queue.splice(0, BATCH_FRAMES_MAX)
+        for (const frame of batch) sendQueue.bytes -= frame.length
         await channel.send(batch.flatMap((frame) => [lengthOf(frame), frame]))
       }
     } catch (cause) {
@@ -68,18 +68,18 @@ export function createControl(options: {
       throw cause
     }
   }
-  const start = (peer: PeerId, lane: Lane): void => {
-    if (lane.running) return
-    lane.running = true
-    run(peer, lane)
+  const start = (peer: PeerId, sendQueue: SendQueue): void => {
+    if (sendQueue.running) return
+    sendQueue.running = true
+    run(peer, sendQueue)
       .catch(() => {
         // No connection. As with datagrams, the queued frames are lost, and the next frame dials again.
-        while (lane.queue.length > 0) dropOldest(lane)
+        while (sendQueue.queue.length > 0) dropOldest(sendQueue)
       })
       .finally(() => {
-        lane.running = false
-        if (lane.queue.length > 0) start(peer, lane)
-        else lanes.delete(peer)
+        sendQueue.running = false
+        if (sendQueue.queue.length > 0) start(peer, sendQueue)
+        else sendQueues.delete(peer)
       })
   }
 
@@ -88,12 +88,13 @@ export function createControl(options: {
       if (bytes.length > frameBytesMax())
         throw new RangeError(`a control frame above ${frameBytesMax() / 1024} KiB`)
       const queueBytesMax = QUEUE_BYTES_MAX * (isPrivate() ? PRIVATE_QUEUE_FACTOR : 1)
-      const lane = lanes.get(peer) ?? { queue: [], bytes: 0, running: false }
-      lanes.set(peer, lane)
-      lane.queue.push(bytes)
-      lane.bytes += bytes.length
-      while (lane.queue.length > QUEUE_FRAMES_MAX || lane.bytes > queueBytesMax) dropOldest(lane)
-      start(peer, lane)
+      const sendQueue = sendQueues.get(peer) ?? { queue: [], bytes: 0, running: false }
+      sendQueues.set(peer, sendQueue)
+      sendQueue.queue.push(bytes)
+      sendQueue.bytes += bytes.length
+      while (sendQueue.queue.length > QUEUE_FRAMES_MAX || sendQueue.bytes > queueBytesMax)
+        dropOldest(sendQueue)
+      start(peer, sendQueue)
     },
     async receive(peer, channel) {
       const factor = isPrivate() ? PRIVATE_RATE_FACTOR : 1
@@ -107,7 +108,7 @@ export function createControl(options: {
       try {
         for (let frame = await next(); frame !== undefined; frame = await next()) {
           options.deliver(peer, frame)
-          await known.rateLimit.spend(frame.length)
+          await known.rateLimit.consume(frame.length)
         }
       } finally {
         known.streams--

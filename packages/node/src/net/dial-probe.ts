@@ -4,20 +4,19 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { peerOf } from '../channels/address.ts'
 import { probeIdentity } from './identity-probe.ts'
 
-/** Probe timeout, ms. */
-const REACH_MS = 5_000
+const PROBE_MS = 5_000
 
 /**
  * The first address at which the expected peer answers.
  * @param timeoutFactor timeout multiplier
  * @throws if it answers at none
  */
-export function dialAnew(addresses: readonly Multiaddr[], timeoutFactor: number): Promise<Multiaddr> {
-  return Promise.any(addresses.map((address) => answersAt(address, timeoutFactor)))
+export function firstReachable(addresses: readonly Multiaddr[], timeoutFactor: number): Promise<Multiaddr> {
+  return Promise.any(addresses.map((address) => probe(address, timeoutFactor)))
 }
 
-async function answersAt(address: Multiaddr, timeoutFactor: number): Promise<Multiaddr> {
-  const peer = await probeIdentity(address, timeoutFactor * REACH_MS)
+async function probe(address: Multiaddr, timeoutFactor: number): Promise<Multiaddr> {
+  const peer = await probeIdentity(address, timeoutFactor * PROBE_MS)
   if (peer === peerOf(address)) return address
   throw new CairnError('UNREACHABLE', `${address}: another node answers there`)
 }
@@ -27,12 +26,12 @@ export async function acceptsConnections(
   addresses: readonly Multiaddr[],
   timeoutFactor: number
 ): Promise<boolean> {
-  const tries = addresses.map((address) =>
-    answersAt(address, timeoutFactor).catch((cause) => {
+  const probes = addresses.map((address) =>
+    probe(address, timeoutFactor).catch((cause) => {
       if (!CairnError.is(cause, 'TIMEOUT')) throw cause
     })
   )
-  return Promise.any(tries).then(
+  return Promise.any(probes).then(
     () => true,
     () => false
   )

@@ -10,28 +10,28 @@ import {
   usableAddresses,
   withoutPeer
 } from '../channels/address.ts'
-import { greet } from './admission.ts'
-import { acceptsConnections, dialAnew } from './dial-probe.ts'
+import { initiateOnce } from './admission.ts'
+import { acceptsConnections, firstReachable } from './dial-probe.ts'
 import type { Role } from './handshake.ts'
-import { idOf, isOpen, notPublicError, type Peer, peerAt, type State } from './peers.ts'
+import { ensurePeer, idOf, isOpen, type LinkState, notPublicError, type Peer } from './peers.ts'
 
 /** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
 const DIAL_MS = 10_000
 /** Time for a peer behind NAT to receive a dial-back request and connect, ms. It takes five round trips. */
-const CALL_MS = 3_000
+const DIAL_BACK_MS = 3_000
 /** Delay after a failed dial, ms: one SWIM probe period. */
 const REDIAL_MS = 1_000
 /** libp2p may return a concurrent dial's connection, which has the other role. The dial is then retried. */
 const DIAL_TRIES_MAX = 3
 
-async function connect(state: State, known: Multiaddr[], role: Role): Promise<Connection> {
+async function connect(state: LinkState, known: Multiaddr[], role: Role): Promise<Connection> {
   const addresses = known.filter((address) => state.gate.mayDial(address))
   if (addresses.length === 0) throw notPublicError(known)
   for (let tries = 0; tries < DIAL_TRIES_MAX; tries++) {
     const signal = AbortSignal.timeout(state.timeoutFactor * DIAL_MS)
     try {
       const connection = await state.libp2p.dial(addresses, { force: true, signal })
-      const result = await greet(state, connection, role)
+      const result = await initiateOnce(state, connection, role)
       if (result.role === role) return connection
     } catch (cause) {
       throw dialError(cause, addresses)
@@ -41,18 +41,22 @@ async function connect(state: State, known: Multiaddr[], role: Role): Promise<Co
 }
 
 /** Tries the addresses peer by peer until one admits this node. */
-export async function dialAny(state: State, texts: readonly string[], expected?: PeerId): Promise<PeerId> {
+export async function dialAny(
+  state: LinkState,
+  texts: readonly string[],
+  expected?: PeerId
+): Promise<PeerId> {
   const refusal = expected && state.refusals.get(expected)
   if (refusal !== undefined) throw refusal
   let failure = new CairnError('UNREACHABLE', 'no address that can be dialled')
-  for (const { peer: id, addresses } of groupsOf(texts, expected)) {
+  for (const { peer: id, addresses } of groupByPeer(texts, expected)) {
     if (id !== undefined && state.peers.get(id)?.connections.control.some(isOpen)) return id
     try {
       // The membership protocol may retry a candidate before a busy one has answered.
       return idOf(
         await (expected === undefined
           ? connect(state, addresses, 'control')
-          : once(state, expected, addresses))
+          : dialOnce(state, expected, addresses))
       )
     } catch (cause) {
       const error = dialError(cause, addresses)
@@ -63,7 +67,7 @@ export async function dialAny(state: State, texts: readonly string[], expected?:
 }
 
 /** Dials a peer, or joins the dial in progress. */
-function once(state: State, id: PeerId, addresses: Multiaddr[]): Promise<Connection> {
+function dialOnce(state: LinkState, id: PeerId, addresses: Multiaddr[]): Promise<Connection> {
   const before = state.dials.get(id)
   if (before !== undefined) return before
   const dial = connect(state, addresses, 'control').finally(() => state.dials.delete(id))
@@ -71,8 +75,8 @@ function once(state: State, id: PeerId, addresses: Multiaddr[]): Promise<Connect
   return dial
 }
 
-export function connectionTo(state: State, id: PeerId, role: Role): Promise<Connection> {
-  const peer = peerAt(state, id)
+export function connectionTo(state: LinkState, id: PeerId, role: Role): Promise<Connection> {
+  const peer = ensurePeer(state, id)
   const open = peer.connections[role].findLast(isOpen)
   if (open !== undefined) return Promise.resolve(open)
   peer.dialling[role] ??= dialKnown(state, id, role).finally(() => {
@@ -81,8 +85,8 @@ export function connectionTo(state: State, id: PeerId, role: Role): Promise<Conn
   return peer.dialling[role]
 }
 
-async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connection> {
-  const peer = peerAt(state, id)
+async function dialKnown(state: LinkState, id: PeerId, role: Role): Promise<Connection> {
+  const peer = ensurePeer(state, id)
   const refusal = state.refusals.get(id)
   if (refusal !== undefined) throw refusal
   // Otherwise libp2p would return the same connection.
@@ -107,49 +111,49 @@ async function dialKnown(state: State, id: PeerId, role: Role): Promise<Connecti
 }
 
 /** The first part of the peer's address, with its protocol: `/ip4/192.0.2.1`, or the dialled name. */
-export function hostOf({ peers }: State, id: PeerId): string | undefined {
+export function hostOf({ peers }: LinkState, id: PeerId): string | undefined {
   const address = peers.get(id)?.connections.control.findLast(isOpen)?.remoteAddr
   return address && /^\/(?:ip[46]|dns[46]?)\/[^/]{1,90}(?=\/)/.exec(address.toString())?.[0]
 }
 
-export async function reaches(state: State, id: PeerId, port: number): Promise<boolean> {
-  return (await reachAnew(state, id, [`${hostOf(state, id)}/tcp/${port}`])) !== undefined
+export async function probePort(state: LinkState, id: PeerId, port: number): Promise<boolean> {
+  return (await probeAddresses(state, id, [`${hostOf(state, id)}/tcp/${port}`])) !== undefined
 }
 
 /** The address at which a new connection is possible, if there is one. */
-export async function reachAnew(
-  state: State,
+export async function probeAddresses(
+  state: LinkState,
   id: PeerId,
   texts: readonly string[]
 ): Promise<string | undefined> {
-  const known = groupsOf(texts, id).flatMap(({ addresses }) => addresses)
+  const known = groupByPeer(texts, id).flatMap(({ addresses }) => addresses)
   const addresses = known.filter((one) => state.gate.mayDial(one))
   if (addresses.length === 0) return undefined
   try {
-    return withoutPeer(await dialAnew(addresses, state.timeoutFactor))
+    return withoutPeer(await firstReachable(addresses, state.timeoutFactor))
   } catch {
     return undefined
   }
 }
 
 /** Requests a dial-back from a peer. @throws CairnError UNREACHABLE if it does not connect */
-function awaitDialBack(state: State, id: PeerId, peer: Peer): Promise<Connection> {
+function awaitDialBack(state: LinkState, id: PeerId, peer: Peer): Promise<Connection> {
   return new Promise<Connection>((resolve, reject) => {
-    const late = () =>
+    const timeOut = () =>
       reject(new CairnError('UNREACHABLE', `${id} is behind a router, and did not call back`))
-    const timer = setTimeout(late, state.timeoutFactor * CALL_MS)
-    peer.awaited = (connection) => {
+    const timer = setTimeout(timeOut, state.timeoutFactor * DIAL_BACK_MS)
+    peer.onDialBack = (connection) => {
       clearTimeout(timer)
       resolve(connection)
     }
     state.on.unreached?.(id)
   }).finally(() => {
-    peer.awaited = undefined
+    peer.onDialBack = undefined
   })
 }
 
-export async function canDial(state: State, id: PeerId): Promise<boolean> {
-  const { connections, addresses: advertised } = peerAt(state, id)
+export async function canDial(state: LinkState, id: PeerId): Promise<boolean> {
+  const { connections, addresses: advertised } = ensurePeer(state, id)
   const open = connections.control.filter(isOpen)
   if (open.some(({ direction }) => direction === 'outbound')) return true
   const texts = open[0] === undefined ? advertised : usableAddresses(advertised, open[0].remoteAddr)
@@ -164,7 +168,7 @@ export async function canDial(state: State, id: PeerId): Promise<boolean> {
 }
 
 /** Groups addresses by peer. Those of one peer are tried together, and peers one after another. */
-function groupsOf(texts: readonly string[], expected: PeerId | undefined) {
+function groupByPeer(texts: readonly string[], expected: PeerId | undefined) {
   const groups = new Map<PeerId | undefined, Multiaddr[]>()
   for (const text of texts) {
     const address = readAddress(text)

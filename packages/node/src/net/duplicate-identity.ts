@@ -7,8 +7,8 @@
 import { CairnError, type Crypto, hasSigned, type Member, type Message } from '@cairn/core'
 
 /** Refutations tolerated within `WITHIN_MS`. A restart causes one, or two if the last run's file was lost. */
-const CONTRADICTIONS_MAX = 3
-const WITHIN_MS = 60_000
+const REFUTATIONS_MAX = 3
+const WINDOW_MS = 60_000
 
 export interface DuplicateWatch {
   /** Inspects a peer's message. Returns an error if this node must stop. */
@@ -28,8 +28,8 @@ export function watchForDuplicate(crypto: Pick<Crypto, 'verify'>): DuplicateWatc
         if (ours || incarnation < own.incarnation || incarnation <= seen) continue
         if (!hasSigned(rumour.member, crypto)) return undefined
         seen = incarnation
-        times = [...times.filter((atMs) => atMs > nowMs - WITHIN_MS), nowMs]
-        if (times.length > CONTRADICTIONS_MAX) return duplicateError(own, addresses)
+        times = [...times.filter((atMs) => atMs > nowMs - WINDOW_MS), nowMs]
+        if (times.length > REFUTATIONS_MAX) return duplicateError(own, addresses)
       }
       return undefined
     }

@@ -12,15 +12,15 @@ import { agree, derive, KEY_BYTES, makeKey } from '../channels/key-agreement.ts'
 import { verifier } from '../home/identity.ts'
 
 /** The multistream-select exchange before Noise. Each line is prefixed with its length. */
-const AGREED = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
+const NEGOTIATION = Buffer.from('\x13/multistream/1.0.0\n\x07/noise\n')
 const LENGTH_BYTES = 2
 /** The identity, the signature and libp2p's extensions take about 300 bytes. */
-const ANSWER_BYTES_MAX = 4_096
+const RESPONSE_BYTES_MAX = 4_096
 
 /** The Noise protocol name. At 32 bytes, it is also the initial hash and chaining key. */
 const PATTERN = Buffer.from('Noise_XX_25519_ChaChaPoly_SHA256')
 const TAG_BYTES = 16
-const SIGNED = Buffer.from('noise-libp2p-static-key:')
+const SIGNATURE_PREFIX = Buffer.from('noise-libp2p-static-key:')
 
 const { verify } = verifier()
 
@@ -38,8 +38,8 @@ export async function probeIdentity(address: Multiaddr, limitMs: number): Promis
     isAccepted = true
   })
   try {
-    socket.write(Buffer.concat([AGREED, Uint8Array.of(0, KEY_BYTES), own.publicKey]))
-    return identityIn(await answerOn(socket), own)
+    socket.write(Buffer.concat([NEGOTIATION, Uint8Array.of(0, KEY_BYTES), own.publicKey]))
+    return identityIn(await readResponse(socket), own)
   } catch (cause) {
     if (CairnError.is(cause) || !isAccepted) throw cause
     throw new CairnError('TIMEOUT', `${address} accepts connections but does not identify itself`, { cause })
@@ -50,19 +50,19 @@ export async function probeIdentity(address: Multiaddr, limitMs: number): Promis
 }
 
 /** Reads the peer's first Noise message. */
-function answerOn(socket: Socket): Promise<Buffer> {
+function readResponse(socket: Socket): Promise<Buffer> {
   return new Promise((resolve, reject) => {
-    let come = Buffer.alloc(0)
+    let received = Buffer.alloc(0)
     socket.on('data', (piece: Buffer) => {
-      come = Buffer.concat([come, piece])
-      const start = AGREED.length + LENGTH_BYTES
-      const agreed = come.subarray(0, AGREED.length)
-      if (!agreed.equals(AGREED.subarray(0, agreed.length)))
+      received = Buffer.concat([received, piece])
+      const start = NEGOTIATION.length + LENGTH_BYTES
+      const prefix = received.subarray(0, NEGOTIATION.length)
+      if (!prefix.equals(NEGOTIATION.subarray(0, prefix.length)))
         reject(malformed('the peer does not support Noise'))
-      if (come.length < start) return
-      const length = come.readUInt16BE(AGREED.length)
-      if (length > ANSWER_BYTES_MAX) reject(malformed(`${length} bytes`))
-      else if (come.length >= start + length) resolve(come.subarray(start, start + length))
+      if (received.length < start) return
+      const length = received.readUInt16BE(NEGOTIATION.length)
+      if (length > RESPONSE_BYTES_MAX) reject(malformed(`${length} bytes`))
+      else if (received.length >= start + length) resolve(received.subarray(start, start + length))
     })
     socket.on('error', reject)
     socket.once('close', () => reject(new Error('closed without an answer')))
@@ -71,22 +71,22 @@ function answerOn(socket: Socket): Promise<Buffer> {
 
 /** Processes `e, ee, s, es` and verifies the identity payload. @throws CairnError BAD_MESSAGE */
 function identityIn(message: Buffer, { publicKey, privateKey }: ReturnType<typeof makeKey>): PeerId {
-  const fixedAt = KEY_BYTES
-  const identityAt = fixedAt + KEY_BYTES + TAG_BYTES
+  const staticAt = KEY_BYTES
+  const identityAt = staticAt + KEY_BYTES + TAG_BYTES
   if (message.length < identityAt + TAG_BYTES) throw malformed(`${message.length} bytes`)
   try {
-    const theirs = message.subarray(0, fixedAt)
-    const encryptedKey = message.subarray(fixedAt, identityAt)
-    const begun = hashOf(hashOf(hashOf(PATTERN), publicKey))
-    const met = hashOf(begun, theirs)
+    const theirs = message.subarray(0, staticAt)
+    const encryptedKey = message.subarray(staticAt, identityAt)
+    const openingHash = hashOf(hashOf(hashOf(PATTERN), publicKey))
+    const exchangeHash = hashOf(openingHash, theirs)
     const [chain, first] = derive(PATTERN, agree(privateKey, theirs))
-    const fixed = unseal(first, met, encryptedKey)
-    const [, second] = derive(chain, agree(privateKey, fixed))
+    const staticKey = decrypt(first, exchangeHash, encryptedKey)
+    const [, second] = derive(chain, agree(privateKey, staticKey))
     const { key, signature } = identityFields(
-      unseal(second, hashOf(met, encryptedKey), message.subarray(identityAt))
+      decrypt(second, hashOf(exchangeHash, encryptedKey), message.subarray(identityAt))
     )
     const peer = peerIdFromPublicKey(publicKeyFromProtobuf(key)).toString() as PeerId
-    if (verify(peer, Buffer.concat([SIGNED, fixed]), signature)) return peer
+    if (verify(peer, Buffer.concat([SIGNATURE_PREFIX, staticKey]), signature)) return peer
   } catch (cause) {
     throw malformed((cause as Error).message)
   }
@@ -100,7 +100,7 @@ function hashOf(...parts: readonly Uint8Array[]): Buffer {
 }
 
 /** Each key decrypts only one message, so the nonce is always 0. */
-function unseal(key: Uint8Array, hash: Uint8Array, ciphertext: Buffer): Buffer {
+function decrypt(key: Uint8Array, hash: Uint8Array, ciphertext: Buffer): Buffer {
   const cipher = createDecipheriv('chacha20-poly1305', key, Buffer.alloc(12), { authTagLength: TAG_BYTES })
   const content = ciphertext.subarray(0, -TAG_BYTES)
   cipher.setAAD(hash, { plaintextLength: content.length })

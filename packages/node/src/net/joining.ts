@@ -10,57 +10,58 @@ import type { Transport } from './transport-types.ts'
 /** Timeout of the first contact, ms. It is short because a person is waiting. */
 const FIRST_CONTACT_MS = 10_000
 /** The timeout with LAN discovery, ms: three queries, 5 s apart. */
-const FIRST_FOUND_MS = 16_000
+const DISCOVERY_MS = 16_000
 /** After the first admission, the time to wait for the other concurrent dials, ms. */
 const COMPARE_MS = 1_000
 /** Between rounds of trying all addresses, ms. */
-const AGAIN_MS = 500
+const RETRY_MS = 500
 
 /** Interval for checking whether this machine's addresses have changed, ms. */
-const MOVED_MS = 10_000
+const ADDRESS_CHECK_MS = 10_000
 
 /** Errors that a retry would not fix. */
-const FINAL = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_INVITE', 'FORBIDDEN']
+const PERMANENT_CODES = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_INVITE', 'FORBIDDEN']
 /** Limit on the peers dialled after LAN discovery. */
-const FOUND_MAX = 64
+const DISCOVERED_MAX = 64
 
 /** Peers discovered on the LAN before this node is admitted. */
-export interface Found {
+export interface DiscoveredPeers {
   readonly peers: Map<PeerId, string[]>
   add(peer: PeerId, addresses: string[]): void
 }
 
-export function foundPeers(): Found {
+export function createDiscoveredPeers(): DiscoveredPeers {
   const peers = new Map<PeerId, string[]>()
   return {
     peers,
     add(peer, addresses) {
-      if (peers.has(peer) || peers.size < FOUND_MAX) peers.set(peer, addresses)
+      if (peers.has(peer) || peers.size < DISCOVERED_MAX) peers.set(peer, addresses)
     }
   }
 }
 
-/** The addresses and credentials for joining. */
-interface Known {
+interface JoinTarget {
   credentials: Credentials
   addresses: string[]
 }
 
-interface Expected {
+interface ContactOptions {
   /** The network id is known, so a node that has moved to another network is skipped. */
-  isNamed?: boolean
+  hasNetworkId?: boolean
   /** LAN discovery is enabled as a fallback to the given addresses. */
   isDiscovering?: boolean
 }
 
 export const joinNetwork = {
   /** @throws CairnError BAD_INVITE; WRONG_NETWORK if the invites or the data directory disagree */
-  credentials(known: Network | undefined, join: string | readonly string[] | undefined): Known {
+  credentials(known: Network | undefined, join: string | readonly string[] | undefined): JoinTarget {
     const invites = (typeof join === 'string' ? [join] : (join ?? [])).map(parseInvite)
     const named = invites.filter(({ network }) => network !== undefined)
     const other = named.find(({ network }) => network !== named[0]?.network)
     if (other !== undefined) {
-      throw different({ message: `one invite is for ${named[0]?.network}, another for ${other.network}` })
+      throw conflictingNetworks({
+        message: `one invite is for ${named[0]?.network}, another for ${other.network}`
+      })
     }
     const { network, secret, key, isPublic } = named[0] ?? {}
     if (known !== undefined && network !== undefined && network !== known.id) {
@@ -89,21 +90,21 @@ export const joinNetwork = {
   async firstContact(
     transport: Pick<Transport, 'dial' | 'network'>,
     addresses: readonly string[],
-    found: Found,
-    { isNamed = false, isDiscovering = false }: Expected = {}
+    found: DiscoveredPeers,
+    { hasNetworkId = false, isDiscovering = false }: ContactOptions = {}
   ): Promise<Network> {
     const hasAddresses = addresses.length > 0
-    const deadlineMs =
-      performance.now() + (hasAddresses && !isDiscovering ? FIRST_CONTACT_MS : FIRST_FOUND_MS)
+    const deadlineMs = performance.now() + (hasAddresses && !isDiscovering ? FIRST_CONTACT_MS : DISCOVERY_MS)
     let failure: CairnError | undefined
     while (performance.now() < deadlineMs) {
       failure =
-        (hasAddresses ? await dialConfigured(transport, addresses, { isNamed, isDiscovering }) : undefined) ??
-        failure
-      if (transport.network() === undefined) failure = (await dialFound(transport, found)) ?? failure
+        (hasAddresses
+          ? await dialConfigured(transport, addresses, { hasNetworkId, isDiscovering })
+          : undefined) ?? failure
+      if (transport.network() === undefined) failure = (await dialDiscovered(transport, found)) ?? failure
       const network = transport.network()
       if (network !== undefined) return network
-      await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+      await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
     }
     throw noMemberAnswered(addresses, failure)
   }
@@ -119,41 +120,44 @@ type Dialler = Pick<Transport, 'dial' | 'network'>
 async function dialConfigured(
   transport: Dialler,
   addresses: readonly string[],
-  { isNamed, isDiscovering }: Expected
+  { hasNetworkId, isDiscovering }: ContactOptions
 ): Promise<CairnError | undefined> {
   const failures: CairnError[] = []
-  const over = new AbortController()
-  const members = membersAt(addresses)
-  const dials = members.map(async (where) => {
+  const compared = new AbortController()
+  const members = groupByPeer(addresses)
+  const dials = members.map(async (peerAddresses) => {
     try {
-      await transport.dial(where)
-      setTimeout(() => over.abort(), COMPARE_MS).unref()
+      await transport.dial(peerAddresses)
+      setTimeout(() => compared.abort(), COMPARE_MS).unref()
     } catch (cause) {
       failures.push(asCairnError(cause))
     }
   })
   await Promise.race([
     Promise.all(dials),
-    new Promise((resolve) => over.signal.addEventListener('abort', resolve))
+    new Promise((resolve) => compared.signal.addEventListener('abort', resolve))
   ])
-  const isIn = transport.network() !== undefined
-  const lasting = failures.filter(({ code }) => FINAL.includes(code))
-  const elsewhere = lasting.find(({ code }) => code === 'WRONG_NETWORK')
-  if (isIn && !isNamed && elsewhere !== undefined) throw different(elsewhere)
-  if (!isIn && !isDiscovering && lasting.length === members.length && lasting[0] !== undefined)
-    throw lasting[0]
-  return lasting[0] ?? failures[0]
+  const hasJoined = transport.network() !== undefined
+  const permanent = failures.filter(({ code }) => PERMANENT_CODES.includes(code))
+  const elsewhere = permanent.find(({ code }) => code === 'WRONG_NETWORK')
+  if (hasJoined && !hasNetworkId && elsewhere !== undefined) throw conflictingNetworks(elsewhere)
+  if (!hasJoined && !isDiscovering && permanent.length === members.length && permanent[0] !== undefined)
+    throw permanent[0]
+  return permanent[0] ?? failures[0]
 }
 
 /** Dials discovered peers, and drops those that refuse permanently. */
-async function dialFound(transport: Dialler, { peers }: Found): Promise<CairnError | undefined> {
+async function dialDiscovered(
+  transport: Dialler,
+  { peers }: DiscoveredPeers
+): Promise<CairnError | undefined> {
   let failure: CairnError | undefined
-  for (const [peer, where] of [...peers]) {
+  for (const [peer, peerAddresses] of [...peers]) {
     try {
-      await transport.dial(where, peer)
+      await transport.dial(peerAddresses, peer)
     } catch (cause) {
       failure = asCairnError(cause)
-      if (FINAL.includes(failure.code)) peers.delete(peer)
+      if (PERMANENT_CODES.includes(failure.code)) peers.delete(peer)
     }
     if (transport.network() !== undefined) return undefined
   }
@@ -161,7 +165,7 @@ async function dialFound(transport: Dialler, { peers }: Found): Promise<CairnErr
 }
 
 /** Groups addresses by peer id. A seed has none, and is a group of its own. */
-function membersAt(addresses: readonly string[]): string[][] {
+function groupByPeer(addresses: readonly string[]): string[][] {
   const members = new Map<string, string[]>()
   for (const address of addresses) {
     const peer = address.split('/p2p/')[1] ?? address
@@ -170,7 +174,7 @@ function membersAt(addresses: readonly string[]): string[][] {
   return [...members.values()]
 }
 
-function different({ message }: { message: string }): CairnError {
+function conflictingNetworks({ message }: { message: string }): CairnError {
   return new CairnError('WRONG_NETWORK', `the invites and addresses lead to different networks: ${message}`, {
     hint: 'choose one network, and join with only its invite'
   })
@@ -204,7 +208,7 @@ export function announceAddressChanges(
     if (addresses.join() === advertised) return
     advertised = addresses.join()
     dispatch({ type: 'describe', metadata: { addresses } })
-  }, MOVED_MS)
+  }, ADDRESS_CHECK_MS)
   return () => clearInterval(timer)
 }
 

@@ -15,7 +15,7 @@ const IDLE_MS = 60_000
 
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
-  open(peer: PeerId, how: { signal: AbortSignal; gives: boolean }): Promise<ByteChannel>
+  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<ByteChannel>
   /** Reports a protocol violation by the peer. */
   rejected(peer: PeerId, error: CairnError): void
   stallMs: number
@@ -37,15 +37,15 @@ export interface Lane {
   nextId: number
   pushCredit: Budget
   wants: Budget
-  watch: NodeJS.Timeout
+  stallTimer: NodeJS.Timeout
 }
 
 export async function openLane(
   peer: PeerId,
   options: LaneOptions,
-  how: { signal: AbortSignal; gives: boolean }
+  openOptions: { signal: AbortSignal; isPush: boolean }
 ): Promise<Lane> {
-  const channel = await options.open(peer, how)
+  const channel = await options.open(peer, openOptions)
   const lane: Lane = {
     peer,
     channel,
@@ -53,17 +53,17 @@ export async function openLane(
     nextId: 1,
     pushCredit: createSemaphore(PUSH_CREDIT_BYTES),
     wants: createSemaphore(WANTS_MAX),
-    watch: setInterval(
+    stallTimer: setInterval(
       watchStalls(() => lane, options.stallMs),
       options.stallMs / 4
     )
   }
-  void listen(lane).catch((cause: Error) => {
+  void readResponses(lane).catch((cause: Error) => {
     if (CairnError.is(cause, 'BAD_MESSAGE')) options.rejected(peer, cause)
     channel.abort(cause)
   })
   const end = (): void => {
-    clearInterval(lane.watch)
+    clearInterval(lane.stallTimer)
     for (const pending of [...lane.pending.values()]) pending.fail(channel.gone.reason)
   }
   if (channel.gone.aborted) end()
@@ -73,39 +73,38 @@ export async function openLane(
 
 /** Fails stalled transfers, and closes the lane when it is idle. */
 function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
-  let moved = -1
-  let movedMs = performance.now()
+  let lastBytes = -1
+  let progressMs = performance.now()
   let usedMs = performance.now()
   return () => {
     const lane = laneOf()
     const now = performance.now()
     const bytes = lane.channel.sentBytes + lane.channel.receivedBytes
-    if (bytes !== moved) movedMs = now
-    moved = bytes
+    if (bytes !== lastBytes) progressMs = now
+    lastBytes = bytes
     if (lane.pending.size > 0) usedMs = now
     else if (now - usedMs > IDLE_MS) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
     for (const pending of [...lane.pending.values()]) {
       const quietMs = pending.busy ? 0 : now - pending.lastMessageMs
-      const stuck = quietMs > stallMs && now - movedMs > stallMs
+      const stuck = quietMs > stallMs && now - progressMs > stallMs
       if (!stuck && quietMs <= stallMs * QUIET_STALLS_MAX) continue
-      const late = new CairnError(
+      const timeout = new CairnError(
         'TIMEOUT',
         `${lane.peer} made no progress for ${Math.round(quietMs / 1000)} s`
       )
-      if (stuck) lane.channel.abort(late)
-      else pending.fail(late)
+      if (stuck) lane.channel.abort(timeout)
+      else pending.fail(timeout)
     }
   }
 }
 
-/** Message types that only the client may send. */
-const ASKING: readonly Message['type'][] = ['push', 'want', 'pull', 'ask', 'credit', 'cancel']
+const CLIENT_MESSAGES: readonly Message['type'][] = ['push', 'want', 'pull', 'ask', 'credit', 'cancel']
 
 /** Reads the lane's stream, and gives each frame to its transfer. */
-async function listen(lane: Lane): Promise<void> {
+async function readResponses(lane: Lane): Promise<void> {
   const { channel, pending } = lane
   for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
-    if (ASKING.includes(next.type)) {
+    if (CLIENT_MESSAGES.includes(next.type)) {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }
     if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')

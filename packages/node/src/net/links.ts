@@ -6,22 +6,28 @@
 import type { CairnError, PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
-import { perHost } from '../channels/host-limit.ts'
-import { awaitHello, handshakesOf, onlyAdmitted, type StreamServer, serveHandshake } from './admission.ts'
-import { canDial, connectionTo, dialAny, hostOf, reachAnew, reaches } from './dials.ts'
+import { createHostLimit } from '../channels/host-limit.ts'
+import {
+  handshakesOf,
+  limitUnadmitted,
+  onlyAdmitted,
+  type StreamServer,
+  serveHandshake
+} from './admission.ts'
+import { canDial, connectionTo, dialAny, hostOf, probeAddresses, probePort } from './dials.ts'
 import type { Role } from './handshake.ts'
 import {
-  countOf,
+  connectionCount,
   createPeerCache,
   type LinkOptions,
+  type LinkState,
   OUTDATED_MS,
-  refuse,
-  type State,
+  recordRefusal,
   setAddresses
 } from './peers.ts'
 
 /** Inbound connections per host that are awaiting admission. */
-const STRANGERS_OF_HOST_MAX = 128
+const UNADMITTED_PER_HOST_MAX = 128
 
 export interface Links {
   /**
@@ -31,7 +37,7 @@ export interface Links {
    */
   dial(addresses: readonly string[], peer?: PeerId): Promise<PeerId>
   /** Probes a peer's addresses, ignoring existing connections. Resolves with the one that works, if any. */
-  reach(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
+  probeAddresses(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
   /** An admitted connection for a role. Dials if there is none. @throws CairnError UNREACHABLE and more */
   connection(peer: PeerId, role: Role): Promise<Connection>
   /** An empty list forgets the peer. `isHidden`: it cannot be dialled, and is asked to dial back. */
@@ -53,28 +59,28 @@ export interface Links {
   /** The observed host of a connected peer. */
   hostOf(peer: PeerId): string | undefined
   /** Whether a connected peer accepts a new connection on this port of its observed host. */
-  reaches(peer: PeerId, port: number): Promise<boolean>
+  probePort(peer: PeerId, port: number): Promise<boolean>
   /** The reason if this peer was refused a short while ago. */
-  refused(peer: PeerId): CairnError | undefined
+  recentRefusal(peer: PeerId): CairnError | undefined
   /** Call when the admission ledger has changed. Returns the known peers that it does not admit. */
-  reconsider(): PeerId[]
+  onLedgerChange(): PeerId[]
   close(): void
 }
 
 export function createLinks(options: LinkOptions): Links {
-  const { timeoutFactor = 1, helloMs } = options
-  const state: State = {
+  const { timeoutFactor = 1, handshakeMs } = options
+  const state: LinkState = {
     ...options,
     timeoutFactor,
-    helloMs: timeoutFactor * helloMs,
+    handshakeMs: timeoutFactor * handshakeMs,
     peers: new Map(),
     dials: new Map(),
     admitted: new WeakMap(),
-    greetings: new WeakMap(),
+    handshakes: new WeakMap(),
     refusals: createPeerCache(),
     outdated: createPeerCache(OUTDATED_MS),
-    strangers: new Map(),
-    ofHost: perHost(STRANGERS_OF_HOST_MAX),
+    unadmitted: new Map(),
+    hostLimit: createHostLimit(UNADMITTED_PER_HOST_MAX),
     serialize: serialQueue(),
     closed: false
   }
@@ -83,10 +89,10 @@ export function createLinks(options: LinkOptions): Links {
     const { control = [], bulk = [] } = peers.get(id)?.connections ?? {}
     for (const connection of [...control, ...bulk]) connection.abort(new Error('given up'))
   }
-  options.libp2p.addEventListener('connection:open', ({ detail }) => awaitHello(state, detail))
+  options.libp2p.addEventListener('connection:open', ({ detail }) => limitUnadmitted(state, detail))
   return {
     dial: (addresses, expected) => dialAny(state, addresses, expected),
-    reach: (id, addresses) => reachAnew(state, id, addresses),
+    probeAddresses: (id, addresses) => probeAddresses(state, id, addresses),
     connection: (id, role) => connectionTo(state, id, role),
     setAddresses(id, addresses, isHidden = false) {
       setAddresses(state, id, addresses)
@@ -96,7 +102,7 @@ export function createLinks(options: LinkOptions): Links {
     isHidden: (id) => peers.get(id)?.isHidden === true,
     canDial: (id) => canDial(state, id),
     disconnect,
-    connectedPeers: () => [...peers].filter(([, peer]) => countOf(peer) > 0).map(([id]) => id),
+    connectedPeers: () => [...peers].filter(([, peer]) => connectionCount(peer) > 0).map(([id]) => id),
     rttMs: (id) => peers.get(id)?.rttMs,
     serve: (protocol, role, maxInboundStreams, server) =>
       state.libp2p.handle(protocol, onlyAdmitted(state, role, server), { maxInboundStreams }),
@@ -105,13 +111,13 @@ export function createLinks(options: LinkOptions): Links {
     },
     refuseOutdated(id, error) {
       state.outdated.set(id, true)
-      refuse(state, id, error)
+      recordRefusal(state, id, error)
       disconnect(id)
     },
     hostOf: (id) => hostOf(state, id),
-    reaches: (id, port) => reaches(state, id, port),
-    refused: (id) => state.refusals.get(id),
-    reconsider() {
+    probePort: (id, port) => probePort(state, id, port),
+    recentRefusal: (id) => state.refusals.get(id),
+    onLedgerChange() {
       state.refusals = createPeerCache()
       return [...peers.keys()].filter((id) => state.privateAdmission?.gatekeeper.admits(id) === false)
     },

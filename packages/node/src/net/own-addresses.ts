@@ -33,8 +33,8 @@ async function bindingsOfOne(address: string): Promise<Binding[]> {
   if (name === undefined) return [{ address }]
   checkAdvertise([address])
   const found = [...new Set(await resolveNames([address]))]
-  const here = found.filter(isOfThisMachine)
-  if (here.length === 0) {
+  const local = found.filter(isOfThisMachine)
+  if (local.length === 0) {
     const why =
       found.length === 0
         ? 'the name does not resolve'
@@ -44,7 +44,7 @@ async function bindingsOfOne(address: string): Promise<Binding[]> {
     })
   }
   // Each address would get a different free port.
-  const bound = portIn(address) === 0 ? here.slice(0, 1) : here
+  const bound = portIn(address) === 0 ? local.slice(0, 1) : local
   return bound.map((one) => ({ address: one, name: hostPartOf(address) }))
 }
 
@@ -57,7 +57,7 @@ function isOfThisMachine(address: string): boolean {
 /** @throws CairnError BAD_CONFIG unless peers could dial each address */
 export function checkAdvertise(addresses: readonly string[]): void {
   for (const text of addresses) {
-    const why = faultOf(text)
+    const why = problemOf(text)
     if (why === undefined) continue
     throw new CairnError('BAD_CONFIG', `can't advertise ${text}: ${why}`, {
       hint: 'give the address that other nodes dial, such as /dns/nas.example.org/tcp/4001'
@@ -65,7 +65,7 @@ export function checkAdvertise(addresses: readonly string[]): void {
   }
 }
 
-function faultOf(text: string): string | undefined {
+function problemOf(text: string): string | undefined {
   if (readAddress(text) === undefined || !/^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/\d+$/.test(text)) {
     return 'it is not a host and a TCP port'
   }
@@ -94,7 +94,7 @@ export interface OwnAddresses {
   /** Whether this node needs a public address and has none configured. */
   lacksAddress(): boolean
   /** Sets the external addresses at which peers have reached this node. */
-  learned(addresses: readonly string[]): void
+  setExternal(addresses: readonly string[]): void
   /** In a permissionless network, resolves this node's names now and periodically. */
   resolve(): Promise<void>
   close(): void
@@ -105,15 +105,15 @@ export interface OwnAddressesOptions {
   /** If not empty, replaces the bound addresses. Port 0 stands for the port that this node listens on. */
   advertise: readonly string[]
   bound(): Multiaddr[]
-  isPermissionless(): boolean
+  isPublicNetwork(): boolean
   /** Whether only public addresses may be advertised. */
   isStrict(): boolean
 }
 
 export function createOwnAddresses(options: OwnAddressesOptions): OwnAddresses {
-  const { bindings, advertise, isPermissionless, isStrict } = options
+  const { bindings, advertise, isPublicNetwork, isStrict } = options
   let resolved: string[] = []
-  let learned: Multiaddr[] = []
+  let external: Multiaddr[] = []
   let timer: NodeJS.Timeout | undefined
   const bound = () => options.bound().map(withoutPeer)
   const withPorts = () => {
@@ -125,30 +125,30 @@ export function createOwnAddresses(options: OwnAddressesOptions): OwnAddresses {
     return name === undefined ? address : `${name}/tcp/${portIn(address)}`
   }
   const chosen = (): string[] => {
-    if (advertise.length > 0) return isPermissionless() ? resolved : withPorts()
-    return isPermissionless() ? bound() : bound().map(byName)
+    if (advertise.length > 0) return isPublicNetwork() ? resolved : withPorts()
+    return isPublicNetwork() ? bound() : bound().map(byName)
   }
   const configured = (): Multiaddr[] => {
     const all = advertisable([...new Set(chosen())].map((one) => multiaddr(one)))
     return isStrict() ? all.filter(isPublicAddress) : all
   }
   const lacksAddress = () => isStrict() && configured().length === 0
-  const lookUp = async (): Promise<void> => {
+  const resolveOwnNames = async (): Promise<void> => {
     // Sorted, because a rotating answer is no change. While DNS is down, the last answer stands.
     const found = (await resolveNames(withPorts())).sort()
     if (found.length > 0) resolved = found
   }
   return {
-    all: () => [...configured(), ...learned],
+    all: () => [...configured(), ...external],
     lacksAddress,
-    learned(addresses) {
+    setExternal(addresses) {
       const read = addresses.map(readAddress).filter((one) => one !== undefined)
-      learned = lacksAddress() ? read.filter(isPublicAddress) : []
+      external = lacksAddress() ? read.filter(isPublicAddress) : []
     },
     async resolve() {
-      if (advertise.length === 0 || !isPermissionless()) return
-      timer ??= setInterval(lookUp, RESOLVE_MS).unref()
-      await lookUp()
+      if (advertise.length === 0 || !isPublicNetwork()) return
+      timer ??= setInterval(resolveOwnNames, RESOLVE_MS).unref()
+      await resolveOwnNames()
     },
     close: () => clearInterval(timer)
   }

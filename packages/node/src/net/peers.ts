@@ -6,8 +6,8 @@ import { CairnError, createLru, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { readAddress, withoutPeer } from '../channels/address.ts'
-import type { PerHost } from '../channels/host-limit.ts'
-import type { Gate } from '../channels/public-addresses.ts'
+import type { HostLimit } from '../channels/host-limit.ts'
+import type { DialPolicy } from '../channels/public-addresses.ts'
 import type { Credentials } from '../home/network.ts'
 import type { Admitted, Role } from './handshake.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
@@ -26,7 +26,7 @@ export interface LinkEvents {
   /** A peer is needed but cannot be dialled. It may still dial this node. */
   unreached?(peer: PeerId): void
   /** A handshake failed, or a peer violated a protocol. */
-  rejected(who: string, error: CairnError): void
+  rejected(peer: string, error: CairnError): void
 }
 
 export interface Peer {
@@ -37,7 +37,7 @@ export interface Peer {
   notBeforeMs: number
   isHidden: boolean
   /** Callback for the peer's next control connection, while a dial-back is awaited. */
-  awaited: ((connection: Connection) => void) | undefined
+  onDialBack: ((connection: Connection) => void) | undefined
 }
 
 export interface LinkOptions {
@@ -47,39 +47,36 @@ export interface LinkOptions {
   credentials: Credentials
   /** Present in a private network. */
   privateAdmission?: PrivateAdmission | undefined
-  /** Which addresses may be dialled. */
-  gate: Gate
+  gate: DialPolicy
   /** Called after joining a permissionless network, before the connection is admitted. */
-  joinedPublic?: (() => Promise<void>) | undefined
+  onJoinedPublic?: (() => Promise<void>) | undefined
   addresses(): string[]
   on: LinkEvents
-  helloMs: number
+  handshakeMs: number
   /** Timeout multiplier for dials. Default 1. */
   timeoutFactor?: number | undefined
 }
 
 /** The state shared by `dials.ts`, `admission.ts` and `links.ts`. */
-export interface State extends LinkOptions {
+export interface LinkState extends LinkOptions {
   timeoutFactor: number
   peers: Map<PeerId, Peer>
   /** Dials in progress that the membership protocol requested. */
   dials: Map<PeerId, Promise<Connection>>
-  /** The handshake result of each admitted connection. */
   admitted: WeakMap<Connection, Admitted>
   /** Handshakes started by either side, at most one per connection. */
-  greetings: WeakMap<Connection, Promise<Admitted>>
+  handshakes: WeakMap<Connection, Promise<Admitted>>
   refusals: Lru<PeerId, CairnError>
   /** Peers whose gossip has shown version 0.1.0. Their next handshake is refused, which tells them why. */
   outdated: Lru<PeerId, true>
-  /** Inbound connections awaiting admission. */
-  strangers: Map<Connection, () => void>
-  ofHost: PerHost
+  unadmitted: Map<Connection, () => void>
+  hostLimit: HostLimit
   /** Runs outbound handshakes one at a time. */
   serialize<T>(work: () => Promise<T>): Promise<T>
   closed: boolean
 }
 
-export function peerAt({ peers }: State, id: PeerId): Peer {
+export function ensurePeer({ peers }: LinkState, id: PeerId): Peer {
   const known = peers.get(id)
   if (known !== undefined) return known
   const connections = { control: [], bulk: [] }
@@ -90,41 +87,41 @@ export function peerAt({ peers }: State, id: PeerId): Peer {
     dialling: {},
     notBeforeMs: 0,
     isHidden: false,
-    awaited: undefined
+    onDialBack: undefined
   }
   peers.set(id, fresh)
   return fresh
 }
 
-export function setAddresses(state: State, id: PeerId, addresses: readonly string[]): void {
+export function setAddresses(state: LinkState, id: PeerId, addresses: readonly string[]): void {
   if (addresses.length > 0) {
     const known = addresses.map(readAddress).filter((one) => one !== undefined)
-    peerAt(state, id).addresses = known.map(withoutPeer)
+    ensurePeer(state, id).addresses = known.map(withoutPeer)
     return
   }
   const peer = state.peers.get(id)
-  if (peer !== undefined && countOf(peer) === 0) state.peers.delete(id)
+  if (peer !== undefined && connectionCount(peer) === 0) state.peers.delete(id)
 }
 
-export function refuse(state: State, who: PeerId, error: CairnError): void {
-  state.on.rejected(who, error)
-  if (!LASTING.includes(error.code)) return
-  state.refusals.set(who, error)
+export function recordRefusal(state: LinkState, peer: PeerId, error: CairnError): void {
+  state.on.rejected(peer, error)
+  if (!PERMANENT_CODES.includes(error.code)) return
+  state.refusals.set(peer, error)
 }
 
 export function createPeerCache<T>(ms = REFUSED_MS): Lru<PeerId, T> {
   return createLru({ max: REFUSED_MAX, ttl: { ms, nowMs: () => performance.now() } })
 }
 
-const LASTING: readonly string[] = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_MESSAGE']
+const PERMANENT_CODES: readonly string[] = ['WRONG_NETWORK', 'WRONG_SECRET', 'WRONG_VERSION', 'BAD_MESSAGE']
 
 export const idOf = (connection: Connection) => connection.remotePeer.toString() as PeerId
 
 export const isOpen = (connection: Connection) => connection.status === 'open'
 
-export const countOf = ({ connections }: Peer) => connections.control.length + connections.bulk.length
+export const connectionCount = ({ connections }: Peer) => connections.control.length + connections.bulk.length
 
-export const lost = (id: PeerId, cause?: unknown) =>
+export const connectionLost = (id: PeerId, cause?: unknown) =>
   new CairnError('UNREACHABLE', `lost the connection to ${id}`, { cause })
 
 export function notPublicError(addresses: readonly Multiaddr[]): CairnError {

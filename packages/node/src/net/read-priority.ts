@@ -5,9 +5,9 @@
 
 export interface ReadPriority {
   /** Marks a read as in progress until the returned function is called. */
-  reading(): () => void
+  beginRead(): () => void
   /** Resolves once no read is in progress, or after `WAIT_MS_MAX`. */
-  giveWay(): Promise<void>
+  yieldToReaders(): Promise<void>
 }
 
 /** Maximum wait of one repair step, ms: a few 1 MiB reads on a busy disk. An estimate. */
@@ -17,26 +17,26 @@ export function createReadPriority(): ReadPriority {
   const waiting = new Set<() => void>()
   let readers = 0
   return {
-    reading() {
-      let over = false
+    beginRead() {
+      let isDone = false
       readers++
       return () => {
-        if (over) return
-        over = true
+        if (isDone) return
+        isDone = true
         readers--
-        if (readers === 0) for (const go of [...waiting]) go()
+        if (readers === 0) for (const resume of [...waiting]) resume()
       }
     },
-    giveWay() {
+    yieldToReaders() {
       if (readers === 0) return Promise.resolve()
       return new Promise((resolve) => {
-        const go = (): void => {
+        const resume = (): void => {
           clearTimeout(timer)
-          waiting.delete(go)
+          waiting.delete(resume)
           resolve()
         }
-        const timer = setTimeout(go, WAIT_MS_MAX)
-        waiting.add(go)
+        const timer = setTimeout(resume, WAIT_MS_MAX)
+        waiting.add(resume)
       })
     }
   }

@@ -14,13 +14,13 @@ const SUBJECT_BYTES_MAX = 32
 const FRAME_BYTES_MAX = MESSAGE_BYTES_MAX + 64
 /** Concurrent requests per peer, and concurrent handlers in total. Both bound memory. */
 export const REQUESTS_PER_PEER_MAX = 16
-const ANSWERING_MAX = 64
+const SERVING_MAX = 64
 /** Timeout for sending a request or response, ms. The handler may take `ANSWER_MS`. */
 const SEND_MS = 10_000
 /** A vote among slow nodes takes seconds. An estimate. */
 const ANSWER_MS = 60_000
 /** Idle timeout after which the requester closes a stream, ms. */
-const UNUSED_MS = 30_000
+const IDLE_MS = 30_000
 
 const request = struct({ subject: text(SUBJECT_BYTES_MAX), content: bytes(MESSAGE_BYTES_MAX) })
 
@@ -36,22 +36,20 @@ export interface Rpc {
   answer(peer: PeerId, stream: Stream): Promise<void>
 }
 
-/** A stream with its message framing. */
 interface RpcStream {
   readonly stream: Stream
   readonly frames: ReturnType<typeof lpStream>
-  unused?: NodeJS.Timeout
+  idleTimer?: NodeJS.Timeout
 }
 
 export function createRpc(options: {
   /** An admitted control connection. */
   connection(peer: PeerId): Promise<Connection>
-  /** The handler for a subject, if there is one. */
-  answererOf(subject: string): RpcResponder | undefined
+  responderOf(subject: string): RpcResponder | undefined
 }): Rpc {
   /** Idle streams per connection. */
-  const unused = new WeakMap<Connection, RpcStream[]>()
-  let answering = 0
+  const idle = new WeakMap<Connection, RpcStream[]>()
+  let serving = 0
 
   const answerOne = async (
     peer: PeerId,
@@ -60,20 +58,20 @@ export function createRpc(options: {
   ): Promise<void> => {
     const { subject, content } = decode(request, message)
     // An empty response means that the subject is unsupported.
-    const answer = (await options.answererOf(subject)?.(peer, content)) ?? new Uint8Array()
+    const answer = (await options.responderOf(subject)?.(peer, content)) ?? new Uint8Array()
     await abortAfter(SEND_MS, stream, frames.write(answer))
   }
   return {
     async ask(peer, subject, content) {
       const connection = await options.connection(peer)
-      const lines = unused.get(connection) ?? []
-      unused.set(connection, lines)
-      const line = takeIdleStream(lines) ?? (await openRpcStream(connection, peer))
-      const { stream, frames } = line
+      const pool = idle.get(connection) ?? []
+      idle.set(connection, pool)
+      const rpcStream = takeIdleStream(pool) ?? (await openRpcStream(connection, peer))
+      const { stream, frames } = rpcStream
       try {
         await abortAfter(SEND_MS, stream, frames.write(encode(request, { subject, content })))
         const answer = (await abortAfter(ANSWER_MS, stream, frames.read())).subarray()
-        returnToPool(lines, line)
+        returnToPool(pool, rpcStream)
         return answer.length === 0 ? undefined : answer
       } catch (cause) {
         stream.abort(cause as Error)
@@ -81,15 +79,15 @@ export function createRpc(options: {
       }
     },
     async answer(peer, stream) {
-      const line = lineOn(stream)
+      const rpcStream = withFraming(stream)
       try {
-        let request: Uint8Array | undefined = await nextRequest(line, AbortSignal.timeout(SEND_MS))
+        let request: Uint8Array | undefined = await nextRequest(rpcStream, AbortSignal.timeout(SEND_MS))
         while (request !== undefined) {
-          if (answering >= ANSWERING_MAX) throw new Error('too many concurrent requests')
-          answering++
-          await answerOne(peer, line, request).finally(() => answering--)
+          if (serving >= SERVING_MAX) throw new Error('too many concurrent requests')
+          serving++
+          await answerOne(peer, rpcStream, request).finally(() => serving--)
           // No timeout: streams are few, and an idle one holds no memory.
-          request = await nextRequest(line)
+          request = await nextRequest(rpcStream)
         }
         await stream.close()
       } catch (cause) {
@@ -103,44 +101,43 @@ export function createRpc(options: {
 function abortAfter<T>(ms: number, stream: Stream, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {
-      const late = new CairnError('TIMEOUT', `an RPC stream was silent for ${ms / 1_000} s`)
-      stream.abort(late)
-      reject(late)
+      const timeout = new CairnError('TIMEOUT', `an RPC stream was silent for ${ms / 1_000} s`)
+      stream.abort(timeout)
+      reject(timeout)
     }, ms).unref()
     work.then(resolve, reject).finally(() => clearTimeout(timer))
   })
 }
 
-const lineOn = (stream: Stream): RpcStream => ({
+const withFraming = (stream: Stream): RpcStream => ({
   stream,
   frames: lpStream(stream, { maxDataLength: FRAME_BYTES_MAX })
 })
 
 async function openRpcStream(connection: Connection, peer: PeerId): Promise<RpcStream> {
   try {
-    const how = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: REQUESTS_PER_PEER_MAX }
-    return lineOn(await connection.newStream(RPC_PROTOCOL, how))
+    const options = { signal: AbortSignal.timeout(SEND_MS), maxOutboundStreams: REQUESTS_PER_PEER_MAX }
+    return withFraming(await connection.newStream(RPC_PROTOCOL, options))
   } catch (cause) {
     throw new CairnError('UNREACHABLE', `lost the connection to ${peer}`, { cause })
   }
 }
 
-function takeIdleStream(lines: RpcStream[]): RpcStream | undefined {
-  for (let line = lines.pop(); line !== undefined; line = lines.pop()) {
-    clearTimeout(line.unused)
-    if (line.stream.status === 'open') return line
+function takeIdleStream(pool: RpcStream[]): RpcStream | undefined {
+  for (let rpcStream = pool.pop(); rpcStream !== undefined; rpcStream = pool.pop()) {
+    clearTimeout(rpcStream.idleTimer)
+    if (rpcStream.stream.status === 'open') return rpcStream
   }
   return undefined
 }
 
-/** Keeps a stream for reuse. */
-function returnToPool(lines: RpcStream[], line: RpcStream): void {
-  lines.push(line)
-  line.unused = setTimeout(() => {
-    lines.splice(lines.indexOf(line), 1)
-    line.stream.close().catch((cause) => line.stream.abort(cause))
-  }, UNUSED_MS)
-  line.unused.unref()
+function returnToPool(pool: RpcStream[], rpcStream: RpcStream): void {
+  pool.push(rpcStream)
+  rpcStream.idleTimer = setTimeout(() => {
+    pool.splice(pool.indexOf(rpcStream), 1)
+    rpcStream.stream.close().catch((cause) => rpcStream.stream.abort(cause))
+  }, IDLE_MS)
+  rpcStream.idleTimer.unref()
 }
 
 /** Undefined once the other side has closed the stream. */

@@ -2,12 +2,12 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { ByteChannel } from '../channels/channel.ts'
-import { STREAMS_A_PROTOCOL_MAX } from '../channels/libp2p.ts'
+import { STREAMS_PER_PROTOCOL_MAX } from '../channels/libp2p.ts'
 import { streamChannel } from '../channels/stream.ts'
 import { CONTROL_PROTOCOL } from './control.ts'
 import type { Role } from './handshake.ts'
 import type { Links } from './links.ts'
-import { type LinkEvents, lost } from './peers.ts'
+import { connectionLost, type LinkEvents } from './peers.ts'
 
 export const BULK_PROTOCOL = '/cairn/bulk/1'
 export const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
@@ -20,21 +20,21 @@ export async function openChannel(
 ): Promise<ByteChannel> {
   const connection = await links.connection(peer, role)
   const stream = await connection
-    .newStream(PROTOCOLS[role], { maxOutboundStreams: STREAMS_A_PROTOCOL_MAX })
-    .catch((cause) => Promise.reject(lost(peer, cause)))
+    .newStream(PROTOCOLS[role], { maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX })
+    .catch((cause) => Promise.reject(connectionLost(peer, cause)))
   const channel = streamChannel(stream, peer, { stallMs })
   if (role === 'bulk') closeWhenUnused(connection, channel)
   return channel
 }
 
 /** Caches one channel per peer, and reopens it after it ends. */
-export function keptChannels(
+export function cacheChannels(
   open: (peer: PeerId) => Promise<ByteChannel>
 ): (peer: PeerId) => Promise<ByteChannel> {
   const channels = new Map<PeerId, ByteChannel>()
   return async (peer) => {
-    const kept = channels.get(peer)
-    if (kept !== undefined && !kept.gone.aborted) return kept
+    const cached = channels.get(peer)
+    if (cached !== undefined && !cached.gone.aborted) return cached
     const channel = await open(peer)
     channels.set(peer, channel)
     channel.gone.addEventListener('abort', () => {

@@ -14,7 +14,7 @@ import type { Rpc, RpcResponder } from './rpc.ts'
 
 export interface TransportLimits {
   bulkStallMs: number
-  helloMs: number
+  handshakeMs: number
 }
 
 export interface TransportEvents extends LinkEvents {
@@ -48,9 +48,9 @@ export interface TransportOptions {
   timeoutFactor?: number | undefined
   on: TransportEvents
   bulk: BulkServer
-  answererOf?: ((subject: string) => RpcResponder | undefined) | undefined
+  responderOf?: ((subject: string) => RpcResponder | undefined) | undefined
   /** Replaces the channel that a peer is served on. */
-  servedOn?: (channel: ByteChannel) => ByteChannel
+  wrapChannel?: (channel: ByteChannel) => ByteChannel
   /**
    * The TLS bulk port. If 0 or absent, the system chooses one. False disables TLS bulk channels in both
    * directions.
@@ -60,8 +60,8 @@ export interface TransportOptions {
 
 export interface Transport
   extends Pick<Links, 'dial' | 'disconnect' | 'setAddresses' | 'connectedPeers' | 'rttMs' | 'hostOf'>,
-    Pick<Links, 'reach' | 'reaches' | 'canDial'>,
-    Pick<OwnAddresses, 'lacksAddress' | 'learned'>,
+    Pick<Links, 'probeAddresses' | 'probePort' | 'canDial'>,
+    Pick<OwnAddresses, 'lacksAddress' | 'setExternal'>,
     Pick<Bulk, 'sendBlocks' | 'fetchBlocks'>,
     Pick<Rpc, 'ask'> {
   readonly id: PeerId
@@ -74,7 +74,7 @@ export interface Transport
   /** The ports on which this node listens for peers. */
   ports(): number[]
   /** Whether peers are untrusted, so that HTTP URLs are neither accepted from them nor advertised. */
-  isAmongStrangers(): boolean
+  hasUntrustedPeers(): boolean
   /** Sends a control frame of at most 64 KiB, or 1 MiB in a private network. It may get lost. */
   send(peer: PeerId, bytes: Uint8Array): void
   /**
@@ -84,10 +84,9 @@ export interface Transport
   usesDiscovery(): boolean
   /** Sets the discovery mode: query now, only respond, or `off`. With `mdns` the node always does both. */
   discover(how: DiscoveryMode): void
-  /** Control frames that were dropped here. */
   droppedFrames(): number
   /** Open bulk channels by TLS. The others are libp2p streams. */
-  secureChannels(): { dialled: number; accepted: number }
+  tlsChannels(): { dialled: number; accepted: number }
   flow(): Omit<Flow, 'puttingBytes' | 'repaired' | 'asked'>
   close(): Promise<void>
 }

@@ -10,16 +10,16 @@ import { advertisable, withoutPeer } from '../channels/address.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { createLan, isOnLan } from '../channels/lan.ts'
 import {
+  type Extensions,
   listenError,
   makeLibp2p,
-  type Parts,
-  STREAMS_A_PROTOCOL_MAX,
+  STREAMS_PER_PROTOCOL_MAX,
   startLibp2p
 } from '../channels/libp2p.ts'
-import { gateOf } from '../channels/public-addresses.ts'
+import { createDialPolicy } from '../channels/public-addresses.ts'
 import { streamChannel } from '../channels/stream.ts'
-import { CALL_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
-import { createSecure, hostsOf } from '../channels/tls-peers.ts'
+import { DIAL_BACK_PROTOCOL, TICKET_PROTOCOL } from '../channels/ticket.ts'
+import { createTlsChannels, hostsOf } from '../channels/tls-peers.ts'
 import { completeNetwork, isPublic } from '../home/network.ts'
 import { createBulk } from './bulk.ts'
 import { serveBulk, serverBudgets } from './bulk-server.ts'
@@ -36,12 +36,12 @@ import {
   portIn
 } from './own-addresses.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
-import { keptChannels, openChannel, PROTOCOLS, serveUntilEnd } from './streams.ts'
+import { cacheChannels, openChannel, PROTOCOLS, serveUntilEnd } from './streams.ts'
 import type { Transport, TransportOptions } from './transport-types.ts'
 
 const BULK_STALL_MS = 10_000
 const CONTROL_STALL_MS = 10_000
-const HELLO_MS = 5_000
+const HANDSHAKE_MS = 5_000
 
 /** @throws CairnError PORT_IN_USE, BAD_CONFIG */
 export async function openTransport(input: TransportOptions): Promise<Transport> {
@@ -52,44 +52,48 @@ export async function openTransport(input: TransportOptions): Promise<Transport>
   await listen(options, components)
   const transport = transportOf(options, components, loopbackWarnings(bindings, options.advertise ?? []))
   options.privateAdmission?.gatekeeper.onChange(() => {
-    for (const peer of components.links.reconsider()) transport.disconnect(peer)
+    for (const peer of components.links.onLedgerChange()) transport.disconnect(peer)
   })
   return transport
 }
 
 type Components = ReturnType<typeof createComponents>
 
-function createComponents(options: TransportOptions, libp2p: Libp2p<Parts>, bindings: readonly Binding[]) {
+function createComponents(
+  options: TransportOptions,
+  libp2p: Libp2p<Extensions>,
+  bindings: readonly Binding[]
+) {
   const { on, admission: credentials, privateAdmission, limits } = options
   const stallMs = { control: CONTROL_STALL_MS, bulk: limits?.bulkStallMs ?? BULK_STALL_MS }
   const id = peerIdFromPrivateKey(options.privateKey).toString() as PeerId
-  const gate = gateOf(() => options.local !== true && isPublic(credentials))
+  const gate = createDialPolicy(() => options.local !== true && isPublic(credentials))
   const bound = () => libp2p.services.listeners.addresses()
   const withId = (all: Multiaddr[]) => all.map((address) => `${withoutPeer(address)}/p2p/${id}`)
   const own = createOwnAddresses({
     bindings,
     advertise: options.advertise ?? [],
     bound,
-    isPermissionless: () => isPublic(credentials),
+    isPublicNetwork: () => isPublic(credentials),
     isStrict: gate.isStrict
   })
   const links = createLinks({
     ...{ libp2p, self: id, credentials, privateAdmission, gate },
-    joinedPublic: own.resolve,
+    onJoinedPublic: own.resolve,
     addresses: () => own.all().map(withoutPeer),
     on: {
       ...on,
       connected(peer, addresses) {
-        secure.forgive(peer)
+        tls.clearBackoff(peer)
         on.connected(peer, addresses)
       }
     },
-    helloMs: limits?.helloMs ?? HELLO_MS,
+    handshakeMs: limits?.handshakeMs ?? HANDSHAKE_MS,
     timeoutFactor: options.timeoutFactor
   })
   const connection = (peer: PeerId) => links.connection(peer, 'control')
   const control = createControl({
-    open: keptChannels((peer) => openChannel(links, peer, 'control', stallMs.control)),
+    open: cacheChannels((peer) => openChannel(links, peer, 'control', stallMs.control)),
     deliver(peer, bytes) {
       try {
         on.message(peer, bytes)
@@ -106,56 +110,72 @@ function createComponents(options: TransportOptions, libp2p: Libp2p<Parts>, bind
     async bulk(peer: PeerId, channel: ByteChannel): Promise<void> {
       // A ticket may be older than the peer's expulsion.
       if (privateAdmission?.gatekeeper.admits(peer) === false) throw wrongSecret(peer)
-      await serveBulk(options.servedOn?.(channel) ?? channel, peer, { server: options.bulk, budgets })
+      await serveBulk(options.wrapChannel?.(channel) ?? channel, peer, { server: options.bulk, budgets })
     }
   }
-  const secure = createSecure({
+  const tls = createTlsChannels({
     ...{ gate, connection, isHidden: links.isHidden, stallMs: stallMs.bulk },
     serve: (peer, channel) => serveUntilEnd(peer, channel, serve.bulk, on)
   })
   const bulk = createBulk({
-    open: async (peer, how) =>
-      (options.bulkPort === false ? undefined : await secure.open(peer, how)) ??
+    open: async (peer, mode) =>
+      (options.bulkPort === false ? undefined : await tls.open(peer, mode)) ??
       (await openChannel(links, peer, 'bulk', stallMs.bulk)),
     rejected: on.rejected,
     stallMs: stallMs.bulk
   })
-  const rpc = createRpc({ connection, answererOf: options.answererOf ?? (() => undefined) })
+  const rpc = createRpc({ connection, responderOf: options.responderOf ?? (() => undefined) })
   const lan = createLan({
     listen: options.listen,
     // LAN discovery may reveal private addresses, because its queries are local.
     addresses: () => withId(advertisable(bound())),
     found(peer, addresses) {
-      if (peer === id || links.refused(peer) !== undefined) return
+      if (peer === id || links.recentRefusal(peer) !== undefined) return
       for (const address of addresses) gate.found(address)
       on.found(peer, [...addresses])
     },
     failed: (error) => on.rejected('the local network', error)
   })
   const addresses = () => withId(own.all())
-  return { id, libp2p, gate, own, addresses, links, control, secure, bulk, rpc, lan, budgets, serve, stallMs }
+  return {
+    id,
+    libp2p,
+    gate,
+    own,
+    addresses,
+    links,
+    control,
+    tls,
+    bulk,
+    rpc,
+    lan,
+    budgets,
+    serve,
+    stallMs
+  }
 }
 
 /** Registers the protocols, and opens the ports. @throws CairnError PORT_IN_USE, BAD_CONFIG */
 async function listen(options: TransportOptions, components: Components): Promise<void> {
   const { on, bulkPort = 0 } = options
-  const { libp2p, own, links, secure, rpc, lan, serve, stallMs } = components
+  const { libp2p, own, links, tls, rpc, lan, serve, stallMs } = components
   await links.listen()
   for (const role of ROLES) {
-    await links.serve(PROTOCOLS[role], role, STREAMS_A_PROTOCOL_MAX, (stream, peer) =>
+    await links.serve(PROTOCOLS[role], role, STREAMS_PER_PROTOCOL_MAX, (stream, peer) =>
       serveUntilEnd(peer, streamChannel(stream, peer, { stallMs: stallMs[role] }), serve[role], on)
     )
   }
   await links.serve(RPC_PROTOCOL, 'control', REQUESTS_PER_PEER_MAX, (stream, peer) =>
     rpc.answer(peer, stream)
   )
-  await links.serve(TICKET_PROTOCOL, 'control', STREAMS_A_PROTOCOL_MAX, secure.answer)
-  if (bulkPort !== false) await links.serve(CALL_PROTOCOL, 'control', STREAMS_A_PROTOCOL_MAX, secure.called)
+  await links.serve(TICKET_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, tls.answer)
+  if (bulkPort !== false)
+    await links.serve(DIAL_BACK_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, tls.called)
   await startLibp2p(libp2p, options.listen)
   if (bulkPort !== false) {
     const hosts = hostsOf(options.listen)
     const addresses = hosts.map((host) => `${host} port ${bulkPort}, for blocks`)
-    await secure.listen(hosts, bulkPort).catch(async (cause) => {
+    await tls.listen(hosts, bulkPort).catch(async (cause) => {
       await libp2p.stop()
       throw listenError(cause, addresses)
     })
@@ -166,36 +186,54 @@ async function listen(options: TransportOptions, components: Components): Promis
 
 function transportOf(
   { admission: credentials, mdns, listen }: TransportOptions,
-  { id, libp2p, gate, own, addresses, links, control, secure, bulk, rpc, lan, budgets }: Components,
+  { id, libp2p, gate, own, addresses, links, control, tls, bulk, rpc, lan, budgets }: Components,
   notes: readonly string[]
 ): Transport {
-  const { dial, setAddresses, connectedPeers, rttMs, hostOf, reach, reaches, canDial } = links
+  const {
+    dial,
+    setAddresses,
+    connectedPeers,
+    rttMs,
+    hostOf,
+    probeAddresses: reach,
+    probePort: reaches,
+    canDial
+  } = links
   const usesDiscovery = () => mdns === true || (credentials.open === false && isOnLan(listen))
   return {
     ...{ id, notes, addresses, usesDiscovery },
-    ...{ dial, setAddresses, connectedPeers, rttMs, hostOf, reach, reaches, canDial },
+    ...{
+      dial,
+      setAddresses,
+      connectedPeers,
+      rttMs,
+      hostOf,
+      probeAddresses: reach,
+      probePort: reaches,
+      canDial
+    },
     network: () => completeNetwork(credentials),
     lacksAddress: own.lacksAddress,
-    learned: own.learned,
+    setExternal: own.setExternal,
     ports: () => [...new Set(libp2p.services.listeners.addresses().map(String).map(portIn))],
-    isAmongStrangers: gate.isStrict,
+    hasUntrustedPeers: gate.isStrict,
     disconnect(peer) {
       links.disconnect(peer)
-      secure.disconnect(peer)
+      tls.disconnect(peer)
     },
     send: control.send,
     ask: rpc.ask,
-    discover(how) {
-      if (mdns !== true && usesDiscovery()) lan.discover(how)
+    discover(mode) {
+      if (mdns !== true && usesDiscovery()) lan.discover(mode)
     },
     droppedFrames: control.dropped,
-    secureChannels: secure.channels,
+    tlsChannels: tls.channels,
     flow: () => ({
       receivingBytes: budgets.receiving.used,
-      readingBytes: budgets.reading.used,
+      readingBytes: budgets.readingBytes.used,
       servedBytes: budgets.servedBytes,
       receivedBytes: budgets.receivedBytes,
-      ...bulk.moved()
+      ...bulk.stats()
     }),
     sendBlocks: bulk.sendBlocks,
     fetchBlocks: bulk.fetchBlocks,
@@ -204,7 +242,7 @@ function transportOf(
       lan.close()
       links.close()
       bulk.close()
-      await secure.close()
+      await tls.close()
       await libp2p.stop()
     }
   }

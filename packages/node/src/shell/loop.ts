@@ -19,7 +19,7 @@ const TIMER_MS_MAX = 60_000
  * last pause, or events would wait for seconds. Estimates.
  */
 const SLICE_MS = 8
-const SLICE_MOST_MS = 64
+const SLICE_MS_MAX = 64
 /** Queued gossip messages per peer, as many as a sender queues. Gossip is best-effort: more are dropped. */
 export const GOSSIP_PER_PEER_MAX = 256
 
@@ -79,16 +79,16 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   let busy = false
   let stopped = false
   /** When the last slice ended. */
-  let restedSinceMs = timing.nowMs()
+  let idleSinceMs = timing.nowMs()
   let disarm = (): void => undefined
   /** When the timer fires, or infinity if it is not set. */
-  let ringsAtMs = Number.POSITIVE_INFINITY
+  let firesAtMs = Number.POSITIVE_INFINITY
 
-  const left = (): number => waiting.length - next + gossip.length
+  const backlog = (): number => waiting.length - next + gossip.length
   const step = (event: CoreEvent): void => {
     for (const action of coreStep(core, event, timing.nowMs())) perform(action)
   }
-  const takeGossip = (): Gossip => {
+  const nextGossip = (): Gossip => {
     const event = gossip.shift() as Gossip
     const queued = (gossipFrom.get(event.from) ?? 0) - 1
     if (queued > 0) gossipFrom.set(event.from, queued)
@@ -98,13 +98,13 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
   const slice = (): void => {
     const startMs = timing.nowMs()
     // Behind a long queue the tick would come late, and the core would take that for a stall.
-    if (left() > 0 && coreDeadline(core) + SLICE_MS < startMs) step({ type: 'tick' })
-    const sliceMs = Math.min(SLICE_MOST_MS, Math.max(SLICE_MS, (startMs - restedSinceMs) / 2))
-    while (gossip.length > 0 && !stopped && timing.nowMs() - startMs < sliceMs / 2) step(takeGossip())
+    if (backlog() > 0 && coreDeadline(core) + SLICE_MS < startMs) step({ type: 'tick' })
+    const sliceMs = Math.min(SLICE_MS_MAX, Math.max(SLICE_MS, (startMs - idleSinceMs) / 2))
+    while (gossip.length > 0 && !stopped && timing.nowMs() - startMs < sliceMs / 2) step(nextGossip())
     // Other events keep their half even if one gossip message overran the slice, or they would starve.
     const endMs = Math.max(startMs + sliceMs, timing.nowMs() + sliceMs / 2)
     while (next < waiting.length && !stopped && timing.nowMs() < endMs) step(waiting[next++] as CoreEvent)
-    restedSinceMs = timing.nowMs()
+    idleSinceMs = timing.nowMs()
   }
   const run = (): void => {
     if (stopped) return
@@ -118,7 +118,7 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
     }
     waiting = stopped ? [] : waiting.slice(next)
     next = 0
-    if (left() > 0 && !stopped) timing.soon(run)
+    if (backlog() > 0 && !stopped) timing.soon(run)
     else {
       busy = false
       arm()
@@ -132,11 +132,11 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
     if (stopped) return
     const nowMs = timing.nowMs()
     const inMs = Math.ceil(Math.max(1, Math.min(coreDeadline(core) - nowMs, TIMER_MS_MAX)))
-    if (ringsAtMs <= nowMs + inMs) return
+    if (firesAtMs <= nowMs + inMs) return
     disarm()
-    ringsAtMs = nowMs + inMs
+    firesAtMs = nowMs + inMs
     disarm = timing.after(inMs, () => {
-      ringsAtMs = Number.POSITIVE_INFINITY
+      firesAtMs = Number.POSITIVE_INFINITY
       if (timing.nowMs() < coreDeadline(core)) arm()
       else dispatch({ type: 'tick' })
     })
@@ -165,7 +165,7 @@ export function startLoop(core: Core, { perform, failed, timing = machineTiming 
         delivered.gossip - gossip.length < before.gossip
       while (isOpen() && !stopped) await new Promise<void>((resolve) => timing.soon(resolve))
     },
-    waiting: left,
+    waiting: backlog,
     stop() {
       stopped = true
       disarm()

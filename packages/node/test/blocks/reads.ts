@@ -17,7 +17,7 @@ import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { createReads } from '../../src/blocks/reads.ts'
 import { cryptoOf } from '../../src/home/identity.ts'
-import type { FetchOptions, Got } from '../../src/net/bulk.ts'
+import type { FetchedBlock, FetchOptions } from '../../src/net/bulk.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { blocksOf, openNodes, sameBytes, uploadOn } from '../support/nodes.ts'
 import { codeOf, until } from '../support/peers.ts'
@@ -162,7 +162,10 @@ reads(
     const privateKey = await generateKeyPair('Ed25519')
     const id = peerIdFromPrivateKey(privateKey).toString() as PeerId
     const crypto = cryptoOf({ id, privateKey })
-    const [good, bad] = blocksOf(2).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes })) as [Got, Got]
+    const [good, bad] = blocksOf(2).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes })) as [
+      FetchedBlock,
+      FetchedBlock
+    ]
     const change = { network: 'ab'.repeat(16), owner: id, kind: 'upload', id: 'cd'.repeat(32) } as const
     const keys = [good.key, bad.key]
     const terms = { sequence: 1, live: true, replicas: 1, lifetimeMs: 0 }

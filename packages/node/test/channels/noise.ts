@@ -5,7 +5,7 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lowCopyNoise, patchConnection, signingOnce } from '../../src/channels/noise.ts'
+import { lowCopyNoise, patchConnection, withCachedSignature } from '../../src/channels/noise.ts'
 
 type Components = Parameters<ReturnType<typeof lowCopyNoise>>[0]
 
@@ -73,7 +73,7 @@ frugal('the unpatched library agrees on the same keys', async () => {
 
 frugal('a cached signature is never returned for other bytes', async () => {
   const key = await generateKeyPair('Ed25519')
-  const once = signingOnce(key)
+  const once = withCachedSignature(key)
   for (const text of ['one', 'one', 'other', 'one']) {
     const bytes = new TextEncoder().encode(text)
     assert.ok(await key.publicKey.verify(bytes, await once.sign(bytes)), text)

@@ -1,7 +1,7 @@
 import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createTickets, TICKET_MS, TICKETS_A_PEER_MAX, TICKETS_MAX } from '../../src/channels/ticket.ts'
+import { createTickets, TICKET_MS, TICKETS_MAX, TICKETS_PER_PEER_MAX } from '../../src/channels/ticket.ts'
 
 const peer = (name: string) => name as PeerId
 
@@ -27,8 +27,8 @@ ticket('is valid until it expires', () => {
 
 ticket('tickets are limited per peer and in total, and capacity is recovered', () => {
   const tickets = createTickets()
-  const supplied = Array.from({ length: TICKETS_A_PEER_MAX + 1 }, () => tickets.issue(peer('a'), 0))
-  assert.is(supplied.filter((one) => one !== undefined).length, TICKETS_A_PEER_MAX)
+  const supplied = Array.from({ length: TICKETS_PER_PEER_MAX + 1 }, () => tickets.issue(peer('a'), 0))
+  assert.is(supplied.filter((one) => one !== undefined).length, TICKETS_PER_PEER_MAX)
   tickets.redeem(supplied[0]?.identity as string, 1)
   assert.ok(tickets.issue(peer('a'), 2))
   for (let i = 0; i < 2 * TICKETS_MAX; i++) tickets.issue(peer(`other ${i}`), 3)

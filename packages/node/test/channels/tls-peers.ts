@@ -13,7 +13,7 @@ import { createLibp2p } from 'libp2p'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { streamChannel } from '../../src/channels/stream.ts'
-import { CALL_PROTOCOL, TICKET_PROTOCOL, ticketCodec } from '../../src/channels/ticket.ts'
+import { DIAL_BACK_PROTOCOL, TICKET_PROTOCOL, ticketCodec } from '../../src/channels/ticket.ts'
 import { connectChannel } from '../../src/channels/tls.ts'
 import { type Network, newNetwork } from '../../src/home/network.ts'
 import { serveBulk, serverBudgets } from '../../src/net/bulk-server.ts'
@@ -39,7 +39,7 @@ async function askOn(connection: Connection) {
 /** Requests a reverse dial. Returns whether it happened. */
 async function callOn(connection: Connection, port: number): Promise<boolean> {
   try {
-    const stream = await connection.newStream(CALL_PROTOCOL)
+    const stream = await connection.newStream(DIAL_BACK_PROTOCOL)
     const frames = lpStream(stream)
     await frames.write(encode(ticketCodec, { port, identity: '00'.repeat(16), key: new Uint8Array(32) }))
     return (await frames.read({ signal: AbortSignal.timeout(30_000) })).subarray()[0] === 1
@@ -68,7 +68,7 @@ async function openBehindWall(network: Network, port: number, called?: (stream: 
     return handshake.accept(stream, { self, peer, credentials: network, addresses: [], signal }, () => {})
   })
   if (called !== undefined)
-    await node.handle(CALL_PROTOCOL, (stream) => {
+    await node.handle(DIAL_BACK_PROTOCOL, (stream) => {
       requested.calls++
       called(stream)
     })
@@ -121,7 +121,7 @@ secure(
     const to = { host: '127.0.0.1', ...(ticket as NonNullable<typeof ticket>) }
     const dial = () => connectChannel(to, { peer: member.id, limits, signal: AbortSignal.timeout(30_000) })
     const channel = await dial()
-    await until(() => member.transport.secureChannels().accepted === 1, 'the ticket admits')
+    await until(() => member.transport.tlsChannels().accepted === 1, 'the ticket admits')
     assert.is(await codeOf(dial()), 'UNREACHABLE', 'once')
     channel.abort(new Error('done'))
   })
@@ -151,7 +151,7 @@ secure(
         const pushing = asker.transport.sendBlocks(member.id, [{ key, proofs: [] }], { onAnswer: () => {} })
         await pushing
         assert.equal(member.requested, { calls: 0, tickets: 1, streams: 2 })
-        assert.equal(asker.transport.secureChannels(), { dialled: 0, accepted: 0 })
+        assert.equal(asker.transport.tlsChannels(), { dialled: 0, accepted: 0 })
       }
     } finally {
       mute.close()
@@ -165,10 +165,10 @@ secure(
     const { server, client } = use(await openPair())
     await client.transport.sendBlocks(server.id, [{ key, bytes: block, proofs: [] }], { onAnswer: () => {} })
     assert.equal(Buffer.from(server.blocks.get(key)?.bytes ?? []), Buffer.from(block))
-    assert.equal(client.transport.secureChannels(), { dialled: 0, accepted: 1 })
-    assert.equal(server.transport.secureChannels(), { dialled: 1, accepted: 0 })
+    assert.equal(client.transport.tlsChannels(), { dialled: 0, accepted: 1 })
+    assert.equal(server.transport.tlsChannels(), { dialled: 1, accepted: 0 })
     client.transport.disconnect(server.id)
-    await until(() => server.transport.secureChannels().dialled === 0, 'the channel is closed')
+    await until(() => server.transport.tlsChannels().dialled === 0, 'the channel is closed')
   })
 )
 
@@ -184,7 +184,7 @@ secure(
     const items = [{ key, bytes: block, proofs: [] }]
     await giver.transport.sendBlocks(getter.id, items, { onAnswer: () => {} })
     assert.equal(Buffer.from(getter.blocks.get(key)?.bytes ?? []), Buffer.from(block))
-    assert.equal(getter.transport.secureChannels(), { dialled: 1, accepted: 0 })
+    assert.equal(getter.transport.tlsChannels(), { dialled: 1, accepted: 0 })
   })
 )
 
@@ -204,7 +204,7 @@ for (const [how, called] of [
       await giver.transport.sendBlocks(member.id, [{ key, proofs: [] }], { onAnswer })
       assert.is(answers, 1)
       assert.equal(member.requested, { calls: 1, tickets: 1, streams: 1 })
-      assert.equal(giver.transport.secureChannels(), { dialled: 0, accepted: 0 })
+      assert.equal(giver.transport.tlsChannels(), { dialled: 0, accepted: 0 })
     })
   )
 
@@ -223,7 +223,7 @@ secure(
       assert.is(await callOn(await raw.enter(member, network, 'bulk'), open), false)
       assert.is(dialled, 0)
       assert.is(await callOn(await raw.enter(member, network, 'control'), port), false)
-      assert.equal(member.transport.secureChannels(), { dialled: 0, accepted: 0 })
+      assert.equal(member.transport.tlsChannels(), { dialled: 0, accepted: 0 })
     } finally {
       server.close()
     }
@@ -243,7 +243,7 @@ secure(
         }
       })
       assert.is(got, block.length)
-      assert.is(client.transport.secureChannels().dialled, 0)
+      assert.is(client.transport.tlsChannels().dialled, 0)
     }
   })
 )
@@ -255,13 +255,13 @@ secure(
     server.blocks.set(key, { key, bytes: block, proofs: [] })
     const fetch = () => client.transport.fetchBlocks(server.id, [key], { onBlock: () => {} })
     await fetch()
-    assert.equal(client.transport.secureChannels(), { dialled: 1, accepted: 0 })
+    assert.equal(client.transport.tlsChannels(), { dialled: 1, accepted: 0 })
     server.transport.disconnect(client.id)
-    await until(() => client.transport.secureChannels().dialled === 0, 'the channel is closed')
+    await until(() => client.transport.tlsChannels().dialled === 0, 'the channel is closed')
     await until(() => client.transport.connectedPeers().length === 0, 'and the connection')
     await client.transport.dial(server.transport.addresses())
     await fetch()
-    assert.equal(server.transport.secureChannels(), { dialled: 0, accepted: 1 })
+    assert.equal(server.transport.tlsChannels(), { dialled: 0, accepted: 1 })
   })
 )
 

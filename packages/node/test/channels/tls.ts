@@ -8,8 +8,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ByteChannel } from '../../src/channels/channel.ts'
 import { createTickets, type Ticket } from '../../src/channels/ticket.ts'
-import { connectChannel, SECURE } from '../../src/channels/tls.ts'
-import { CHANNELS_A_PEER_MAX, listenSecure, STRANGERS_MAX } from '../../src/channels/tls-port.ts'
+import { connectChannel, TLS_OPTIONS } from '../../src/channels/tls.ts'
+import { CHANNELS_PER_PEER_MAX, listenTls, UNAUTHENTICATED_MAX } from '../../src/channels/tls-port.ts'
 import { codeOf, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -22,7 +22,7 @@ async function openListener(options: { greeting?: Uint8Array; handshakeMs?: numb
   const tickets = createTickets()
   const accepted: { peer: PeerId; channel: ByteChannel }[] = []
   const { stallMs = 10_000, greeting, ...rest } = options
-  const listener = await listenSecure({
+  const listener = await listenTls({
     hosts: [HOST],
     port: 0,
     tickets,
@@ -178,7 +178,7 @@ secure(
     assert.is(await codeOf(dial(used)), 'UNREACHABLE', 'used')
     assert.is(await codeOf(dial({ identity: theirs.identity, key: mine.key })), 'UNREACHABLE', 'not its key')
     assert.is(await codeOf(dial({ identity: '00'.repeat(16), key: mine.key })), 'UNREACHABLE', 'none')
-    const bare = connectTls({ ...SECURE, host: HOST, port: listener.port, rejectUnauthorized: false })
+    const bare = connectTls({ ...TLS_OPTIONS, host: HOST, port: listener.port, rejectUnauthorized: false })
     assert.not.match((await answerTo(bare)).toString(), 'a block')
     const plain = connect(listener.port, HOST)
     plain.write('GET / HTTP/1.1\r\n\r\n')
@@ -192,7 +192,7 @@ secure(
   scoped(async (use) => {
     const { accepted, listener, issue } = use(await openListener({ greeting: Buffer.from('a block') }))
     const { identity, key } = issue()
-    const to = { ...SECURE, host: HOST, port: listener.port }
+    const to = { ...TLS_OPTIONS, host: HOST, port: listener.port }
     const first = connectTls({ ...to, pskCallback: () => ({ psk: key, identity }) })
     const sessions: Buffer[] = []
     first.on('session', (session: Buffer) => sessions.push(session))
@@ -221,7 +221,7 @@ secure(
   'unauthenticated connections are limited in number and time, while peers still connect',
   scoped(async (use) => {
     const { accepted, listener, dial, issue } = use(await openListener({ handshakeMs: 1_000 }))
-    const many = Array.from({ length: STRANGERS_MAX - 1 }, () => connect(listener.port, HOST))
+    const many = Array.from({ length: UNAUTHENTICATED_MAX - 1 }, () => connect(listener.port, HOST))
     await Promise.all(many.map((socket) => once(socket, 'connect')))
     const member = await dial(issue())
     await until(() => accepted.length === 1, 'a member is accepted')
@@ -239,12 +239,12 @@ secure(
   scoped(async (use) => {
     const { accepted, listener, dial, issue } = use(await openListener())
     const opened: ByteChannel[] = []
-    for (let i = 0; i <= CHANNELS_A_PEER_MAX; i++) {
+    for (let i = 0; i <= CHANNELS_PER_PEER_MAX; i++) {
       opened.push(await dial(issue()))
       await until(() => accepted.length === i + 1, 'it is accepted')
     }
     await until(() => opened[0]?.gone.aborted === true, 'the oldest is closed')
-    assert.is(listener.channels(), CHANNELS_A_PEER_MAX)
+    assert.is(listener.channels(), CHANNELS_PER_PEER_MAX)
     assert.is(opened.filter(({ gone }) => gone.aborted).length, 1)
     listener.disconnect(asker)
     await until(() => opened.every(({ gone }) => gone.aborted), 'all are closed')

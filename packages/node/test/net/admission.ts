@@ -175,7 +175,7 @@ admission(
 admission(
   'no protocol is served before the handshake, and such a connection times out',
   scoped(async (use) => {
-    const member = use(await openPeer(newNetwork({ open: true }), { limits: { helloMs: 500 } }))
+    const member = use(await openPeer(newNetwork({ open: true }), { limits: { handshakeMs: 500 } }))
     const stranger = use(await openStranger())
     const connection = await stranger.dial(addressOf(member))
     for (const protocol of [CONTROL_PROTOCOL, BULK_PROTOCOL]) {
@@ -193,7 +193,7 @@ admission(
 admission(
   'a truncated, oversized or invalid handshake admits nobody',
   scoped(async (use) => {
-    const member = use(await openPeer(newNetwork({ open: true }), { limits: { helloMs: 500 } }))
+    const member = use(await openPeer(newNetwork({ open: true }), { limits: { handshakeMs: 500 } }))
     const stranger = use(await openStranger())
     for (const output of [
       new Uint8Array(),

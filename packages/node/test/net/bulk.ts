@@ -4,7 +4,7 @@ import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { OutEntry } from '../../src/channels/frame.ts'
-import { type Got, PUSH_FRAME_BYTES } from '../../src/net/bulk.ts'
+import { type FetchedBlock, PUSH_FRAME_BYTES } from '../../src/net/bulk.ts'
 import { type Answer, PUSH_CREDIT_BYTES, WANT_CREDIT_BYTES } from '../../src/net/bulk-server.ts'
 import {
   codeOf,
@@ -63,7 +63,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
         )
       }
 
-      const got = new Map<BlockKey, Got>()
+      const got = new Map<BlockKey, FetchedBlock>()
       const absent = keyOf(randomBytes(5))
       const keys = [...entries.map(({ key }) => key), absent]
       await client.transport.fetchBlocks(server.id, keys, {
@@ -78,7 +78,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
         assert.is(got.get(key)?.proofs.length, proofs.length)
       }
       const one = way === 'TLS' ? 1 : 0
-      assert.equal(client.transport.secureChannels(), { dialled: one, accepted: one })
+      assert.equal(client.transport.tlsChannels(), { dialled: one, accepted: one })
     })
   )
 

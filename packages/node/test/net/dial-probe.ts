@@ -61,10 +61,14 @@ reach(
     const { server, client } = use(await openPair())
     const [address = ''] = client.transport.addresses()
     for (let time = 0; time < 80; time++) {
-      assert.ok(await server.transport.reach(client.id, [address]), `time ${time}`)
+      assert.ok(await server.transport.probeAddresses(client.id, [address]), `time ${time}`)
     }
     assert.equal(client.transport.connectedPeers(), [server.id])
-    assert.is(await server.transport.reach(server.id, [address]), undefined, 'another one answers there')
+    assert.is(
+      await server.transport.probeAddresses(server.id, [address]),
+      undefined,
+      'another one answers there'
+    )
   })
 )
 

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { formatInvite, newNetwork } from '../../src/home/network.ts'
-import { foundPeers, joinNetwork } from '../../src/net/joining.ts'
+import { createDiscoveredPeers, joinNetwork } from '../../src/net/joining.ts'
 import { createNode } from '../../src/node.ts'
 import { temporary } from '../support/home.ts'
 import { FAST } from '../support/nodes.ts'
@@ -37,7 +37,7 @@ joining('a discovered peer that refuses permanently is dropped, and the next is 
   const requested: (PeerId | undefined)[] = []
   const network = newNetwork({ open: true })
   const [never, later] = ['never', 'later'] as PeerId[] as [PeerId, PeerId]
-  const found = foundPeers()
+  const found = createDiscoveredPeers()
   found.add(never, ['/ip4/192.0.2.1/tcp/1'])
   found.add(later, ['/ip4/192.0.2.2/tcp/1'])
   const tries = () => requested.filter((one) => one === later).length
@@ -62,7 +62,11 @@ joining('a permanent refusal from a given address fails at once', async () => {
   const dial = async () => {
     throw new CairnError('WRONG_SECRET', 'private')
   }
-  const contact = joinNetwork.firstContact({ dial, network: () => undefined }, [ADDRESS], foundPeers())
+  const contact = joinNetwork.firstContact(
+    { dial, network: () => undefined },
+    [ADDRESS],
+    createDiscoveredPeers()
+  )
   assert.is(await codeOf(contact), 'WRONG_SECRET')
 })
 

@@ -3,7 +3,7 @@ import { SEAT_RULES, TESTNET_RULES } from '@cairn/core'
 import { multiaddr } from '@multiformats/multiaddr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { gateOf } from '../../src/channels/public-addresses.ts'
+import { createDialPolicy } from '../../src/channels/public-addresses.ts'
 import { resolveNames } from '../../src/channels/resolve.ts'
 import { decodeGenesis, encodeGenesis, genesisId } from '../../src/home/genesis.ts'
 import { formatInvite, inviteText, newNetwork, parseInvite } from '../../src/home/network.ts'
@@ -110,10 +110,10 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
     libp2p: libp2p as unknown as Parameters<typeof createLinks>[0]['libp2p'],
     self: PEER as never,
     credentials: {},
-    gate: gateOf(() => isStrict),
+    gate: createDialPolicy(() => isStrict),
     addresses: () => [],
     on: { connected() {}, disconnected() {}, rejected() {}, unreached() {} },
-    helloMs: 1_000
+    handshakeMs: 1_000
   })
   return { links, dialled }
 }
@@ -155,12 +155,12 @@ strangers(
   scoped(async (use) => {
     const { transport } = use(await openPeer(newPublic()))
     assert.equal([transport.addresses(), transport.lacksAddress()], [[], true])
-    transport.learned(['/ip4/10.0.0.1/tcp/4001', '/ip4/8.8.8.8/tcp/4001', 'nonsense'])
+    transport.setExternal(['/ip4/10.0.0.1/tcp/4001', '/ip4/8.8.8.8/tcp/4001', 'nonsense'])
     assert.equal(transport.addresses(), [`/ip4/8.8.8.8/tcp/4001/p2p/${transport.id}`])
-    transport.learned([])
+    transport.setExternal([])
     assert.equal(transport.addresses(), [])
     const here = use(await openPeer(newPublic(), { local: true }))
-    here.transport.learned(['/ip4/8.8.8.8/tcp/4001'])
+    here.transport.setExternal(['/ip4/8.8.8.8/tcp/4001'])
     assert.is(here.transport.addresses().length, 1, 'one that has an address tells its own')
   })
 )
@@ -235,7 +235,7 @@ strangers('a DNS name is resolved once, and the result is checked', async () => 
   ]
   const found = await resolveNames(names, check)
   assert.equal(found, ['/ip4/10.0.0.1/tcp/1', '/ip4/8.8.8.8/tcp/1', '/ip6/::1/tcp/1', '/ip4/8.8.4.4/tcp/1'])
-  const gate = gateOf(() => true)
+  const gate = createDialPolicy(() => true)
   assert.equal(
     found.map((one) => gate.mayDial(multiaddr(one))),
     [false, true, false, true]
@@ -320,8 +320,8 @@ strangers(
     const one = use(await openPeer(network, { local: true }))
     const two = use(await openPeer(network, { local: true }))
     const [address = ''] = one.transport.addresses()
-    assert.is(await two.transport.reach(one.id, [address]), address.replace(/\/p2p\/.*/, ''))
-    assert.is(await two.transport.reach(two.id, [address]), undefined, 'another answers there')
+    assert.is(await two.transport.probeAddresses(one.id, [address]), address.replace(/\/p2p\/.*/, ''))
+    assert.is(await two.transport.probeAddresses(two.id, [address]), undefined, 'another answers there')
   })
 )
 

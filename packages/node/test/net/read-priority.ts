@@ -2,14 +2,14 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createReadPriority } from '../../src/net/read-priority.ts'
 
-const ways = suite('courtesy')
+const ways = suite('read priority')
 
 ways('a repair waits until the last reader is served', async () => {
   const one = createReadPriority()
-  await one.giveWay()
-  const [first, second] = [one.reading(), one.reading()]
+  await one.yieldToReaders()
+  const [first, second] = [one.beginRead(), one.beginRead()]
   const order: string[] = []
-  const waiting = one.giveWay().then(() => order.push('repair'))
+  const waiting = one.yieldToReaders().then(() => order.push('repair'))
   first()
   first()
   await Promise.resolve()
@@ -21,8 +21,8 @@ ways('a repair waits until the last reader is served', async () => {
 
 ways('a repair waits only up to the limit', async () => {
   const one = createReadPriority()
-  one.reading()
-  await one.giveWay()
+  one.beginRead()
+  await one.yieldToReaders()
 })
 
 ways.run()

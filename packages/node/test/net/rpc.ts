@@ -15,11 +15,11 @@ const textOf = (bytes: Uint8Array | undefined) => bytes && new TextDecoder().dec
 rpc(
   'requests are dispatched by subject, and an unknown subject gives undefined',
   scoped(async (use) => {
-    const answererOf = (subject: string) =>
+    const responderOf = (subject: string) =>
       subject === 'echo'
         ? async (from: string, content: Uint8Array) => bytesOf(`${from} ${textOf(content)}`)
         : undefined
-    const { server, client } = use(await openPair({ server: { answererOf } }))
+    const { server, client } = use(await openPair({ server: { responderOf } }))
     const answers = ['one', 'two'].map((text) => client.transport.ask(server.id, 'echo', bytesOf(text)))
     assert.equal((await Promise.all(answers)).map(textOf), [`${client.id} one`, `${client.id} two`])
     assert.is(await client.transport.ask(server.id, 'other', bytesOf('one')), undefined)
@@ -33,11 +33,11 @@ rpc(
   'a request fails when the peer stops or its handler throws',
   scoped(async (use) => {
     let requested = 0
-    const answererOf = (subject: string) => () => {
+    const responderOf = (subject: string) => () => {
       requested++
       return subject === 'fail' ? Promise.reject(new Error('no')) : new Promise<never>(() => {})
     }
-    const { server, client } = use(await openPair({ server: { answererOf } }))
+    const { server, client } = use(await openPair({ server: { responderOf } }))
     assert.is(await codeOf(client.transport.ask(server.id, 'fail', bytesOf('x'))), 'UNREACHABLE')
     const waiting = codeOf(client.transport.ask(server.id, 'never', bytesOf('x')))
     await until(() => requested === 2, 'it was asked')
@@ -50,7 +50,7 @@ rpc('consecutive requests share a stream', async () => {
   const echo = async (_: PeerId, content: Uint8Array) => content
   const server = createRpc({
     connection: () => Promise.reject(new Error('it asks nobody')),
-    answererOf: () => echo
+    responderOf: () => echo
   })
   let opened = 0
   const newStream = async () => {
@@ -60,7 +60,7 @@ rpc('consecutive requests share a stream', async () => {
     return here
   }
   const connection = { newStream } as unknown as Connection
-  const { ask } = createRpc({ connection: async () => connection, answererOf: () => undefined })
+  const { ask } = createRpc({ connection: async () => connection, responderOf: () => undefined })
   const requested = (text: string) => ask('server' as PeerId, 'echo', bytesOf(text))
   assert.equal((await Promise.all(['one', 'two'].map(requested))).map(textOf), ['one', 'two'])
   assert.is(textOf(await requested('three')), 'three')

@@ -82,12 +82,12 @@ export function mute(deeds: Deeds, isMute: () => boolean): FaultHooks {
 
 /** Sends this many bytes, then stalls with the stream open. */
 export function stalls(deeds: Deeds, atBytes: number): FaultHooks {
-  return { servedOn: (channel) => sending(channel, deeds, stallAt(atBytes)) }
+  return { wrapChannel: (channel) => sending(channel, deeds, stallAt(atBytes)) }
 }
 
 /** Answers, then sends unrequested blocks without end. */
 export function neverEnds(deeds: Deeds): FaultHooks {
-  return { servedOn: (channel) => sending(channel, deeds, goOn) }
+  return { wrapChannel: (channel) => sending(channel, deeds, goOn) }
 }
 
 type Send = (channel: ByteChannel, parts: readonly Uint8Array[], deeds: Deeds) => Promise<void>

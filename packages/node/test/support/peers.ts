@@ -32,7 +32,7 @@ export interface TestPeerOptions {
   bulk?: Partial<BulkServer>
   /** False: bulk by libp2p streams alone. */
   bulkPort?: number | false
-  answererOf?: TransportOptions['answererOf']
+  responderOf?: TransportOptions['responderOf']
 }
 
 /** A bulk server that stores the received blocks in memory. */
