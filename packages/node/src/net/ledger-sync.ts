@@ -39,7 +39,7 @@ export function syncLedgers(
   const ask = async (peer: PeerId, subject: string, content: Uint8Array): Promise<Uint8Array> => {
     const answer = await transport.ask(peer, subject, content)
     if (answer !== undefined) return answer
-    throw new CairnError('WRONG_VERSION', `${peer} runs a release that cannot take a new secret`)
+    throw new CairnError('WRONG_VERSION', `${peer} does not answer requests for its admission ledger`)
   }
   const withPeer: LedgerSync['withPeer'] = (peer) =>
     serialize(peer, async () => {
