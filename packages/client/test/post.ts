@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { post } from '../src/nodes/post.node.ts'
-import { jsonOf, type Posted } from '../src/nodes/responses.ts'
+import { jsonOf, type RawResponse } from '../src/nodes/responses.ts'
 
 const posting = suite('post')
 const CHUNKED =
@@ -212,9 +212,9 @@ posting('a stalled response of any kind times out', async () => {
   ])
   await serve(answers, async (url) => {
     for (const _ of answers) {
-      const silent = new AbortController()
-      const answer = (await post?.(url, { headers: {}, body: '', signal: silent.signal })) as Posted
-      const how = { url, silent, caller: undefined, onProgress: undefined, silenceMs: 20 }
+      const idleAbort = new AbortController()
+      const answer = (await post?.(url, { headers: {}, body: '', signal: idleAbort.signal })) as RawResponse
+      const how = { url, idleAbort, caller: undefined, onProgress: undefined, idleMs: 20 }
       assert.match(
         (await failureOf(jsonOf(answer, how))).message,
         /lost the connection to .*: silent for 0.02 s/

@@ -2,7 +2,7 @@
 
 import { render } from 'preact'
 import { isAdmin, route } from './state/browse.ts'
-import { open } from './state/session.ts'
+import { startSession } from './state/session.ts'
 import { connectionError, isOwner, mayPut, node, signInError } from './state/state.ts'
 import { ADMIN_HASH } from './text/route.ts'
 import { clock } from './text/times.ts'
@@ -11,12 +11,12 @@ import { Admin } from './views/admin.tsx'
 import { Browse } from './views/browse.tsx'
 import { Names } from './views/names.tsx'
 import { Nodes } from './views/nodes.tsx'
-import { Gate, SignIn } from './views/sign-in.tsx'
-import { AddOnly } from './views/upload.tsx'
+import { SignIn, SignInPage } from './views/sign-in.tsx'
+import { UploadOnlyPage } from './views/upload.tsx'
 import { Verdict } from './views/verdict.tsx'
 
 function Page() {
-  const isShut = connectionError.value?.needsToken === true
+  const needsToken = connectionError.value?.needsToken === true
   return (
     <>
       <header class="top">
@@ -28,19 +28,19 @@ function Page() {
         {isOwner.value && <a href={isAdmin.value ? '#/' : ADMIN_HASH}>{isAdmin.value ? 'Files' : 'Admin'}</a>}
         <SignIn />
       </header>
-      <main>{!isShut ? <Everything /> : mayPut.value ? <AddOnly /> : <Gate />}</main>
+      <main>{!needsToken ? <Dashboard /> : mayPut.value ? <UploadOnlyPage /> : <SignInPage />}</main>
     </>
   )
 }
 
-function Everything() {
-  const lost = connectionError.value
+function Dashboard() {
+  const outage = connectionError.value
   const at = route.value
   return (
     <>
-      {lost !== undefined && (
+      {outage !== undefined && (
         <p class="trouble" role="alert">
-          This node has not responded since {clock(lost.sinceMs)}, so the data below may be out of date.
+          This node has not responded since {clock(outage.sinceMs)}, so the data below may be out of date.
           Retrying…
         </p>
       )}
@@ -61,7 +61,7 @@ function Everything() {
   )
 }
 
-const box = document.getElementById('page') as HTMLElement
-box.replaceChildren() // removes the note for old browsers
-render(<Page />, box)
-open()
+const container = document.getElementById('page') as HTMLElement
+container.replaceChildren() // removes the note for old browsers
+render(<Page />, container)
+startSession()

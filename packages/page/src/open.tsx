@@ -2,7 +2,7 @@
 import { isError } from '@cairn/core'
 import { render } from 'preact'
 import { openLink } from './state/shared.ts'
-import { Shared, Unopened } from './views/shared.tsx'
+import { LinkError, Shared } from './views/shared.tsx'
 
 const page = document.getElementById('page') as HTMLElement
 page.replaceChildren() // removes the note for old browsers
@@ -14,14 +14,14 @@ async function show(): Promise<void> {
     document.title = opened.title
     render(
       <main>
-        <Shared opened={opened} />
+        <Shared folder={opened} />
       </main>,
       page
     )
   } catch (error) {
     render(
       <main>
-        <Unopened why={isError(error) ? error : new Error(String(error))} />
+        <LinkError error={isError(error) ? error : new Error(String(error))} />
       </main>,
       page
     )

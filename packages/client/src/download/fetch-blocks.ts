@@ -129,7 +129,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   const sendHedge = (blocks: readonly PendingBlock[]) => hedgeToNextHolder(queue, batch, blocks)
   const watched = queue.direct !== undefined && source !== undefined && isHedge !== true
   const stopHedging = watched
-    ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.quietMs, ask: sendHedge })
+    ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.idleMs, ask: sendHedge })
     : undefined
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {
@@ -140,7 +140,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     })
     hasResponse = true
     startedMs = performance.now() // exclude the fixed request latency from the time per block
-    await deliverVerified({ pieces: guard.over(pieces), isStable: lasts }, (block) => {
+    await deliverVerified({ pieces: guard.watch(pieces), isStable: lasts }, (block) => {
       check(node, block, blocks[delivered])
       const one = blocks[delivered++] as PendingBlock
       if (!one.settled) receiveBuffers.share(block.bytes)

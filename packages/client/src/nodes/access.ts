@@ -57,8 +57,8 @@ function listAt(nodes: Nodes, path: string) {
     add: (request: object, signal: AbortSignal | undefined) =>
       nodes.json(first, jsonPost(path, request, signal)),
     list: (signal: AbortSignal | undefined): Promise<unknown> => nodes.json(first, { path, signal }),
-    async rm(which: string, signal: AbortSignal | undefined): Promise<void> {
-      await nodes.json(first, { method: 'DELETE', path: `${path}/${encodeURIComponent(which)}`, signal })
+    async rm(id: string, signal: AbortSignal | undefined): Promise<void> {
+      await nodes.json(first, { method: 'DELETE', path: `${path}/${encodeURIComponent(id)}`, signal })
     }
   }
 }

@@ -16,27 +16,27 @@ import { toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 /** Bytes that a process hashes without threads: 60 ms of work. */
-const AT_ONCE_BYTES = 16 * 1024 * 1024
-let atOnceBytes = 0
-let isQuick: boolean | undefined
+const INLINE_BYTES_MAX = 16 * 1024 * 1024
+let inlineBytes = 0
+let hasSha: boolean | undefined
 
 /** Whether a block of this length is hashed inline. */
-function isForNow(length: number): boolean {
+function hashesInline(length: number): boolean {
   if (length < OFF_THREAD_BYTES_MIN) return true
-  if (atOnceBytes >= AT_ONCE_BYTES) return hashesQuickly()
-  atOnceBytes += length
+  if (inlineBytes >= INLINE_BYTES_MAX) return cpuHasSha()
+  inlineBytes += length
   return true
 }
 
 /** Bytes in shared memory are cheaper to hand off than to hash, even with SHA instructions. */
-function isForThreads({ buffer, length }: Uint8Array): boolean {
+function isSharedAndLarge({ buffer, length }: Uint8Array): boolean {
   return length >= OFF_THREAD_BYTES_MIN && isShared(buffer)
 }
 
 /** Detected on first use. */
-function hashesQuickly(): boolean {
-  isQuick ??= hasShaInstructions()
-  return isQuick
+function cpuHasSha(): boolean {
+  hasSha ??= hasShaInstructions()
+  return hasSha
 }
 
 /**
@@ -44,7 +44,7 @@ function hashesQuickly(): boolean {
  * promise settles. @throws as `verifyBlock`
  */
 export function verifySoon(cid: CID, bytes: Uint8Array): Promise<void> | undefined {
-  const usesWorker = isForThreads(bytes) || !isForNow(bytes.length)
+  const usesWorker = isSharedAndLarge(bytes) || !hashesInline(bytes.length)
   if (cid.multihash.code === HASHES['sha2-256'] && usesWorker) return verifyInWorker(cid, bytes)
   verifyBlock(cid, bytes)
   return undefined
@@ -57,8 +57,8 @@ async function verifyInWorker(cid: CID, bytes: Uint8Array): Promise<void> {
 
 /** Implements `WriteOptions.leaves` for uploads. */
 export function leavesOf(source: ByteSource): AsyncIterable<Block> | undefined {
-  if (hashesQuickly()) return undefined
+  if (cpuHasSha()) return undefined
   const sha256 = async (bytes: Uint8Array): Promise<string> =>
-    isForNow(bytes.length) ? hash('sha256', bytes) : await sha256Soon(bytes, true)
+    hashesInline(bytes.length) ? hash('sha256', bytes) : await sha256Soon(bytes, true)
   return leavesAhead(source, { sha256, reuse: true })
 }

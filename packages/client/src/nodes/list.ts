@@ -6,12 +6,12 @@ export interface List<T> extends Promise<T[]>, AsyncGenerator<T, void, undefined
 export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List<T> {
   let items: AsyncGenerator<T, void, undefined> | undefined
   let all: Promise<T[]> | undefined
-  const each = () => {
+  const generator = () => {
     items ??= begin()
     return items
   }
   const array = () => {
-    all ??= collect(each())
+    all ??= collect(generator())
     return all
   }
   const list: List<T> = {
@@ -19,9 +19,9 @@ export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List
     then: (resolved, rejected) => array().then(resolved, rejected),
     catch: (rejected) => array().catch(rejected),
     finally: (settled) => array().finally(settled),
-    next: () => each().next(),
-    return: (value) => each().return(value),
-    throw: (error) => each().throw(error),
+    next: () => generator().next(),
+    return: (value) => generator().return(value),
+    throw: (error) => generator().throw(error),
     [Symbol.asyncIterator]: () => list,
     [Symbol.toStringTag]: 'List'
   }
@@ -29,9 +29,9 @@ export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List
 }
 
 /** A list that arrives in a single response. */
-export function listOfAll<T>(ask: () => Promise<readonly T[]>): List<T> {
+export function listOfAll<T>(load: () => Promise<readonly T[]>): List<T> {
   return listOf(async function* () {
-    yield* await ask()
+    yield* await load()
   })
 }
 

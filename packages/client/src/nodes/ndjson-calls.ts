@@ -71,7 +71,7 @@ export async function scrub(
   node: NodeAt,
   options: { onProgress?: (progress: ScrubProgress) => void } & Signalled
 ): Promise<ScrubResult> {
-  return (await work(nodes, node, { path: '/v1/scrub', ...options })) as ScrubResult
+  return (await streamedCall(nodes, node, { path: '/v1/scrub', ...options })) as ScrubResult
 }
 
 /** Scrubs the disks of all nodes. @throws the node's error */
@@ -80,7 +80,7 @@ export async function scrubNetwork(
   node: NodeAt,
   options: { onProgress?: (progress: ScrubProgress) => void } & Signalled
 ): Promise<NetworkScrub> {
-  return (await work(nodes, node, { path: '/v1/scrub?network', ...options })) as NetworkScrub
+  return (await streamedCall(nodes, node, { path: '/v1/scrub?network', ...options })) as NetworkScrub
 }
 
 /** Has a reachable node challenge all holders. @throws the node's error */
@@ -92,7 +92,7 @@ export async function proveDag(
   let failure: unknown
   for (const node of nodes.ranked()) {
     try {
-      return toProof(await work(nodes, node, { path: `/v1/prove/${root}`, ...options }))
+      return toProof(await streamedCall(nodes, node, { path: `/v1/prove/${root}`, ...options }))
     } catch (error) {
       if (!CairnError.is(error, 'UNREACHABLE')) throw error
       nodes.avoid(node)
@@ -103,7 +103,7 @@ export async function proveDag(
 }
 
 /** Runs a call that streams progress lines and then a result. */
-async function work<P>(
+async function streamedCall<P>(
   nodes: Nodes,
   node: NodeAt,
   { path, onProgress, signal }: { path: string; onProgress?: (progress: P) => void } & Signalled
@@ -125,9 +125,9 @@ async function openLines(
   node: NodeAt,
   request: CallOptions
 ): Promise<{ node: NodeAt; lines: AsyncGenerator<unknown> }> {
-  const silent = new AbortController()
+  const idleAbort = new AbortController()
   const signal =
-    request.signal === undefined ? silent.signal : AbortSignal.any([request.signal, silent.signal])
+    request.signal === undefined ? idleAbort.signal : AbortSignal.any([request.signal, idleAbort.signal])
   const response = await nodes.call(node, { ...request, signal })
-  return { node, lines: readLines(response, { url: node.url, silent, caller: request.signal }) }
+  return { node, lines: readLines(response, { url: node.url, idleAbort, caller: request.signal }) }
 }

@@ -3,15 +3,15 @@
  * failure is a CairnError that names the node.
  */
 import { CairnError, type ErrorCode } from '@cairn/core'
-import { errorOf, JSON_ACCEPTED, jsonOf, type Posted, piecesOf, reasonOf } from './responses.ts'
+import { errorOf, JSON_ACCEPTED, jsonOf, piecesOf, type RawResponse, reasonOf } from './responses.ts'
 import type { WorkProgress } from './types.ts'
 
 /** A failed node is ranked last for this long, ms: about one restart. */
 export const AVOID_MS = 30_000
 /** Time without a response before the node's liveness is probed, ms. */
-const WATCH_MS = 5_000
+const PROBE_MS = 5_000
 /** Failed probes after which the node counts as down. One may be lost behind bulk data on a slow link. */
-const WATCH_FAILURES_MAX = 2
+const PROBE_FAILURES_MAX = 2
 /**
  * Called at least once a second while a node works on a request. The progress is empty if it is not
  * measurable.
@@ -34,7 +34,7 @@ export type Post = (
     /** Receive a large response into shared memory. */
     sharedMemory?: boolean
   }
-) => Promise<Posted>
+) => Promise<RawResponse>
 
 export interface NodeAt {
   readonly url: string
@@ -79,7 +79,7 @@ export interface Nodes {
   /** The node's successful response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
   call(node: NodeAt, call: Call): Promise<Response>
   /** The body of a successful POST. */
-  pieces(node: NodeAt, request: JsonRequest): Promise<Pick<Posted, 'pieces' | 'lasts'>>
+  pieces(node: NodeAt, request: JsonRequest): Promise<Pick<RawResponse, 'pieces' | 'lasts'>>
   /** The JSON of a call to one node. */
   json(node: NodeAt, call: Call): Promise<unknown>
   /** The JSON of a call to the first node that can answer. */
@@ -87,7 +87,7 @@ export interface Nodes {
 }
 
 /** Errors caused by the node or the network, so that another node may succeed. */
-const ELSEWHERE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+const FAILOVER_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNREACHABLE',
   'BUSY',
   'TIMEOUT',
@@ -109,14 +109,14 @@ const ELSEWHERE: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 ])
 
 export function elsewhere(error: CairnError): boolean {
-  return ELSEWHERE.has(error.code)
+  return FAILOVER_CODES.has(error.code)
 }
 
 /**
  * Keeps each response's composite signal alive. If it were collected, a stalled response could not be
  * aborted.
  */
-const following = new WeakMap<Response, AbortSignal>()
+const responseSignals = new WeakMap<Response, AbortSignal>()
 
 export function createNodes(
   urls: readonly { url: string; token?: string | undefined }[],
@@ -137,7 +137,7 @@ export function createNodes(
     ask: (signal: AbortSignal) => Promise<T>
   ): Promise<T> => {
     request.signal?.throwIfAborted()
-    const watch = request.unwatched === true ? undefined : watchLiveness(node, fetch)
+    const watch = request.unwatched === true ? undefined : probeLiveness(node, fetch)
     const signals = [request.signal, watch?.signal].filter((signal) => signal !== undefined)
     const signal = signals.length === 1 ? (signals[0] as AbortSignal) : AbortSignal.any(signals)
     try {
@@ -158,37 +158,37 @@ export function createNodes(
         await answer.body?.cancel()
         throw new Error('unexpected redirect')
       }
-      following.set(answer, signal)
+      responseSignals.set(answer, signal)
       return answer
     })
     if (response.ok) return response
     throw await errorOf(node.url, response)
   }
   /** Uses a raw socket where available. The request is repeated if a kept-alive socket has closed. */
-  const ownPost = async (node: NodeAt, request: Call): Promise<Response | Posted> => {
+  const rawCall = async (node: NodeAt, request: Call): Promise<Response | RawResponse> => {
     if (post === undefined || !node.url.startsWith('http:')) return call(node, request)
-    const posted = await watched(node, request, (signal) => {
+    const response = await watched(node, request, (signal) => {
       const { path, body = '' } = request
       const method = request.method === 'POST' ? 'POST' : 'GET'
       return post(node.url + path, { method, headers: headersOf(node, request), body, signal })
     })
-    if (posted.status >= 200 && posted.status < 300) return posted
-    throw await errorOf(node.url, posted)
+    if (response.status >= 200 && response.status < 300) return response
+    throw await errorOf(node.url, response)
   }
   const pieces: Nodes['pieces'] = async (node, request) => {
-    const how = { method: 'POST', type: 'application/json', unwatched: true } as const
-    const answer = await ownPost(node, { ...request, ...how })
+    const options = { method: 'POST', type: 'application/json', unwatched: true } as const
+    const answer = await rawCall(node, { ...request, ...options })
     return 'pieces' in answer ? answer : { pieces: piecesOf(answer), lasts: true }
   }
   const json = async (node: NodeAt, request: Call): Promise<unknown> => {
-    const silent = new AbortController()
+    const idleAbort = new AbortController()
     const caller = request.signal
-    const signal = caller === undefined ? silent.signal : AbortSignal.any([caller, silent.signal])
+    const signal = caller === undefined ? idleAbort.signal : AbortSignal.any([caller, idleAbort.signal])
     const query = { ...request, signal, accept: JSON_ACCEPTED }
     // on Node, loading `fetch` takes longer than a small request
-    const mayRepeat = (request.method ?? 'GET') === 'GET' || request.repeatable === true
-    const answer = await (mayRepeat ? ownPost : call)(node, query)
-    return jsonOf(answer, { url: node.url, silent, caller, onProgress: request.onProgress ?? onProgress })
+    const isIdempotent = (request.method ?? 'GET') === 'GET' || request.repeatable === true
+    const answer = await (isIdempotent ? rawCall : call)(node, query)
+    return jsonOf(answer, { url: node.url, idleAbort, caller, onProgress: request.onProgress ?? onProgress })
   }
   const nodes: Nodes = {
     all,
@@ -251,14 +251,14 @@ export function allFailed(
     MOST_INFORMATIVE.find((code) => errors.some((error) => error.code === code)) ?? first.error.code
   // Group identical failures.
   const byMessage = Map.groupBy(failures, ({ node, error }) => error.message.replaceAll(node.url, 'it'))
-  const each = [...byMessage].slice(0, SHOWN_MAX).map(([message, alike]) => {
-    const [{ node, error }] = alike as [(typeof failures)[number]]
-    if (alike.length > 1) return `${alike.length} nodes, such as ${node.url}: ${message}`
+  const summaries = [...byMessage].slice(0, SHOWN_MAX).map(([message, group]) => {
+    const [{ node, error }] = group as [(typeof failures)[number]]
+    if (group.length > 1) return `${group.length} nodes, such as ${node.url}: ${message}`
     return error.message.includes(node.url) ? error.message : `${node.url}: ${error.message}`
   })
-  if (byMessage.size > SHOWN_MAX) each.push(`and ${byMessage.size - SHOWN_MAX} more`)
+  if (byMessage.size > SHOWN_MAX) summaries.push(`and ${byMessage.size - SHOWN_MAX} more`)
   const hint = errors.find((error) => error.code === code)?.shellHint
-  return new CairnError(code, `${what}: ${each.join('; ')}`, {
+  return new CairnError(code, `${what}: ${summaries.join('; ')}`, {
     cause: new AggregateError(errors),
     ...(hint === undefined ? {} : { hint })
   })
@@ -292,14 +292,14 @@ function isRedirect({ type, status }: Response): boolean {
 }
 
 /** Probes a silent node's liveness: a suspended process keeps its sockets open. */
-function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
-  const gone = new AbortController()
-  const stopped = new AbortController() // separate from `gone`, which also aborts the response body
+function probeLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
+  const unresponsive = new AbortController()
+  const stopped = new AbortController() // separate from `unresponsive`, which also aborts the response body
   let failures = 0
   let timer: ReturnType<typeof setTimeout>
   const check = async (): Promise<void> => {
     try {
-      const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(WATCH_MS)])
+      const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PROBE_MS)])
       const response = await fetch(`${node.url}/healthz`, { signal, cache: 'no-store' })
       await response.body?.cancel()
       failures = 0
@@ -307,15 +307,15 @@ function watchLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop:
       failures++ // any failure counts as silence
     }
     if (stopped.signal.aborted) return
-    if (failures >= WATCH_FAILURES_MAX) {
-      gone.abort(
-        new CairnError('TIMEOUT', `no response or heartbeat for ${(2 * WATCH_MS * failures) / 1_000} s`)
+    if (failures >= PROBE_FAILURES_MAX) {
+      unresponsive.abort(
+        new CairnError('TIMEOUT', `no response or heartbeat for ${(2 * PROBE_MS * failures) / 1_000} s`)
       )
-    } else timer = setTimeout(check, WATCH_MS)
+    } else timer = setTimeout(check, PROBE_MS)
   }
-  timer = setTimeout(check, WATCH_MS)
+  timer = setTimeout(check, PROBE_MS)
   return {
-    signal: gone.signal,
+    signal: unresponsive.signal,
     stop: () => {
       clearTimeout(timer)
       stopped.abort()

@@ -12,12 +12,12 @@ const SLACK_BYTES = 192 * 1024
 export const RECEIVE_BUFFER_BYTES_MIN = 256 * 1024
 export const RECEIVE_BUFFER_BYTES_MAX = 32 * MIB + SLACK_BYTES
 
-const how = {
+const poolOptions = {
   sizes: [1, 2, 4, 8, 16, 32].map((mebibytes) => mebibytes * MIB + SLACK_BYTES),
   bytesMin: RECEIVE_BUFFER_BYTES_MIN,
   keptBytesMax: 64 * MIB
 }
-const own = createBuffers({ ...how, make: (length) => Buffer.allocUnsafeSlow(length) })
+const unshared = createBuffers({ ...poolOptions, make: (length) => Buffer.allocUnsafeSlow(length) })
 
 /** Allocated shared memory, including garbage that has not been collected yet. */
 let sharedBytes = 0
@@ -26,10 +26,10 @@ const collected = new FinalizationRegistry<number>((length) => {
 })
 /** Shared memory, so that workers hash blocks in place. */
 const shared = createBuffers({
-  ...how,
+  ...poolOptions,
   make(length) {
     // V8 does not count shared memory as GC pressure, so it would pile up
-    if (sharedBytes + length > how.keptBytesMax) return Buffer.allocUnsafeSlow(length)
+    if (sharedBytes + length > poolOptions.keptBytesMax) return Buffer.allocUnsafeSlow(length)
     const memory = new SharedArrayBuffer(length, { maxByteLength: length })
     sharedBytes += length
     collected.register(memory, length)
@@ -38,16 +38,16 @@ const shared = createBuffers({
 })
 
 export const receiveBuffers: Buffers & { takeShared: Buffers['take'] } = {
-  take: own.take,
+  take: unshared.take,
   /** Takes a buffer in shared memory, or an ordinary one above the limit. */
   takeShared: shared.take,
   give(bytes) {
-    own.give(bytes)
+    unshared.give(bytes)
     shared.give(bytes)
   },
   share(bytes) {
-    own.share(bytes)
+    unshared.share(bytes)
     shared.share(bytes)
   },
-  has: (bytes) => own.has(bytes) || shared.has(bytes)
+  has: (bytes) => unshared.has(bytes) || shared.has(bytes)
 }

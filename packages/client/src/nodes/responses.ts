@@ -12,13 +12,13 @@ const LINE_CHARS_MAX = 64 * 1024
 const BUSY_MS = 1_000
 const BUSY_MS_MAX = 10_000
 /** Idle timeout of a started response, ms: three of the node's heartbeats. */
-const SILENCE_MS = 45_000
+const IDLE_MS = 45_000
 const LINES_TYPE = 'application/x-ndjson'
 /** The Accept header of JSON requests. */
 export const JSON_ACCEPTED = `${LINES_TYPE}, application/json`
 
 /** A raw HTTP response, of any status. */
-export interface Posted {
+export interface RawResponse {
   readonly status: number
   readonly headers: { get(name: string): string | null | undefined }
   readonly pieces: AsyncIterable<Uint8Array>
@@ -27,11 +27,11 @@ export interface Posted {
 }
 
 /** The Retry-After delay of each BUSY error, ms. */
-const waits = new WeakMap<CairnError, number>()
+const retryDelays = new WeakMap<CairnError, number>()
 
 /** The delay before retrying the node that returned `error`, ms. */
 export function waitAfter(error: CairnError): number {
-  return waits.get(error) ?? BUSY_MS
+  return retryDelays.get(error) ?? BUSY_MS
 }
 
 /** The underlying cause, since `fetch failed` is uninformative. */
@@ -41,7 +41,7 @@ export function reasonOf(error: unknown): string {
   return isError(cause) ? reasonOf(cause) : error.message
 }
 
-export async function errorOf(url: string, response: Response | Posted): Promise<CairnError> {
+export async function errorOf(url: string, response: Response | RawResponse): Promise<CairnError> {
   const body = await textOf(piecesIn(response), ERROR_BYTES_MAX).catch(() => '') // the status is enough
   const error = parseError(body)
   if (error === undefined) {
@@ -53,13 +53,13 @@ export async function errorOf(url: string, response: Response | Posted): Promise
       }
     )
   }
-  recordWait(error, response.headers.get('retry-after'))
+  recordRetryAfter(error, response.headers.get('retry-after'))
   return error
 }
 
-function recordWait(error: CairnError, hint: unknown): void {
+function recordRetryAfter(error: CairnError, hint: unknown): void {
   const seconds = Number(hint ?? Number.NaN)
-  if (seconds >= 0) waits.set(error, Math.min(1_000 * seconds, BUSY_MS_MAX))
+  if (seconds >= 0) retryDelays.set(error, Math.min(1_000 * seconds, BUSY_MS_MAX))
 }
 
 function parseError(text: string): CairnError | undefined {
@@ -76,30 +76,30 @@ export function errorIn(value: unknown): CairnError | undefined {
   const { code, message, hint } = error ?? {}
   if (typeof code !== 'string' || typeof message !== 'string') return undefined
   const reported = CairnError.from({ code, message, ...(typeof hint === 'string' ? { hint } : {}) })
-  recordWait(reported, retryAfter)
+  recordRetryAfter(reported, retryAfter)
   return reported
 }
 
-export interface Listening {
+export interface ReadOptions {
   url: string
   /** Aborts the response on an idle timeout. */
-  silent: AbortController
+  idleAbort: AbortController
   /** The caller's signal. When it aborts, the node has not failed. */
   caller: AbortSignal | undefined
   charsMax?: number
-  silenceMs?: number
+  idleMs?: number
 }
 
 /** Parses an NDJSON response as it arrives. @throws UNREACHABLE, BAD_MESSAGE; the caller's reason */
 export async function* readLines(
-  answer: Response | Posted,
-  { url, caller, charsMax = LINE_CHARS_MAX, ...listening }: Listening
+  answer: Response | RawResponse,
+  { url, caller, charsMax = LINE_CHARS_MAX, ...options }: ReadOptions
 ): AsyncGenerator<unknown, void> {
   const decoder = new TextDecoder()
   let parts: string[] = []
   let chars = 0
   try {
-    for await (const bytes of withIdleTimeout(answer, listening)) {
+    for await (const bytes of withIdleTimeout(answer, options)) {
       const [first = '', ...lines] = decoder.decode(bytes, { stream: true }).split('\n')
       parts.push(first)
       chars += first.length
@@ -117,16 +117,17 @@ export async function* readLines(
 
 /** Yields a response's pieces with an idle timeout. Time spent in the consumer does not count. */
 async function* withIdleTimeout(
-  answer: Response | Posted,
-  { silent, silenceMs = SILENCE_MS }: Pick<Listening, 'silent' | 'silenceMs'>
+  answer: Response | RawResponse,
+  { idleAbort, idleMs = IDLE_MS }: Pick<ReadOptions, 'idleAbort' | 'idleMs'>
 ): AsyncGenerator<Uint8Array, void> {
-  const wind = () => setTimeout(() => silent.abort(new Error(`silent for ${silenceMs / 1_000} s`)), silenceMs)
-  let timer = wind()
+  const startTimer = () =>
+    setTimeout(() => idleAbort.abort(new Error(`silent for ${idleMs / 1_000} s`)), idleMs)
+  let timer = startTimer()
   try {
     for await (const bytes of piecesIn(answer)) {
       clearTimeout(timer)
       yield bytes
-      timer = wind()
+      timer = startTimer()
     }
   } finally {
     clearTimeout(timer)
@@ -138,7 +139,7 @@ export async function resultIn<P>(
   lines: AsyncIterable<unknown>,
   url: string,
   /** Called without progress for a heartbeat. */
-  onSign: (progress?: P) => void
+  onLine: (progress?: P) => void
 ): Promise<unknown> {
   let result: unknown
   for await (const line of lines) {
@@ -146,8 +147,8 @@ export async function resultIn<P>(
     if (error !== undefined) throw error
     const { done, ...fields } = line as { done?: true; type?: string }
     if (done === true) result = fields
-    else if (fields.type === 'heartbeat') onSign()
-    else onSign(fields as P)
+    else if (fields.type === 'heartbeat') onLine()
+    else onLine(fields as P)
   }
   if (result !== undefined) return result
   throw new CairnError('UNREACHABLE', `${url} closed the response before it was complete`, {
@@ -157,15 +158,15 @@ export async function resultIn<P>(
 
 /** The result of a JSON or NDJSON response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
 export async function jsonOf(
-  answer: Response | Posted,
-  { onProgress, ...listening }: Listening & { onProgress: ((progress: WorkProgress) => void) | undefined }
+  answer: Response | RawResponse,
+  { onProgress, ...options }: ReadOptions & { onProgress: ((progress: WorkProgress) => void) | undefined }
 ): Promise<unknown> {
-  const { url, caller } = listening
+  const { url, caller } = options
   if (answer.headers.get('content-type') === LINES_TYPE) {
-    const lines = readLines(answer, { ...listening, charsMax: JSON_BYTES_MAX })
+    const lines = readLines(answer, { ...options, charsMax: JSON_BYTES_MAX })
     return resultIn<WorkProgress>(lines, url, (progress = {}) => onProgress?.(progress))
   }
-  const text = await textOf(withIdleTimeout(answer, listening), JSON_BYTES_MAX).catch((cause) => {
+  const text = await textOf(withIdleTimeout(answer, options), JSON_BYTES_MAX).catch((cause) => {
     throw interruptedError(url, cause, caller)
   })
   return parseJson(url, text)
@@ -197,7 +198,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, bytesMax: number): Prom
   return text + decoder.decode()
 }
 
-function piecesIn(answer: Response | Posted): AsyncIterable<Uint8Array> {
+function piecesIn(answer: Response | RawResponse): AsyncIterable<Uint8Array> {
   return 'pieces' in answer ? answer.pieces : piecesOf(answer)
 }
 

@@ -11,9 +11,9 @@ export interface ProgressGuard {
   readonly signal: AbortSignal
   /** The longest gap in progress so far, and the current one, ms. */
   readonly gapMs: number
-  readonly quietMs: number
+  readonly idleMs: number
   progress(): void
-  over(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array>
+  watch(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array>
   stop(): void
 }
 
@@ -25,12 +25,12 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
   const controller = new AbortController()
   let atMs = performance.now()
   let bytes = 0
-  let grace = true
+  let hasGrace = true
   let timer: ReturnType<typeof setTimeout>
   const check = (): void => {
     const leftMs = atMs + ms - performance.now()
-    if (leftMs > 0 || grace) {
-      grace = leftMs > 0
+    if (leftMs > 0 || hasGrace) {
+      hasGrace = leftMs > 0
       timer = setTimeout(check, Math.max(leftMs, GRACE_MS))
     } else
       controller.abort(
@@ -50,11 +50,11 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
     get gapMs() {
       return gapMs
     },
-    get quietMs() {
+    get idleMs() {
       return performance.now() - atMs
     },
     progress,
-    async *over(pieces) {
+    async *watch(pieces) {
       const { signal } = controller
       const { promise: aborted, reject } = Promise.withResolvers<never>()
       aborted.catch(() => {}) // the consumer gets the error through the race below

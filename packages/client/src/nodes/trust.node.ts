@@ -31,13 +31,13 @@ export function trustingFetch(trusted: readonly string[]): Fetch {
     const { method = 'GET', signal, body } = init
     const headers = { ...(init.headers as Record<string, string> | undefined) }
     const options = { method, headers, agent: await agent, ...(signal && { signal }) }
-    const sent = request(url, options)
+    const outgoing = request(url, options)
     const { promise, resolve, reject } = Promise.withResolvers<IncomingMessage>()
     // An agent that is still connecting has no socket that an abort could destroy.
     const abort = (): void => reject(signal?.reason)
     signal?.addEventListener('abort', abort, { once: true })
-    sent.on('response', resolve).on('error', reject)
-    sent.end(body as string | Uint8Array | undefined)
+    outgoing.on('response', resolve).on('error', reject)
+    outgoing.end(body as string | Uint8Array | undefined)
     return responseOf(await promise.finally(() => signal?.removeEventListener('abort', abort)))
   }
 }
@@ -60,17 +60,17 @@ async function createAgent({ authorities, fingerprints }: Trust): Promise<Agent>
   ): void => {
     const name = isIP(host) === 0 ? { servername: host } : {}
     const socket = tls.connect({ host, port, ...name, secureContext, rejectUnauthorized: false })
-    const late = (): void => void socket.destroy(new Error('the TLS handshake timed out'))
-    socket.setNoDelay().setTimeout(IDLE_MS, late).once('error', done)
+    const onTimeout = (): void => void socket.destroy(new Error('the TLS handshake timed out'))
+    socket.setNoDelay().setTimeout(IDLE_MS, onTimeout).once('error', done)
     socket.once('secureConnect', () => {
       const { fingerprint256 = '' } = socket.getPeerCertificate()
       if (socket.authorized || fingerprints.includes(fingerprint256.replaceAll(':', ''))) {
-        socket.setTimeout(0, late).off('error', done)
+        socket.setTimeout(0, onTimeout).off('error', done)
         return done(null, socket)
       }
-      const why = authorities.length > 0 ? ` (${socket.authorizationError})` : ''
+      const detail = authorities.length > 0 ? ` (${socket.authorizationError})` : ''
       socket.destroy(
-        new Error(`its certificate is not trusted${why}, and has the fingerprint ${fingerprint256}`)
+        new Error(`its certificate is not trusted${detail}, and has the fingerprint ${fingerprint256}`)
       )
     })
   }

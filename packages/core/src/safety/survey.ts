@@ -44,7 +44,7 @@ const PAGE_WORK_MS = 2_000
  * Token flag that requests `enough` in the answer. Older nodes echo any token and number their own from 1, so
  * they never set it.
  */
-const AND_ENOUGH = 2 ** 40
+const WITH_ENOUGH = 2 ** 40
 /** Token flag that requests a recount. Older nodes ignore it, and their estimate is their final answer. */
 const VERIFIED = 2 ** 41
 /** Token flag of an estimate that the result of a recount will follow. */
@@ -119,7 +119,7 @@ export function createSurveys(self: PeerId, tokens?: Tokens): Surveys {
 
 export function startSurvey(surveys: Surveys, context: SurveyContext, event: SurveyEvent): SurveyAction[] {
   const { request } = event
-  const flags = event.type === 'survey' ? AND_ENOUGH + (event.verified === true ? VERIFIED : 0) : 0
+  const flags = event.type === 'survey' ? WITH_ENOUGH + (event.verified === true ? VERIFIED : 0) : 0
   const token = surveys.lookups.tokens.next++ + flags
   const start = <A>(query: Query<SurveyContext, SurveyAction, A>) =>
     startQuery(surveys.open, context, token, query)
@@ -198,10 +198,10 @@ export function onSurveyMessage(
   const { lookups, self } = surveys
   if (message.type === 'survey') {
     const all = context.tallyOf(message.without)
-    const tally = token >= AND_ENOUGH ? all : { ...all, enough: [] }
-    const isDoubtful = tally.short.length > 0 || tally.unconfirmed.blocks > 0
+    const tally = token >= WITH_ENOUGH ? all : { ...all, enough: [] }
+    const isUncertain = tally.short.length > 0 || tally.unconfirmed.blocks > 0
     const { requests } = surveys.recounts
-    const recounts = token >= VERIFIED && token < PROVISIONAL && isDoubtful && requests.length < QUERIES_MAX
+    const recounts = token >= VERIFIED && token < PROVISIONAL && isUncertain && requests.length < QUERIES_MAX
     if (recounts) requests.push({ from, token, without: message.without })
     return sendAnswer(surveys, from, { type: 'tally', token: token + (recounts ? PROVISIONAL : 0), tally })
   }
@@ -219,13 +219,13 @@ export function onSurveyMessage(
       })
     })
   }
-  const left = context.atRiskOf(message.without).filter((partition) => partition >= message.from)
-  const partitions = left.slice(0, PARTITIONS_MAX)
+  const remaining = context.atRiskOf(message.without).filter((partition) => partition >= message.from)
+  const partitions = remaining.slice(0, PARTITIONS_MAX)
   const answer = ({ lists = [] }: Pick<FromStore, 'lists'>) => {
     return sendAnswer(surveys, from, {
       type: 'at-risk-page',
       token,
-      ...pageOf(partitions, lists, left[PARTITIONS_MAX])
+      ...pageOf(partitions, lists, remaining[PARTITIONS_MAX])
     })
   }
   if (partitions.length === 0) return answer({})

@@ -9,9 +9,9 @@ import type { Shell } from '../shell/shell.ts'
 import type { Clocks } from '../shell/subsystems.ts'
 
 /** Skew that triggers a warning, ms. Well above response times and the error of NTP. */
-const APART_MS = 2 * 60_000
+const SKEW_WARNING_MS = 2 * 60_000
 /** Interval between warnings about the same peer, ms. */
-const AGAIN_MS = 24 * 3_600_000
+const WARNING_INTERVAL_MS = 24 * 3_600_000
 /** Peers whose last warning is remembered. The oldest entry is evicted first. */
 const WARNED_MAX = 1_000
 /** The RPC that returns a node's wall clock. `buckets/peer-clocks.ts` answers it. */
@@ -36,25 +36,25 @@ export async function measureClocks(shell: QueryDeps): Promise<NonNullable<Outlo
 export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | 'log'>): Clocks {
   const warned = createLru<PeerId, true>({
     max: WARNED_MAX,
-    ttl: { ms: AGAIN_MS, nowMs: () => performance.now() }
+    ttl: { ms: WARNING_INTERVAL_MS, nowMs: () => performance.now() }
   })
   return {
     receive(peer, timeMs, nowMs = Date.now()) {
       const aheadMs = timeMs - nowMs
-      if (Math.abs(aheadMs) < APART_MS) {
+      if (Math.abs(aheadMs) < SKEW_WARNING_MS) {
         warned.delete(peer)
         return
       }
       if (warned.get(peer) !== undefined) return
       warned.set(peer, true)
-      const way = aheadMs > 0 ? 'ahead of' : 'behind'
-      const what = `the clock of ${nameOf(peer)} is ${apart(Math.abs(aheadMs))} ${way} this machine's`
+      const direction = aheadMs > 0 ? 'ahead of' : 'behind'
+      const what = `the clock of ${nameOf(peer)} is ${durationText(Math.abs(aheadMs))} ${direction} this machine's`
       log('warn', `${what}: correct the wrong clock, or data with a lifetime will expire at the wrong time`)
     }
   }
 }
 
-function apart(ms: number): string {
+function durationText(ms: number): string {
   const minutes = Math.round(ms / 60_000)
   if (minutes < 120) return `${minutes} minutes`
   const hours = Math.round(minutes / 60)

@@ -34,10 +34,10 @@ interface Entry {
 
 /** Selects the blocks that this node need not hold and that N other nodes have. */
 export type SelectSurplus = (
-  some: readonly { key: BlockKey; replicas: number }[]
+  batch: readonly { key: BlockKey; replicas: number }[]
 ) => Promise<ReadonlySet<BlockKey>>
 
-interface Kept {
+interface DamageState {
   v: number
   found: number
   healed: number
@@ -49,62 +49,64 @@ export async function openDamageLog(
   { store, log, besides }: { store: Pick<Store, 'heads'>; log: Shell['log']; besides: SelectSurplus }
 ): Promise<Damage> {
   const path = join(home, FILE)
-  const kept = await read(path, log)
-  const missing = new Set(kept.entries.flatMap(({ key, healedMs }) => (healedMs === undefined ? [key] : [])))
+  const state = await read(path, log)
+  const missing = new Set(state.entries.flatMap(({ key, healedMs }) => (healedMs === undefined ? [key] : [])))
   let timer: NodeJS.Timeout | undefined
   let writing: Promise<void> = Promise.resolve()
-  let isNew = false
+  let isDirty = false
 
   const write = (): void => {
-    isNew = false
-    const text = `${JSON.stringify(kept)}\n`
+    isDirty = false
+    const text = `${JSON.stringify(state)}\n`
     const failed = (error: unknown): void => log('warn', `${path}: ${asCairnError(error).message}`)
     writing = writing.then(() => writeAtomically(path, text)).catch(failed)
   }
   const check = async (): Promise<void> => {
-    const some = [...missing].slice(0, LOOKUPS_MAX)
-    const heads = await store.heads(some)
-    const absent = some.filter((_, i) => heads[i] === undefined)
-    const wanted = new Map(kept.entries.flatMap(({ key, replicas }) => (replicas ? [[key, replicas]] : [])))
-    const unneeded = await besides(absent.flatMap((key) => ({ key, replicas: wanted.get(key) ?? 0 })))
-    some.forEach((key, i) => {
+    const batch = [...missing].slice(0, LOOKUPS_MAX)
+    const heads = await store.heads(batch)
+    const absent = batch.filter((_, i) => heads[i] === undefined)
+    const replicasByKey = new Map(
+      state.entries.flatMap(({ key, replicas }) => (replicas ? [[key, replicas]] : []))
+    )
+    const surplus = await besides(absent.flatMap((key) => ({ key, replicas: replicasByKey.get(key) ?? 0 })))
+    batch.forEach((key, i) => {
       missing.delete(key)
-      if (heads[i] === undefined && !unneeded.has(key))
+      if (heads[i] === undefined && !surplus.has(key))
         missing.add(key) // moved to the end, so that the others are checked too
-      else heal(kept, key, unneeded.has(key))
+      else markRepaired(state, key, surplus.has(key))
     })
   }
-  const arm = (): void => {
+  const schedule = (): void => {
     timer ??= setTimeout(() => {
-      const healed = kept.healed
+      const healed = state.healed
       check()
         .catch((error: unknown) =>
           log('warn', `cannot update the damage log: ${asCairnError(error).message}`)
         )
         .finally(() => {
           timer = undefined
-          if (isNew || kept.healed > healed) write()
-          if (missing.size > 0 && !closed) arm()
+          if (isDirty || state.healed > healed) write()
+          if (missing.size > 0 && !closed) schedule()
         })
     }, POLL_MS)
   }
   let closed = false
-  if (missing.size > 0) arm()
+  if (missing.size > 0) schedule()
   return {
     found(key, replicas) {
-      kept.found++
-      kept.entries.push({ key, foundMs: Date.now(), replicas })
-      for (const { key: old } of kept.entries.splice(0, kept.entries.length - ENTRIES_MAX))
+      state.found++
+      state.entries.push({ key, foundMs: Date.now(), replicas })
+      for (const { key: old } of state.entries.splice(0, state.entries.length - ENTRIES_MAX))
         missing.delete(old)
       missing.add(key)
-      isNew = true
-      if (!closed) arm()
+      isDirty = true
+      if (!closed) schedule()
     },
     isDamaged: (key) => missing.has(key),
     isBesides: (key) =>
-      !missing.has(key) && kept.entries.findLast((one) => one.key === key)?.besides === true,
+      !missing.has(key) && state.entries.findLast((one) => one.key === key)?.besides === true,
     status() {
-      const { found, healed, entries } = kept
+      const { found, healed, entries } = state
       const latest = entries.slice(-SHOWN_MAX).reverse()
       return {
         found,
@@ -115,37 +117,37 @@ export async function openDamageLog(
     async close() {
       closed = true
       clearTimeout(timer)
-      if (isNew) write()
+      if (isDirty) write()
       await writing
     }
   }
 }
 
-function heal(kept: Kept, key: BlockKey, besides: boolean): void {
+function markRepaired(state: DamageState, key: BlockKey, besides: boolean): void {
   const healedMs = Date.now()
-  for (const entry of kept.entries) {
+  for (const entry of state.entries) {
     if (entry.key !== key || entry.healedMs !== undefined) continue
     entry.healedMs = healedMs
     if (besides) entry.besides = true
-    kept.healed++
+    state.healed++
   }
 }
 
 /** An unreadable log is replaced by an empty one, and does not prevent startup. */
-async function read(path: string, log: Shell['log']): Promise<Kept> {
-  const none: Kept = { v: VERSION, found: 0, healed: 0, entries: [] }
+async function read(path: string, log: Shell['log']): Promise<DamageState> {
+  const empty: DamageState = { v: VERSION, found: 0, healed: 0, entries: [] }
   try {
     const bytes = await readIfExists(path)
-    if (bytes === undefined) return none
-    const kept = JSON.parse(bytes.toString()) as Partial<Kept>
-    const isSound =
-      kept.v === VERSION &&
-      Array.isArray(kept.entries) &&
-      kept.entries.every(({ key }) => typeof key === 'string')
-    if (isSound) return { ...none, ...kept }
+    if (bytes === undefined) return empty
+    const state = JSON.parse(bytes.toString()) as Partial<DamageState>
+    const isValid =
+      state.v === VERSION &&
+      Array.isArray(state.entries) &&
+      state.entries.every(({ key }) => typeof key === 'string')
+    if (isValid) return { ...empty, ...state }
     log('warn', `${path} has an unknown format: starting a new damage log`)
   } catch (error) {
     log('warn', `${path}: ${asCairnError(error).message}: starting a new damage log`)
   }
-  return none
+  return empty
 }

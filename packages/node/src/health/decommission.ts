@@ -19,9 +19,9 @@ const POLL_MS = 200
 /** A handover without progress is given up after this, ms. Retries of a repair are up to 30 s apart. */
 const STALL_MS = 60_000
 /** Time for the final messages to be sent, ms. */
-const FAREWELL_MS = 300
+const FLUSH_MS = 300
 /** Names and pins listed in the refusal. */
-const NAMED_MAX = 5
+const NAMES_SHOWN_MAX = 5
 
 /** Resolves once the data is handed over (unless forced) and the departure is announced. */
 export async function depart(shell: DecommissionDeps, options: LeaveOptions): Promise<void> {
@@ -36,19 +36,22 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   shell.dispatch({ type: 'leave' })
   // blocks that are still being received may get a receipt, and then must be handed over, too
   await shell.drained()
-  if (options.force !== true) await handedOver(shell, options)
+  if (options.force !== true) await awaitHandover(shell, options)
   // A node with a failed disk must still be able to leave.
   await shell.home.saveLeft().catch((error: Error) => {
     shell.log('error', `could not record the departure, so a restart would rejoin: ${error.message}`)
   })
   shell.dispatch({ type: 'left-now' })
-  await wait(FAREWELL_MS)
+  await wait(FLUSH_MS)
 }
 
 /** Waits until N other nodes have confirmed each block, and that they are staying. */
-async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs = STALL_MS }: LeaveOptions) {
-  let least = Number.POSITIVE_INFINITY
-  let movedMs = performance.now()
+async function awaitHandover(
+  shell: DecommissionDeps,
+  { onProgress, signal, stallMs = STALL_MS }: LeaveOptions
+) {
+  let fewestBlocks = Number.POSITIVE_INFINITY
+  let progressMs = performance.now()
   for (;;) {
     await shell.summariesDelivered()
     shell.usable()
@@ -62,10 +65,10 @@ async function handedOver(shell: DecommissionDeps, { onProgress, signal, stallMs
     }
     onProgress?.(left)
     if (verdict === 'go' && (await othersStay(shell))) return await replaceAsVoter(shell, signal)
-    if (left.blocks < least) {
-      least = left.blocks
-      movedMs = performance.now()
-    } else if (performance.now() - movedMs > stallMs) throw stalled(left.blocks)
+    if (left.blocks < fewestBlocks) {
+      fewestBlocks = left.blocks
+      progressMs = performance.now()
+    } else if (performance.now() - progressMs > stallMs) throw stalled(left.blocks)
     await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch((error: unknown) => {
       throw signal?.aborted ? signal.reason : error
     })
@@ -98,7 +101,7 @@ async function replaceAsVoter(shell: DecommissionDeps, signal: AbortSignal | und
   const titles = (await runTask(handover)).map(({ name }) => titleOf(name))
   if (titles.length === 0) return
   shell.dispatch({ type: 'stay' })
-  const named = titles.slice(0, NAMED_MAX).join(', ')
+  const named = titles.slice(0, NAMES_SHOWN_MAX).join(', ')
   const what = `${counted(titles.length, 'name')} would have no quorum (${named})`
   throw new CairnError('TOO_FEW_REPLICAS', `${shell.nameOf(shell.id)} can't leave: ${what}`, {
     hint: 'add a node and update these names first, or give up their quorum: cairn leave --force'
@@ -132,14 +135,14 @@ function stalled(blocks: number): CairnError {
 async function tooFewReplicas(shell: DecommissionDeps, { short }: Departure): Promise<CairnError> {
   const others = members(shell.core.membership).filter(({ id }) => id !== shell.id)
   const leaving = others.filter(({ state }) => state === 'leaving').map(({ id }) => shell.nameOf(id))
-  const rivals = leaving.length === 0 ? '' : `; leaving already: ${leaving.join(', ')}`
+  const alsoLeaving = leaving.length === 0 ? '' : `; leaving already: ${leaving.join(', ')}`
   const counts = short.map(({ copies, blocks }) => {
     return `${counted(blocks, 'block')} would have ${copiesText(copies)}`
   })
   const names = await namesAbove(shell, short.at(-1)?.copies ?? 0)
   return new CairnError(
     short[0]?.copies === 0 ? 'LAST_COPY' : 'TOO_FEW_REPLICAS',
-    `${shell.nameOf(shell.id)} can't leave: ${counts.join(', ')} left without it${names}${rivals}`,
+    `${shell.nameOf(shell.id)} can't leave: ${counts.join(', ')} left without it${names}${alsoLeaving}`,
     {
       hint: 'add a node or free space on the others first; ' + 'or give up these copies: cairn leave --force'
     }
@@ -155,7 +158,7 @@ async function namesAbove(shell: DecommissionDeps, copies: number): Promise<stri
   const refs = await shell.refs.list()
   const short = refs.filter(({ root, replicas }) => root !== undefined && replicas > copies)
   if (short.length === 0) return ''
-  const named = short.slice(0, NAMED_MAX).map(({ name, metadata }) => metadata.title ?? name)
+  const named = short.slice(0, NAMES_SHOWN_MAX).map(({ name, metadata }) => metadata.title ?? name)
   const more = short.length > named.length ? ` and ${short.length - named.length} more` : ''
   return ` (${named.join(', ')}${more})`
 }

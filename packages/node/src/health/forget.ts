@@ -62,7 +62,7 @@ export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
 export function serveForget(shell: ForgetDeps): void {
   if (!shell.claimer.shared) return
   serveQuery(shell, EXCHANGE, async (reports) => {
-    await learn(shell, reports)
+    await mergeForgotten(shell, reports)
     return shell.home.forgotten.list()
   })
   // These connected while this node was starting, and could not deliver their lists.
@@ -96,14 +96,14 @@ async function exchange(shell: ForgetDeps, peer: PeerId): Promise<void> {
     EXCHANGE.subject,
     encode(listCodec, shell.home.forgotten.list())
   )
-  if (theirs !== undefined) await learn(shell, decode(listCodec, theirs))
+  if (theirs !== undefined) await mergeForgotten(shell, decode(listCodec, theirs))
 }
 
-async function learn(shell: ForgetDeps, reports: readonly ForgottenMember[]): Promise<void> {
+async function mergeForgotten(shell: ForgetDeps, reports: readonly ForgottenMember[]): Promise<void> {
   const known = new Map(members(shell.core.membership).map((member) => [member.id, member]))
   const skipped = new Set([...shell.home.forgotten.ids(), ...shell.transport.connectedPeers()])
-  const news = reports.filter((one) => !skipped.has(one.id) && isStillLost(one, known.get(one.id)))
-  if (news.length > 0) await shell.during(forgetHere(shell, news))
+  const unseen = reports.filter((one) => !skipped.has(one.id) && isStillLost(one, known.get(one.id)))
+  if (unseen.length > 0) await shell.during(forgetHere(shell, unseen))
 }
 
 async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): Promise<void> {

@@ -28,10 +28,13 @@ const DIAL_BACK = {
   workMs: DIAL_BACK_MS
 }
 
-/** @param opened additional ports that a router forwards to this node */
-export async function outlookOf(shell: ReachabilityDeps, opened: readonly number[] = []): Promise<Outlook> {
+/** @param mappedPorts additional ports that a router forwards to this node */
+export async function outlookOf(
+  shell: ReachabilityDeps,
+  mappedPorts: readonly number[] = []
+): Promise<Outlook> {
   const { core, transport, network } = shell
-  const ports = [...new Set([...transport.ports(), ...opened])].slice(0, PORTS_MAX)
+  const ports = [...new Set([...transport.ports(), ...mappedPorts])].slice(0, PORTS_MAX)
   const { answers } = await queryNodes(
     shell,
     DIAL_BACK,
@@ -48,7 +51,7 @@ export async function outlookOf(shell: ReachabilityDeps, opened: readonly number
 }
 
 /** Delay before an unsuccessful UPnP attempt is repeated, ms. An estimate. */
-const ROUTER_MS = 60 * 60_000
+const MAPPING_RETRY_MS = 60 * 60_000
 
 /** Addresses at which a majority of the responding peers reached this node, without `/p2p`. */
 export function agreedAddresses(seen: Outlook['seen']): string[] {
@@ -68,28 +71,28 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
  */
 export function createExternalAddresses(shell: () => ReachabilityDeps): ExternalAddresses {
   let isChecking = false
-  let isOver = false
+  let isClosed = false
   let lastLogged = ''
-  let door: PortMappings | undefined
-  let askRouterMs = Number.NEGATIVE_INFINITY
+  let mappings: PortMappings | undefined
+  let nextMappingMs = Number.NEGATIVE_INFINITY
   const close = async (): Promise<void> => {
-    await door?.close()
-    door = undefined
+    await mappings?.close()
+    mappings = undefined
   }
-  const open = async (): Promise<void> => {
+  const mapOnRouter = async (): Promise<void> => {
     const { transport, log } = shell()
-    askRouterMs = monotonicMs() + ROUTER_MS
+    nextMappingMs = monotonicMs() + MAPPING_RETRY_MS
     await close()
-    door = await mapPorts(transport.ports())
-    if (isOver) await close()
-    if (door !== undefined) log('info', `the router now forwards port ${door.ports.join(', ')}`)
+    mappings = await mapPorts(transport.ports())
+    if (isClosed) await close()
+    if (mappings !== undefined) log('info', `the router now forwards port ${mappings.ports.join(', ')}`)
   }
   const check = async (): Promise<void> => {
     const { transport, log } = shell()
-    let { seen } = await outlookOf(shell(), door?.ports)
-    if (seen.length > 0 && agreedAddresses(seen).length === 0 && monotonicMs() >= askRouterMs) {
-      await open()
-      if (door !== undefined) ({ seen } = await outlookOf(shell(), door.ports))
+    let { seen } = await outlookOf(shell(), mappings?.ports)
+    if (seen.length > 0 && agreedAddresses(seen).length === 0 && monotonicMs() >= nextMappingMs) {
+      await mapOnRouter()
+      if (mappings !== undefined) ({ seen } = await outlookOf(shell(), mappings.ports))
     }
     if (seen.length === 0) return
     const agreed = agreedAddresses(seen)
@@ -100,7 +103,7 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
   }
   return {
     seek() {
-      if (isChecking || isOver || !shell().transport.lacksAddress()) return
+      if (isChecking || isClosed || !shell().transport.lacksAddress()) return
       isChecking = true
       const checked = attempt(shell(), 'cannot determine the external address of this node', () =>
         check().catch((error: unknown) => {
@@ -110,7 +113,7 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
       void shell().during(checked.finally(() => (isChecking = false)))
     },
     async close() {
-      isOver = true
+      isClosed = true
       await close()
     }
   }

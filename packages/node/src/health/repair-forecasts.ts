@@ -14,20 +14,20 @@ const LIMIT_MS = 24 * 3_600_000
 
 export interface Forecasts {
   /** Records an ETA. Later ones are ignored until this repair is complete. */
-  made(etaMs: number, left: { blocks: number; bytes: number }): void
+  record(etaMs: number, left: { blocks: number; bytes: number }): void
   /** The forecast of the last completed repair. */
   last(): Forecast | undefined
 }
 
 /** @param isSafe whether all blocks are fully replicated. Rejects once the node has stopped */
 export function createForecasts(shell: Pick<Shell, 'events'>, isSafe: () => Promise<boolean>): Forecasts {
-  let watched = false
+  let isWatching = false
   let last: Forecast | undefined
 
   const watch = async (etaMs: number, left: { blocks: number; bytes: number }): Promise<void> => {
     const sinceMs = performance.now()
-    for (let soFarMs = 0; soFarMs < LIMIT_MS; soFarMs = performance.now() - sinceMs) {
-      const waitMs = Math.max(POLL_MS, POLL_SHARE * soFarMs)
+    for (let elapsedMs = 0; elapsedMs < LIMIT_MS; elapsedMs = performance.now() - sinceMs) {
+      const waitMs = Math.max(POLL_MS, POLL_SHARE * elapsedMs)
       await new Promise((resolve) => setTimeout(resolve, waitMs).unref())
       if (!(await isSafe())) continue
       const tookSeconds = (performance.now() - sinceMs) / 1_000
@@ -37,13 +37,13 @@ export function createForecasts(shell: Pick<Shell, 'events'>, isSafe: () => Prom
     }
   }
   return {
-    made(etaMs, left) {
-      if (watched) return
-      watched = true
-      const over = (): void => {
-        watched = false
+    record(etaMs, left) {
+      if (isWatching) return
+      isWatching = true
+      const stopWatching = (): void => {
+        isWatching = false
       }
-      watch(etaMs, left).then(over, over) // it only rejects if the node has stopped
+      watch(etaMs, left).then(stopWatching, stopWatching) // it only rejects if the node has stopped
     },
     last: () => last
   }

@@ -14,33 +14,36 @@ import type { NetworkScrubs } from '../shell/subsystems.ts'
 type ScrubNetworkDeps = Pick<Shell, 'id' | 'network' | 'core' | 'send' | 'usable' | 'nameOf' | 'log'>
 
 /** Polling interval per node, ms. */
-const ASK_MS = 500
+const POLL_MS = 500
 /** A member that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
 const SILENT_MS = 20_000
 /** Minimum interval between scrubs that peers start here, ms. */
-const BEGIN_MS = 10_000
+const START_INTERVAL_MS = 10_000
 /** Finished runs that are remembered, because peers poll until they get the result. */
 const RUNS_MAX = 8
 
 type ScrubReply = Extract<ScrubMessage, { type: 'scrub-progress' }>
-const NOTHING = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
+const NO_PROGRESS = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
 
-export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNode['scrub']): NetworkScrubs {
+export function createNetworkScrubs(
+  shell: () => ScrubNetworkDeps,
+  scrubLocally: CairnNode['scrub']
+): NetworkScrubs {
   const served = new Map<string, ScrubReply>()
-  const asking = new Map<string, Map<PeerId, ScrubReply & { atMs: number }>>()
-  let beganMs = Number.NEGATIVE_INFINITY
+  const repliesByRun = new Map<string, Map<PeerId, ScrubReply & { atMs: number }>>()
+  let lastStartMs = Number.NEGATIVE_INFINITY
 
   const send = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
 
   const begin = (run: string): ScrubReply => {
-    const refused: ScrubReply = { type: 'scrub-progress', run, state: 'refused', ...NOTHING }
-    if (shell().network.open || performance.now() - beganMs < BEGIN_MS) return refused
-    beganMs = performance.now()
+    const refused: ScrubReply = { type: 'scrub-progress', run, state: 'refused', ...NO_PROGRESS }
+    if (shell().network.open || performance.now() - lastStartMs < START_INTERVAL_MS) return refused
+    lastStartMs = performance.now()
     const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
       served.set(run, { ...(served.get(run) ?? refused), state, ...progress })
     }
     record('running', {})
-    own({ onProgress: (progress) => record('running', progress) }).then(
+    scrubLocally({ onProgress: (progress) => record('running', progress) }).then(
       (result) => record('done', result),
       (error: unknown) => {
         record('refused', {})
@@ -54,47 +57,47 @@ export function createNetworkScrubs(shell: () => ScrubNetworkDeps, own: CairnNod
   return {
     receive(from, message) {
       if (message.type === 'scrub-request') send(from, served.get(message.run) ?? begin(message.run))
-      else asking.get(message.run)?.set(from, { ...message, atMs: performance.now() })
+      else repliesByRun.get(message.run)?.set(from, { ...message, atMs: performance.now() })
     },
     async run({ onProgress, signal }) {
       const run = randomBytes(SCRUB_RUN_BYTES).toString('hex')
       const replies = new Map<PeerId, ScrubReply & { atMs: number }>()
-      asking.set(run, replies)
+      repliesByRun.set(run, replies)
       const startMs = performance.now()
       const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
-        const before = replies.get(shell().id) ?? { type: 'scrub-progress', run, state, ...NOTHING }
+        const before = replies.get(shell().id) ?? { type: 'scrub-progress', run, state, ...NO_PROGRESS }
         replies.set(shell().id, { ...before, state, ...progress, atMs: performance.now() })
       }
       record('running', {})
       const options = { onProgress: (progress: ScrubProgress) => record('running', progress) }
-      const ours = own(signal === undefined ? options : { ...options, signal }).then(
+      const localScrub = scrubLocally(signal === undefined ? options : { ...options, signal }).then(
         (result) => record('done', result),
         () => record('refused', {})
       )
       try {
         const others = onlineOthers(shell())
-        const isOpen = (id: PeerId) => {
+        const isPending = (id: PeerId) => {
           const { state, atMs } = replies.get(id) ?? { state: 'running', atMs: startMs }
           return state === 'running' && performance.now() - atMs < SILENT_MS
         }
-        while (others.some(isOpen) || replies.get(shell().id)?.state === 'running') {
-          for (const id of others.filter(isOpen)) send(id, { type: 'scrub-request', run })
+        while (others.some(isPending) || replies.get(shell().id)?.state === 'running') {
+          for (const id of others.filter(isPending)) send(id, { type: 'scrub-request', run })
           onProgress?.(sumOf([...replies.values()]))
-          await wait(ASK_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
+          await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
           signal?.throwIfAborted()
           shell().usable()
         }
         const all = [shell().id, ...others].map((id): MemberScrub => {
           const reply = replies.get(id)
           const state = reply === undefined || reply.state === 'running' ? 'silent' : reply.state
-          const { blocks, bytes, damaged, refetched, besides } = reply ?? NOTHING
+          const { blocks, bytes, damaged, refetched, besides } = reply ?? NO_PROGRESS
           return { peer: id, name: shell().nameOf(id), state, blocks, bytes, damaged, refetched, besides }
         })
         const { total: _, ...sum } = sumOf([...replies.values()])
         return { ...sum, members: all }
       } finally {
-        asking.delete(run)
-        await ours
+        repliesByRun.delete(run)
+        await localScrub
       }
     }
   }
@@ -106,7 +109,7 @@ function onlineOthers({ core, id: self }: ScrubNetworkDeps): PeerId[] {
 }
 
 function sumOf(all: readonly ScrubProgress[]): ScrubProgress {
-  const sum = { ...NOTHING }
+  const sum = { ...NO_PROGRESS }
   for (const one of all) {
     for (const name of Object.keys(sum) as (keyof ScrubProgress)[]) sum[name] += one[name]
   }

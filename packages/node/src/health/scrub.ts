@@ -13,11 +13,11 @@ const LOOKUPS_PER_POLL = 64
 
 export type Scrubbed = Pick<DiskStore, 'heads' | 'scrubNow' | 'scrubStatus' | 'usage'>
 
-/** @param isBesides whether a replica was surplus, and so is not fetched again */
+/** @param isSurplus whether a replica was surplus, and so is not fetched again */
 export function scrubOf(
   disk: Scrubbed,
   usable: () => void,
-  isBesides: (key: BlockKey) => boolean
+  isSurplus: (key: BlockKey) => boolean
 ): CairnNode['scrub'] {
   let busy = false
   return async (options = {}) => {
@@ -29,7 +29,7 @@ export function scrubOf(
     }
     busy = true
     try {
-      return await scrub({ disk, usable, isBesides }, options)
+      return await scrub({ disk, usable, isBesides: isSurplus }, options)
     } finally {
       busy = false
     }
@@ -37,7 +37,11 @@ export function scrubOf(
 }
 
 async function scrub(
-  { disk, usable, isBesides }: { disk: Scrubbed; usable: () => void; isBesides: (key: BlockKey) => boolean },
+  {
+    disk,
+    usable,
+    isBesides: isSurplus
+  }: { disk: Scrubbed; usable: () => void; isBesides: (key: BlockKey) => boolean },
   { onProgress, signal }: ScrubOptions
 ): Promise<ScrubResult> {
   const total = disk.usage().bytes
@@ -59,7 +63,7 @@ async function scrub(
     usable()
     if (await dropRepaired(disk, missing)) waitedMs = 0
     const waiting = missing.splice(0)
-    missing.push(...waiting.filter((key) => !isBesides(key)))
+    missing.push(...waiting.filter((key) => !isSurplus(key)))
     besides += waiting.length - missing.length
     onProgress?.({ ...result(), total })
   }
@@ -68,9 +72,9 @@ async function scrub(
 
 /** Looks up the first blocks in `missing`, and removes those that are held again. False if none was. */
 async function dropRepaired(disk: Scrubbed, missing: BlockKey[]): Promise<boolean> {
-  const some = missing.splice(0, LOOKUPS_PER_POLL)
-  const held = await disk.heads(some)
-  const absent = some.filter((_, i) => held[i] === undefined)
+  const batch = missing.splice(0, LOOKUPS_PER_POLL)
+  const heads = await disk.heads(batch)
+  const absent = batch.filter((_, i) => heads[i] === undefined)
   missing.push(...absent) // moved to the end, so that unrepairable blocks do not hide the others
-  return absent.length < some.length
+  return absent.length < batch.length
 }

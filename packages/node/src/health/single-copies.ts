@@ -34,8 +34,8 @@ export function withLossMarks(
   disks: NodeDisks,
   { mark }: LossCheck
 ): Pick<CairnNode, 'disks' | 'forget'> {
-  const markingIf = async <T>(givesUp: boolean, change: () => Promise<T>): Promise<T> => {
-    if (givesUp) await mark()
+  const markingIf = async <T>(dropsCopies: boolean, change: () => Promise<T>): Promise<T> => {
+    if (dropsCopies) await mark()
     return await change()
   }
   const hasOfflineCopies = (): boolean =>

@@ -49,7 +49,7 @@ export function reasonOf(
   { verdict, wanted, fewer, short, silent }: ReasonInput
 ): string {
   const eligible = membersInPlacement(shell)
-  const quiet = quietText(shell, silent)
+  const caveat = silentText(shell, silent)
   const blocks = counted(short, 'block')
   if (eligible.length < wanted) {
     const newcomers = newcomersOf(shell)
@@ -60,25 +60,25 @@ export function reasonOf(
         ? `${need}, and ${eligible.length} ${is} online: ${blocks} to copy once a node joins or comes back`
         : `${need} with a seat, and ${eligible.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
-    return `${wait}${offlineText(shell)}${quiet}`
+    return `${wait}${offlineText(shell)}${caveat}`
   }
   if (verdict === 'healthy') {
     const zones = zonesText(eligible, wanted)
-    return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${quiet}`
+    return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${caveat}`
   }
-  if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${quiet}`
-  const able = takersIn(shell.core.holders).length
-  if (able < wanted) {
-    const unable = `${eligible.length - able} of ${eligible.length} nodes are full or have no writable disk`
-    return `${blocks} to copy once there is free space: ${unable}${quiet}`
+  if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${caveat}`
+  const writable = takersIn(shell.core.holders).length
+  if (writable < wanted) {
+    const cause = `${eligible.length - writable} of ${eligible.length} nodes are full or have no writable disk`
+    return `${blocks} to copy once there is free space: ${cause}${caveat}`
   }
-  const braked = repairPausedFor(shell.core)
-  if (braked !== undefined) return `${circuitBreakerText(braked, short, wanted)}${quiet}`
+  const pause = repairPausedFor(shell.core)
+  if (pause !== undefined) return `${circuitBreakerText(pause, short, wanted)}${caveat}`
   const { forgotten } = shell.home
   const all = members(shell.core.membership)
-  const gone = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
-  const why = gone.length === 0 ? '' : ` since ${gone.map(({ id }) => shell.nameOf(id)).join(', ')} died`
-  return `${blocks} with fewer than ${wanted} copies${why}; being fetched${quiet}`
+  const dead = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
+  const why = dead.length === 0 ? '' : ` since ${dead.map(({ id }) => shell.nameOf(id)).join(', ')} died`
+  return `${blocks} with fewer than ${wanted} copies${why}; being fetched${caveat}`
 }
 
 /** `3 copies, but for 4 that were put with fewer` */
@@ -89,7 +89,7 @@ function copiesText(wanted: number, fewer = 0): string {
     : `${copies}, but for ${fewer} that ${fewer === 1 ? 'was' : 'were'} put with fewer`
 }
 
-interface Counted extends Pick<ReasonInput, 'wanted' | 'silent'> {
+interface DagCounts extends Pick<ReasonInput, 'wanted' | 'silent'> {
   blocks: number
   byCopies: readonly number[]
 }
@@ -98,21 +98,21 @@ interface Counted extends Pick<ReasonInput, 'wanted' | 'silent'> {
 export async function unpinnedReason(
   shell: StatusTextDeps,
   root: CID,
-  { blocks, byCopies, wanted, silent }: Counted
+  { blocks, byCopies, wanted, silent }: DagCounts
 ): Promise<string | undefined> {
   const lost = byCopies[0] ?? 0
-  const quiet = quietText(shell, silent)
-  const away = offlineNodes(shell)
-  const perhaps = away.length === 0 ? '' : `; offline, and may have it: ${namesOf(shell, away)}`
+  const caveat = silentText(shell, silent)
+  const offline = offlineNodes(shell)
+  const offlineSuffix = offline.length === 0 ? '' : `; offline, and may have it: ${namesOf(shell, offline)}`
   if (lost === 1 && blocks === 1) {
-    const why = away.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
-    return `no node has it${why}${perhaps}${quiet}`
+    const why = offline.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
+    return `no node has it${why}${offlineSuffix}${caveat}`
   }
-  if (lost > 0) return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${perhaps}${quiet}`
+  if (lost > 0) return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${offlineSuffix}${caveat}`
   for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
     if (claims.length === 0) continue
     if (!isUnclaimed(claims)) return undefined
-    return `nothing keeps it any more: it was removed, and will be collected${quiet}`
+    return `nothing keeps it any more: it was removed, and will be collected${caveat}`
   }
   return undefined
 }
@@ -128,8 +128,8 @@ export function whatIfReason(
 ): string {
   const [none = 0, ...some] = short
   const below = some.reduce((sum, blocks) => sum + blocks, 0)
-  const who = lost.length === 0 ? 'nobody' : lost.map(shell.nameOf).join(', ')
-  const quiet = quietText(shell, silent)
+  const names = lost.length === 0 ? 'nobody' : lost.map(shell.nameOf).join(', ')
+  const caveat = silentText(shell, silent)
   const parts = [
     ...(none === 0 ? [] : [`${counted(none, 'block')} would have no copy left`]),
     ...(below === 0
@@ -137,43 +137,43 @@ export function whatIfReason(
       : [`${none === 0 ? `${counted(below, 'block')} would have` : below} fewer than ${wanted} copies`])
   ]
   const left = parts.length === 0 ? `every block would have ${copiesText(wanted, fewer)}` : parts.join(', ')
-  return `without ${who}: ${left}${quiet}`
+  return `without ${names}: ${left}${caveat}`
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
 function offlineText(shell: StatusTextDeps): string {
-  const away = offlineNodes(shell)
-  if (away.length === 0) return ''
-  const text = `; offline: ${namesOf(shell, away)}`
+  const offline = offlineNodes(shell)
+  if (offline.length === 0) return ''
+  const text = `; offline: ${namesOf(shell, offline)}`
   return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isOnline(state))
     ? text
-    : `${text}. ${whyAlone(shell, away)}`
+    : `${text}. ${isolationHint(shell, offline)}`
 }
 
 /** A peer that is connected but counts as offline is talking to another process with this node's identity. */
-function whyAlone({ transport }: StatusTextDeps, away: readonly PeerId[]): string {
+function isolationHint({ transport }: StatusTextDeps, offline: readonly PeerId[]): string {
   const connected = new Set(transport.connectedPeers())
-  return away.some((id) => connected.has(id)) ? TWIN : MOVED
+  return offline.some((id) => connected.has(id)) ? DUPLICATE_IDENTITY_HINT : ADDRESS_CHANGE_HINT
 }
 
-const TWIN =
+const DUPLICATE_IDENTITY_HINT =
   'They connect but do not answer, so another process may be using a copy of this data directory: ' +
   'stop one of the two. A new node needs an empty directory: cairn join INVITE --home DIR'
 
-const MOVED =
+const ADDRESS_CHANGE_HINT =
   'If their addresses changed, restart this node with one of the new ones: cairn start --join ADDRESS ' +
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
 export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
-  const nearby = shell.transport.usesDiscovery()
+  const discovery = shell.transport.usesDiscovery()
     ? ' This node is searching for them on the local network.'
     : ''
-  const why = whyAlone(shell, missed)
-  return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${nearby} ${why}`
+  const why = isolationHint(shell, missed)
+  return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${discovery} ${why}`
 }
 
-function quietText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
+function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
   if (silent.length === 0) return ''
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
@@ -190,10 +190,10 @@ function zonesText(counted: readonly Member[], wanted: number): string {
   return zones.size >= wanted ? '' : `, in ${zones.size === 1 ? 'one zone' : `${zones.size} zones`} only`
 }
 
-function circuitBreakerText(braked: { members: number; ms: number }, short: number, wanted: number): string {
+function circuitBreakerText(pause: { members: number; ms: number }, short: number, wanted: number): string {
   return (
-    `${counted(short, 'block')} with fewer than ${wanted} copies. ${braked.members} nodes with over a ` +
+    `${counted(short, 'block')} with fewer than ${wanted} copies. ${pause.members} nodes with over a ` +
     'third of the capacity went offline together, as in a partition. Full repair starts in ' +
-    `${Math.ceil(braked.ms / 60_000)} min; until then, only last copies are repaired`
+    `${Math.ceil(pause.ms / 60_000)} min; until then, only last copies are repaired`
   )
 }

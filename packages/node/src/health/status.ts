@@ -36,7 +36,7 @@ export type StatusDeps = QueryDeps &
 /** Network-wide health. */
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. `StatusOptions` describes `foretell`. */
-  assess(without?: readonly PeerId[], foretell?: boolean): Promise<Safety>
+  assess(without?: readonly PeerId[], recordsForecast?: boolean): Promise<Safety>
   /** The forecast of the last completed repair. */
   forecast(): Forecast | undefined
 }
@@ -50,15 +50,15 @@ export function createSafetyReporter(
     const { tally, silent } = await survey(shell)
     return tally.short.length === 0 && silent.length === 0
   })
-  const compared = surveysOf(shell)
+  const settledSurvey = createSettledSurvey(shell)
   return {
-    async assess(without, foretell = true) {
-      const [present, names, damaged] = await Promise.all([
-        compared(),
+    async assess(without, recordsForecast = true) {
+      const [current, names, damaged] = await Promise.all([
+        settledSurvey(),
         nameProblems(shell, without),
         without === undefined ? damagedNames() : []
       ])
-      const counted = without === undefined ? present : await survey(shell, without)
+      const counted = without === undefined ? current : await survey(shell, without)
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
@@ -67,7 +67,7 @@ export function createSafetyReporter(
       const report = withNames(withCatchUp(shell, blocks), [...names.problems, ...damaged])
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return report
-      if (etaMs > 0 && foretell) forecasts.made(etaMs, report.repairing)
+      if (etaMs > 0 && recordsForecast) forecasts.record(etaMs, report.repairing)
       return { ...report, etaSeconds: Math.ceil(etaMs / 1_000) }
     },
     forecast: forecasts.last
@@ -87,10 +87,10 @@ function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
 /** A voter that is catching up counts in no quorum, so one more loss may block names. */
 function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
   const { refs, holders } = shell.core
-  const behind = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
-  if (behind.length === 0) return safety
+  const lagging = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
+  if (lagging.length === 0) return safety
   const verdict = safety.verdict === 'healthy' ? 'under-replicated' : safety.verdict
-  const text = `catching up on names after a restore or damage, and not yet voting: ${namesOf(shell, behind)}`
+  const text = `catching up on names after a restore or damage, and not yet voting: ${namesOf(shell, lagging)}`
   return { ...safety, verdict, reason: `${safety.reason}; ${text}` }
 }
 
@@ -113,14 +113,14 @@ const COMPARED_MS_MAX = 8_000
 /** How long a continuous write load is assumed to last, ms. A guess. */
 const WRITING_MS = 30_000
 /** Interval between surveys, ms. Anti-entropy runs no more often, and nodes answer 32 surveys a second. */
-const AGAIN_MS = 250
+const RESURVEY_MS = 250
 
 /**
  * Until anti-entropy has compared new writes, a block may be counted twice or not at all. A survey without a
  * shortage is therefore repeated for a limited time while there are unconfirmed blocks. Under continuous
  * writes it returns at once.
  */
-function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
+function createSettledSurvey(shell: StatusDeps): () => Promise<Surveyed> {
   /** End of the assumed continuous write load, ms. */
   let writingUntilMs = 0
   return async () => {
@@ -133,7 +133,7 @@ function surveysOf(shell: StatusDeps): () => Promise<Surveyed> {
       if (short.length + answer.silent.length > 0 || unconfirmed.blocks === 0) return answer
       if (nowMs >= untilMs) writingUntilMs = nowMs + WRITING_MS
       if (nowMs < writingUntilMs) return answer
-      await wait(AGAIN_MS)
+      await wait(RESURVEY_MS)
     }
   }
 }
@@ -221,25 +221,25 @@ export async function safetyOfDag(
   request: DagStatusOptions
 ): Promise<DagStatus> {
   const { wanted, onProgress, signal, without, prefix } = request
-  const gone = new Set(without)
+  const lostNodes = new Set(without)
   const counted = newCount(wanted)
   let batch: Reached[] = []
   const count = async (): Promise<void> => {
-    const some = batch
+    const pending = batch
     batch = []
-    if (some.length === 0) return
+    if (pending.length === 0) return
     signal?.throwIfAborted()
     const answer = await inquire(
       shell,
-      some.map(({ cid }) => keyOf(cid))
+      pending.map(({ cid }) => keyOf(cid))
     )
     for (const peer of answer.silent) counted.silent.add(peer)
-    for (const reached of some) {
+    for (const reached of pending) {
       const holders = answer.holders.get(keyOf(reached.cid)) ?? []
       add(
         counted,
         reached,
-        holders.filter((peer) => !gone.has(peer))
+        holders.filter((peer) => !lostNodes.has(peer))
       )
     }
     onProgress?.({ blocks: counted.blocks })
@@ -299,13 +299,13 @@ async function dagStatus(
   const belowN = total.byCopies.slice(0, wanted)
   const verdict = verdictOf(belowN, wanted)
   const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
-  const supposed = without !== undefined
-  const reason = supposed
+  const isWhatIf = without !== undefined
+  const reason = isWhatIf
     ? whatIfReason(shell, without, { short: belowN, wanted, silent: [...silent] })
     : ((await unpinnedReason(shell, root, { ...total, wanted, silent: [...silent] })) ??
       reasonOf(shell, { verdict, wanted, short: left.blocks, silent: [...silent] }))
   // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
-  const etaMs = left.blocks === 0 ? 0 : supposed ? undefined : await networkEtaMs(shell)
+  const etaMs = left.blocks === 0 ? 0 : isWhatIf ? undefined : await networkEtaMs(shell)
   return {
     root,
     verdict,

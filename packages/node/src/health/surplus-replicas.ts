@@ -21,7 +21,7 @@ import {
 } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type SurplusStatusDeps = CoreRequestDeps & Pick<Shell, 'id' | 'core'>
+type SurplusDeps = CoreRequestDeps & Pick<Shell, 'id' | 'core'>
 
 /** Limit on blocks looked up by key. For the rest, only holders count. */
 const KEYS_MAX = 65_536
@@ -36,25 +36,26 @@ interface AtRiskReports {
 
 /** Corrects the tally for apparently lost blocks that have a surplus replica. */
 export async function countSurplusReplicas(
-  shell: SurplusStatusDeps,
+  shell: SurplusDeps,
   tally: Tally,
   without: readonly PeerId[]
 ): Promise<Tally> {
   if (!tally.short.some(({ copies, blocks }) => copies === 0 && blocks > 0)) return tally
   const atRisk = await atRiskKeys(shell, without)
-  const gone = new Set(without)
-  const left = new Map<BlockKey, number>()
+  const lost = new Set(without)
+  const copiesLeft = new Map<BlockKey, number>()
   const keys = [...atRisk.keys.keys()]
   for (let i = 0; i < keys.length; i += INQUIRY_KEYS) {
     const some = keys.slice(i, i + INQUIRY_KEYS)
     const { holders } = await inquire(shell, some)
-    for (const key of some) left.set(key, (holders.get(key) ?? []).filter((peer) => !gone.has(peer)).length)
+    for (const key of some)
+      copiesLeft.set(key, (holders.get(key) ?? []).filter((peer) => !lost.has(peer)).length)
   }
-  return counted(tally, atRisk, left)
+  return correctedTally(tally, atRisk, copiesLeft)
 }
 
 /** Blocks with no holder left, as reported by every online node, including those treated as lost. */
-async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]): Promise<AtRiskReports> {
+async function atRiskKeys(shell: SurplusDeps, without: readonly PeerId[]): Promise<AtRiskReports> {
   const atRisk: AtRiskReports = { keys: new Map(), count: { blocks: 0, bytes: 0 } }
   for (const id of onlineNodes(shell)) {
     let from: number | undefined = 0
@@ -62,7 +63,7 @@ async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]):
       const page: AnswerTo<'list-at-risk'> = await askCore(shell, 'list-at-risk', { of: id, without, from })
       for (const one of page.keys ?? []) {
         atRisk.keys.set(one.key, one)
-        change(atRisk.count, one.size, 1)
+        addTo(atRisk.count, one.size, 1)
       }
       from = page.next
     }
@@ -71,7 +72,11 @@ async function atRiskKeys(shell: SurplusStatusDeps, without: readonly PeerId[]):
 }
 
 /** Moves the looked-up blocks to their actual replica counts. */
-function counted(tally: Tally, { keys, count }: AtRiskReports, left: ReadonlyMap<BlockKey, number>): Tally {
+function correctedTally(
+  tally: Tally,
+  { keys, count }: AtRiskReports,
+  copiesLeft: ReadonlyMap<BlockKey, number>
+): Tally {
   const total = { blocks: tally.blocks - count.blocks, bytes: tally.bytes - count.bytes }
   const short = new Map(tally.short.map(({ copies, ...one }) => [copies, one]))
   const none = short.get(0) ?? { blocks: 0, bytes: 0 }
@@ -81,12 +86,12 @@ function counted(tally: Tally, { keys, count }: AtRiskReports, left: ReadonlyMap
   })
   const enough = new Map(tally.enough.map(({ copies, ...one }) => [copies, one]))
   for (const { key, size, replicas } of keys.values()) {
-    const copies = left.get(key) ?? 0
-    change(total, size, 1)
+    const copies = copiesLeft.get(key) ?? 0
+    addTo(total, size, 1)
     const [counts, at] = copies < replicas ? [short, copies] : [enough, replicas]
     const one = counts.get(at) ?? { blocks: 0, bytes: 0 }
     counts.set(at, one)
-    change(one, size, 1)
+    addTo(one, size, 1)
   }
   return { ...tally, ...total, short: entriesOf(short), enough: entriesOf(enough) }
 }
@@ -97,25 +102,25 @@ function entriesOf(counts: ReadonlyMap<number, Count>): Tally['short'] {
   return some.map(([copies, one]) => ({ copies, ...one }))
 }
 
-function change(count: Count, size: number, blocks: number): void {
+function addTo(count: Count, size: number, blocks: number): void {
   count.blocks += blocks
   count.bytes += size
 }
 
 /** Selects the lost replicas that were surplus and that N other nodes hold. */
 export async function keptByOthers(
-  shell: SurplusStatusDeps,
+  shell: SurplusDeps,
   some: readonly { key: BlockKey; replicas: number }[]
 ): Promise<ReadonlySet<BlockKey>> {
   const { holders } = shell.core
-  const stray = some.filter(({ key, replicas }) => {
+  const surplus = some.filter(({ key, replicas }) => {
     return replicas > 0 && !actingHolders(holders, slotOf(key), replicas).includes(shell.id)
   })
-  if (stray.length === 0) return new Set()
+  if (surplus.length === 0) return new Set()
   const atRisk = await inquire(
     shell,
-    stray.map(({ key }) => key)
+    surplus.map(({ key }) => key)
   )
   const others = (key: BlockKey) => (atRisk.holders.get(key) ?? []).filter((peer) => peer !== shell.id).length
-  return new Set(stray.flatMap(({ key, replicas }) => (others(key) >= replicas ? [key] : [])))
+  return new Set(surplus.flatMap(({ key, replicas }) => (others(key) >= replicas ? [key] : [])))
 }

@@ -22,8 +22,8 @@ forecasts('the first ETA is compared once with the actual duration', async () =>
   let attempts = 0
   const { reported, forecasts: all } = watching(async () => ++attempts > 1)
   assert.is(all.last(), undefined)
-  all.made(3_000, { blocks: 5, bytes: 500 })
-  all.made(9_000, { blocks: 2, bytes: 200 })
+  all.record(3_000, { blocks: 5, bytes: 500 })
+  all.record(9_000, { blocks: 2, bytes: 200 })
   await until(() => reported.length > 0, 'it is told', 20_000)
   const [event] = reported
   assert.ok(event?.type === 'safe')
@@ -39,9 +39,9 @@ forecasts('polling ends when the node stops', async () => {
     attempts++
     throw new Error('stopped')
   })
-  all.made(1_000, { blocks: 1, bytes: 1 })
+  all.record(1_000, { blocks: 1, bytes: 1 })
   await until(() => attempts === 1, 'it looked', 20_000)
-  all.made(1_000, { blocks: 1, bytes: 1 })
+  all.record(1_000, { blocks: 1, bytes: 1 })
   await until(() => attempts === 2, 'another is watched for by itself', 20_000)
   assert.equal(reported, [])
 })

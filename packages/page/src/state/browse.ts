@@ -6,9 +6,9 @@ import { signal } from '@preact/signals'
 import { printable } from '../text/printable.ts'
 import { ADMIN_HASH, hashOf, parseRoute, type Route } from '../text/route.ts'
 import { type Entry, type Listing, listFolder, PAGE_ENTRIES } from './listing.ts'
-import { type Named, names } from './names.ts'
+import { type NameEntry, names } from './names.ts'
 
-type Cid = Named['root']
+type Cid = NameEntry['root']
 
 export interface Content extends Listing {
   root: Cid
@@ -21,7 +21,7 @@ export interface Content extends Listing {
 export const isAdmin = signal(location.hash === ADMIN_HASH)
 export const route = signal<Route | undefined>(parseRoute(location.hash))
 
-export function go(to: Route | undefined): void {
+export function navigate(to: Route | undefined): void {
   location.hash = to === undefined ? '#/' : hashOf(to)
 }
 
@@ -49,8 +49,8 @@ export async function contentAt(
 
 /** The start of a text file, for the preview. */
 export async function textAt(client: Client, where: string, bytesMax: number): Promise<string> {
-  const got = await client.get(where, { range: { start: 0, end: bytesMax - 1 } })
-  return got.text()
+  const download = await client.get(where, { range: { start: 0, end: bytesMax - 1 } })
+  return download.text()
 }
 
 /** The stored target of a symlink. */

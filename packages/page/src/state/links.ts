@@ -7,19 +7,19 @@ const OWN_LIFETIME_MS = 86_400_000
 type Root = { toString(): string }
 
 /** A link for other people. The node lists it under its title, so that it can be revoked. */
-interface Shared {
+interface ShareOptions {
   title: string
   lifetimeMs: number
 }
 
 /** A URL that opens `path` below `root`, and nothing else. A folder opens as a zip file. */
-export async function linkTo(root: Root, path: readonly string[], shared?: Shared): Promise<string> {
+export async function linkTo(root: Root, path: readonly string[], shared?: ShareOptions): Promise<string> {
   const { lifetimeMs, ...listed } = shared ?? { lifetimeMs: OWN_LIFETIME_MS }
   const query = new URLSearchParams({ path: path.join('/'), lifetimeMs: `${lifetimeMs}`, ...listed })
   return location.origin + (await api<{ path: string }>('POST', `content/${root}?${query}`)).path
 }
 
 /** The same link as a download. */
-export function savedAs(link: string, fileName: string): string {
+export function downloadLink(link: string, fileName: string): string {
   return `${link}?download=true&filename=${encodeURIComponent(fileName)}`
 }

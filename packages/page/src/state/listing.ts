@@ -4,9 +4,9 @@
  */
 import { type Entry as DirectoryEntry, folderOf, pageOf, readNode, stat } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import type { Named } from './names.ts'
+import type { NameEntry } from './names.ts'
 
-type Cid = Named['root']
+type Cid = NameEntry['root']
 
 export interface Entry {
   name: string

@@ -10,33 +10,33 @@ export const losses = signal<ReadonlyMap<PeerInfo['id'], Loss>>(new Map())
 const MEMBERS_MAX = 16
 
 /** The network state of the cached results, and that of the last poll. */
-let known = ''
-let last = ''
-let asking = false
+let cachedKey = ''
+let previousKey = ''
+let isLoading = false
 
 /** Queries only while the network is healthy. During a repair the results would be stale on arrival. */
 export async function loadLossImpact(): Promise<void> {
   const { value: now } = status
-  const here = peers.value.filter(({ state }) => state === 'alive')
-  const what = `${now?.verdict} ${now?.blocks} ${here.map(({ id }) => id).sort()}`
+  const online = peers.value.filter(({ state }) => state === 'alive')
+  const key = `${now?.verdict} ${now?.blocks} ${online.map(({ id }) => id).sort()}`
   // New blocks count as under-replicated until anti-entropy confirms them, which would skew the results.
-  const isSettled = what === last
-  last = what
-  if (asking || what === known || (known !== '' && !isSettled)) return
-  if (now?.verdict !== 'healthy' || here.length > MEMBERS_MAX) return
-  asking = true
+  const isSettled = key === previousKey
+  previousKey = key
+  if (isLoading || key === cachedKey || (cachedKey !== '' && !isSettled)) return
+  if (now?.verdict !== 'healthy' || online.length > MEMBERS_MAX) return
+  isLoading = true
   try {
-    const weighed = new Map<PeerInfo['id'], Loss>()
-    for (const { id } of here) {
-      const supposed = await client.value?.safetyWithout([`node:${id}`])
-      if (supposed === undefined) return
-      weighed.set(id, lossOf(supposed))
+    const impacts = new Map<PeerInfo['id'], Loss>()
+    for (const { id } of online) {
+      const whatIf = await client.value?.safetyWithout([`node:${id}`])
+      if (whatIf === undefined) return
+      impacts.set(id, lossOf(whatIf))
     }
-    losses.value = weighed
-    known = isSettled ? what : 'to be asked again'
+    losses.value = impacts
+    cachedKey = isSettled ? key : 'to be asked again'
   } catch {
     losses.value = new Map() // polling reports the silent node, and the query is retried later
   } finally {
-    asking = false
+    isLoading = false
   }
 }

@@ -7,7 +7,7 @@ import { nameLines } from '../text/activity.ts'
 import { client, logActivity, node, status } from './state.ts'
 import { loadDecryptedNames } from './unlock.ts'
 
-export interface Named {
+export interface NameEntry {
   /** Unique key: `name:OWNER/NAME` or `pin:CID/LABEL`. */
   key: string
   name: string
@@ -20,7 +20,7 @@ export interface Named {
   ref: Ref | undefined
 }
 
-export const names = signal<readonly Named[] | undefined>(undefined)
+export const names = signal<readonly NameEntry[] | undefined>(undefined)
 /** Newest first. */
 export const trash = signal<readonly TrashEntry[]>([])
 /** Lowest replica count of each root. Loaded only while the network is not healthy. */
@@ -30,19 +30,19 @@ export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 const QUERIED_MAX = 50
 
 let loading = false
-let again = false
+let isStale = false
 
 /** Loads the list. Calls during a load are coalesced into one more load. */
 export async function loadNames(): Promise<void> {
-  again = loading
+  isStale = loading
   if (loading || client.value === undefined) return
   loading = true
   try {
     do {
-      again = false
-      take(await listNames())
+      isStale = false
+      applyNames(await listNames())
       await loadDecryptedNames()
-    } while (again)
+    } while (isStale)
   } catch (error) {
     logActivity({
       atMs: Date.now(),
@@ -54,13 +54,13 @@ export async function loadNames(): Promise<void> {
   }
 }
 
-function take(next: readonly Named[]): void {
+function applyNames(next: readonly NameEntry[]): void {
   if (names.value !== undefined)
     for (const line of nameLines(names.value, next, Date.now())) logActivity(line)
   names.value = next
 }
 
-async function listNames(): Promise<Named[]> {
+async function listNames(): Promise<NameEntry[]> {
   if (client.value === undefined) return []
   const refs = await client.value.refs.list({ all: true })
   const { id, network } = node.value ?? {}
@@ -74,12 +74,12 @@ async function listNames(): Promise<Named[]> {
   return named.sort((a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name))
 }
 
-function ofRef(ref: Ref, root: Pin['root']): Named {
+function ofRef(ref: Ref, root: Pin['root']): NameEntry {
   const { name, owner, replicas } = ref
   const details = putFacts(ref)
   return {
     key: `name:${owner}/${name}`,
-    name: readable(name),
+    name: displayName(name),
     root,
     replicas,
     ref,
@@ -89,10 +89,10 @@ function ofRef(ref: Ref, root: Pin['root']): Named {
 }
 
 /** The names of encrypted content are readable only by its owner. */
-const readable = (name: string): string => (name.startsWith('encrypted:') ? 'Encrypted' : name)
+const displayName = (name: string): string => (name.startsWith('encrypted:') ? 'Encrypted' : name)
 
-function ofPin({ root, name = '', replicas, bytes, createdMs }: Pin): Named {
-  const shown = name === '' ? root.toString() : readable(name)
+function ofPin({ root, name = '', replicas, bytes, createdMs }: Pin): NameEntry {
+  const shown = name === '' ? root.toString() : displayName(name)
   return { key: `pin:${root}/${name}`, name: shown, root, replicas, bytes, putMs: createdMs, ref: undefined }
 }
 

@@ -10,15 +10,15 @@ import { countCopies } from './names.ts'
 import { connectionError, logActivity, node, status, updatePeers, updateStatus } from './state.ts'
 
 /** Polling interval while the network is not healthy, ms. Each poll surveys all nodes. */
-const BUSY_MS = 1_000
-const CALM_MS = 10_000
+const REPAIR_POLL_MS = 1_000
+const HEALTHY_POLL_MS = 10_000
 /** Debounce delay after an event, ms. */
-const SOON_MS = 200
+const DEBOUNCE_MS = 200
 /** Retry delay after a failed request, ms. */
-const AGAIN_MS = 2_000
+const RETRY_MS = 2_000
 
 /** Polls until the signal aborts. Calls `onChange` when names may have changed. */
-export function follow(
+export function startPolling(
   client: Client,
   { signal, onChange }: { signal: AbortSignal; onChange: () => void }
 ): void {
@@ -26,7 +26,7 @@ export function follow(
   const onEvent = (event: NodeEvent): void => {
     logActivity(lineOf(event))
     if (event.type === 'pin' || event.type === 'ref') onChange()
-    setTimeout(() => wake(), SOON_MS)
+    setTimeout(() => wake(), DEBOUNCE_MS)
   }
   const pause = (ms: number): Promise<void> =>
     new Promise((resolve) => {
@@ -54,7 +54,7 @@ async function listen(
     } catch {
       // The polling loop gets the same error and reports it.
     }
-    await new Promise((resolve) => setTimeout(resolve, AGAIN_MS))
+    await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
 }
 
@@ -75,10 +75,10 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
     } catch (error) {
       if (signal.aborted) return
       reportError(error)
-      await pause(AGAIN_MS)
+      await pause(RETRY_MS)
       continue
     }
-    await pause(status.value?.verdict === 'healthy' ? CALM_MS : BUSY_MS)
+    await pause(status.value?.verdict === 'healthy' ? HEALTHY_POLL_MS : REPAIR_POLL_MS)
   }
 }
 

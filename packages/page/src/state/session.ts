@@ -3,7 +3,7 @@ import { CairnError, createClient } from '@cairn/client'
 import { ADMIN_HASH, parseRoute } from '../text/route.ts'
 import { isAdmin, route } from './browse.ts'
 import { loadNames } from './names.ts'
-import { follow } from './polling.ts'
+import { startPolling } from './polling.ts'
 import {
   client,
   connectionError,
@@ -15,21 +15,21 @@ import {
 } from './state.ts'
 
 /** Storage key of the token. Storage is scoped to the node's address and port. */
-const KEPT_AS = 'cairn-token'
+const TOKEN_STORAGE_KEY = 'cairn-token'
 
-let following: AbortController | undefined
+let polling: AbortController | undefined
 
 /** The single-use sign-in code that `cairn open` and `cairn start` put into the URL. */
 const CODE = /^#sign-in=([\w-]+)$/
 
 /** Starts with the stored token. A hidden tab makes no requests. */
-export function open(): void {
-  if (!CODE.test(location.hash)) void enter(localStorage.getItem(KEPT_AS) ?? undefined)
+export function startSession(): void {
+  if (!CODE.test(location.hash)) void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
   onHash()
   addEventListener('hashchange', onHash)
   document.addEventListener('visibilitychange', () => {
-    if (document.visibilityState === 'hidden') following?.abort()
-    else begin()
+    if (document.visibilityState === 'hidden') polling?.abort()
+    else restartPolling()
   })
 }
 
@@ -43,7 +43,7 @@ function onHash(): void {
   history.replaceState(undefined, '', '/') // first, so that the code stays out of the browser history
   exchange(code).then(signIn, (error: Error) => {
     signInError.value = error.message
-    void enter(localStorage.getItem(KEPT_AS) ?? undefined)
+    void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
   })
 }
 
@@ -62,30 +62,30 @@ async function exchange(code: string): Promise<string> {
 export async function signIn(token: string): Promise<void> {
   await rightsOf(token)
   signInError.value = ''
-  localStorage.setItem(KEPT_AS, token)
-  await enter(token)
+  localStorage.setItem(TOKEN_STORAGE_KEY, token)
+  await applyToken(token)
 }
 
 export function signOut(): void {
-  localStorage.removeItem(KEPT_AS)
+  localStorage.removeItem(TOKEN_STORAGE_KEY)
   encryptionKey.value = undefined
-  void enter(undefined)
+  void applyToken(undefined)
 }
 
-async function enter(token: string | undefined): Promise<void> {
+async function applyToken(token: string | undefined): Promise<void> {
   const url = location.origin
   currentToken.value = token
   client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
   connectionError.value = undefined
-  begin()
+  restartPolling()
   rights.value = token === undefined ? { may: [] } : await rightsOf(token).catch(() => ({ may: [] }))
 }
 
-function begin(): void {
-  following?.abort()
+function restartPolling(): void {
+  polling?.abort()
   if (client.value === undefined || document.visibilityState === 'hidden') return
-  following = new AbortController()
-  follow(client.value, { signal: following.signal, onChange: loadNames })
+  polling = new AbortController()
+  startPolling(client.value, { signal: polling.signal, onChange: loadNames })
   void loadNames()
 }
 

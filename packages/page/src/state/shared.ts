@@ -15,17 +15,17 @@ export interface SharedFile {
   cid: Cid
 }
 
-export interface Opened {
+export interface SharedFolder {
   title: string
   files: SharedFile[]
   /** Whether the list is truncated. */
-  isCut: boolean
+  isTruncated: boolean
   /** The whole file. @throws CairnError */
   read(file: SharedFile, onBytes: (done: number) => void): Promise<Blob>
 }
 
 /** @param address of the page @throws CairnError NOT_FOUND for an expired link, BAD_REQUEST, NO_PROVIDER */
-export async function openLink(address: string): Promise<Opened> {
+export async function openLink(address: string): Promise<SharedFolder> {
   const link = parseLink(address)
   if (link === undefined) throw new RangeError(`not the address of a page: ${address}`)
   const { server, cid, secret, path } = link
@@ -39,34 +39,34 @@ export async function openFiles(
   where: string,
   title: string,
   { prefix = '', signal }: { prefix?: string; signal?: AbortSignal } = {}
-): Promise<Opened> {
+): Promise<SharedFolder> {
   const files: SharedFile[] = []
-  let isCut = false
+  let isTruncated = false
   for await (const entry of client.walk(where, { signal })) {
     if (entry.type !== 'file' || !entry.path.join('/').startsWith(prefix)) continue
-    isCut = files.length === LISTED_MAX
-    if (isCut) break
+    isTruncated = files.length === LISTED_MAX
+    if (isTruncated) break
     files.push({ name: entry.path.join('/') || title, size: entry.size, cid: entry.cid })
   }
-  return { title, files, isCut, read: (file, onBytes) => readAll(client, file, onBytes) }
+  return { title, files, isTruncated, read: (file, onBytes) => readAll(client, file, onBytes) }
 }
 
 async function readAll(client: Client, { cid }: SharedFile, onBytes: (done: number) => void): Promise<Blob> {
   const parts: Blob[] = []
   let pieces: Uint8Array[] = []
-  let [done, waiting] = [0, 0]
-  const pack = (): void => {
+  let [done, bufferedBytes] = [0, 0]
+  const flush = (): void => {
     parts.push(new Blob(pieces as BlobPart[]))
     pieces = []
-    waiting = 0
+    bufferedBytes = 0
   }
   for await (const piece of await client.get(cid)) {
     pieces.push(piece)
     done += piece.length
-    waiting += piece.length
-    if (waiting >= PART_BYTES) pack()
+    bufferedBytes += piece.length
+    if (bufferedBytes >= PART_BYTES) flush()
     onBytes(done)
   }
-  pack()
+  flush()
   return new Blob(parts)
 }

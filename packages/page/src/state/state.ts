@@ -1,9 +1,9 @@
 /** Shared state of the web UI, as signals. */
 import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
 import { computed, signal } from '@preact/signals'
-import { type Activity, added, memberLines, noLossLine, transitionOf } from '../text/activity.ts'
+import { type Activity, memberLines, noLossLine, transitionOf, withLine } from '../text/activity.ts'
 import { printable } from '../text/printable.ts'
-import { followed, type Point, rateOf } from '../text/repair-history.ts'
+import { type Point, rateOf, withPoint } from '../text/repair-history.ts'
 
 /** Permissions of the token: `all`, `read`, `put`, `name:NAME`. Empty without a token. */
 export interface Rights {
@@ -33,17 +33,17 @@ export const isOwner = computed(() => rights.value.may.includes('all'))
 export const mayPut = computed(() => isOwner.value || rights.value.may.includes('put'))
 
 /** Delay before under-replication is logged, ms. New writes look under-replicated until anti-entropy runs. */
-const NEWS_MS = 3_000
+const LOG_DELAY_MS = 3_000
 
 /** Start of the current under-replication, on the monotonic clock. */
-let short: { sinceMs: number } | undefined
+let shortage: { sinceMs: number } | undefined
 /** The last status that was logged. */
 let logged: NodeStatus | undefined
 /** When a node died, on the monotonic clock. Cleared once the log shows that nothing is missing. */
 let diedMs: number | undefined
 
 export function logActivity(line: Activity | undefined): void {
-  activity.value = added(activity.value, line && { ...line, text: printable(line.text) })
+  activity.value = withLine(activity.value, line && { ...line, text: printable(line.text) })
 }
 
 export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
@@ -58,13 +58,13 @@ export function updateStatus(next: NodeStatus, atMs: number): void {
   const nowMs = performance.now()
   status.value = next
   const isSafe = next.verdict === 'healthy'
-  if (!isSafe) short ??= { sinceMs: nowMs }
+  if (!isSafe) shortage ??= { sinceMs: nowMs }
   // A silent node with no known shortage is logged by its name instead.
-  const isUnsure = next.verdict === 'under-replicated' && next.repairing.blocks === 0
-  const tookMs = short && nowMs - short.sinceMs
-  const isLasting = peers.value.some(isAway) || (tookMs ?? 0) >= NEWS_MS
-  if (isSafe || (isLasting && !isUnsure)) {
-    repairHistory.value = followed(repairHistory.value, {
+  const isUncertain = next.verdict === 'under-replicated' && next.repairing.blocks === 0
+  const tookMs = shortage && nowMs - shortage.sinceMs
+  const isPersistent = peers.value.some(isUnreachable) || (tookMs ?? 0) >= LOG_DELAY_MS
+  if (isSafe || (isPersistent && !isUncertain)) {
+    repairHistory.value = withPoint(repairHistory.value, {
       atMs: nowMs,
       ...(isSafe ? { blocks: 0, bytes: 0 } : next.repairing)
     })
@@ -72,17 +72,18 @@ export function updateStatus(next: NodeStatus, atMs: number): void {
     logActivity(transition)
     logged = next
     // A loss that was repaired between two polls is also logged, once the repair is confirmed.
-    const isOver = isSafe && diedMs !== undefined && (transition !== undefined || nowMs - diedMs >= NEWS_MS)
-    if (isOver && transition === undefined) logActivity(noLossLine(next, atMs))
-    if (isOver) diedMs = undefined
+    const isRepaired =
+      isSafe && diedMs !== undefined && (transition !== undefined || nowMs - diedMs >= LOG_DELAY_MS)
+    if (isRepaired && transition === undefined) logActivity(noLossLine(next, atMs))
+    if (isRepaired) diedMs = undefined
   }
-  if (isSafe) short = undefined
+  if (isSafe) shortage = undefined
 }
 
 function isOnline(state: PeerInfo['state'] | undefined): boolean {
   return state === 'alive' || state === 'suspect'
 }
 
-function isAway({ state }: PeerInfo): boolean {
+function isUnreachable({ state }: PeerInfo): boolean {
   return state === 'dead' || state === 'suspect'
 }

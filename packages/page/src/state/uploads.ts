@@ -2,23 +2,23 @@
 import type { PutResult } from '@cairn/client'
 import { signal } from '@preact/signals'
 import type { Route } from '../text/route.ts'
-import { belowTop, type Dropped, freeName, nameOfDrop } from '../text/upload-names.ts'
+import { type Dropped, freeName, nameOfDrop, stripTopFolder } from '../text/upload-names.ts'
 import { loadNames, names } from './names.ts'
 import { client, isOwner } from './state.ts'
 
-export interface Putting {
+export interface Upload {
   id: number
   name: string
   bytes: number
   total: number
   /** The location of the stored upload. */
-  kept?: { route: Route; replicas: number; wanted: number }
+  stored?: { route: Route; replicas: number; wanted: number }
   error?: string
 }
 
-export const puts = signal<readonly Putting[]>([])
+export const uploads = signal<readonly Upload[]>([])
 
-let ids = 0
+let nextId = 0
 
 /** Uploads the dropped files. With `into`, they replace the content of that name. */
 export async function put(dropped: readonly Dropped[], into?: string): Promise<void> {
@@ -28,21 +28,24 @@ export async function put(dropped: readonly Dropped[], into?: string): Promise<v
   const taken = new Set((names.value ?? []).map((named) => named.name))
   const name = into ?? freeName(nameOfDrop(dropped, Date.now()), taken)
   const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
-  const id = ids++
-  puts.value = [{ id, name, bytes: 0, total }, ...puts.value]
+  const id = nextId++
+  uploads.value = [{ id, name, bytes: 0, total }, ...uploads.value]
   try {
     // a put-only token cannot create names, so its uploads become pins
     const options = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
     const [first] = dropped
     const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
-    const files = belowTop(dropped).map(({ path, file }) => ({ path, content: file }))
+    const files = stripTopFolder(dropped).map(({ path, file }) => ({ path, content: file }))
     const upload = isFile ? to.put(first.file, options) : to.putDir(files, { ...options, total })
-    for await (const { phase, bytes } of upload.progress()) if (phase === 'sending') change(id, { bytes })
+    for await (const { phase, bytes } of upload.progress())
+      if (phase === 'sending') updateUpload(id, { bytes })
     const result = await upload
-    change(id, { kept: { route: routeOf(result, name), replicas: result.replicas, wanted: result.wanted } })
+    updateUpload(id, {
+      stored: { route: routeOf(result, name), replicas: result.replicas, wanted: result.wanted }
+    })
     await loadNames()
   } catch (error) {
-    change(id, { error: (error as Error).message })
+    updateUpload(id, { error: (error as Error).message })
   }
 }
 
@@ -52,12 +55,12 @@ function replacePrompt(name: string, dropped: readonly Dropped[]): string {
   return `Replace everything in "${name}" with ${what}? Its current contents are not merged in.`
 }
 
-export function forgetPut(id: number): void {
-  puts.value = puts.value.filter((one) => one.id !== id)
+export function dismissUpload(id: number): void {
+  uploads.value = uploads.value.filter((one) => one.id !== id)
 }
 
-function change(id: number, to: Partial<Putting>): void {
-  puts.value = puts.value.map((one) => (one.id === id ? { ...one, ...to } : one))
+function updateUpload(id: number, to: Partial<Upload>): void {
+  uploads.value = uploads.value.map((one) => (one.id === id ? { ...one, ...to } : one))
 }
 
 function routeOf({ cid, ref }: PutResult, title: string): Route {

@@ -51,34 +51,34 @@ export function memberLines(before: readonly Member[], now: readonly Member[], a
   })
 }
 
-interface Kept {
+interface NameRoot {
   key: string
   name: string
   root: { toString(): string }
 }
 
 /** Names that were added, updated or removed between two polls. */
-export function nameLines(before: readonly Kept[], now: readonly Kept[], atMs: number): Activity[] {
+export function nameLines(before: readonly NameRoot[], now: readonly NameRoot[], atMs: number): Activity[] {
   const roots = new Map(before.map(({ key, root }) => [key, `${root}`]))
   const keys = new Set(now.map(({ key }) => key))
-  const came = now.flatMap(({ key, name, root }): Activity[] => {
+  const changed = now.flatMap(({ key, name, root }): Activity[] => {
     const was = roots.get(key)
     if (was === `${root}`) return []
     return [{ atMs, tone: 'plain', text: `${name} ${was === undefined ? 'was added' : 'was updated'}.` }]
   })
-  const gone = before.filter(({ key }) => !keys.has(key))
+  const removed = before.filter(({ key }) => !keys.has(key))
   return [
-    ...came,
-    ...gone.map(({ name }): Activity => ({ atMs, tone: 'plain', text: `${name} was removed.` }))
+    ...changed,
+    ...removed.map(({ name }): Activity => ({ atMs, tone: 'plain', text: `${name} was removed.` }))
   ]
 }
 
-type Seen = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted' | 'nameProblems'>
+type StatusFields = Pick<NodeStatus, 'verdict' | 'repairing' | 'wanted' | 'nameProblems'>
 
 /** The log line for a change of verdict between two polls. `tookMs`: duration of the under-replication. */
 export function transitionOf(
-  before: Seen,
-  now: Seen,
+  before: StatusFields,
+  now: StatusFields,
   { atMs, tookMs }: { atMs: number; tookMs?: number | undefined }
 ): Activity | undefined {
   if (before.verdict === now.verdict) return undefined
@@ -96,11 +96,11 @@ export function transitionOf(
 }
 
 /** The log line for a node failure that caused no lasting under-replication. */
-export function noLossLine({ wanted }: Pick<Seen, 'wanted'>, atMs: number): Activity {
+export function noLossLine({ wanted }: Pick<StatusFields, 'wanted'>, atMs: number): Activity {
   return { atMs, tone: 'good', text: `Everything has ${counted(wanted, 'copy', 'copies')} without it.` }
 }
 
 /** The newest first. */
-export function added(lines: readonly Activity[], line: Activity | undefined): readonly Activity[] {
+export function withLine(lines: readonly Activity[], line: Activity | undefined): readonly Activity[] {
   return line === undefined ? lines : [line, ...lines].slice(0, LINES_MAX)
 }

@@ -1,11 +1,11 @@
 /** Preview type of a file, by its extension. */
 
-export type Kind = 'picture' | 'film' | 'sound' | 'text' | 'other'
+export type Kind = 'image' | 'video' | 'audio' | 'text' | 'other'
 
 const KINDS: readonly [Kind, RegExp][] = [
-  ['picture', /\.(jpe?g|png|gif|webp|avif|svg|bmp|ico)$/i],
-  ['film', /\.(mp4|m4v|webm|mov|ogv|mkv)$/i],
-  ['sound', /\.(mp3|m4a|aac|ogg|oga|opus|wav|flac)$/i],
+  ['image', /\.(jpe?g|png|gif|webp|avif|svg|bmp|ico)$/i],
+  ['video', /\.(mp4|m4v|webm|mov|ogv|mkv)$/i],
+  ['audio', /\.(mp3|m4a|aac|ogg|oga|opus|wav|flac)$/i],
   ['text', /(\.(txt|md|json|csv|tsv|log|xml|html?|css|[cm]?[jt]sx?|py|rs|go|c|h|sh|ya?ml|toml|ini)|^[^.]+)$/i]
 ]
 

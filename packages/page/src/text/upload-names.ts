@@ -17,15 +17,15 @@ export function nameOfDrop(dropped: readonly Pick<Dropped, 'path'>[], nowMs: num
 
 /** `photo.jpg`, or `photo (2).jpg` if that name is taken. */
 export function freeName(wanted: string, taken: ReadonlySet<string>): string {
-  const [, stem = wanted, ending = ''] = /^(.+?)(\.[^./]{1,8})?$/s.exec(wanted) ?? []
+  const [, stem = wanted, extension = ''] = /^(.+?)(\.[^./]{1,8})?$/s.exec(wanted) ?? []
   for (let n = 1; ; n++) {
-    const name = n === 1 ? wanted : `${stem} (${n})${ending}`
+    const name = n === 1 ? wanted : `${stem} (${n})${extension}`
     if (!taken.has(name)) return name
   }
 }
 
 /** Paths below the name. A single dropped folder becomes the root. */
-export function belowTop(dropped: readonly Dropped[]): Dropped[] {
+export function stripTopFolder(dropped: readonly Dropped[]): Dropped[] {
   const isFolder = dropped.every(({ path }) => path.includes('/'))
   const tops = new Set(dropped.map(({ path }) => path.split('/')[0]))
   if (!isFolder || tops.size > 1) return [...dropped]

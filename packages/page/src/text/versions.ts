@@ -2,15 +2,15 @@
 import { backupReportOf, COPIES_NAME } from '@cairn/core'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */
-export function nameOfPast(title: string): string | undefined {
+export function nameOfState(title: string): string | undefined {
   return /^(.+)@(?:\d+|\d{4}-\d\d-\d\dT\d{6})$/s.exec(title)?.[1]
 }
 
 /** The rows of the file list. */
-export function ownFiles<T extends { name: string; ref: unknown }>(all: readonly T[]): T[] {
+export function visibleRows<T extends { name: string; ref: unknown }>(all: readonly T[]): T[] {
   const existing = new Set(all.flatMap(({ name, ref }) => (ref === undefined ? [] : [name])))
   return all.filter(({ name, ref }) =>
-    ref === undefined ? !existing.has(nameOfPast(name) ?? '') : name !== COPIES_NAME
+    ref === undefined ? !existing.has(nameOfState(name) ?? '') : name !== COPIES_NAME
   )
 }
 

@@ -28,12 +28,12 @@ export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, inputs: 
   const [{ value, error }, setState] = useState<{ value?: T; error?: string }>({})
   const [round, setRound] = useState(0)
   useEffect(() => {
-    const gone = new AbortController()
-    load(gone.signal).then(
-      (loaded) => gone.signal.aborted || setState({ value: loaded }),
-      (cause: Error) => gone.signal.aborted || setState({ error: cause.message })
+    const controller = new AbortController()
+    load(controller.signal).then(
+      (loaded) => controller.signal.aborted || setState({ value: loaded }),
+      (cause: Error) => controller.signal.aborted || setState({ error: cause.message })
     )
-    return () => gone.abort()
+    return () => controller.abort()
   }, [...inputs, round])
   const failure = error !== undefined && (
     <p class="bad" role="alert">

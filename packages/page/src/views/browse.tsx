@@ -1,8 +1,8 @@
 /** File browser for one name: its contents, actions and earlier versions. */
 import { CairnError } from '@cairn/core'
 import { useEffect, useState } from 'preact/hooks'
-import { type Content, contentAt, go, rootAt } from '../state/browse.ts'
-import { linkTo, savedAs } from '../state/links.ts'
+import { type Content, contentAt, navigate, rootAt } from '../state/browse.ts'
+import { downloadLink, linkTo } from '../state/links.ts'
 import { client, node } from '../state/state.ts'
 import { plainName } from '../state/unlock.ts'
 import { isEncrypted } from '../text/file-kinds.ts'
@@ -18,27 +18,27 @@ import { Viewer } from './viewer.tsx'
 
 export function Browse({ at }: { at: Route }) {
   const root = rootAt(at)
-  const here = hashOf(at)
+  const hash = hashOf(at)
   const [read, setRead] = useState<{ of: string; content?: Content; error?: string; isLocked?: boolean }>()
   const { value: reader } = client
   useEffect(() => {
     if (root === undefined || reader === undefined) return
-    const gone = new AbortController()
-    contentAt(reader, { root, path: at.path }, gone.signal).then(
-      (content) => setRead({ of: here, content }),
+    const controller = new AbortController()
+    contentAt(reader, { root, path: at.path }, controller.signal).then(
+      (content) => setRead({ of: hash, content }),
       (cause: unknown) => {
-        if (gone.signal.aborted) return
+        if (controller.signal.aborted) return
         setRead(
           CairnError.is(cause, 'WRONG_SECRET')
-            ? { of: here, isLocked: true }
-            : { of: here, error: (cause as Error).message }
+            ? { of: hash, isLocked: true }
+            : { of: hash, error: (cause as Error).message }
         )
       }
     )
-    return () => gone.abort()
-  }, [reader, `${root}`, here])
+    return () => controller.abort()
+  }, [reader, `${root}`, hash])
   // Content that was read for the previous place is not shown here.
-  const { content, error, isLocked = false } = read?.of === here ? read : {}
+  const { content, error, isLocked = false } = read?.of === hash ? read : {}
   const encrypted = isLocked || isEncrypted(content?.entries.map(({ name }) => name) ?? [])
   const named = encrypted ? namedAt(at) : undefined
   const title = named === undefined ? titleOf(at) : plainName(named)
@@ -47,14 +47,14 @@ export function Browse({ at }: { at: Route }) {
   const into = isReplaceable ? at.title : undefined
   return (
     <section class="panel" aria-labelledby="browse">
-      <Crumbs at={at} title={title} />
+      <Breadcrumbs at={at} title={title} />
       <DropZone {...(into === undefined ? {} : { into })}>
         {content !== undefined && <Actions at={at} content={content} encrypted={encrypted} />}
         {error !== undefined && <p class="bad">{error}</p>}
         {error === undefined && content === undefined && !isLocked && <p class="soft">Loading…</p>}
-        {encrypted && <Encrypted key={here} root={`${root}`} title={title} />}
-        {isLocked && <Remove at={at} onDone={() => go(undefined)} />}
-        {content?.type === 'directory' && !encrypted && <Folder key={here} at={at} content={content} />}
+        {encrypted && <Encrypted key={hash} root={`${root}`} title={title} />}
+        {isLocked && <Remove at={at} onDone={() => navigate(undefined)} />}
+        {content?.type === 'directory' && !encrypted && <Folder key={hash} at={at} content={content} />}
         {content !== undefined && content.type !== 'directory' && <Viewer at={at} content={content} />}
         {into !== undefined && <AddButtons into={into} />}
       </DropZone>
@@ -64,7 +64,7 @@ export function Browse({ at }: { at: Route }) {
   )
 }
 
-function Crumbs({ at, title }: { at: Route; title: string }) {
+function Breadcrumbs({ at, title }: { at: Route; title: string }) {
   const steps = [at, ...at.path].map((_, i): Route => ({ ...at, path: at.path.slice(0, i) }))
   return (
     <nav class="crumbs" aria-label="Breadcrumb">
@@ -83,7 +83,7 @@ function Actions({ at, content, encrypted }: { at: Route; content: Content; encr
   const isFolder = content.type === 'directory'
   const save = async (): Promise<void> => {
     const link = await linkTo(content.root, at.path)
-    location.assign(savedAs(link, isFolder ? `${titleOf(at)}.zip` : titleOf(at)))
+    location.assign(downloadLink(link, isFolder ? `${titleOf(at)}.zip` : titleOf(at)))
   }
   return (
     <div class="buttons">
@@ -93,7 +93,7 @@ function Actions({ at, content, encrypted }: { at: Route; content: Content; encr
         </button>
       )}
       {!encrypted && <CopyLink route={at} folder={isFolder} />}
-      {at.path.length === 0 && <Remove at={at} onDone={() => go(undefined)} />}
+      {at.path.length === 0 && <Remove at={at} onDone={() => navigate(undefined)} />}
     </div>
   )
 }

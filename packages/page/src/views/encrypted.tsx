@@ -33,7 +33,7 @@ export function Encrypted({ root, title }: { root: string; title: string }) {
         placeholder="Search by the start of the path"
         onInput={({ currentTarget }) => setPrefix(currentTarget.value)}
       />
-      <FileList opened={opened} />
+      <FileList folder={opened} />
     </>
   )
 }

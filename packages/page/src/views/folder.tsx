@@ -57,7 +57,7 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
       />
     )
   const isTile = (entry: Entry): boolean =>
-    entry.type === 'file' && kindOf(entry.name) === 'picture' && (entry.size ?? 0) <= TILE_BYTES_MAX
+    entry.type === 'file' && kindOf(entry.name) === 'image' && (entry.size ?? 0) <= TILE_BYTES_MAX
   const tiles = entries.filter(isTile)
   const rest = entries.filter((entry) => !isTile(entry))
   return (
@@ -124,15 +124,15 @@ export function Folder({ at, content }: { at: Route; content: Content }) {
 /** A thumbnail. It gets its own link when it scrolls into view, so its address opens no other file. */
 function Tile({ root, at, children }: { root: Content['root']; at: Route; children: ComponentChildren }) {
   const item = useRef<HTMLLIElement>(null)
-  const [isSeen, setSeen] = useState(false)
+  const [isVisible, setVisible] = useState(false)
   useEffect(() => {
     const observer = new IntersectionObserver((changes) => {
-      if (changes.some(({ isIntersecting }) => isIntersecting)) setSeen(true)
+      if (changes.some(({ isIntersecting }) => isIntersecting)) setVisible(true)
     })
     observer.observe(item.current as HTMLLIElement)
     return () => observer.disconnect()
   }, [])
-  const link = useLink(isSeen ? root : undefined, at.path)
+  const link = useLink(isVisible ? root : undefined, at.path)
   return (
     <li ref={item}>
       {children}

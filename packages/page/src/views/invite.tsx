@@ -6,7 +6,7 @@ import { client, isOwner, node } from '../state/state.ts'
 import { selectAll } from './links.tsx'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
-const QUIET = 4
+const QUIET_ZONE = 4
 
 export function Invite() {
   const dialog = useRef<HTMLDialogElement>(null)
@@ -21,7 +21,7 @@ export function Invite() {
       setError((cause as Error).message)
     }
   }
-  const isHereOnly =
+  const isLoopbackOnly =
     node.value?.addresses.every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address)) === true
   return (
     <>
@@ -30,7 +30,7 @@ export function Invite() {
       </button>
       <dialog ref={dialog} aria-labelledby="invite" onClose={() => setInvite(undefined)}>
         <h2 id="invite">Add a node</h2>
-        {isHereOnly && (
+        {isLoopbackOnly && (
           <p class="warn">
             Other machines can't reach this node yet: stop it, and start it with{' '}
             <code>
@@ -65,7 +65,7 @@ export function Invite() {
 }
 
 function QrCode({ text }: { text: string }) {
-  const rows = encodeQR(text, 'raw', { border: QUIET })
+  const rows = encodeQR(text, 'raw', { border: QUIET_ZONE })
   const path = rows
     .flatMap((row, y) => row.flatMap((dark, x) => (dark ? [`M${x} ${y}h1v1h-1z`] : [])))
     .join('')

@@ -1,7 +1,7 @@
 /** Button that copies an expiring link to one file, or to a folder as a zip file. */
 import { useState } from 'preact/hooks'
 import { rootAt } from '../state/browse.ts'
-import { linkTo, savedAs } from '../state/links.ts'
+import { downloadLink, linkTo } from '../state/links.ts'
 import { type Route, titleOf } from '../text/route.ts'
 
 const HOUR_MS = 3_600_000
@@ -24,7 +24,7 @@ export function CopyLink({ route, folder = false }: { route: Route; folder?: boo
       setResult({ text: error.message })
     )
     if (link === undefined) return
-    const url = folder ? savedAs(link, `${titleOf(route)}.zip`) : link
+    const url = folder ? downloadLink(link, `${titleOf(route)}.zip`) : link
     const isLocal = /^(127\.|localhost$|\[::1\]$)/.test(location.hostname)
     const text = `Valid for ${lifetime}${isLocal ? ', on this computer only' : ''}.`
     try {

@@ -1,17 +1,17 @@
 /** Table of names and pins, with size, replica count and age. */
 
 import { DEDUP_KEY, sized } from '@cairn/core'
-import { copiesOf, type Named, names } from '../state/names.ts'
+import { copiesOf, type NameEntry, names } from '../state/names.ts'
 import { client, isOwner, mayPut, node, status } from '../state/state.ts'
 import { plainName } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { ago } from '../text/times.ts'
-import { ownFiles } from '../text/versions.ts'
+import { visibleRows } from '../text/versions.ts'
 import { useLoaded } from './action.tsx'
 import { Unlock } from './encrypted.tsx'
 import { Trash } from './trash.tsx'
-import { AddButtons, DropZone, Puts } from './upload.tsx'
+import { AddButtons, DropZone, Uploads } from './upload.tsx'
 
 /** Rows whose size is requested if their record lacks it. Each costs a quorum read, or a first count. */
 const MEASURED_MAX = 50
@@ -20,7 +20,8 @@ const MEASURE_MS = 60_000
 
 export function Names() {
   const all =
-    names.value && ownFiles(names.value.map((named) => ({ named, ref: named.ref, name: plainName(named) })))
+    names.value &&
+    visibleRows(names.value.map((named) => ({ named, ref: named.ref, name: plainName(named) })))
   return (
     <section class="panel names" aria-labelledby="names">
       <header>
@@ -28,7 +29,7 @@ export function Names() {
         <AddButtons />
       </header>
       <DropZone>
-        <Puts />
+        <Uploads />
         {all === undefined ? (
           <p class="soft">Loading…</p>
         ) : all.length === 0 ? (
@@ -64,7 +65,7 @@ export function Names() {
   )
 }
 
-function Row({ named, isMeasured }: { named: Named; isMeasured: boolean }) {
+function Row({ named, isMeasured }: { named: NameEntry; isMeasured: boolean }) {
   const { ref, putMs } = named
   const isBucket = ref !== undefined && ref.owner === node.value?.network.owner && DEDUP_KEY in ref.metadata
   const needsSize = isMeasured && isBucket && isOwner.value && named.bytes === undefined
@@ -88,13 +89,13 @@ function Row({ named, isMeasured }: { named: Named; isMeasured: boolean }) {
   )
 }
 
-function routeOf({ ref, root, name }: Named): Route {
+function routeOf({ ref, root, name }: NameEntry): Route {
   if (ref === undefined) return { at: 'cid', id: `${root}`, title: name, path: [] }
   return { at: 'name', id: ref.owner, title: ref.name, path: [] }
 }
 
 /** Replica count of a name. It is queried only while the network is not healthy. */
-function Copies({ named: { root, replicas } }: { named: Named }) {
+function Copies({ named: { root, replicas } }: { named: NameEntry }) {
   const isSafe = status.value?.verdict === 'healthy'
   const copies = isSafe ? replicas : copiesOf.value.get(root.toString())
   if (copies === undefined) return <span class="soft">…</span>

@@ -27,18 +27,18 @@ export function Nodes() {
     (a, b) => Number(b.self) - Number(a.self) || nameOf(a).localeCompare(nameOf(b))
   )
   const { value } = useLoaded(() => api<{ nodes: Usage[] }>('GET', 'nodes/usage'), [usageRound()])
-  const here = all.filter(({ state }) => state === 'alive').length
+  const online = all.filter(({ state }) => state === 'alive').length
   return (
     <section class="panel machines" aria-labelledby="machines">
       <header>
         <h2 id="machines">Nodes</h2>
         <span class="soft">
-          {here === all.length ? `all ${here} online` : `${here} of ${all.length} online`}
+          {online === all.length ? `all ${online} online` : `${online} of ${all.length} online`}
         </span>
       </header>
       <ul>
         {all.map((peer) => (
-          <Machine key={peer.id} peer={peer} usage={value?.nodes.find(({ id }) => id === peer.id)} />
+          <NodeRow key={peer.id} peer={peer} usage={value?.nodes.find(({ id }) => id === peer.id)} />
         ))}
       </ul>
       <Invite />
@@ -56,8 +56,8 @@ function stateOf({ state, goneMs }: PeerInfo): string {
 
 /** Button for a dead node. It is hidden until repair has replaced the node's copies. */
 function Forget({ peer }: { peer: PeerInfo }) {
-  const isMadeUpFor = status.value?.verdict === 'healthy'
-  if (!isOwner.value || !isMadeUpFor || (peer.state !== 'dead' && peer.state !== 'left')) return null
+  const isRepaired = status.value?.verdict === 'healthy'
+  if (!isOwner.value || !isRepaired || (peer.state !== 'dead' && peer.state !== 'left')) return null
   const forget = async (): Promise<void> => {
     await client.value?.forget(peer.id)
     peers.value = peers.value.filter(({ id }) => id !== peer.id)
@@ -69,7 +69,7 @@ function Forget({ peer }: { peer: PeerInfo }) {
   )
 }
 
-function Machine({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) {
+function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) {
   const { state, self, capacity, zone, full, audit } = peer
   const space =
     usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} used`

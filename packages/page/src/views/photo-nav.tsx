@@ -18,7 +18,7 @@ export function PhotoNav({ at, root }: { at: Route; root: Content['root'] }) {
       if (client.value === undefined) return []
       const cid = await client.value.locate(where, { signal })
       const { entries } = await listFolder(client.value, cid, { prefix: '', limit: ENTRIES_MAX, signal })
-      return entries.flatMap(({ name }) => (kindOf(name) === 'picture' ? [name] : [])).sort(naturalOrder)
+      return entries.flatMap(({ name }) => (kindOf(name) === 'image' ? [name] : [])).sort(naturalOrder)
     },
     [client.value, where]
   )

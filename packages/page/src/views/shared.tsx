@@ -1,23 +1,23 @@
 /** File list of a share link, with download and media preview. */
 import { isError, sized } from '@cairn/core'
 import { useSignal } from '@preact/signals'
-import type { Opened, SharedFile } from '../state/shared.ts'
+import type { SharedFile, SharedFolder } from '../state/shared.ts'
 import { type Kind, kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 
 /** A page or a script is never shown, only saved. */
-const SHOWN: readonly Kind[] = ['picture', 'film', 'sound']
+const PREVIEWED_KINDS: readonly Kind[] = ['image', 'video', 'audio']
 /** A browser has begun to save by then. */
 const SAVING_MS = 60_000
 
-export function Shared({ opened }: { opened: Opened }) {
-  const { title } = opened
+export function Shared({ folder }: { folder: SharedFolder }) {
+  const { title } = folder
   return (
     <section class="panel names">
       <header>
         <h1>{title}</h1>
       </header>
-      <FileList opened={opened} />
+      <FileList folder={folder} />
       <p class="soft small">
         The files are decrypted in your browser; the server cannot read them. To download all of them, run
         cairn get with this address in quotes.
@@ -30,76 +30,76 @@ export function Shared({ opened }: { opened: Opened }) {
 }
 
 /** @param why it can't be opened, with what to do if that is known */
-export function Unopened({ why }: { why: Error & { hint?: string } }) {
+export function LinkError({ error }: { error: Error & { hint?: string } }) {
   return (
     <section class="panel names" role="alert">
       <h1>This link cannot be opened</h1>
-      <p class="bad sentence">{why.message}</p>
-      {why.hint !== undefined && <p class="soft sentence">{why.hint}</p>}
+      <p class="bad sentence">{error.message}</p>
+      {error.hint !== undefined && <p class="soft sentence">{error.hint}</p>}
     </section>
   )
 }
 
-export function FileList({ opened }: { opened: Opened }) {
-  const { files, isCut } = opened
+export function FileList({ folder }: { folder: SharedFolder }) {
+  const { files, isTruncated } = folder
   return (
     <>
       {files.length === 0 && <p class="soft">This folder is empty.</p>}
       <ul class="shared">
         {files.map((file) => (
-          <Row key={file.name} file={file} opened={opened} />
+          <Row key={file.name} file={file} folder={folder} />
         ))}
       </ul>
-      {isCut && <p class="soft">Showing the first {files.length} files.</p>}
+      {isTruncated && <p class="soft">Showing the first {files.length} files.</p>}
     </>
   )
 }
 
-function Row({ file, opened }: { file: SharedFile; opened: Opened }) {
+function Row({ file, folder }: { file: SharedFile; folder: SharedFolder }) {
   const done = useSignal<number | undefined>(undefined)
-  const trouble = useSignal('')
-  const shown = useSignal('')
+  const failure = useSignal('')
+  const previewUrl = useSignal('')
   const kind = kindOf(file.name)
-  const fetched = async (use: (url: string) => void): Promise<void> => {
+  const download = async (use: (url: string) => void): Promise<void> => {
     done.value = 0
-    trouble.value = ''
+    failure.value = ''
     try {
-      const content = await opened.read(file, (bytes) => {
+      const content = await folder.read(file, (bytes) => {
         done.value = bytes
       })
       use(URL.createObjectURL(content))
     } catch (error) {
-      trouble.value = isError(error) ? error.message : String(error)
+      failure.value = isError(error) ? error.message : String(error)
     }
     done.value = undefined
   }
   const show = (url: string): void => {
-    shown.value = url
+    previewUrl.value = url
   }
   const isBusy = done.value !== undefined
   return (
     <li>
       <span>{printable(file.name)}</span> <span class="soft">{sized(file.size)}</span>{' '}
-      {SHOWN.includes(kind) && shown.value === '' && (
-        <button type="button" disabled={isBusy} onClick={() => fetched(show)}>
+      {PREVIEWED_KINDS.includes(kind) && previewUrl.value === '' && (
+        <button type="button" disabled={isBusy} onClick={() => download(show)}>
           {' '}
           View{' '}
         </button>
       )}{' '}
-      <button type="button" disabled={isBusy} onClick={() => fetched((url) => save(url, file.name))}>
+      <button type="button" disabled={isBusy} onClick={() => download((url) => save(url, file.name))}>
         Save
       </button>{' '}
       {isBusy && <progress max={Math.max(1, file.size)} value={done.value} />}
-      {trouble.value !== '' && (
+      {failure.value !== '' && (
         <p class="bad" role="alert">
-          {trouble.value}
+          {failure.value}
         </p>
       )}
-      {shown.value !== '' && kind === 'picture' && <img src={shown.value} alt={file.name} />}
+      {previewUrl.value !== '' && kind === 'image' && <img src={previewUrl.value} alt={file.name} />}
       {/* biome-ignore lint/a11y/useMediaCaption: captions are in the file, if there are any */}
-      {shown.value !== '' && kind === 'film' && <video src={shown.value} controls />}
+      {previewUrl.value !== '' && kind === 'video' && <video src={previewUrl.value} controls />}
       {/* biome-ignore lint/a11y/useMediaCaption: the same */}
-      {shown.value !== '' && kind === 'sound' && <audio src={shown.value} controls />}
+      {previewUrl.value !== '' && kind === 'audio' && <audio src={previewUrl.value} controls />}
     </li>
   )
 }

@@ -5,8 +5,8 @@ import { connectionError, rights } from '../state/state.ts'
 
 export function SignIn() {
   const dialog = useRef<HTMLDialogElement>(null)
-  const isIn = rights.value.may.length > 0
-  if (isIn) {
+  const isSignedIn = rights.value.may.length > 0
+  if (isSignedIn) {
     return (
       <button type="button" class="quiet" onClick={signOut}>
         Sign out
@@ -27,7 +27,7 @@ export function SignIn() {
 }
 
 /** Replaces the UI when the node requires a token for reads. */
-export function Gate() {
+export function SignInPage() {
   return (
     <section class="panel gate">
       <h1>Sign in to see this node</h1>

@@ -3,7 +3,7 @@ import { counted, sized } from '@cairn/core'
 import type { ComponentChildren } from 'preact'
 import { useRef, useState } from 'preact/hooks'
 import { connectionError, mayPut } from '../state/state.ts'
-import { chosenIn, droppedIn, forgetPut, type Putting, put, puts } from '../state/uploads.ts'
+import { chosenIn, dismissUpload, droppedIn, put, type Upload, uploads } from '../state/uploads.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf } from '../text/route.ts'
 import { CopyLink } from './links.tsx'
@@ -78,13 +78,13 @@ function Chooser({
 }
 
 /** All that is shown to a token that may put and not read. */
-export function AddOnly() {
+export function UploadOnlyPage() {
   return (
     <section class="panel gate">
       <h1>Add files</h1>
       <DropZone>
         <AddButtons />
-        <Puts />
+        <Uploads />
         <p class="soft small hint">
           Drop files or folders here to upload them. Your token does not allow viewing files.
         </p>
@@ -93,29 +93,29 @@ export function AddOnly() {
   )
 }
 
-export function Puts() {
-  if (puts.value.length === 0) return null
+export function Uploads() {
+  if (uploads.value.length === 0) return null
   return (
     <ul class="puts" aria-live="polite">
-      {puts.value.map((one) => (
-        <Put key={one.id} one={one} />
+      {uploads.value.map((one) => (
+        <UploadRow key={one.id} one={one} />
       ))}
     </ul>
   )
 }
 
-function Put({ one }: { one: Putting }) {
-  const { id, name, bytes, total, kept, error } = one
+function UploadRow({ one }: { one: Upload }) {
+  const { id, name, bytes, total, stored, error } = one
   return (
     <li>
       <div>
-        {kept === undefined ? (
+        {stored === undefined ? (
           <strong>{printable(name)}</strong>
         ) : (
-          <a href={hashOf(kept.route)}>{printable(name)}</a>
+          <a href={hashOf(stored.route)}>{printable(name)}</a>
         )}
         {error !== undefined && <p class="bad">{error}</p>}
-        {error === undefined && kept === undefined && (
+        {error === undefined && stored === undefined && (
           <>
             <progress max={total} value={bytes} aria-label={`Adding ${name}`} />
             <span class="soft small">
@@ -123,16 +123,19 @@ function Put({ one }: { one: Putting }) {
             </span>
           </>
         )}
-        {kept !== undefined && (
-          <p class={kept.replicas < kept.wanted ? 'warn' : 'good'}>
-            Stored on {counted(kept.replicas, 'node')}
-            {kept.replicas < kept.wanted && ` of ${kept.wanted}. The other copies follow automatically.`}
+        {stored !== undefined && (
+          <p class={stored.replicas < stored.wanted ? 'warn' : 'good'}>
+            Stored on {counted(stored.replicas, 'node')}
+            {stored.replicas < stored.wanted &&
+              ` of ${stored.wanted}. The other copies follow automatically.`}
           </p>
         )}
       </div>
-      {kept !== undefined && connectionError.value?.needsToken !== true && <CopyLink route={kept.route} />}
-      {(kept !== undefined || error !== undefined) && (
-        <button type="button" class="quiet" aria-label={`Dismiss ${name}`} onClick={() => forgetPut(id)}>
+      {stored !== undefined && connectionError.value?.needsToken !== true && (
+        <CopyLink route={stored.route} />
+      )}
+      {(stored !== undefined || error !== undefined) && (
+        <button type="button" class="quiet" aria-label={`Dismiss ${name}`} onClick={() => dismissUpload(id)}>
           ✕
         </button>
       )}

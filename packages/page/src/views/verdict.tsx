@@ -7,15 +7,15 @@ import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
 export function Verdict() {
-  const seen = status.value
-  if (seen === undefined) {
+  const current = status.value
+  if (current === undefined) {
     return (
       <section class="verdict waiting" aria-busy="true">
         <p>Checking all nodes…</p>
       </section>
     )
   }
-  const { tone, title, why, when, copies, wanted } = summarize(seen)
+  const { tone, title, why, when, copies, wanted } = summarize(current)
   const isStale = connectionError.value !== undefined
   return (
     <section class={`verdict ${tone} ${isStale ? 'stale' : ''}`}>
@@ -29,7 +29,7 @@ export function Verdict() {
           </p>
         </div>
         <ul class="problems">
-          {seen.nameProblems?.map(({ message, command }) => (
+          {current.nameProblems?.map(({ message, command }) => (
             <li key={message}>
               {printable(message.slice(0, -command.length))}
               <code>{printable(command)}</code>
@@ -37,7 +37,7 @@ export function Verdict() {
           ))}
           <IncompleteBackups />
         </ul>
-        <RepairChart course={repairHistory.value} rate={rate.value} />
+        <RepairChart history={repairHistory.value} rate={rate.value} />
       </div>
     </section>
   )

@@ -4,15 +4,15 @@ import { rootsKept } from '@cairn/client'
 import { fromRefName, isMarked, lastEdit, sized } from '@cairn/core'
 import { useRef, useState } from 'preact/hooks'
 import { mayEdit, mayWrite } from '../state/editing.ts'
-import { loadNames, type Named, names } from '../state/names.ts'
+import { loadNames, type NameEntry, names } from '../state/names.ts'
 import { client, isOwner } from '../state/state.ts'
 import { plainName } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
-import { nameOfPast } from '../text/versions.ts'
+import { nameOfState } from '../text/versions.ts'
 import { useAction } from './action.tsx'
 
-export function namedAt({ at, id, title }: Route): Named | undefined {
+export function namedAt({ at, id, title }: Route): NameEntry | undefined {
   return names.value?.find(({ ref, root, name }) => {
     return at === 'name'
       ? ref?.owner === id && ref.name === title
@@ -21,7 +21,7 @@ export function namedAt({ at, id, title }: Route): Named | undefined {
 }
 
 interface Version {
-  root: Named['root']
+  root: NameEntry['root']
   title: string
   text: string
   isPinned?: boolean
@@ -29,11 +29,11 @@ interface Version {
 }
 
 /** The versions that its record tells of, and those that puts and backups pinned. */
-function pastOf(named: Named): Version[] {
+function pastOf(named: NameEntry): Version[] {
   const { ref, name } = named
   if (ref === undefined) return []
   const pins = (names.value ?? []).filter(
-    (one) => one.ref === undefined && nameOfPast(plainName(one)) === plainName(named)
+    (one) => one.ref === undefined && nameOfState(plainName(one)) === plainName(named)
   )
   const pinned = new Set(pins.map(({ root }) => `${root}`))
   const kept = new Set(rootsKept(ref).map((root) => `${root}`))

@@ -29,12 +29,12 @@ function File({ at, content, where }: { at: Route; content: Content; where: stri
   const onError = (): void => setFailed(true)
   return (
     <figure class="viewer">
-      {kind === 'picture' && at.path.length > 0 && <PhotoNav at={at} root={content.root} />}
-      {url !== undefined && !failed && kind === 'picture' && <img src={url} alt={name} onError={onError} />}
+      {kind === 'image' && at.path.length > 0 && <PhotoNav at={at} root={content.root} />}
+      {url !== undefined && !failed && kind === 'image' && <img src={url} alt={name} onError={onError} />}
       {/* biome-ignore lint/a11y/useMediaCaption: user content has none */}
-      {url !== undefined && !failed && kind === 'film' && <video src={url} controls onError={onError} />}
+      {url !== undefined && !failed && kind === 'video' && <video src={url} controls onError={onError} />}
       {/* biome-ignore lint/a11y/useMediaCaption: user content has none */}
-      {url !== undefined && !failed && kind === 'sound' && <audio src={url} controls onError={onError} />}
+      {url !== undefined && !failed && kind === 'audio' && <audio src={url} controls onError={onError} />}
       {kind === 'text' && <Text where={where} isComplete={(content.size ?? 0) <= TEXT_BYTES_MAX} />}
       {(failed || kind === 'other') && (
         <p class="soft">No preview is available. Download the file to open it.</p>

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { memberLines, nameLines } from '../../src/text/activity.ts'
-import { followed, type Point, rateOf } from '../../src/text/repair-history.ts'
+import { type Point, rateOf, withPoint } from '../../src/text/repair-history.ts'
 
 const story = suite('story')
 
@@ -34,7 +34,7 @@ story('the rate of a repair counts from the loss, not from before it', () => {
   const attempts = [0, 0, 90, 80, 60, 40].map(
     (mb, i): Point => ({ atMs: 1_000 * i, blocks: 1, bytes: 1e6 * mb })
   )
-  const course = attempts.reduce(followed, [] as readonly Point[])
+  const course = attempts.reduce(withPoint, [] as readonly Point[])
   assert.is(rateOf(course), 50e6 / 3)
   assert.is(rateOf(course.slice(0, 3)), 0)
 })

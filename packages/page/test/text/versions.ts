@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ownFiles } from '../../src/text/versions.ts'
+import { visibleRows } from '../../src/text/versions.ts'
 
 const past = suite('past')
 
@@ -10,7 +10,7 @@ past('earlier states are hidden only while their name exists', () => {
     name,
     ref: undefined
   }))
-  const shown = ownFiles([{ name: 'photos', ref }, { name: 'copies-of-this-network', ref }, ...pins]).map(
+  const shown = visibleRows([{ name: 'photos', ref }, { name: 'copies-of-this-network', ref }, ...pins]).map(
     ({ name }) => name
   )
   assert.equal(shown, ['photos', 'me@home', 'films@2'])
