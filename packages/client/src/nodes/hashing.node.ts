@@ -20,7 +20,7 @@ const INLINE_BYTES_MAX = 16 * 1024 * 1024
 let inlineBytes = 0
 let hasSha: boolean | undefined
 
-/** Whether a block of this length is hashed inline. */
+/** Counts the block against `INLINE_BYTES_MAX`. */
 function hashesInline(length: number): boolean {
   if (length < OFF_THREAD_BYTES_MIN) return true
   if (inlineBytes >= INLINE_BYTES_MAX) return cpuHasSha()
@@ -33,7 +33,6 @@ function isSharedAndLarge({ buffer, length }: Uint8Array): boolean {
   return length >= OFF_THREAD_BYTES_MIN && isShared(buffer)
 }
 
-/** Detected on first use. */
 function cpuHasSha(): boolean {
   hasSha ??= hasShaInstructions()
   return hasSha

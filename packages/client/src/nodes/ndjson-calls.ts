@@ -102,7 +102,7 @@ export async function proveDag(
   throw failure
 }
 
-/** Runs a call that streams progress lines and then a result. */
+/** The node streams progress lines and then the result. */
 async function streamedCall<P>(
   nodes: Nodes,
   node: NodeAt,

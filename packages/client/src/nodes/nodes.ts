@@ -41,7 +41,6 @@ export interface NodeAt {
   readonly token: string | undefined
   /** Until this time the node is ranked last. */
   avoidUntilMs: number
-  /** Whether the node has ever answered. */
   hasAnswered: boolean
 }
 

@@ -31,7 +31,6 @@ const COALESCED_BYTES_MAX = 16 * 1024
 const IDLE_MAX = 8
 const IDLE_MS = 4_000
 
-/** Limit on trailer lines. */
 const TRAILERS_MAX = 32
 
 type HeaderFields = ReadonlyMap<string, string>
@@ -40,7 +39,7 @@ interface Connection {
   readonly socket: Socket
   /** Bytes read but not yet consumed. */
   buffered: Uint8Array
-  /** Whether the socket is idle. Data that arrives then is a protocol error. */
+  /** Data that arrives on an idle socket is a protocol error. */
   isIdle: boolean
   /** The next bytes, which the next call may overwrite. Empty at the end. */
   read(): Promise<Uint8Array>
@@ -140,7 +139,6 @@ function allocateBody(connection: Connection, length: number, isShared: boolean)
 
 function openConnection({ hostname, port }: URL): Connection {
   const readBuffer = Buffer.allocUnsafeSlow(READ_BYTES)
-  /** The unfilled part of the receive buffer. */
   let unfilled: Uint8Array = NOTHING
   let received: Uint8Array = NOTHING
   let wake = (): void => {}
@@ -196,12 +194,11 @@ function openConnection({ hostname, port }: URL): Connection {
   return connection
 }
 
-/** Extends a view by `more` bytes. */
 function extended({ buffer, byteOffset, length }: Uint8Array, more: number): Uint8Array {
   return new Uint8Array(buffer, byteOffset, length + more)
 }
 
-/** Reads up to `bytesMax` bytes. Empty at the end of the stream. */
+/** Empty at the end of the stream. */
 async function readUpTo(connection: Connection, bytesMax: number): Promise<Uint8Array> {
   if (connection.buffered.length === 0) connection.buffered = await connection.read()
   const part = connection.buffered.subarray(0, bytesMax)
@@ -264,7 +261,6 @@ function fieldsOf(lines: readonly string[]): HeaderFields {
   return fields
 }
 
-/** The body length, or 'chunked'. */
 function lengthOf(headers: HeaderFields): number | 'chunked' {
   const coding = headers.get('transfer-encoding')
   const length = headers.get('content-length')

@@ -2,7 +2,6 @@
 import { CairnError, errorsOf, isError } from '@cairn/core'
 import type { WorkProgress } from './types.ts'
 
-/** Size limit of an error body. */
 const ERROR_BYTES_MAX = 64 * 1024
 /** Size limit of other JSON responses. `keep` lists at most 8,192 CIDs, and `peers` thousands of nodes. */
 const JSON_BYTES_MAX = 16 * 1024 * 1024
@@ -17,7 +16,7 @@ const LINES_TYPE = 'application/x-ndjson'
 /** The Accept header of JSON requests. */
 export const JSON_ACCEPTED = `${LINES_TYPE}, application/json`
 
-/** A raw HTTP response, of any status. */
+/** It may have any status. */
 export interface RawResponse {
   readonly status: number
   readonly headers: { get(name: string): string | null | undefined }
@@ -29,7 +28,7 @@ export interface RawResponse {
 /** The Retry-After delay of each BUSY error, ms. */
 const retryDelays = new WeakMap<CairnError, number>()
 
-/** The delay before retrying the node that returned `error`, ms. */
+/** In ms. */
 export function waitAfter(error: CairnError): number {
   return retryDelays.get(error) ?? BUSY_MS
 }
@@ -82,7 +81,6 @@ export function errorIn(value: unknown): CairnError | undefined {
 
 export interface ReadOptions {
   url: string
-  /** Aborts the response on an idle timeout. */
   idleAbort: AbortController
   /** The caller's signal. When it aborts, the node has not failed. */
   caller: AbortSignal | undefined

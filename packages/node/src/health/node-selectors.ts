@@ -1,12 +1,12 @@
 /** Resolution of the selectors `node:NAME` and `zone:NAME` in what-if queries. */
 import { CairnError, DATA_LIMITS, type Member, type PeerId } from '@cairn/core'
 
-/** An id may be shortened, but must still name a single member. */
+/** An id may be shortened, but must still name a single node. */
 const ID_CHARS_MIN = 8
 
 /**
- * @throws BAD_REQUEST for a text of another form or for several nodes, NOT_FOUND if there is no such member,
- * TOO_LARGE for more members than fit a message
+ * @throws BAD_REQUEST for a text of another form or for several nodes, NOT_FOUND if there is no such node,
+ * TOO_LARGE for more nodes than fit a message
  */
 export function selectNodes(texts: readonly string[], all: readonly Member[]): PeerId[] {
   const lost = new Set<PeerId>()

@@ -13,7 +13,7 @@ const POLL_SHARE = 0.05
 const LIMIT_MS = 24 * 3_600_000
 
 export interface Forecasts {
-  /** Records an ETA. Later ones are ignored until this repair is complete. */
+  /** Later ETAs are ignored until this repair is complete. */
   record(etaMs: number, left: { blocks: number; bytes: number }): void
   /** The forecast of the last completed repair. */
   last(): Forecast | undefined

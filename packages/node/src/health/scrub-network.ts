@@ -15,7 +15,7 @@ type ScrubNetworkDeps = Pick<Shell, 'id' | 'network' | 'core' | 'send' | 'usable
 
 /** Polling interval per node, ms. */
 const POLL_MS = 500
-/** A member that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
+/** A node that has not answered for this long counts as silent, ms. Longer than an event loop may stall. */
 const SILENT_MS = 20_000
 /** Minimum interval between scrubs that peers start here, ms. */
 const START_INTERVAL_MS = 10_000

@@ -23,7 +23,7 @@ export function scrubOf(
   return async (options = {}) => {
     usable()
     if (busy) {
-      throw new CairnError('BUSY', 'a scrub is under way already', {
+      throw new CairnError('BUSY', 'a scrub is already running', {
         hint: 'cairn status shows its progress'
       })
     }

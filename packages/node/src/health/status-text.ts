@@ -81,12 +81,12 @@ export function reasonOf(
   return `${blocks} with fewer than ${wanted} copies${why}; being fetched${caveat}`
 }
 
-/** `3 copies, but for 4 that were put with fewer` */
+/** `3 copies, except 4 that were stored with fewer` */
 function copiesText(wanted: number, fewer = 0): string {
   const copies = counted(wanted, 'copy', 'copies')
   return fewer === 0
     ? copies
-    : `${copies}, but for ${fewer} that ${fewer === 1 ? 'was' : 'were'} put with fewer`
+    : `${copies}, except ${fewer} that ${fewer === 1 ? 'was' : 'were'} stored with fewer`
 }
 
 interface DagCounts extends Pick<ReasonInput, 'wanted' | 'silent'> {
@@ -112,14 +112,14 @@ export async function unpinnedReason(
   for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
     if (claims.length === 0) continue
     if (!isUnclaimed(claims)) return undefined
-    return `nothing keeps it any more: it was removed, and will be collected${caveat}`
+    return `no name or pin retains it: it was removed, and will be garbage-collected${caveat}`
   }
   return undefined
 }
 
 /**
  * The reason line of a simulated loss of nodes.
- * @param told `short`: the number of blocks that would lack copies, by those left
+ * `short` has the numbers of under-replicated blocks, indexed by the copies that would be left.
  */
 export function whatIfReason(
   shell: StatusTextDeps,
@@ -170,7 +170,7 @@ export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): str
     ? ' This node is searching for them on the local network.'
     : ''
   const why = isolationHint(shell, missed)
-  return `no answer from ${namesOf(shell, missed)} for a minute or longer: do they run?${discovery} ${why}`
+  return `no answer from ${namesOf(shell, missed)} for a minute or longer: are they running?${discovery} ${why}`
 }
 
 function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {

@@ -33,9 +33,8 @@ export type StatusDeps = QueryDeps &
     | 'expediteSummaries'
   >
 
-/** Network-wide health. */
 export interface SafetyReporter {
-  /** Treats the nodes in `without` as lost. `StatusOptions` describes `foretell`. */
+  /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
   assess(without?: readonly PeerId[], recordsForecast?: boolean): Promise<Safety>
   /** The forecast of the last completed repair. */
   forecast(): Forecast | undefined
@@ -150,7 +149,7 @@ function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonl
   const bytes = tally.short.reduce((sum, one) => sum + one.bytes, 0)
   const lacking = shortBy(tally)
   const counted = verdictOf(lacking, wanted)
-  // Some slots may only be reported by a member that does not answer.
+  // Some slots may only be reported by a node that does not answer.
   const verdict = counted === 'healthy' && silent.length > 0 ? 'under-replicated' : counted
   // Every holder reports its own unconfirmed blocks, so their sum is not shown.
   const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'

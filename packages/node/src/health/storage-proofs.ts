@@ -38,7 +38,7 @@ interface Tally extends Pick<ProofResult, 'byProofs' | 'blocks' | 'bytes' | 'unr
   holders: Map<PeerId, ProofCount>
 }
 
-/** Asks all members that must hold a block of the DAG, this node included. @throws the signal's reason */
+/** Challenges every holder of the DAG's blocks, this node included. @throws the signal's reason */
 export async function proofOf(
   shell: StorageProofsDeps,
   root: CID,

@@ -118,7 +118,7 @@ safety(
       const { verdict, reason, byCopies } = await node.status()
       return [verdict, reason, ...byCopies].join()
     }
-    const all = 'healthy,every block has 3 copies, but for 3 that were put with fewer,0,0,0,5'
+    const all = 'healthy,every block has 3 copies, except 3 that were stored with fewer,0,0,0,5'
     for (const node of net.nodes) await eventually(async () => (await reported(node)) === all, 'as it is')
     const without = net.nodes.map(({ id }) => `node:${id}`).slice(0, 2)
     assert.match((await net.at(2).status({ without })).reason, /fewer than 3|no copy left/)

@@ -33,7 +33,7 @@ export async function loadLossImpact(): Promise<void> {
       impacts.set(id, lossOf(whatIf))
     }
     losses.value = impacts
-    cachedKey = isSettled ? key : 'to be asked again'
+    cachedKey = isSettled ? key : 'unsettled'
   } catch {
     losses.value = new Map() // polling reports the silent node, and the query is retried later
   } finally {

@@ -18,7 +18,6 @@ export interface SharedFile {
 export interface SharedFolder {
   title: string
   files: SharedFile[]
-  /** Whether the list is truncated. */
   isTruncated: boolean
   /** The whole file. @throws CairnError */
   read(file: SharedFile, onBytes: (done: number) => void): Promise<Blob>

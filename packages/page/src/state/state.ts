@@ -25,7 +25,6 @@ export const connectionError = signal<{ sinceMs: number; text: string; needsToke
   undefined
 )
 
-/** The reason why a sign-in link failed. */
 export const signInError = signal('')
 
 export const rate = computed(() => rateOf(repairHistory.value))

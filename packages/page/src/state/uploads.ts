@@ -11,7 +11,6 @@ export interface Upload {
   name: string
   bytes: number
   total: number
-  /** The location of the stored upload. */
   stored?: { route: Route; replicas: number; wanted: number }
   error?: string
 }

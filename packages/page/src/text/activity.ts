@@ -46,7 +46,7 @@ export function memberLines(before: readonly Member[], now: readonly Member[], a
     if (was === state || (was === undefined && state !== 'alive')) return []
     const { tone, text } = STATES[state]
     return [
-      { atMs, tone, text: `${name} ${was === 'suspect' && state === 'alive' ? 'answers again' : text}.` }
+      { atMs, tone, text: `${name} ${was === 'suspect' && state === 'alive' ? 'is responding again' : text}.` }
     ]
   })
 }

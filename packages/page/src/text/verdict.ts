@@ -66,10 +66,7 @@ function toneOf(status: StatusFields): HealthSummary['tone'] {
   return isStuck ? 'warn' : TONES[status.verdict]
 }
 
-/**
- * Whether a repair is under way. Without a time nobody can take the blocks yet, and the reason says what they
- * wait for.
- */
+/** Without an ETA no node can accept the blocks yet, and the reason says why. */
 function isRepairing({ repairing, etaSeconds }: Pick<StatusFields, 'repairing' | 'etaSeconds'>): boolean {
   return repairing.blocks > 0 && etaSeconds !== undefined
 }

@@ -37,7 +37,7 @@ export function Browse({ at }: { at: Route }) {
     )
     return () => controller.abort()
   }, [reader, `${root}`, hash])
-  // Content that was read for the previous place is not shown here.
+  // Content that was read for the previous route is not shown here.
   const { content, error, isLocked = false } = read?.of === hash ? read : {}
   const encrypted = isLocked || isEncrypted(content?.entries.map(({ name }) => name) ?? [])
   const named = encrypted ? namedAt(at) : undefined

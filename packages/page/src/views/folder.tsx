@@ -13,7 +13,7 @@ import { below, hashOf, type Route, titleOf } from '../text/route.ts'
 import { useLoaded } from './action.tsx'
 import { FolderActions } from './folder-actions.tsx'
 
-/** Larger pictures are drawn only when they are opened. */
+/** Larger images are drawn only when they are opened. */
 const TILE_BYTES_MAX = 12_000_000
 
 const ORDERS: Record<string, (a: Entry, b: Entry) => number> = {

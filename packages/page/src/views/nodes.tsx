@@ -80,7 +80,7 @@ function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
     ...(usage?.readOnly ? ['disk is read-only'] : []),
     ...(peer.version === '' ? [] : [`v${peer.version}`])
   ]
-  // The answers hold only while the network is whole.
+  // The what-if results are valid only while the network is healthy.
   const isHealthy = status.value?.verdict === 'healthy'
   const loss = state === 'alive' && isHealthy ? losses.value.get(peer.id) : undefined
   return (

@@ -4,14 +4,14 @@ import { HISTORY_MS, type Point } from '../text/repair-history.ts'
 
 const WIDTH = 600
 const HEIGHT = 64
-/** Seconds in sight at least, so that a short repair is not drawn as a long one. */
+/** Minimum time span, so that a short repair is not drawn as a long one. */
 const SPAN_MS_MIN = 60_000
 
 export function RepairChart({ history, rate }: { history: readonly Point[]; rate: number }) {
   const peak = Math.max(0, ...history.map(({ bytes }) => bytes))
   const [first, last] = [history.find(({ bytes }) => bytes > 0), history.at(-1)]
   if (first === undefined || last === undefined) return null
-  if (history.every(({ bytes }) => bytes === peak)) return null // nothing moves: the verdict says it all
+  if (history.every(({ bytes }) => bytes === peak)) return null // a flat line adds nothing
   const span = Math.min(HISTORY_MS, Math.max(SPAN_MS_MIN, last.atMs - first.atMs + 5_000))
   const x = (atMs: number): number => WIDTH - (WIDTH * (last.atMs - atMs)) / span
   const y = (bytes: number): number => HEIGHT - (HEIGHT - 4) * (bytes / peak)

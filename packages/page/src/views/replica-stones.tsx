@@ -1,6 +1,5 @@
 /** Replica indicator: one stone per wanted copy, solid if every block has that copy. */
 
-/** The most stones that are drawn. */
 const STONES_MAX = 5
 const WIDTH = 200
 const GROUND = 172

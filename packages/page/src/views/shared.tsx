@@ -5,9 +5,9 @@ import type { SharedFile, SharedFolder } from '../state/shared.ts'
 import { type Kind, kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 
-/** A page or a script is never shown, only saved. */
+/** HTML and scripts are never previewed, only saved. */
 const PREVIEWED_KINDS: readonly Kind[] = ['image', 'video', 'audio']
-/** A browser has begun to save by then. */
+/** Lifetime of a download's object URL. A browser has begun to save by then. */
 const SAVING_MS = 60_000
 
 export function Shared({ folder }: { folder: SharedFolder }) {
@@ -29,7 +29,6 @@ export function Shared({ folder }: { folder: SharedFolder }) {
   )
 }
 
-/** @param why it can't be opened, with what to do if that is known */
 export function LinkError({ error }: { error: Error & { hint?: string } }) {
   return (
     <section class="panel names" role="alert">

@@ -8,7 +8,7 @@ import { printable } from '../text/printable.ts'
 import { hashOf } from '../text/route.ts'
 import { CopyLink } from './links.tsx'
 
-/** Stands round what files can be dropped on. `into`: a name that gets them as its new version. */
+/** @param into a name whose content the dropped files replace */
 export function DropZone({ into, children }: { into?: string; children: ComponentChildren }) {
   const [isOver, setOver] = useState(false)
   const onDrop = async (event: DragEvent): Promise<void> => {
@@ -77,7 +77,7 @@ function Chooser({
   )
 }
 
-/** All that is shown to a token that may put and not read. */
+/** For a token that allows uploads but no reads. */
 export function UploadOnlyPage() {
   return (
     <section class="panel gate">

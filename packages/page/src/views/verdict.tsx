@@ -21,7 +21,7 @@ export function Verdict() {
     <section class={`verdict ${tone} ${isStale ? 'stale' : ''}`}>
       <Stones copies={copies} wanted={wanted} />
       <div>
-        {/* read out as it changes: a loss, and its end */}
+        {/* screen readers announce each change */}
         <div role="status">
           <h1>{title}</h1>
           <p class="why">

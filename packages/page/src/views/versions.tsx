@@ -28,7 +28,7 @@ interface Version {
   bytes?: number | undefined
 }
 
-/** The versions that its record tells of, and those that puts and backups pinned. */
+/** The states in the name's history, and those that puts and backups pinned. */
 function pastOf(named: NameEntry): Version[] {
   const { ref, name } = named
   if (ref === undefined) return []

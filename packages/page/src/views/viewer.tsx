@@ -9,7 +9,6 @@ import { useLoaded } from './action.tsx'
 import { useLink } from './folder.tsx'
 import { PhotoNav } from './photo-nav.tsx'
 
-/** How much of a text is shown, bytes. */
 const TEXT_BYTES_MAX = 100_000
 
 export function Viewer({ at, content }: { at: Route; content: Content }) {
