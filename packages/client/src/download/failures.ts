@@ -1,7 +1,7 @@
 /** Classification of failed block requests, and the choice of where to retry each missing block. */
 import { CairnError } from '@cairn/core'
 import { AVOID_MS, type NodeAt } from '../nodes/nodes.ts'
-import { reasonOf, waitAfter } from '../nodes/responses.ts'
+import { reasonOf, retryDelayOf } from '../nodes/responses.ts'
 import type { Source } from './direct.ts'
 import type { PendingBlock, Queue } from './pending-blocks.ts'
 
@@ -56,7 +56,8 @@ export function requeue(
   }: { source: Source; failure: Failure; undelivered: PendingBlock[] }
 ): void {
   const isPerBlock = type === 'refused' && PER_BLOCK_CODES.has(error.code)
-  if (type === 'refused' && error.code === 'BUSY') source.restUntilMs = performance.now() + waitAfter(error)
+  if (type === 'refused' && error.code === 'BUSY')
+    source.restUntilMs = performance.now() + retryDelayOf(error)
   else if (!isPerBlock) {
     source.restUntilMs = performance.now() + source.restMs
     source.restMs = Math.min(AVOID_MS, 2 * source.restMs)
@@ -83,7 +84,7 @@ export function recordFailure(
     undelivered.every((pending) => pending.busy < BUSY_RETRIES_MAX)
   if (busy) {
     for (const pending of undelivered) pending.busy++
-    queue.backoffUntilMs.set(node, performance.now() + waitAfter(error))
+    queue.backoffUntilMs.set(node, performance.now() + retryDelayOf(error))
   } else {
     const isPerBlock = type === 'refused' && PER_BLOCK_CODES.has(error.code)
     if (!isPerBlock) queue.nodes.avoid(node)

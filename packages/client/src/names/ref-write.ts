@@ -27,7 +27,7 @@ import {
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { toPeers } from '../nodes/json.ts'
-import { allFailed, elsewhere, jsonPost, type NodeAt } from '../nodes/nodes.ts'
+import { allFailed, jsonPost, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
 import { votersAmong } from '../nodes/placement.ts'
 import type { NodeInfo } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
@@ -141,7 +141,7 @@ async function runStep(
     return onRefWriter(writer, { type: 'updated', outcome })
   } catch (error) {
     signal?.throwIfAborted()
-    if (!CairnError.is(error) || !elsewhere(error)) throw error
+    if (!CairnError.is(error) || !shouldFailOver(error)) throw error
     write.failures.set(node, error)
     const awaitsConfirmation =
       write.unconfirmedSinceMs !== undefined &&

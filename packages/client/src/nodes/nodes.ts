@@ -107,7 +107,7 @@ const FAILOVER_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'BAD_CAR'
 ])
 
-export function elsewhere(error: CairnError): boolean {
+export function shouldFailOver(error: CairnError): boolean {
   return FAILOVER_CODES.has(error.code)
 }
 
@@ -214,7 +214,7 @@ export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>)
     try {
       return await ask(node)
     } catch (error) {
-      if (!CairnError.is(error) || !elsewhere(error)) throw error
+      if (!CairnError.is(error) || !shouldFailOver(error)) throw error
       nodes.avoid(node)
       failures.push({ node, error })
     }

@@ -29,7 +29,7 @@ export interface RawResponse {
 const retryDelays = new WeakMap<CairnError, number>()
 
 /** In ms. */
-export function waitAfter(error: CairnError): number {
+export function retryDelayOf(error: CairnError): number {
   return retryDelays.get(error) ?? BUSY_MS
 }
 

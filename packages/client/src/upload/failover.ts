@@ -3,8 +3,8 @@
  * time.
  */
 import { CairnError } from '@cairn/core'
-import { allFailed, elsewhere, type NodeAt } from '../nodes/nodes.ts'
-import { waitAfter } from '../nodes/responses.ts'
+import { allFailed, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
+import { retryDelayOf } from '../nodes/responses.ts'
 import { wait } from '../nodes/wait.ts'
 import type { Upload } from './state.ts'
 
@@ -33,12 +33,12 @@ export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Pr
       return await work(node)
     } catch (error) {
       upload.signal.throwIfAborted()
-      if (!CairnError.is(error) || !elsewhere(error)) throw error
+      if (!CairnError.is(error) || !shouldFailOver(error)) throw error
       if (error.code === 'BUSY') {
         lastAliveMs = performance.now()
         if (lastAliveMs - startedMs > BUSY_RETRY_MS) throw error
         if (upload.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
-          await wait(waitAfter(error), upload.signal)
+          await wait(retryDelayOf(error), upload.signal)
           continue
         }
       }

@@ -10,13 +10,13 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { peerIdCodec } from '../membership/member.ts'
 import { fromPartition, type Partition } from '../placement/partition.ts'
 
-/** Placement groups per page. Most hold one or two blocks. */
+/** Partitions per page. Most hold one or two blocks. */
 export const PARTITIONS_MAX = 256
 
 export const AT_RISK_MESSAGES = {
-  /** Requests the at-risk keys from placement group `from` onwards. */
+  /** Requests the at-risk keys from partition `from` onwards. */
   'list-at-risk': tagged(34, { token: varint, without: list(peerIdCodec, LIMITS.lossMembers), from: varint }),
-  /** `next` is the cursor of the following page. A placement group with too many keys is truncated. */
+  /** `next` is the cursor of the following page. A partition with too many keys is truncated. */
   'at-risk-page': tagged(35, {
     token: varint,
     keys: list(struct({ key: blockKeyCodec, size: varint, replicas: u8 }), LIMITS.inquiryKeys),
@@ -41,8 +41,8 @@ export interface AtRiskPage {
 }
 
 /**
- * Fills one page from these placement groups.
- * @param after the placement group that follows them
+ * Fills one page from these partitions.
+ * @param after the partition that follows them
  */
 export function pageOf(
   partitions: readonly Partition[],

@@ -33,13 +33,13 @@ export function departureOf(
   { reconciler, holders, isFirst }: DepartureContext,
   silent: ReadonlySet<PeerId>
 ): Departure {
-  const takers = takersIn(holders).filter((id) => id !== reconciler.self)
+  const writable = takersIn(holders).filter((id) => id !== reconciler.self)
   const left: Count = { blocks: 0, bytes: 0 }
   const short: ShortCount[] = []
   for (const [partition, value] of reconciler.mine) {
     if (confirmedHolders({ reconciler, holders }, partition, value, silent) < value.replicas) add(left, value)
-    if (takers.length >= value.replicas) continue
-    const copies = takers.length + fullHolders({ reconciler, holders }, partition, value)
+    if (writable.length >= value.replicas) continue
+    const copies = writable.length + fullHolders({ reconciler, holders }, partition, value)
     if (copies < value.replicas) addShort(short, copies, value)
   }
   const verdict = short.length > 0 && !isFirst ? 'stay' : left.blocks > 0 ? 'wait' : 'go'
@@ -48,7 +48,7 @@ export function departureOf(
 
 type Context = Omit<DepartureContext, 'isFirst'>
 
-/** Number of other counted holders that confirmed a whole placement group. */
+/** Number of other counted holders that confirmed a whole partition. */
 function confirmedHolders(
   { reconciler, holders }: Context,
   partition: Partition,
@@ -62,7 +62,7 @@ function confirmedHolders(
 }
 
 /**
- * Number of holders with full disks that retain the placement group. Once we are leaving, only they know how
+ * Number of holders with full disks that retain the partition. Once we are leaving, only they know how
  * much.
  */
 function fullHolders(

@@ -1,7 +1,7 @@
 /**
- * Replica estimates per place, from anti-entropy state. A replica counts only if its holder has the whole
- * place. One node reports each place: the first holder among those with the most blocks. While a place
- * changes, the holders may disagree on that, so each of them treats it as suspect.
+ * Replica estimates per partition, from anti-entropy state. A replica counts only if its holder has the
+ * complete partition. One node reports each partition: the first holder among those with the most blocks.
+ * While a partition changes, the holders may disagree on that, so each of them treats it as suspect.
  */
 import { recentChangeMs } from '../anti-entropy/recent-writes.ts'
 import type { Reconciler } from '../anti-entropy/state.ts'
@@ -15,12 +15,12 @@ interface LocalPartition {
   value: SlotSummary
   /** The acting holders whose replicas count. */
   acting: readonly PeerId[]
-  /** Undefined if the place has not changed here recently. */
+  /** Undefined if the partition has not changed here recently. */
   changedMs: number | undefined
 }
 
 interface Estimate {
-  /** Under-replicated blocks of the place, and their lowest replica count. */
+  /** Under-replicated blocks of the partition, and their lowest replica count. */
   below: number
   copies: number
   /** Anti-entropy has not confirmed that the holders have the blocks. Only their stores can tell. */
@@ -31,7 +31,7 @@ interface Estimate {
 
 export interface PartitionReport extends LocalPartition, Estimate {}
 
-/** The places that this node reports, as if the nodes in `without` were lost. */
+/** The partitions that this node reports, as if the nodes in `without` were lost. */
 export function* reportedPartitions(
   { reconciler: state, holders }: { reconciler: Reconciler; holders: Holders },
   without: ReadonlySet<PeerId>,
@@ -53,7 +53,7 @@ export function* reportedPartitions(
   }
 }
 
-/** Places that differ from a peer's, or have changed since the last comparison. Usually few. */
+/** Partitions that differ from a peer's, or have changed since the last comparison. Usually few. */
 function doubtfulPartitions({ peers }: Reconciler): Set<Partition> {
   const partitions = new Set<Partition>()
   for (const { differing, changed } of peers.values()) {
@@ -78,7 +78,7 @@ function ofInSync(
   return { below: copies < replicas ? blocks : 0, copies, isSuspect: false, role: 'reporter' }
 }
 
-/** Surplus replicas are reported only if no holder is known to have any block of the place. */
+/** Surplus replicas are reported only if no holder is known to have any block of the partition. */
 function ofSurplus(
   state: Reconciler,
   { partition, value: { blocks, replicas }, acting, changedMs }: LocalPartition,
@@ -117,12 +117,12 @@ function ofDiverged(
   return { below, copies, isSuspect, role: isDuplicate ? 'duplicate' : 'reporter' }
 }
 
-/** Whether the peer matched us for this place in the last anti-entropy round. */
+/** Whether the peer matched us for this partition in the last anti-entropy round. */
 export function isInSync(state: Reconciler, id: PeerId, partition: Partition): boolean {
   return state.peers.get(id)?.differing.has(partition) === false
 }
 
-/** A peer's block count for a place: ours if in sync, else the count it reported, else 0. */
+/** A peer's block count for a partition: ours if in sync, else the count it reported, else 0. */
 function blocksAt(state: Reconciler, id: PeerId, partition: Partition, ours: number): number {
   if (isInSync(state, id, partition)) return ours
   return state.peers.get(id)?.differing.get(partition)?.blocks ?? 0

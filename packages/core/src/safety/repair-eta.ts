@@ -15,7 +15,7 @@ export interface RepairBacklog {
   /** Total repair throughput, bytes per second; 0 before the first block arrives. */
   rate: number
   /** Nodes that accept new replicas. */
-  able: number
+  writableNodes: number
   /** Delay before repair may begin, ms. */
   waitMs: number
   /** Time for anti-entropy before the first block and after the last, ms. */
@@ -23,10 +23,10 @@ export interface RepairBacklog {
 }
 
 /** Milliseconds until the backlog is repaired. */
-export function etaOf({ blocks, bytes, rate, able, waitMs, compareMs }: RepairBacklog): number {
+export function etaOf({ blocks, bytes, rate, writableNodes, waitMs, compareMs }: RepairBacklog): number {
   if (blocks === 0) return 0
   if (rate > 0) return Math.ceil(waitMs + compareMs / 2 + (1_000 * bytes) / rate)
-  const byteMs = bytes / (ASSUMED_BYTES_PER_MS * Math.max(1, able))
-  const blockMs = blocks / (ASSUMED_BLOCKS_PER_MS * Math.max(1, able))
+  const byteMs = bytes / (ASSUMED_BYTES_PER_MS * Math.max(1, writableNodes))
+  const blockMs = blocks / (ASSUMED_BLOCKS_PER_MS * Math.max(1, writableNodes))
   return Math.ceil(waitMs + compareMs + Math.max(byteMs, blockMs))
 }

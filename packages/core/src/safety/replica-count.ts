@@ -1,6 +1,6 @@
 /**
- * Replica counts of the network. Each node tallies the places that it reports (`place-reports.ts`), so the
- * nodes' tallies add up. A tally is a pessimistic estimate, unless a recount supplies a sample of the stores.
+ * Replica counts of the network. Each node tallies the partitions that it reports, so the nodes' tallies add
+ * up. A tally is a pessimistic estimate, unless a recount supplies a sample of the stores.
  */
 
 import { roundWaitMs } from '../anti-entropy/scheduler.ts'
@@ -57,9 +57,9 @@ export interface SampledBlock {
 
 /** The result of a recount. */
 export interface Sample {
-  /** For each place that was read, the claimed blocks that this node reports. */
+  /** For each partition that was read, the claimed blocks that this node reports. */
   readonly partitions: ReadonlyMap<Partition, readonly SampledBlock[]>
-  /** The fewest replicas to assume for the other suspect places. Infinite if they are sound. */
+  /** The fewest replicas to assume for the other suspect partitions. Infinite if they are sound. */
   readonly copiesMin: number
 }
 
@@ -70,12 +70,12 @@ export interface TallyOptions {
   sample?: Sample | undefined
 }
 
-const NOBODY: ReadonlySet<PeerId> = new Set()
+const NO_NODES: ReadonlySet<PeerId> = new Set()
 
 /** One entry for each number of copies below the largest N, and one for each N. */
 const COUNTS_MAX = 2 * REPLICAS_MAX + 1
 /** Offset that marks entries of `enough`, which follow `short` on the wire. Greater than any N. */
-const ENOUGH = 128
+const ENOUGH_OFFSET = 128
 
 const count = { blocks: varint, bytes: varint }
 const wireCodec = struct({
@@ -89,22 +89,24 @@ const wireCodec = struct({
 
 export const tallyCodec: Codec<Tally> = {
   write(out, { enough, ...report }) {
-    const behind = enough.map((one) => ({ ...one, copies: ENOUGH + one.copies }))
-    wireCodec.write(out, { ...report, short: [...report.short, ...behind] })
+    const sufficient = enough.map((one) => ({ ...one, copies: ENOUGH_OFFSET + one.copies }))
+    wireCodec.write(out, { ...report, short: [...report.short, ...sufficient] })
   },
   read(from) {
     const report = wireCodec.read(from)
-    const behind = report.short.filter(({ copies }) => copies >= ENOUGH)
-    if (report.short.slice(report.short.length - behind.length).some(({ copies }) => copies < ENOUGH)) {
+    const sufficient = report.short.filter(({ copies }) => copies >= ENOUGH_OFFSET)
+    if (
+      report.short.slice(report.short.length - sufficient.length).some(({ copies }) => copies < ENOUGH_OFFSET)
+    ) {
       throw new CairnError('BAD_MESSAGE', 'malformed message: replica counts are out of order')
     }
-    const enough = behind.map((one) => ({ ...one, copies: one.copies - ENOUGH }))
-    return { ...report, short: report.short.filter(({ copies }) => copies < ENOUGH), enough }
+    const enough = sufficient.map((one) => ({ ...one, copies: one.copies - ENOUGH_OFFSET }))
+    return { ...report, short: report.short.filter(({ copies }) => copies < ENOUGH_OFFSET), enough }
   }
 }
 
 /** This node's share of the network's tally. */
-export function tally(context: TallyContext, { nowMs, without = NOBODY, sample }: TallyOptions): Tally {
+export function tally(context: TallyContext, { nowMs, without = NO_NODES, sample }: TallyOptions): Tally {
   const { holders, fetches } = context
   const total = emptyTally()
   total.wanted = fetches.wants.byKey.size
@@ -135,7 +137,7 @@ function estimated({ value, below, copies }: PartitionReport): ShortCount[] {
   return below === 0 ? [] : [{ copies, ...portion(value, below) }]
 }
 
-/** The under-replicated blocks of a suspect place, according to a sample. */
+/** The under-replicated blocks of a suspect partition, according to a sample. */
 function recounted(report: PartitionReport, sample: Sample, without: ReadonlySet<PeerId>): ShortCount[] {
   const { partition, value, acting, below } = report
   const left = countWithout(acting, without)
@@ -162,7 +164,7 @@ function remainder(all: Count, part: Count): Count {
 }
 
 /**
- * Sorted placement groups in which some blocks would have no holder left. Surplus replicas and mirrors are
+ * Sorted partitions in which some blocks would have no holder left. Surplus replicas and mirrors are
  * not counted; the caller looks them up by key.
  */
 export function atRiskPartitions(context: TallyContext, without: ReadonlySet<PeerId>): Partition[] {
@@ -230,16 +232,16 @@ export function safeInMs(
   config: Pick<Config, 'replicas' | 'settleMs' | 'compareChangedMs' | 'compareIntervalMs'>,
   { short, rate, waitMs }: Tally
 ): number | undefined {
-  const able = takersIn(holders).length
-  const making = { blocks: 0, bytes: 0 }
+  const writableNodes = takersIn(holders).length
+  const backlog = { blocks: 0, bytes: 0 }
   for (const { copies, blocks, bytes } of short) {
     const lacking = Math.max(1, config.replicas - copies)
-    add(making, { blocks: blocks * lacking, bytes: bytes * lacking })
+    add(backlog, { blocks: blocks * lacking, bytes: bytes * lacking })
   }
-  if (making.blocks > 0 && able < config.replicas) return undefined
+  if (backlog.blocks > 0 && writableNodes < config.replicas) return undefined
   const online = onlineMembers(holders).length
   // Each node holds SLOTS * N / nodes slots, and shares each with N - 1 peers.
   const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, online)
   const compareMs = config.settleMs + 2 * roundWaitMs(config, Math.min(online - 1, sharing))
-  return etaOf({ ...making, rate, able, waitMs, compareMs })
+  return etaOf({ ...backlog, rate, writableNodes, waitMs, compareMs })
 }

@@ -108,7 +108,7 @@ export interface SurveyContext {
   others(): readonly PeerId[]
   nowMs: number
   tallyOf(without: readonly PeerId[]): Tally
-  /** Sorted placement groups that would have no holder left. */
+  /** Sorted partitions that would have no holder left. */
   atRiskOf(without: readonly PeerId[]): readonly Partition[]
 }
 

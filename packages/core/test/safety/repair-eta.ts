@@ -47,16 +47,16 @@ eta('sporadic repairs give no rate', () => {
 })
 
 eta('an empty backlog takes no time', () => {
-  const none = { blocks: 0, bytes: 0, rate: 0, able: 3, waitMs: 15_000, compareMs: 4_000 }
+  const none = { blocks: 0, bytes: 0, rate: 0, writableNodes: 3, waitMs: 15_000, compareMs: 4_000 }
   assert.is(etaOf(none), 0)
 })
 
 eta('the ETA uses the measured rate or an assumed one, and the block count for small blocks', () => {
-  const making = { blocks: 10, bytes: 100_000_000, able: 5, waitMs: 1_000, compareMs: 4_000 }
+  const making = { blocks: 10, bytes: 100_000_000, writableNodes: 5, waitMs: 1_000, compareMs: 4_000 }
   assert.is(etaOf({ ...making, rate: 10_000_000 }), 1_000 + 2_000 + 10_000)
   const assumed = etaOf({ ...making, rate: 0 })
   assert.is(assumed, 1_000 + 4_000 + 1_000)
-  assert.ok(etaOf({ ...making, rate: 0, able: 1 }) > assumed)
+  assert.ok(etaOf({ ...making, rate: 0, writableNodes: 1 }) > assumed)
   assert.is(etaOf({ ...making, bytes: 10, blocks: 50_000, rate: 0 }), 5_000 + 10_000)
 })
 

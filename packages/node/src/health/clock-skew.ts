@@ -48,7 +48,8 @@ export function createClockSkewMonitor({ nameOf, log }: Pick<Shell, 'nameOf' | '
       if (warned.get(peer) !== undefined) return
       warned.set(peer, true)
       const direction = aheadMs > 0 ? 'ahead of' : 'behind'
-      const what = `the clock of ${nameOf(peer)} is ${durationText(Math.abs(aheadMs))} ${direction} this machine's`
+      const skew = durationText(Math.abs(aheadMs))
+      const what = `the clock of ${nameOf(peer)} is ${skew} ${direction} this machine's`
       log('warn', `${what}: correct the wrong clock, or data with a lifetime will expire at the wrong time`)
     }
   }

@@ -69,7 +69,8 @@ export function reasonOf(
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${caveat}`
   const writable = takersIn(shell.core.holders).length
   if (writable < wanted) {
-    const cause = `${eligible.length - writable} of ${eligible.length} nodes are full or have no writable disk`
+    const full = eligible.length - writable
+    const cause = `${full} of ${eligible.length} nodes are full or have no writable disk`
     return `${blocks} to copy once there is free space: ${cause}${caveat}`
   }
   const pause = repairPausedFor(shell.core)
@@ -170,7 +171,8 @@ export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): str
     ? ' This node is searching for them on the local network.'
     : ''
   const why = isolationHint(shell, missed)
-  return `no answer from ${namesOf(shell, missed)} for a minute or longer: are they running?${discovery} ${why}`
+  const names = namesOf(shell, missed)
+  return `no answer from ${names} for a minute or longer: are they running?${discovery} ${why}`
 }
 
 function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {

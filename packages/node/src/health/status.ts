@@ -89,7 +89,8 @@ function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
   const lagging = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
   if (lagging.length === 0) return safety
   const verdict = safety.verdict === 'healthy' ? 'under-replicated' : safety.verdict
-  const text = `catching up on names after a restore or damage, and not yet voting: ${namesOf(shell, lagging)}`
+  const names = namesOf(shell, lagging)
+  const text = `catching up on names after a restore or damage, and not yet voting: ${names}`
   return { ...safety, verdict, reason: `${safety.reason}; ${text}` }
 }
 

@@ -45,9 +45,8 @@ export function memberLines(before: readonly Member[], now: readonly Member[], a
     const was = states.get(id)
     if (was === state || (was === undefined && state !== 'alive')) return []
     const { tone, text } = STATES[state]
-    return [
-      { atMs, tone, text: `${name} ${was === 'suspect' && state === 'alive' ? 'is responding again' : text}.` }
-    ]
+    const change = was === 'suspect' && state === 'alive' ? 'is responding again' : text
+    return [{ atMs, tone, text: `${name} ${change}.` }]
   })
 }
 
