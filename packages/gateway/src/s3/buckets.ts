@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings } from '@cairn/blocks'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
 import { allowsBucket } from './actions.ts'
@@ -99,12 +99,7 @@ async function lockNewBucket({ s3: { buckets }, bucket }: S3Request, isNew: bool
       'The bucket exists without object lock. Use PutObjectLockConfiguration.'
     )
   }
-  try {
-    await changeSettings(buckets, bucket, { versioning: 'enabled', objectLock: {} })
-  } catch (error) {
-    if (CairnError.is(error, 'WRONG_VERSION')) await buckets.remove(bucket)
-    throw error
-  }
+  await changeSettings(buckets, bucket, { versioning: 'enabled', objectLock: {} })
 }
 
 /** Returns the bucket's tags. Any region is accepted, because every node serves every bucket. */
