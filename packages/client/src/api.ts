@@ -136,11 +136,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
    */
   get(cid: CID | string, options?: GetOptions): Promise<Got>
   /** Resolves `CID/path` or `name/path` to a CID. @throws BAD_CID, NOT_FOUND */
-  locate(where: CID | string, options?: Signalled): Promise<CID>
+  locate(target: CID | string, options?: Signalled): Promise<CID>
   /** Resolves only the name in `name/path`, and returns the CID or `CID/path`. */
-  place(where: CID | string, options?: Signalled): Promise<CID | string>
+  place(target: CID | string, options?: Signalled): Promise<CID | string>
   /** Resolves a name, a label shown in listings, or a CID. @throws BAD_CID, NOT_FOUND, BAD_REQUEST */
-  meant(where: string, options?: Signalled): Promise<Meant>
+  meant(target: string, options?: Signalled): Promise<Meant>
   /**
    * Fetches one verified block. With `decrypt`, returns the plaintext of an encrypted block. @throws
    * WRONG_SECRET
@@ -232,7 +232,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * Creates a share link for an encrypted file or folder: a CID and a key of its own.
    * @throws BAD_REQUEST if the content is not encrypted
    */
-  share(where: CID | string, options?: ShareOptions): Promise<Shared>
+  share(target: CID | string, options?: ShareOptions): Promise<Shared>
   readonly car: {
     export(cid: CID | string, options?: Signalled): Promise<ReadableStream<Uint8Array>>
     /** Imports a CAR (version 1 or 2) that has a single root. */

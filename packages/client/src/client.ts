@@ -24,11 +24,11 @@ import { createReading, isEncryptedRoot, isStored } from './encryption/decryptin
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { lazyTrash } from './lazy-trash.ts'
-import { shownWith, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
+import { nameDecryptor, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
-import { createPins, keptBy } from './names/pins.ts'
+import { createPins, retainedContent } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
-import { createRefs, isRefWhere } from './names/refs.ts'
+import { createRefs, mayStartWithName } from './names/refs.ts'
 import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
 import { keptBelow } from './names/retained-blocks.ts'
@@ -45,7 +45,7 @@ import { wait } from './nodes/wait.ts'
 import { checkClientOptions, withCheckedBucket, withCheckedOptions } from './options.ts'
 import { createBucket } from './upload/bucket.ts'
 import { type PutDependencies, putCar, putFile, putTree } from './upload/importer.ts'
-import { begun } from './upload/put.ts'
+import { asPut } from './upload/put.ts'
 
 /** Polling interval of `waitFor`, ms. */
 const POLL_MS = 500
@@ -67,12 +67,12 @@ export function createClient(options: ClientOptions): Client {
   const fetch: Fetch = options.fetch ?? trusting ?? ((input, init) => globalThis.fetch(input, init))
   const ownPost = options.fetch === undefined ? postInto(options.sharedMemory === true) : undefined
   const { files, secrets = [], encrypt } = options
-  const isAlone = listed.length === 0 && files !== undefined
-  const known = isAlone ? [{ url: files, token: undefined }] : listed
+  const isGatewayOnly = listed.length === 0 && files !== undefined
+  const known = isGatewayOnly ? [{ url: files, token: undefined }] : listed
   const nodes = createNodes(known, fetch, { post: ownPost, onProgress: options.onProgress })
   const fetchAny = createFetchBlock(nodes, { stallMs, direct: options.direct ?? ownPost !== undefined })
   const fetchBlock =
-    files === undefined ? fetchAny : blocksByUrl(files, fetch, isAlone ? undefined : fetchAny)
+    files === undefined ? fetchAny : blocksByUrl(files, fetch, isGatewayOnly ? undefined : fetchAny)
   const encryption = { secrets, byDefault: encrypt }
   return clientOver({ nodes, fetchBlock, key: options.key, holdOutMs: options.holdOutMs, encryption })
 }
@@ -89,7 +89,7 @@ export interface ClientParts {
   encryption?: Pick<Encryption, 'secrets' | 'byDefault'>
 }
 
-const UNSAID = { secrets: [], byDefault: undefined }
+const NO_ENCRYPTION = { secrets: [], byDefault: undefined }
 
 async function isPublic(nodes: Nodes): Promise<boolean> {
   return toNodeInfo(await nodes.anyJson({ path: '/v1/node' })).network.rules !== undefined
@@ -109,45 +109,45 @@ function memoizeSuccess<T>(ask: () => Promise<T>): () => Promise<T> {
 
 /** Builds a client over any transport. @param own calls that the transport implements itself */
 export function clientOver(
-  { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: encryptionOptions = UNSAID }: ClientParts,
+  { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: encryptionOptions = NO_ENCRYPTION }: ClientParts,
   own: Partial<Client> = {}
 ): Client {
   /** The name of the last read. The next read is probably part of it, so its mirrors are tried too. */
-  let named: string | undefined
-  const fetchBlock: FetchBlock = (cid, request) => fetchAny(cid, { ref: named, ...request })
+  let lastRefName: string | undefined
+  const fetchBlock: FetchBlock = (cid, request) => fetchAny(cid, { ref: lastRefName, ...request })
   const first = nodes.all[0] as NodeAt
   const encryption: Encryption = {
     ...encryptionOptions,
-    isAmongStrangers: memoizeSuccess(() => isPublic(nodes))
+    isPublicNetwork: memoizeSuccess(() => isPublic(nodes))
   }
   const reading = createReading(fetchBlock, encryption.secrets)
 
   const readable = createRefs(nodes, key)
   const refs = withHiddenNames(readable, encryption.secrets)
-  const shown = shownWith(encryption.secrets)
+  const shown = nameDecryptor(encryption.secrets)
   /** Resolves a text that may start with a name to a CID or `CID/path`. */
-  const locate = async (where: CID | string, signal?: AbortSignal): Promise<CID | string> => {
-    if (typeof where !== 'string' || isCidPath(where)) {
-      named = undefined
-      const written = await writtenAt(rootOf(where), pathOf(where), signal)
-      return written === undefined ? where : [rootOf(where), ...written].join('/')
+  const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> => {
+    if (typeof target !== 'string' || isCidPath(target)) {
+      lastRefName = undefined
+      const stored = await storedPath(rootOf(target), pathOf(target), signal)
+      return stored === undefined ? target : [rootOf(target), ...stored].join('/')
     }
-    const { root, path, key, ref } = await resolve(where, signal)
-    named = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
+    const { root, path, key, ref } = await resolve(target, signal)
+    lastRefName = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
     return [root, ...(key === undefined ? path : [key])].join('/')
   }
-  const writtenAt = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
+  const storedPath = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
     storedSpelling(root, path, (cid) => reading.fetchBlock(cid, { signal }))
-  const resolve = async (where: string, signal: AbortSignal | undefined): Promise<Meant> => {
-    const found = isCidPath(where)
-      ? { root: rootOf(where), path: pathOf(where) }
-      : await resolveArgument({ refs, pins }, where, signal)
-    const path = (await writtenAt(found.root, found.path, signal)) ?? found.path
-    const key = keyAsTyped(where, path)
+  const resolve = async (target: string, signal: AbortSignal | undefined): Promise<Meant> => {
+    const found = isCidPath(target)
+      ? { root: rootOf(target), path: pathOf(target) }
+      : await resolveArgument({ refs, pins }, target, signal)
+    const path = (await storedPath(found.root, found.path, signal)) ?? found.path
+    const key = keyAsTyped(target, path)
     return { ...found, path, ...(key === undefined ? {} : { key }) }
   }
-  const cidAt = async (where: CID | string, signal?: AbortSignal) =>
-    reading.stored(await locate(where, signal), signal)
+  const cidAt = async (target: CID | string, signal?: AbortSignal) =>
+    reading.stored(await locate(target, signal), signal)
 
   const pins = createPins(nodes, cidAt, encryption.secrets, reading)
   const retainedVersions = replacedCounts(pins.list)
@@ -165,7 +165,7 @@ export function clientOver(
   const recordsOf = (signal: AbortSignal | undefined, root?: CID): Records => ({
     fetchBlock: reading.fetchBlock,
     signal,
-    pins: () => reading.records(() => keptBy(nodes, refs, signal), root, { signal })
+    pins: () => reading.records(() => retainedContent(nodes, refs, signal), root, { signal })
   })
 
   function status(): Promise<NodeStatus>
@@ -176,11 +176,11 @@ export function clientOver(
     return await statusAt(nodes, await cidAt(cid, signal), signal)
   }
   return withCheckedOptions({
-    put: (source, options = {}) => begun(() => putFile(means, source, options)),
-    putDir: (entries, options = {}) => begun(() => putTree(means, entries, options)),
-    locate: (where, { signal } = {}) => cidAt(where, signal),
-    place: (where, { signal } = {}) => locate(where, signal),
-    meant: (where, { signal } = {}) => resolve(where, signal),
+    put: (source, options = {}) => asPut(() => putFile(means, source, options)),
+    putDir: (entries, options = {}) => asPut(() => putTree(means, entries, options)),
+    locate: (target, { signal } = {}) => cidAt(target, signal),
+    place: (target, { signal } = {}) => locate(target, signal),
+    meant: (target, { signal } = {}) => resolve(target, signal),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reading.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
     done: receiveBuffers.give,
@@ -193,8 +193,8 @@ export function clientOver(
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
         signal?.throwIfAborted()
-        const now = await status(cid, { signal })
-        if (hasCopies(now, replicas)) return now
+        const current = await status(cid, { signal })
+        if (hasCopies(current, replicas)) return current
         await wait(POLL_MS, signal)
       }
     },
@@ -214,8 +214,8 @@ export function clientOver(
     },
     isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reading, parseCid(root), signal),
     spare: (name, now, { signal } = {}) => retainCurrent(means, name, { now, signal }),
-    share: async (where, options = {}) =>
-      (await import('./lazy-calls.ts')).share(means, await locate(where, options.signal), options),
+    share: async (target, options = {}) =>
+      (await import('./lazy-calls.ts')).share(means, await locate(target, options.signal), options),
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
@@ -223,7 +223,7 @@ export function clientOver(
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },
-      import: (source, options = {}) => begun(() => putCar(means, source, options))
+      import: (source, options = {}) => asPut(() => putCar(means, source, options))
     },
     async link(cid, { signal } = {}) {
       const path = `/v1/content/${await cidAt(cid, signal)}`
@@ -247,28 +247,28 @@ async function statusAt(nodes: Nodes, cid: CID, signal: AbortSignal | undefined)
 interface Contents {
   nodes: Nodes
   fetchBlock: FetchBlock
-  locate(where: CID | string, signal?: AbortSignal): Promise<CID | string>
+  locate(target: CID | string, signal?: AbortSignal): Promise<CID | string>
   recordsOf(signal: AbortSignal | undefined, root?: CID): Records
 }
 
-function contentCalls({ nodes, fetchBlock, locate: partitionOf, recordsOf }: Contents) {
+function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Contents) {
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   return {
-    get: async (cid, options) => getFile(fetchBlock, await partitionOf(cid, options?.signal), options),
+    get: async (cid, options) => getFile(fetchBlock, await resolveName(cid, options?.signal), options),
     walk: (cid, { signal } = {}) =>
       listOf(async function* () {
-        yield* walkFrom(fetchBlock, await partitionOf(cid, signal), signal)
+        yield* walkFrom(fetchBlock, await resolveName(cid, signal), signal)
       }),
     async *getTree(cid, options = {}) {
-      yield* treeFrom(fetchBlock, await partitionOf(cid, options.signal), options)
+      yield* treeFrom(fetchBlock, await resolveName(cid, options.signal), options)
     },
     ls: (cid, { signal } = {}) =>
       listOf(async function* () {
-        const at = await locate(fetchBlock, await partitionOf(cid, signal), signal)
+        const at = await locate(fetchBlock, await resolveName(cid, signal), signal)
         yield* readDirectory(at, blockOf(signal))
       }),
-    async stat(named, { signal } = {}) {
-      const where = await partitionOf(named, signal)
+    async stat(target, { signal } = {}) {
+      const where = await resolveName(target, signal)
       const root = rootOf(where)
       const cid = await locate(fetchBlock, where, signal)
       const { type, size } = await statOf(cid, blockOf(signal))
@@ -278,9 +278,9 @@ function contentCalls({ nodes, fetchBlock, locate: partitionOf, recordsOf }: Con
       const kept = type === 'file' ? await digestsByCid(recordsOf(signal, root), [cid], root) : undefined
       return { cid, type, size, digests: kept?.get(`${cid}`) ?? {}, status }
     },
-    digests: (named, { signal } = {}) =>
+    digests: (target, { signal } = {}) =>
       listOf(async function* () {
-        const where = await partitionOf(named, signal)
+        const where = await resolveName(target, signal)
         const { withDigests } = await import('./lazy-calls.ts')
         const root = rootOf(where)
         yield* withDigests(recordsOf(signal, root), root, walkFrom(fetchBlock, where, signal))
@@ -294,7 +294,7 @@ function contentCalls({ nodes, fetchBlock, locate: partitionOf, recordsOf }: Con
 }
 
 /** Calls about the nodes themselves, rather than their data. */
-function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWith>) {
+function nodeCalls(nodes: Nodes, first: NodeAt, decryptName: ReturnType<typeof nameDecryptor>) {
   return {
     node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),
     peers: () => listOfAll(async () => toPeers(await nodes.anyJson({ path: '/v1/peers' }))),
@@ -309,7 +309,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
       return first.url + toText(reply, 'path')
     },
     safetyWithout: async (lose, { signal } = {}) =>
-      withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), shown),
+      withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), decryptName),
     ...adminCalls(nodes, first),
     ...admissionCalls(nodes, first),
     prove: async (cid, options = {}) =>
@@ -323,7 +323,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
       (await import('./lazy-calls.ts')).scrubNetwork(nodes, first, options),
     async usage({ signal } = {}) {
       const report = toUsage(await nodes.anyJson({ path: '/v1/usage', signal }))
-      return { ...report, names: await Promise.all(report.names.map(shown)) }
+      return { ...report, names: await Promise.all(report.names.map(decryptName)) }
     },
     gc: async ({ now = false, signal } = {}) =>
       toGcResult(await nodes.json(first, { method: now ? 'POST' : 'GET', path: '/v1/gc', signal })),
@@ -334,12 +334,12 @@ function nodeCalls(nodes: Nodes, first: NodeAt, shown: ReturnType<typeof shownWi
   } satisfies Partial<Client>
 }
 
-function isCidPath(where: string): boolean {
+function isCidPath(target: string): boolean {
   try {
-    rootOf(where)
+    rootOf(target)
     return true
   } catch (error) {
-    if (CairnError.is(error, 'BAD_CID') && isRefWhere(where)) return false
+    if (CairnError.is(error, 'BAD_CID') && mayStartWithName(target)) return false
     throw error
   }
 }
@@ -347,12 +347,12 @@ function isCidPath(where: string): boolean {
 const SCHEME = /^(ipfs:\/\/|\/ipfs\/)/
 
 /** The CID before the path. */
-function rootOf(where: CID | string): CID {
-  return parseCid(typeof where === 'string' ? (where.replace(SCHEME, '').split('/')[0] ?? '') : where)
+function rootOf(target: CID | string): CID {
+  return parseCid(typeof target === 'string' ? (target.replace(SCHEME, '').split('/')[0] ?? '') : target)
 }
 
-function pathOf(where: CID | string): string[] {
-  const [, ...path] = `${where}`.replace(SCHEME, '').split('/')
+function pathOf(target: CID | string): string[] {
+  const [, ...path] = `${target}`.replace(SCHEME, '').split('/')
   return path.filter((name) => name !== '')
 }
 

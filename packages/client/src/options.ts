@@ -12,8 +12,10 @@ import type { PutOptions } from './upload/importer.ts'
 /** Requires every option of a type, so that none can be forgotten here. */
 type Known<T> = Readonly<Record<keyof T, true>>
 /** The position of a call's options argument, and its known keys. */
-type Takes = readonly [position: number, known: Readonly<Record<string, true>>]
-type Calls<T> = { readonly [K in keyof T]?: T[K] extends (...args: never[]) => unknown ? Takes : Calls<T[K]> }
+type OptionsSpec = readonly [position: number, known: Readonly<Record<string, true>>]
+type Calls<T> = {
+  readonly [K in keyof T]?: T[K] extends (...args: never[]) => unknown ? OptionsSpec : Calls<T[K]>
+}
 
 const SIGNAL: Known<Signalled> = { signal: true }
 const CLIENT: Known<ClientOptions> = {
@@ -164,13 +166,13 @@ const CALLS: Calls<Client> = {
   leave: [0, { ...WATCHED, force: true }]
 }
 
-const UNLESS = { ifMatch: true, ifNoneMatch: true } as const
+const PRECONDITIONS = { ifMatch: true, ifNoneMatch: true } as const
 const BUCKET: Calls<Bucket> = {
   create: [0, { ...SIGNAL, encrypt: true }],
-  put: [2, { ...SIGNAL, ...UNLESS, replicas: true, ack: true, type: true }],
+  put: [2, { ...SIGNAL, ...PRECONDITIONS, replicas: true, ack: true, type: true }],
   get: [1, GET],
   info: [1, SIGNAL],
-  rm: [1, { ...SIGNAL, ...UNLESS }],
+  rm: [1, { ...SIGNAL, ...PRECONDITIONS }],
   list: [0, { ...SIGNAL, prefix: true }],
   usage: [0, SIGNAL],
   setQuota: [1, SIGNAL]
@@ -193,11 +195,11 @@ export function withCheckedBucket(bucket: Bucket): Bucket {
 
 function checked(parts: object, calls: Calls<object>, name: string): object {
   const entries = Object.entries(parts).map(([key, part]: [string, unknown]) => {
-    const takes = (calls as Record<string, Takes | Calls<object>>)[key]
+    const spec = (calls as Record<string, OptionsSpec | Calls<object>>)[key]
     const path = `${name}.${key}`
-    if (takes === undefined) return [key, part]
-    if (typeof part !== 'function') return [key, checked(part as object, takes as Calls<object>, path)]
-    const [position, known] = takes as Takes
+    if (spec === undefined) return [key, part]
+    if (typeof part !== 'function') return [key, checked(part as object, spec as Calls<object>, path)]
+    const [position, known] = spec as OptionsSpec
     const call = (...args: unknown[]): unknown => {
       const error = wrongOption(path, args[position], known)
       return error === undefined ? part(...args) : failed(error)
@@ -207,15 +209,16 @@ function checked(parts: object, calls: Calls<object>, name: string): object {
   return Object.fromEntries(entries)
 }
 
-function wrongOption(call: string, args: unknown, known: Takes[1]): TypeError | undefined {
+function wrongOption(call: string, args: unknown, known: OptionsSpec[1]): TypeError | undefined {
   if (args === undefined) return undefined
   if (typeof args !== 'object' || args === null)
     return new TypeError(`the options of ${call} must be an object`)
   const names = Object.keys(known)
   const wrong = Object.entries(args).find(([key, value]) => value !== undefined && !names.includes(key))
   if (wrong === undefined) return undefined
-  const near = nearest(wrong[0], names)
-  const hint = near === undefined ? `known options are ${names.join(', ')}` : `did you mean ${near}?`
+  const suggestion = nearest(wrong[0], names)
+  const hint =
+    suggestion === undefined ? `known options are ${names.join(', ')}` : `did you mean ${suggestion}?`
   return new TypeError(`${call} has no option ${wrong[0]}: ${hint}`)
 }
 

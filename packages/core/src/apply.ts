@@ -8,7 +8,7 @@ import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.t
 import { invalidateCoverage, onRepaired, onSummaries, reconcileRestart } from './anti-entropy/reconciler.ts'
 import { onAuditListed } from './audits/auditor.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
-import { recordGone, recordStored } from './audits/prover.ts'
+import { recordRemoved, recordStored } from './audits/prover.ts'
 import { slotOf } from './base/block.ts'
 import { onStoreAnswer } from './base/store-requests.ts'
 import { cancelDeletion, isGcEvent, onGcEvent, onLost } from './gc/gc.ts'
@@ -26,7 +26,7 @@ import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
-import { onFetchEnd, onFetched, unread, unwant, want } from './transfer/fetch.ts'
+import { cancelRead, onFetchEnd, onFetched, unwant, want } from './transfer/fetch.ts'
 import { recordServed } from './transfer/repair-throttle.ts'
 import { cancelPut, onAnswered, onSendEnd, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
@@ -37,7 +37,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
   const { holders, writes, fetches, reconciler, surveys } = core
   if (isGcEvent(event)) {
     if (event.type === 'gone' || event.type === 'collected')
-      recordGone(core.auditing.holding, event.keys, dataMs)
+      recordRemoved(core.auditing.holding, event.keys, dataMs)
     if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.leaseExpiry, event.keys)
     return onGcEvent(core.gc, core, event, dataMs)
   }
@@ -45,7 +45,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'message':
       return receive(core, event, nowMs, dataMs)
     case 'put':
-      served(core, dataMs)
+      onServed(core, dataMs)
       cancelDeletion(
         core.gc,
         event.entries.map(({ key }) => key)
@@ -58,15 +58,15 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'send-finished':
       return onSendEnd(writes, holders, event, dataMs)
     case 'want':
-      wanted(core, event, dataMs)
+      onWant(core, event, dataMs)
       return []
     case 'served':
-      served(core, dataMs)
+      onServed(core, dataMs)
       return []
     case 'unwant':
-      return unread(fetches, event.key, dataMs)
+      return cancelRead(fetches, event.key, dataMs)
     case 'fetched':
-      return fetched(core, event, dataMs)
+      return onFetchedEvent(core, event, dataMs)
     case 'fetch-finished':
       onFetchEnd(fetches, event, dataMs)
       return []
@@ -99,7 +99,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       onLost(core.gc, event.key)
       invalidateCoverage(reconciler, partitionOf({ slot: slotOf(event.key), replicas: event.replicas }))
       repairLost(fetches, holders, event, dataMs)
-      recordGone(core.auditing.holding, [event.key], dataMs)
+      recordRemoved(core.auditing.holding, [event.key], dataMs)
       recheckMirrors(core.mirrors)
       return []
     case 'reached':
@@ -158,8 +158,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
 }
 
 /** Requests blocks for a reader. Mirrors of the ref are candidates like the holders, by latency. */
-function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
-  served(core, nowMs)
+function onWant(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
+  onServed(core, nowMs)
   if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
   const advertised = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
   const online = advertised.filter(
@@ -172,7 +172,7 @@ function wanted(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' 
   }
 }
 
-function fetched(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: number): CoreAction[] {
+function onFetchedEvent(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: number): CoreAction[] {
   const transfer = core.fetches.transfers.get(event.transfer)
   if (transfer?.purpose === 'repair' && event.outcome === 'held') {
     onRepaired(core.reconciler, event.key)
@@ -185,7 +185,7 @@ function fetched(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: num
 }
 
 /** Records a client's read or write: repair yields to it, and audits resume. */
-function served({ fetches, auditing }: Core, nowMs: number): void {
+function onServed({ fetches, auditing }: Core, nowMs: number): void {
   recordServed(fetches.throttle, nowMs)
   auditing.audits.servedMs = nowMs
 }

@@ -26,14 +26,14 @@ import { applyMember, removeExpiredMembers, vacancyDeadline } from './placement/
 import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
-import { onlineCarriers } from './refs/table.ts'
+import { onlineLearners } from './refs/table.ts'
 import { type Missing, mayList, repairMissing } from './repair.ts'
 import { type Departure, departureOf } from './safety/decommission.ts'
 import { queriesForget, queriesTick } from './safety/fan-out.ts'
 import type { Count } from './safety/replica-count.ts'
 import { answerRecounts, surveysDeadline } from './safety/survey.ts'
 import { isDropped } from './seats/lease-expiry.ts'
-import { forgetMember, meetMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
+import { forgetMember, observeMember, roundsDeadline, roundsTick } from './seats/rounds.ts'
 import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
@@ -53,7 +53,7 @@ export function coreDeadline(core: Core): number {
   return Math.min(membershipDeadline(core.membership), core.dataDueMs + core.stalledMs)
 }
 
-function restDeadline(core: Core): number {
+function otherModulesDeadline(core: Core): number {
   return Math.min(
     vacancyDeadline(core.holders),
     writesDeadline(core.writes),
@@ -73,7 +73,7 @@ function restDeadline(core: Core): number {
 export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreAction[] {
   const actions: CoreAction[] = []
   const dataMs = dataTime(core, nowMs)
-  const touched = scopeOf(core, event)
+  const scope = scopeOf(core, event)
   const emit = (more: readonly Effect[]): void => {
     for (const action of more) {
       if (action.type === 'fetch-blocks') emit(recordRequested(core.auditing.holding, action, dataMs))
@@ -90,9 +90,9 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     }
   }
   emit(apply(core, event, nowMs, dataMs))
-  const isDue = dataMs >= core.restDueMs || touched === 'all' || core.passVersion !== core.holders.version
+  const isDue = dataMs >= core.restDueMs || scope === 'all' || core.passVersion !== core.holders.version
   if (!isDue && !actions.some(({ type }) => type === 'member')) {
-    if (touched === 'comparing' || dataMs >= core.dataDueMs) emit(compareTick(core, dataMs))
+    if (scope === 'comparing' || dataMs >= core.dataDueMs) emit(compareTick(core, dataMs))
     return actions
   }
   if (core.placementRecord !== ownMember(core.membership)) {
@@ -115,13 +115,13 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(queriesTick(core.surveys.open, surveyContext(core, dataMs)))
   emit(refsTick(core.refs, refContext(core, dataMs)))
   emit(mirrorsTick(core.mirrors, mirrorContext(core, dataMs), dataMs))
-  const carriersOf = (id: string) => onlineCarriers(core.refs.table, core.holders, id)
+  const learnersOf = (id: string) => onlineLearners(core.refs.table, core.holders, id)
   emit(
-    directoryTick(core.mirrorDirectory, { self: core.self, mirrors: core.mirrors, carriersOf, nowMs: dataMs })
+    directoryTick(core.mirrorDirectory, { self: core.self, mirrors: core.mirrors, learnersOf, nowMs: dataMs })
   )
   core.passVersion = core.holders.version
   emit(auditTick(core.auditing, core.reconciler, viewOf(core, dataMs)))
-  core.restDueMs = restDeadline(core)
+  core.restDueMs = otherModulesDeadline(core)
   core.dataDueMs = Math.min(core.restDueMs, reconcileDeadline(core.reconciler))
   return actions
 }
@@ -170,7 +170,7 @@ function dataTime(core: Core, nowMs: number): number {
 
 function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[] {
   if (member.id === core.self) return []
-  if (core.rounds !== undefined) meetMember(core.rounds, member, dataMs)
+  if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))
@@ -199,9 +199,9 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
  * repair is not paused.
  */
 export function repairPausedFor(core: Core): { members: number; ms: number } | undefined {
-  const { gone, untilMs } = core.holders.circuitBreaker
+  const { lost, untilMs } = core.holders.circuitBreaker
   const ms = untilMs - (core.steppedMs - core.stalledMs)
-  return ms > 0 ? { members: gone.size, ms } : undefined
+  return ms > 0 ? { members: lost.size, ms } : undefined
 }
 
 /**
@@ -225,5 +225,5 @@ export function pendingHandoff(core: Core): Count {
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
 export function isDeleting({ gc, rounds }: Core, key: BlockKey): boolean {
-  return isBeingReleased(gc, key) || rounds?.leaseExpiry.going.has(key) === true
+  return isBeingReleased(gc, key) || rounds?.leaseExpiry.deleting.has(key) === true
 }

@@ -24,8 +24,8 @@ import type { Core, CoreOptions } from './types.ts'
 const NO_NETWORK = '0'.repeat(2 * NETWORK_ID_BYTES)
 
 /** A witness's dial timeout: this many probe timeouts, with a minimum in ms. */
-const REACH_PROBES = 10
-const REACH_LEAST_MS = 4_000
+const DIAL_TIMEOUT_PROBES = 10
+const DIAL_TIMEOUT_MIN_MS = 4_000
 
 /** @throws RangeError for an invalid configuration, CairnError BAD_CONFIG for invalid node metadata */
 export function createCore(options: CoreOptions, nowMs: number): Core {
@@ -37,8 +37,9 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const membership = createMembership({ ...options, config, isPublic, isVouched: isAttested }, nowMs)
   const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
-  const reachMs = Math.max(REACH_LEAST_MS, REACH_PROBES * config.probeTimeoutMs)
-  const rounds = seats && createRounds(seats, { self: id, random, founds, crypto, reachMs }, nowMs)
+  const dialTimeoutMs = Math.max(DIAL_TIMEOUT_MIN_MS, DIAL_TIMEOUT_PROBES * config.probeTimeoutMs)
+  const rounds =
+    seats && createRounds(seats, { self: id, random, founds, crypto, reachMs: dialTimeoutMs }, nowMs)
   if (founds) membership.persistDueMs = nowMs // otherwise it would have no seat after a restart
   const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [ownRecord], nowMs))
   applyMember(holders, ownRecord, nowMs)

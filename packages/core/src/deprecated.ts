@@ -93,8 +93,8 @@ export type {
   SiblingContext as SiblingScene
 } from './refs/siblings.ts'
 export {
-  /** @deprecated Use `onlineSlotCarriers`. */
-  onlineSlotCarriers as livingSlotCarriers
+  /** @deprecated Use `onlineSlotLearners`. */
+  onlineSlotLearners as livingSlotCarriers
 } from './refs/table.ts'
 export type {
   /** @deprecated Use `AtRiskKey`. */

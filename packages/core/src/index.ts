@@ -248,7 +248,7 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export { checkRefState, isStoredBy, joinStates, onlineSlotCarriers, recordsInState } from './refs/table.ts'
+export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
 export { isConfirmedProblem, type RefProblem, refProblems } from './safety/quorums.ts'

@@ -15,7 +15,7 @@ import { knownRef } from './refs/table.ts'
 import { atRiskPartitions, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyContext } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
-import { keptSeats, restoreSeats } from './seats/receive.ts'
+import { restoreSeats, seatList } from './seats/receive.ts'
 import { ownLeaseMs } from './seats/rounds.ts'
 import type { SeatContext } from './seats/state.ts'
 import type { Core, CoreAction, CoreEvent } from './types.ts'
@@ -25,13 +25,13 @@ const JOIN_WAIT_MS = 30_000
 
 /** The view for ref consensus. */
 export function refContext({ holders, membership, bornMs }: Core, nowMs: number): RefContext {
-  const young = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
+  const isStarting = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
   return {
     holders,
     nowMs,
-    young,
+    isStarting,
     supports: (peer, feature) => hasFeature(membership.table.known.get(peer)?.member.version ?? '', feature),
-    apart: young && onlineMembers(holders).every((id) => id === membership.self)
+    isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
 }
 
@@ -41,14 +41,14 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
  */
 export function membersKnown(core: Core, nowMs: number): number {
   const { online, dead } = core.membership.table
-  return refContext(core, nowMs).young ? Number.POSITIVE_INFINITY : online.length + dead.length
+  return refContext(core, nowMs).isStarting ? Number.POSITIVE_INFINITY : online.length + dead.length
 }
 
 /** The view for mirrors. */
 export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorContext {
   return {
     bestOf: (id) => knownRef(refs.table, id)?.entry.best?.record,
-    isWorth: (id, isOne) => isWorthMirroring(mirrorDirectory, { ref: id, self, isOne }, nowMs)
+    isWorth: (id, isMirror) => isWorthMirroring(mirrorDirectory, { ref: id, self, isMirror }, nowMs)
   }
 }
 
@@ -96,8 +96,8 @@ export function seatContext({ holders, membership, auditing, reconciler }: Core)
     sha256: reconciler.sha256,
     members: () => members(membership),
     memberOf: (id) => membership.table.known.get(id)?.member,
-    near: () => (isSmall(membership) ? undefined : neighboursOf(membership)),
-    isSound(id) {
+    neighbours: () => (isSmall(membership) ? undefined : neighboursOf(membership)),
+    passesAudits(id) {
       const { rounds = 0, silent = 0 } = auditing.audits.records.get(id) ?? {}
       return rounds > 0 || silent < SILENT_MAX
     }
@@ -120,11 +120,11 @@ export function withSeats(
 ): CoreAction {
   if (refs.roster !== undefined) return { ...action, members: withRoster(refs.roster, self, action.members) }
   if (rounds === undefined) return action
-  const seats = new Map(keptSeats(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
-  const away = new Map(absences(rounds.leaseExpiry.leases, nowMs).map((one) => [one.id, one]))
+  const seats = new Map(seatList(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
+  const offline = new Map(absences(rounds.leaseExpiry.leases, nowMs).map((one) => [one.id, one]))
   const known = new Map(action.members.map((one) => [one.id, one]))
-  const members = [...new Set([self, ...known.keys(), ...away.keys()])].map((id): KeptMember => {
-    return { addresses: [], ...known.get(id), ...seats.get(id), ...away.get(id), id }
+  const members = [...new Set([self, ...known.keys(), ...offline.keys()])].map((id): KeptMember => {
+    return { addresses: [], ...known.get(id), ...seats.get(id), ...offline.get(id), id }
   })
   return { ...action, members }
 }
@@ -139,10 +139,10 @@ export function restorePersisted(
   if (directory !== undefined) Object.assign(directory, { hasRoster: true, checked: undefined })
   if (rounds === undefined) return [...members]
   const seats = members.map(({ id, knownMs = 0, range }) => ({ id, knownMs, range }))
-  const away = members.flatMap(({ id, awayMs, tookPartMs = 0 }) => {
+  const offline = members.flatMap(({ id, awayMs, tookPartMs = 0 }) => {
     return awayMs === undefined ? [] : [{ id, awayMs, tookPartMs }]
   })
-  restoreSeats(rounds, { seats, away }, nowMs)
+  restoreSeats(rounds, { seats, offline }, nowMs)
   // Do not dial long-gone members. They are persisted only to count their leases.
   return members.filter(({ id, addresses, awayMs }) => {
     return id !== self && (awayMs === undefined || addresses.length > 0)

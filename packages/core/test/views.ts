@@ -13,13 +13,13 @@ const ownTally = (core: Core, nowMs: number, without: PeerId[] = []) =>
 
 contexts('a node with only a join address waits a limited time before it votes alone', () => {
   const one = newCore()
-  assert.not.ok(refContext(one, 0).apart, 'alone on purpose')
+  assert.not.ok(refContext(one, 0).isIsolated, 'alone on purpose')
   coreStep(one, { type: 'join', addresses: ['/ip4/10.0.0.9/tcp/4001'] }, 0)
-  assert.ok(refContext(one, 0).apart)
-  assert.ok(refContext(one, 29_999).apart)
-  assert.not.ok(refContext(one, 30_000).apart)
+  assert.ok(refContext(one, 0).isIsolated)
+  assert.ok(refContext(one, 29_999).isIsolated)
+  assert.not.ok(refContext(one, 30_000).isIsolated)
   meet(one, 1)
-  assert.not.ok(refContext(one, 0).apart, 'one was met')
+  assert.not.ok(refContext(one, 0).isIsolated, 'one was met')
 })
 
 contexts('audits see a member as alive until its death is reported', () => {

@@ -48,9 +48,9 @@ import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
 import type { Files } from './segments/files.ts'
 import type { FreeSpace } from './segments/free-space.ts'
-import { adopt, type Identity, type Known } from './segments/identity.ts'
+import { adopt, type Identity, type OpenedIdentity } from './segments/identity.ts'
 import type { Position } from './segments/record.ts'
-import { verifyLong } from './segments/verify.ts'
+import { verifyLarge } from './segments/verify.ts'
 
 /** Tombstones per writer call: 80 KB with their proofs, which fits into the smallest store's reserve. */
 const END_OPS = 64
@@ -75,7 +75,7 @@ interface Parts {
   options: DiskOptions
   freeSpace: FreeSpace
   files: Files
-  known: Known
+  known: OpenedIdentity
   recovered: Recovered
   position: Position
 }
@@ -160,7 +160,7 @@ export class DiskStore implements Volume {
     await this.#measure()
     await this.#freeSpace.ballast(performance.now())
     this.#freeSpace.opening = true
-    await this.#background.mend(losses)
+    await this.#background.salvage(losses)
     if (losses.length > 0) await this.#measure()
     if (orphans) await deleteOrphans(this.#catalog, this.#writer)
     this.#freeSpace.opening = false
@@ -191,7 +191,7 @@ export class DiskStore implements Volume {
       this.#reader.lost(damaged)
     }
     try {
-      await this.#files.watchdog.guard(() => this.#order.run(keys, verifyLong(united), submit))
+      await this.#files.watchdog.guard(() => this.#order.run(keys, verifyLarge(united), submit))
     } catch (cause) {
       if (CairnError.is(cause, 'FULL')) this.#background.wake()
       throw this.#noticed(cause)
@@ -219,8 +219,8 @@ export class DiskStore implements Volume {
   }
 
   /** Batched `get`: reads in disk order, and returns results in key order. */
-  async getMany(keys: readonly BlockKey[], asTheyAre = false): Promise<(Uint8Array | undefined)[]> {
-    return this.#call(() => this.#reader.getMany(keys, asTheyAre))
+  async getMany(keys: readonly BlockKey[], unverified = false): Promise<(Uint8Array | undefined)[]> {
+    return this.#call(() => this.#reader.getMany(keys, unverified))
   }
 
   async stat(key: BlockKey): Promise<BlockStat | undefined> {
@@ -293,14 +293,14 @@ export class DiskStore implements Volume {
   async collect(copies: readonly KnownCopy[]): Promise<void> {
     const others = new Set<KnownCopy>()
     await this.#delete(copies.map(({ key, claims }) => ({ type: 'leave', key, claims, others })))
-    if (others.size > 0) await this.#delete(await this.#call(() => this.#reader.collecting([...others])))
+    if (others.size > 0) await this.#delete(await this.#call(() => this.#reader.collectOps([...others])))
   }
 
   async forget(copies: readonly KnownCopy[]): Promise<void> {
     this.#usable()
     const ops: Op[] = []
     for (const { key, claims } of copies) {
-      const op = await this.#call(() => this.#reader.forgotten(key, claims))
+      const op = await this.#call(() => this.#reader.forgetOp(key, claims))
       if (op !== undefined) ops.push(op)
     }
     await this.#delete(ops)
@@ -322,9 +322,9 @@ export class DiskStore implements Volume {
     this.#usable()
     const calls: Promise<void>[] = []
     for (let i = 0; i < ops.length; i += DELETE_OPS) {
-      const some = ops.slice(i, i + DELETE_OPS)
-      const keys = some.map(({ key }) => key)
-      calls.push(this.#order.run(keys, undefined, () => this.#writer.submit(some, true)))
+      const batch = ops.slice(i, i + DELETE_OPS)
+      const keys = batch.map(({ key }) => key)
+      calls.push(this.#order.run(keys, undefined, () => this.#writer.submit(batch, true)))
     }
     await this.#call(() => Promise.all(calls))
     this.#background.wake()

@@ -35,9 +35,9 @@ export function newBlockSet(): BlockSet {
         })
       }
       if ((count + 1) * RECORD_BYTES > records.length) {
-        const more = new Uint8Array(2 * records.length)
-        more.set(records)
-        records = more
+        const grown = new Uint8Array(2 * records.length)
+        grown.set(records)
+        records = grown
       }
       records.set(hash, count * RECORD_BYTES)
       new DataView(records.buffer).setUint32(count * RECORD_BYTES + HASH_BYTES, bytes)

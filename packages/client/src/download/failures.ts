@@ -14,7 +14,11 @@ interface Failure {
   readonly error: CairnError
 }
 
-export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; stalled: boolean }): Failure {
+export function failureOf(
+  node: NodeAt,
+  cause: unknown,
+  at: { hasResponse: boolean; stalled: boolean }
+): Failure {
   if (at.stalled) return { type: 'stalled', error: cause as CairnError }
   if (!CairnError.is(cause)) {
     const error = new CairnError('UNREACHABLE', `lost the connection to ${node.url}: ${reasonOf(cause)}`, {
@@ -22,7 +26,7 @@ export function failureOf(node: NodeAt, cause: unknown, at: { begun: boolean; st
     })
     return { type: 'torn', error }
   }
-  if (!at.begun) {
+  if (!at.hasResponse) {
     const isTransport = cause.code === 'UNREACHABLE' || cause.code === 'BAD_MESSAGE'
     return { type: isTransport ? 'unreachable' : 'refused', error: cause }
   }

@@ -154,7 +154,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   } catch (cause) {
     const undelivered = blocks.slice(delivered)
     if (undelivered.length > 0 && undelivered.every(({ settled }) => settled)) return
-    const failure = failureOf(node, cause, { begun: hasResponse, stalled: guard.signal.aborted })
+    const failure = failureOf(node, cause, { hasResponse, stalled: guard.signal.aborted })
     if (source === undefined) recordFailure(queue, { node, failure, undelivered, delivered })
     else {
       const [bad] = undelivered

@@ -40,12 +40,12 @@ export interface Batch extends Choice {
 }
 
 /** The holders that may serve it directly, whether or not they are at their request limit. */
-export function sourcesFor({ direct }: Queue, requested: PendingBlock, now: number): readonly Source[] {
-  const { slot, failedSources, holders } = requested
+export function sourcesFor({ direct }: Queue, block: PendingBlock, now: number): readonly Source[] {
+  const { slot, failedSources, holders } = block
   if (direct === undefined || slot === undefined) return NO_HOLDERS.all
   if (holders.version !== direct.version)
-    requested.holders = { version: direct.version, all: direct.holdersOf(slot) }
-  const { all } = requested.holders
+    block.holders = { version: direct.version, all: direct.holdersOf(slot) }
+  const { all } = block.holders
   const isUsable = (source: Source): boolean => source.restUntilMs <= now && !failedSources.includes(source)
   return all.every(isUsable) ? all : all.filter(isUsable)
 }
@@ -58,44 +58,42 @@ export function takeBatch(queue: Queue): Batch | undefined {
   const now = performance.now()
   const { perHolder, free } = requestSlots(queue)
   const isBackingOff = (node: NodeAt): boolean => (queue.backoffUntilMs.get(node) ?? 0) > now
-  const nodeFor = (requested: PendingBlock): NodeAt | undefined =>
-    ranked.find((node) => !requested.failures.has(node) && !isBackingOff(node))
-  const choose = (requested: PendingBlock): Choice | undefined => {
-    const sources = sourcesFor(queue, requested, now)
+  const nodeFor = (block: PendingBlock): NodeAt | undefined =>
+    ranked.find((node) => !block.failures.has(node) && !isBackingOff(node))
+  const choose = (block: PendingBlock): Choice | undefined => {
+    const sources = sourcesFor(queue, block, now)
     if (sources.length > 0) return free > 0 ? fastestSource(sources, perHolder) : undefined
     // during discovery, only one request goes through a configured node; the rest waits
-    const max = requested.slot !== undefined && queue.direct?.isDiscovering ? 1 : REQUESTS_MAX
-    const node = queue.requests < max ? nodeFor(requested) : undefined
+    const max = block.slot !== undefined && queue.direct?.isDiscovering ? 1 : REQUESTS_MAX
+    const node = queue.requests < max ? nodeFor(block) : undefined
     return node === undefined ? undefined : { node, source: undefined }
   }
   let chosen: Choice | undefined
-  const at = waiting.findIndex((requested) => {
-    chosen = choose(requested)
+  const at = waiting.findIndex((block) => {
+    chosen = choose(block)
     return chosen !== undefined
   })
   if (chosen === undefined) return undefined
   const { node, source } = chosen
-  const fitsBatch = (requested: PendingBlock): boolean => {
-    const sources = sourcesFor(queue, requested, now)
-    return source === undefined
-      ? sources.length === 0 && nodeFor(requested) === node
-      : sources.includes(source)
+  const fitsBatch = (block: PendingBlock): boolean => {
+    const sources = sourcesFor(queue, block, now)
+    return source === undefined ? sources.length === 0 && nodeFor(block) === node : sources.includes(source)
   }
   const first = waiting[at] as PendingBlock
   const requests = source === undefined ? REQUESTS_MAX - queue.requests : free
   const { min, max } = source === undefined ? nodeBatchLimits(queue, first) : holderBatchLimits(source)
   const size = Math.min(max, Math.max(min, Math.ceil(waiting.length / requests)))
   const { ref } = first
-  const wanted = [first]
+  const batch = [first]
   let end = at
   for (let i = at + 1; i < waiting.length; i++) {
     const next = waiting[i] as PendingBlock
-    if (wanted.length < size && next.ref === ref && fitsBatch(next)) wanted.push(next)
+    if (batch.length < size && next.ref === ref && fitsBatch(next)) batch.push(next)
     else waiting[end++] = next
   }
   waiting.length = end
-  const isLastNode = wanted.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
-  return { node, source, blocks: wanted, isLastNode }
+  const isLastNode = batch.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
+  return { node, source, blocks: batch, isLastNode }
 }
 
 /** Batch size limits for a configured node. */
@@ -136,13 +134,13 @@ function dropSettled(queue: Queue): void {
   const { waiting } = queue
   let end = 0
   for (let i = 0; i < waiting.length; i++) {
-    const requested = waiting[i] as PendingBlock
-    const hasFailedEverywhere = requested.failures.size === queue.nodes.all.length
-    if (hasFailedEverywhere && !requested.settled) {
-      const failures = [...requested.failures].map(([node, error]) => ({ node, error }))
-      fail(queue, requested, allFailed(failures, `no node could serve the block ${requested.cid}`))
+    const block = waiting[i] as PendingBlock
+    const hasFailedEverywhere = block.failures.size === queue.nodes.all.length
+    if (hasFailedEverywhere && !block.settled) {
+      const failures = [...block.failures].map(([node, error]) => ({ node, error }))
+      fail(queue, block, allFailed(failures, `no node could serve the block ${block.cid}`))
     }
-    if (!requested.settled) waiting[end++] = requested
+    if (!block.settled) waiting[end++] = block
   }
   waiting.length = end
 }

@@ -20,7 +20,7 @@ export interface Reading {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
   fetchBlock: FetchBlock
   /** The plaintext CID at a path in an encrypted tree or bucket. Undefined for unencrypted content. */
-  inside(target: CID | string, signal?: AbortSignal): Promise<CID | undefined>
+  plaintextCid(target: CID | string, signal?: AbortSignal): Promise<CID | undefined>
   /** The readable CIDs of an encrypted tree's files, by plaintext CID. Undefined for unencrypted content. */
   files(root: CID, signal?: AbortSignal): Promise<ReadonlyMap<string, CID> | undefined>
   /**
@@ -46,7 +46,7 @@ export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Arr
   )
   return {
     fetchBlock: opener.fetch,
-    async inside(target, signal) {
+    async plaintextCid(target, signal) {
       const cid = await locate(opener.fetch, target, signal)
       if (isEncrypted(cid)) return cid
       const root = folderOf(cid)?.bucket ?? cid
@@ -105,12 +105,12 @@ function checkStored(cid: CID): CID {
 
 /** True for encrypted content, whether or not the client has its key. */
 export async function isEncryptedRoot(
-  reader: Pick<Reading, 'inside'>,
+  reader: Pick<Reading, 'plaintextCid'>,
   root: CID,
   signal: AbortSignal | undefined
 ): Promise<boolean> {
   try {
-    return (await reader.inside(root, signal)) !== undefined
+    return (await reader.plaintextCid(root, signal)) !== undefined
   } catch (error) {
     if (CairnError.is(error, 'WRONG_SECRET')) return true
     throw error

@@ -2,10 +2,10 @@
 import { type Block, CODECS, createSealer, type Sealer, sealLabel } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
-import { below, type Sealing } from './subtree.ts'
+import { type EncryptContext, reuseSubtree } from './subtree.ts'
 
 /** Files that were skipped because they are already stored encrypted. */
-export interface Unread extends Pick<Sealing, 'reading' | 'signal'> {
+export interface Unread extends Pick<EncryptContext, 'reading' | 'signal'> {
   files: ReadonlyMap<string, CID>
 }
 
@@ -31,12 +31,12 @@ export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unrea
 export async function* unreadBelow(
   node: Uint8Array,
   sealer: Sealer,
-  { files, ...how }: Unread
+  { files, ...options }: Unread
 ): AsyncGenerator<UploadBlock, void> {
   for (const { cid, size } of sealer.missing(node)) {
     const file = files.get(`${CID.decode(cid)}`)
     if (file === undefined) throw new RangeError(`the linked block ${CID.decode(cid)} was not uploaded`)
-    for await (const block of below({ sealer, ...how }, { cid: file, start: 0, bytes: size }))
+    for await (const block of reuseSubtree({ sealer, ...options }, { cid: file, start: 0, bytes: size }))
       yield { ...block, fileBytes: 0 }
   }
 }

@@ -8,7 +8,7 @@ export interface Encryption {
   /** Whether puts encrypt by default. Undefined: only in a public network. */
   readonly byDefault: boolean | undefined
   /** Whether the network is public. Called only if nothing else decides. */
-  isAmongStrangers(): Promise<boolean>
+  isPublicNetwork(): Promise<boolean>
 }
 
 /** Resolves with the secret to encrypt with, or undefined for an unencrypted put. */
@@ -25,7 +25,7 @@ export function secretFor(encryption: Encryption, requested = encryption.byDefau
   }
   if (requested === true) return async () => secret
   return async () => {
-    if (!(await encryption.isAmongStrangers())) return undefined
+    if (!(await encryption.isPublicNetwork())) return undefined
     if (secret !== undefined) return secret
     throw new CairnError('BAD_REQUEST', 'anyone could read this: there is no secret to encrypt it with', {
       hint: 'pass one to createClient in `secrets`, and keep it safe; or pass { encrypt: false }'

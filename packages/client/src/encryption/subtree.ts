@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import type { UploadBlock } from '../nodes/upload-blocks.ts'
 import type { Reading } from './decrypting-reader.ts'
 
-export interface Sealing {
+export interface EncryptContext {
   reading: Reading
   sealer: Sealer
   signal: AbortSignal | undefined
@@ -20,8 +20,8 @@ export interface Part {
  * Yields the new blocks for a subtree, and returns the size of its files. Interior nodes are encrypted again,
  * which yields the same blocks.
  */
-export async function* below(
-  context: Sealing,
+export async function* reuseSubtree(
+  context: EncryptContext,
   { cid, start, bytes }: Part
 ): AsyncGenerator<UploadBlock, number> {
   const { reading, sealer, signal } = context
@@ -38,7 +38,7 @@ export async function* below(
       node.type === 'file'
         ? { start: start + size, bytes: node.sizes[i] as number }
         : { start: 0, bytes: link.size }
-    size += yield* below(context, { cid: cidOfLink(link), ...part })
+    size += yield* reuseSubtree(context, { cid: cidOfLink(link), ...part })
   }
   yield* sealer.seal({ cid, bytes: block })
   return size

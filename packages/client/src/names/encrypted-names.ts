@@ -22,7 +22,7 @@ export interface Named {
 /** Decrypts a name for its owner. A plain name is unchanged. */
 export type DecryptName = <T extends Named>(named: T) => Promise<T>
 
-export function shownWith(secrets: readonly Uint8Array[]): DecryptName {
+export function nameDecryptor(secrets: readonly Uint8Array[]): DecryptName {
   return async (named) => {
     for (const secret of secrets) {
       const found = named.kind === 'pin' ? await withLabel(secret, named) : await withName(secret, named)
@@ -70,7 +70,7 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
   const { createInline: _, creator, ...refs } = all
   const [first] = secrets
   if (first === undefined) return all
-  const decryptName = shownWith(secrets)
+  const decryptName = nameDecryptor(secrets)
   /** Returns the encrypted name, and its ref if that exists and was not removed. */
   const find = async (typed: string, options: RefOptions & { latest?: boolean } = {}) => {
     const name = await hideName(first, toRefName(typed))

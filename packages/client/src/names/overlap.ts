@@ -40,12 +40,12 @@ interface NodeLinks {
  * record, which can outweigh small files. @throws CairnError NO_PROVIDER, BAD_DAG
  */
 export async function contentOverlap(
-  { fetchBlock, reading }: { fetchBlock: FetchBlock; reading: Pick<Reading, 'fetchBlock' | 'inside'> },
+  { fetchBlock, reading }: { fetchBlock: FetchBlock; reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'> },
   stored: { before: CID; now: CID },
   signal: AbortSignal | undefined
 ): Promise<Overlap> {
   const plaintextOf = async (root: CID): Promise<CID | undefined> => {
-    const plaintext = await reading.inside(root, signal).catch((error: unknown) => {
+    const plaintext = await reading.plaintextCid(root, signal).catch((error: unknown) => {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error
     })
     return plaintext?.equals(root) === false ? plaintext : undefined // a bucket has no other root inside

@@ -43,12 +43,12 @@ export function createPins(
   nodes: Nodes,
   cidAt: (target: CID | string, signal?: AbortSignal) => Promise<CID>,
   secrets: readonly Uint8Array[],
-  reader: Pick<Reading, 'inside'>
+  reader: Pick<Reading, 'plaintextCid'>
 ): Pins {
   const labels = labelsOf(secrets)
   const isEncrypted = async (root: CID, signal?: AbortSignal): Promise<boolean> => {
     try {
-      return secrets.length > 0 && (await reader.inside(root, signal)) !== undefined
+      return secrets.length > 0 && (await reader.plaintextCid(root, signal)) !== undefined
     } catch (error) {
       if (CairnError.is(error, 'WRONG_SECRET')) return true
       throw error
@@ -126,7 +126,11 @@ export async function* listPins(nodes: Nodes, signal?: AbortSignal): AsyncGenera
 }
 
 /** The content that pins and refs retain, which is searched for digests. */
-export async function* keptBy(nodes: Nodes, refs: Refs, signal?: AbortSignal): AsyncGenerator<Pin, void> {
+export async function* retainedContent(
+  nodes: Nodes,
+  refs: Refs,
+  signal?: AbortSignal
+): AsyncGenerator<Pin, void> {
   yield* listPins(nodes, signal)
   for (const ref of await refs.list({ all: true, signal })) {
     const { name, replicas, lifetimeMs } = ref

@@ -95,25 +95,25 @@ export async function read(
 ): Promise<RefState> {
   const path = `/v1/refs/${owner}/${encodeURIComponent(name)}?${READS_DELTAS}`
   const network = await networkOf(context, signal)
-  const whose = { network, owner, name }
-  const seen = await seenOf(context, whose)
+  const ref = { network, owner, name }
+  const seen = await seenOf(context, ref)
   const isBehind = (found: Ref | undefined): boolean =>
     seen !== undefined && (found === undefined || compareRefs(found, seen) < 0)
-  const ask = (strict: boolean) =>
+  const readFromAny = (strict: boolean) =>
     askAny(context.nodes, async (node) => {
       const request = { path: strict ? `${path}&latest=1` : path, signal }
       const json = (await context.nodes.json(node, request)) as Json
       const known = json.ref as Json | undefined
-      const found = known && (await understood(node, () => stateOf(known, whose)))
-      if (strict && isBehind(found)) throw behind(node, name)
+      const found = known && (await verifyReply(node, () => stateOf(known, ref)))
+      if (strict && isBehind(found)) throw staleNodeError(node, name)
       return found
     })
-  const found = await ask(latest)
+  const found = await readFromAny(latest)
   // A node that is behind this client is asked for a quorum read; after that, other nodes are tried.
-  const now = isBehind(found) ? await ask(true) : found
-  if (now === undefined) throw await noRef(context, { owner, name }, signal)
-  await register(context, { owner, name }, now)
-  return now
+  const current = isBehind(found) ? await readFromAny(true) : found
+  if (current === undefined) throw await noRef(context, { owner, name }, signal)
+  await recordSeen(context, { owner, name }, current)
+  return current
 }
 
 type RefName = Pick<NetworkName, 'owner' | 'name'>
@@ -132,7 +132,7 @@ export async function seenOf(context: RefContext, { owner, name }: RefName): Pro
   return seen.get(id)
 }
 
-export async function register(
+export async function recordSeen(
   context: RefContext,
   { owner, name }: RefName,
   { epoch, sequence }: RefRank
@@ -153,7 +153,7 @@ export async function register(
 export const sha256 = (bytes: Uint8Array): Uint8Array => cidOf(bytes).multihash.digest
 
 /** Parses and verifies a node's answer. @throws BAD_MESSAGE */
-export async function understood<T>(node: NodeAt, read: () => Promise<T>): Promise<T> {
+export async function verifyReply<T>(node: NodeAt, read: () => Promise<T>): Promise<T> {
   try {
     return await read()
   } catch (cause) {
@@ -169,11 +169,11 @@ export async function understood<T>(node: NodeAt, read: () => Promise<T>): Promi
  * Runs a synchronous parser, then verifies all its signatures, which Web Crypto does asynchronously. @throws
  * BAD_MESSAGE
  */
-export async function signed<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>) => T): Promise<T> {
+export async function parseSigned<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>) => T): Promise<T> {
   const checks: Promise<boolean>[] = []
   const verify = (...check: Parameters<typeof verifies>): boolean => checks.push(verifies(...check)) > 0
   const value = read({ sha256, verify })
-  if ((await Promise.all(checks)).every((good) => good)) return value
+  if ((await Promise.all(checks)).every((isValid) => isValid)) return value
   throw new CairnError('BAD_MESSAGE', 'invalid signature')
 }
 
@@ -182,7 +182,7 @@ export async function signed<T>(read: (crypto: Pick<Crypto, 'sha256' | 'verify'>
  * WRONG_NETWORK
  */
 export async function recordOf(hex: unknown, { network, owner, name }: NetworkName): Promise<RefRecord> {
-  const record = await signed((crypto) => readRef(fromHex(String(hex)), network, crypto))
+  const record = await parseSigned((crypto) => readRef(fromHex(String(hex)), network, crypto))
   if (record.owner === owner && record.name === name) return record
   throw new CairnError('BAD_MESSAGE', `the record does not belong to ${name}`)
 }
@@ -193,7 +193,7 @@ export async function receiptsOf(
   record: RefRecord,
   network: string
 ): Promise<RefReceipt[]> {
-  const votes = await signed((crypto) =>
+  const votes = await parseSigned((crypto) =>
     hexes
       .map((hex) => readVote(fromHex(String(hex)), network, crypto))
       .filter((vote) => vote.hash === record.hash)
@@ -202,16 +202,16 @@ export async function receiptsOf(
   throw new CairnError('BAD_MESSAGE', 'too few receipts for a quorum')
 }
 
-async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
-  const record = await recordOf(json.record, whose)
+async function stateOf(json: Json, ref: NetworkName): Promise<RefState> {
+  const record = await recordOf(json.record, ref)
   const receiptsJson = (json.receipts ?? []) as Json[]
   const receipts = await receiptsOf(
     receiptsJson.map((one) => one.receipt),
     record,
-    whose.network
+    ref.network
   )
   const others = (value: unknown) =>
-    Promise.all(((value ?? []) as Json[]).map(async (one) => refOf(await recordOf(one.record, whose), one)))
+    Promise.all(((value ?? []) as Json[]).map(async (one) => refOf(await recordOf(one.record, ref), one)))
   return {
     ...refOf(record, json),
     receipts: receipts.map((vote) => receiptInfo(vote, receiptsJson)),
@@ -223,31 +223,31 @@ async function stateOf(json: Json, whose: NetworkName): Promise<RefState> {
 /** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
   context: RefContext,
-  wanted: { owner?: PeerId | undefined; name?: string; metadataKey?: string | undefined },
+  filter: { owner?: PeerId | undefined; name?: string; metadataKey?: string | undefined },
   signal: AbortSignal | undefined
 ): Promise<Ref[]> {
   const network = await networkOf(context, signal)
-  const { owner, name, metadataKey } = wanted
+  const { owner, name, metadataKey } = filter
   const query = new URLSearchParams(READS_DELTAS)
   if (owner !== undefined) query.set('owner', owner)
   if (name !== undefined) query.set('name', name)
   if (metadataKey !== undefined) query.set('metadataKey', metadataKey)
   const path = `/v1/refs?${query}`
-  const isWanted = (ref: Ref): boolean =>
+  const matches = (ref: Ref): boolean =>
     (owner === undefined || ref.owner === owner) &&
     (name === undefined || toRefName(ref.name) === name) &&
     (metadataKey === undefined || metadataKey in ref.metadata)
   const refOfOne = async (one: Json): Promise<Ref> => {
-    return refOf(await signed((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
+    return refOf(await parseSigned((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
   }
   const all = await askAny(context.nodes, async (node) => {
     const { refs } = (await context.nodes.json(node, { path, signal })) as { refs: Json[] }
-    return understood(node, () => Promise.all(refs.map(refOfOne)))
+    return verifyReply(node, () => Promise.all(refs.map(refOfOne)))
   })
-  return all.filter(isWanted)
+  return all.filter(matches)
 }
 
-export function behind(node: NodeAt, name: string): CairnError {
+export function staleNodeError(node: NodeAt, name: string): CairnError {
   return new CairnError(
     'TOO_FEW_REPLICAS',
     `${node.url} has an older state of ${name} than this client has seen`,

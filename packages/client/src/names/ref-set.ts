@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
 import { askAny, type Call, jsonPost, type NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
-import { type Json, type RefContext, read, register, toReceipts, toRef } from './ref-read.ts'
+import { type Json, type RefContext, read, recordSeen, toReceipts, toRef } from './ref-read.ts'
 import type { InlineTree, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Updates a ref of the first node's key. Only that node can sign it. */
@@ -87,7 +87,7 @@ function callOf(owner: string, { name, root, options: { signal, ...options } }: 
 
 async function onSet(context: RefContext, name: string, json: unknown): Promise<RefWithReceipts> {
   const set = { ...toRef(json as Json), receipts: toReceipts((json as Json).receipts) }
-  await register(context, { owner: set.owner, name }, set)
+  await recordSeen(context, { owner: set.owner, name }, set)
   return set
 }
 

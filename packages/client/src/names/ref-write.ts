@@ -33,19 +33,19 @@ import type { NodeInfo } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
 import type { NetworkName, RefKey } from './keys.ts'
 import {
-  behind,
   type Json,
   networkOf,
+  parseSigned,
   type RefContext,
   receiptInfo,
   receiptsOf,
   recordOf,
+  recordSeen,
   refOf,
-  register,
   seenOf,
   sha256,
-  signed,
-  understood
+  staleNodeError,
+  verifyReply
 } from './ref-read.ts'
 import { type RefUpdateRequest, requestOf } from './ref-set.ts'
 import type { RefSetOptions, RefWithReceipts } from './ref-types.ts'
@@ -89,7 +89,7 @@ export async function setByKey(
   }
   const { record, receipts } = next.result
   const ref = { ...refOf(record), receipts: receipts.map((one) => receiptInfo(one, write.voters)) }
-  await register(context, record, ref)
+  await recordSeen(context, record, ref)
   return ref
 }
 
@@ -128,13 +128,13 @@ async function runStep(
       const text = root === 'same' ? root : root && `${CID.decode(root)}`
       const body = { ...requestOf(text, changes), settle: step.want.settle === true }
       const json = (await post(`${path}/draft`, body)) as Json
-      const draft = await understood(node, () => toDraft(json, ref))
+      const draft = await verifyReply(node, () => toDraft(json, ref))
       if (draft.type === 'draft') await checkDraft(write, node, draft, step.want)
       if (draft.type === 'finish') await checkPending(context, node, draft.record)
       return onRefWriter(writer, { type: 'drafted', draft })
     }
     const json = (await post(`${path}/propose`, { record: toHex(step.record.bytes) })) as Json
-    const outcome = await understood(node, () => toOutcome(json, step.record, network))
+    const outcome = await verifyReply(node, () => toOutcome(json, step.record, network))
     write.voters = json.receipts
     // A refused draft may come from a dishonest or stale node, so another node makes the next.
     if (outcome.type === 'refused') context.nodes.avoid(node)
@@ -186,7 +186,7 @@ async function toDraft(json: Json, ref: NetworkName): Promise<Draft | { type: 'u
   switch (json.type) {
     case 'draft': {
       const records = (json.chain as Json[]).map(knownOf)
-      const chain = await signed((crypto) => readEntry({ records }, ref.network, crypto))
+      const chain = await parseSigned((crypto) => readEntry({ records }, ref.network, crypto))
       return { type: 'draft', body: decodeRefBody(fromHex(String(json.body))), chain }
     }
     case 'finish':
@@ -232,7 +232,7 @@ async function checkDraft(
   if (why !== undefined) throw refused(why)
   const seen = await seenOf(context, want)
   // The node may be honest, and have started while the nodes with later records were offline.
-  if (seen !== undefined && compareRefs(body, seen) <= 0) throw behind(from, want.name)
+  if (seen !== undefined && compareRefs(body, seen) <= 0) throw staleNodeError(from, want.name)
   // Another node must confirm the next voters, and a first record's N.
   const others = context.nodes.ranked().filter((node) => node !== from)
   const queryOthers = <T>(path: string, read: (json: unknown) => T) =>
@@ -258,7 +258,7 @@ async function checkDraft(
  */
 async function checkPending(context: RefContext, from: NodeAt, record: RefRecord): Promise<void> {
   const seen = await seenOf(context, record)
-  if (seen !== undefined && compareRefs(record, seen) < 0) throw behind(from, record.name)
+  if (seen !== undefined && compareRefs(record, seen) < 0) throw staleNodeError(from, record.name)
 }
 
 /** The first successful answer from these nodes, asked in order. */

@@ -91,7 +91,7 @@ export function readsFrom(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
  * Whether the text may begin with a name. Text that is neither a name nor a CID is reported as an invalid
  * CID.
  */
-export function isRefWhere(target: string): boolean {
+export function mayStartWithName(target: string): boolean {
   const [first = ''] = segmentsOf(target)
   if (CID_LIKE.test(first) || isCid(first) || /^(ipfs:|\/ipfs\/)/.test(target)) return false
   return canBeName(first.replace(/@\d+$/, '')) || canBeName(target)

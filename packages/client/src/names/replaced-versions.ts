@@ -19,7 +19,7 @@ import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
 export interface RetentionDependencies {
   fetchBlock: FetchBlock
-  reading: Pick<Reading, 'fetchBlock' | 'inside'>
+  reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'>
   pins: Pick<Pins, 'add'>
   retainedVersions: ReplacedCounts
 }

@@ -27,7 +27,7 @@ import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { EncryptedBucket, Kind } from './encrypted-bucket.ts'
 import { digestedBlocks } from './file-digests.ts'
-import { begun, type Put, startPut } from './put.ts'
+import { asPut, type Put, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
 import type { UploadDependencies, UploadOptions } from './upload.ts'
 
@@ -88,16 +88,16 @@ export interface BucketDependencies extends UploadDependencies {
   fetchBlock: FetchBlock
   refs: Refs
   encryption: Encryption
-  reading: Pick<Reading, 'fetchBlock' | 'inside'>
+  reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'>
 }
 
 /** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
 async function secretToPut(
   encryption: Encryption,
-  { isThere, secret }: Kind
+  { exists, secret }: Kind
 ): Promise<Uint8Array | undefined> {
-  if (!isThere) return await secretFor(encryption)()
-  if (secret === undefined && encryption.byDefault !== false && (await encryption.isAmongStrangers())) {
+  if (!exists) return await secretFor(encryption)()
+  if (secret === undefined && encryption.byDefault !== false && (await encryption.isPublicNetwork())) {
     throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
       hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
     })
@@ -105,23 +105,23 @@ async function secretToPut(
   return secret
 }
 
-export function createBucket(means: BucketDependencies, typed: string): Bucket {
-  const { nodes, encryption } = means
-  const { fetchBlock } = means.reading
+export function createBucket(deps: BucketDependencies, typed: string): Bucket {
+  const { nodes, encryption } = deps
+  const { fetchBlock } = deps.reading
   const name = toRefName(typed)
   const path = `/v1/buckets/${encodeURIComponent(name)}`
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
     await nodes.anyJson(jsonPost(path + below, body, signal))
   }
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
-  const rootOf = (signal?: AbortSignal) => latestRoot(means.refs, typed, signal)
+  const rootOf = (signal?: AbortSignal) => latestRoot(deps.refs, typed, signal)
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
-  const latest = () => undefinedIfNotFound(means.refs.get(typed, { latest: true }))
+  const latest = () => undefinedIfNotFound(deps.refs.get(typed, { latest: true }))
   let opened: Promise<EncryptedBucket> | undefined
-  const ciphertext = (): Promise<EncryptedBucket> => {
+  const encryptedBucket = (): Promise<EncryptedBucket> => {
     opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket }) =>
-      createEncryptedBucket({ ...means, secrets, latest }, name)
+      createEncryptedBucket({ ...deps, secrets, latest }, name)
     )
     return opened
   }
@@ -133,10 +133,10 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     const first = await get(root)
     if (readNode(root, first).type === 'bucket')
       return { root, get, infoOf: (one: StoredObject): KeyInfo => one }
-    const over = bucketOver({ cid: root, name: typed, modifiedMs: 0 }, first)
+    const overlay = bucketOver({ cid: root, name: typed, modifiedMs: 0 }, first)
     return {
-      root: over.cid,
-      get: async (cid: CID) => (cid.equals(over.cid) ? over.bytes : await get(cid)),
+      root: overlay.cid,
+      get: async (cid: CID) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
       infoOf: ({ key, cid, size }: StoredObject): KeyInfo => ({ key, cid, size })
     }
   }
@@ -152,7 +152,7 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
   ): Put => {
     const { pieces, total } = bytesOf(source)
     let etag = ''
-    const seen = {
+    const etagCapture = {
       names: ['md5'] as const,
       see({ digests }: { digests: { md5?: string } }) {
         etag = digests.md5 ?? ''
@@ -162,24 +162,24 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
     const file = { type: 'file', path: [], content: pieces } as const
     let secret: Uint8Array | undefined
     const blocks = async function* (): UploadBlocks {
-      const { kind, file: encrypted } = await ciphertext()
+      const { kind, file: encrypted } = await encryptedBucket()
       secret = await secretToPut(encryption, await kind())
-      const plain = digestedBlocks([file], { names: [], expected: seen, rootName: key })
+      const plain = digestedBlocks([file], { names: [], expected: etagCapture, rootName: key })
       return yield* secret === undefined ? plain : encrypted(secret, plain)
     }
-    const unless = omitUndefined({ ifMatch, ifNoneMatch })
-    return startPut(means, { blocks: blocks(), total }, options, async ({ cid, size }) => {
+    const condition = omitUndefined({ ifMatch, ifNoneMatch })
+    return startPut(deps, { blocks: blocks(), total }, options, async ({ cid, size }) => {
       const object = { size, etag, ...omitUndefined({ type }) }
       if (secret === undefined)
-        return await change({ key, object: { ...object, cid: `${cid}` }, ...unless }, options.signal)
-      const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...unless }
-      await (await ciphertext()).change([put], secret)
+        return await change({ key, object: { ...object, cid: `${cid}` }, ...condition }, options.signal)
+      const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...condition }
+      await (await encryptedBucket()).change([put], secret)
     })
   }
   return {
     async create({ encrypt, signal } = {}) {
       const secret = secrets.length === 0 ? undefined : await secretFor(encryption, encrypt)()
-      if (secret !== undefined) return await (await ciphertext()).create(secret)
+      if (secret !== undefined) return await (await encryptedBucket()).create(secret)
       const request = jsonPost('/v1/buckets', { name: typed, encrypt }, signal)
       return ((await nodes.anyJson(request)) as { created: boolean }).created
     },
@@ -198,11 +198,11 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
       const found = await info(key, options.signal)
       return found && getFile(fetchBlock, checkNotLost(found).cid, options)
     },
-    put: (key, source, options = {}) => begun(() => putValue(key, source, options)),
-    rm: async (key, { signal, ...unless } = {}) => {
-      const { kind, change: changeEncrypted } = await ciphertext()
+    put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),
+    rm: async (key, { signal, ...condition } = {}) => {
+      const { kind, change: changeEncrypted } = await encryptedBucket()
       const { secret } = await kind()
-      const removed = { key, ...unless }
+      const removed = { key, ...condition }
       // without a bucket there is no such key either
       await undefinedIfNotFound(
         secret === undefined ? change(removed, signal) : changeEncrypted([removed], secret)
@@ -219,10 +219,10 @@ export function createBucket(means: BucketDependencies, typed: string): Bucket {
 
 /** The root according to a quorum, or the last known root if there is no quorum. */
 async function latestRoot(refs: Refs, name: string, signal?: AbortSignal): Promise<CID | undefined> {
-  const ask = (latest: boolean): Promise<Ref | undefined> =>
+  const read = (latest: boolean): Promise<Ref | undefined> =>
     undefinedIfNotFound(refs.get(name, { latest, signal }))
-  const found = await ask(true).catch((error: unknown) => {
-    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return ask(false)
+  const found = await read(true).catch((error: unknown) => {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return read(false)
     throw error
   })
   return found?.root && parseCid(found.root)

@@ -65,7 +65,7 @@ type Change = ObjectChange & Condition
 
 /** Existence and encryption key of a bucket. Encryption is fixed at creation. */
 export interface Kind {
-  isThere: boolean
+  exists: boolean
   secret: Uint8Array | undefined
 }
 
@@ -102,7 +102,7 @@ export async function secretAt(
 function kindOf(deps: EncryptedBucketDeps): () => Promise<Kind> {
   return async () => {
     const root = (await deps.latest())?.root
-    return { isThere: root !== undefined, secret: root && (await secretAt(deps, root)) }
+    return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
   }
 }
 

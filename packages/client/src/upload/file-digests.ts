@@ -74,7 +74,7 @@ export async function* digestedBlocks(
     record?.add({ ...named, digests: kept })
   }
   const blocks = treeBlocks(
-    taken(tree, digester, (promised) => {
+    withDigesting(tree, digester, (promised) => {
       pending = promised
     }),
     {
@@ -116,7 +116,7 @@ interface PendingDigests {
 export type KnownFile = Root & { digests?: Digests }
 
 /** Passes the content of the tree's files through the digester. */
-async function* taken(
+async function* withDigesting(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   digester: Digester,
   onEnd: (promised: Promise<Digests>) => void
@@ -126,17 +126,17 @@ async function* taken(
       onEnd(Promise.resolve((entry.known as KnownFile).digests ?? {}))
       yield entry
     } else {
-      yield entry.type === 'file' ? { ...entry, content: through(entry.content, digester, onEnd) } : entry
+      yield entry.type === 'file' ? { ...entry, content: digesting(entry.content, digester, onEnd) } : entry
     }
   }
 }
 
-function through(
+function digesting(
   content: ByteSource,
   digester: Digester,
   onEnd: (promised: Promise<Digests>) => void
 ): ByteSource {
-  const pieces = () => piecesThrough(content, digester, onEnd)
+  const pieces = () => digestedPieces(content, digester, onEnd)
   if (!('readSmall' in content)) return pieces()
   return {
     [Symbol.asyncIterator]: pieces,
@@ -149,7 +149,7 @@ function through(
   }
 }
 
-async function* piecesThrough(
+async function* digestedPieces(
   content: ByteSource,
   digester: Digester,
   onEnd: (promised: Promise<Digests>) => void

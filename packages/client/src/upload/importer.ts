@@ -81,7 +81,7 @@ function secretForPut(
   return async () => {
     if ((await byDefault()) !== undefined) return secret
     const root = (await currentRef(refs, ref.name, signal))?.root
-    return root !== undefined && (await reading.inside(root, signal)) !== undefined ? secret : undefined
+    return root !== undefined && (await reading.plaintextCid(root, signal)) !== undefined ? secret : undefined
   }
 }
 

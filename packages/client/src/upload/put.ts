@@ -64,7 +64,7 @@ export function startPut(
 }
 
 /** Converts a synchronous error in starting a put into a rejected put. */
-export function begun(put: () => Put): Put {
+export function asPut(put: () => Put): Put {
   try {
     return put()
   } catch (error) {

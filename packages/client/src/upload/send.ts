@@ -86,7 +86,7 @@ async function send(upload: Upload, batch: Batch): Promise<void> {
   // The first batch's deduplication check decides whether later batches are checked.
   if (number > 0) await upload.first.promise
   const isLargeEnough = batch.bytes >= DEDUP_BYTES_MIN || number > 0
-  const checksStored = upload.fresh ? number % DEDUP_EVERY === 0 : isLargeEnough
+  const checksStored = upload.isAllNew ? number % DEDUP_EVERY === 0 : isLargeEnough
   const { outcomes, node } = await withFailover(upload, async (node) => {
     upload.nodesUsed.add(node)
     return { node, outcomes: await sendTo(upload, node, { batch, checksStored }) }
@@ -116,12 +116,12 @@ async function sendTo(
   if (!checksStored) return [await sendCar(upload, node, carBody(batch))]
   const claimed = await claimStored(upload, node, batch.cids)
   const absent = new Set(claimed.absent.map(String))
-  upload.fresh = absent.size > 0 && claimed.absent.length === claimed.blocks
+  upload.isAllNew = absent.size > 0 && claimed.absent.length === claimed.blocks
   upload.first.resolve()
   if (absent.size === 0) return [claimed]
-  const sent = await sendCar(upload, node, carBody(batch, upload.fresh ? undefined : absent))
+  const sent = await sendCar(upload, node, carBody(batch, upload.isAllNew ? undefined : absent))
   // blocks that are not absent have N replicas; the counts from `keep` include the absent ones
-  return upload.fresh ? [sent] : [{ ...claimed, replicas: claimed.wanted, short: [] }, sent]
+  return upload.isAllNew ? [sent] : [{ ...claimed, replicas: claimed.wanted, short: [] }, sent]
 }
 
 /** Wraps the block source so that the signal aborts a pending `next`, which might never settle. */

@@ -16,7 +16,7 @@ import type { CID } from 'multiformats/cid'
 import { walkFrom } from '../download/get.ts'
 import { unreadBelow } from '../encryption/encrypt-upload.ts'
 import { SHARED_MS } from '../encryption/link.ts'
-import { below, type Sealing } from '../encryption/subtree.ts'
+import { type EncryptContext, reuseSubtree } from '../encryption/subtree.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import type { PutDependencies } from './importer.ts'
 import { startPut } from './put.ts'
@@ -50,7 +50,7 @@ export async function share(
   }
   const { reading, encryption } = deps
   const [owner] = encryption.secrets
-  const cid = await reading.inside(target, signal)
+  const cid = await reading.plaintextCid(target, signal)
   if (owner === undefined || cid === undefined) {
     throw new CairnError('BAD_REQUEST', 'this is not encrypted: anyone with its CID can read it', {
       hint: 'any file gateway serves it at /ipfs/CID; for a link with a key, put it with --encrypt'
@@ -68,20 +68,20 @@ export async function share(
   return { cid: root, secret, endsMs }
 }
 
-async function* sharedBlocks(context: Sealing, cid: CID): UploadBlocks {
+async function* sharedBlocks(context: EncryptContext, cid: CID): UploadBlocks {
   if (await isBucket(context, cid)) return yield* bucketBlocks(context, cid)
-  const size = yield* below(context, { cid, start: 0, bytes: await sizeOf(context, cid) })
+  const size = yield* reuseSubtree(context, { cid, start: 0, bytes: await sizeOf(context, cid) })
   return yield* context.sealer.end({ cid, size })
 }
 
-async function isBucket({ reading, signal }: Sealing, cid: CID): Promise<boolean> {
+async function isBucket({ reading, signal }: EncryptContext, cid: CID): Promise<boolean> {
   if (folderOf(cid) !== undefined) return true
   if (cid.code === CODECS.raw) return false
   return readNode(cid, await reading.fetchBlock(cid, { signal })).type === 'bucket'
 }
 
 /** Converts a bucket or folder to directories, because the link's key cannot decrypt bucket nodes. */
-async function* bucketBlocks(context: Sealing, cid: CID): UploadBlocks {
+async function* bucketBlocks(context: EncryptContext, cid: CID): UploadBlocks {
   const { reading, sealer, signal } = context
   const files = new Map<string, CID>()
   const blocks = treeBlocks(entriesOf(walkFrom(reading.fetchBlock, cid, signal), files))
@@ -111,6 +111,6 @@ async function* entriesOf(
 }
 
 /** The size of a single leaf is known only from its block. */
-async function sizeOf({ reading, signal }: Sealing, cid: CID): Promise<number> {
+async function sizeOf({ reading, signal }: EncryptContext, cid: CID): Promise<number> {
   return cid.code === CODECS.raw ? (await reading.fetchBlock(cid, { signal })).length : 0
 }

@@ -43,5 +43,5 @@ export interface Upload {
   /** Resolves once the first batch has been checked for deduplication, or has ended. */
   readonly first: PromiseWithResolvers<void>
   /** Whether the last deduplication check found nothing stored. */
-  fresh: boolean
+  isAllNew: boolean
 }

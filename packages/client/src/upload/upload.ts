@@ -85,7 +85,7 @@ export async function upload(
     changes: 0,
     batches: 0,
     first: Promise.withResolvers(),
-    fresh: false
+    isAllNew: false
   }
   try {
     let named: RefWithReceipts | undefined

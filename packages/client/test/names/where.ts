@@ -4,7 +4,7 @@ import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RefState, Refs } from '../../src/names/ref-types.ts'
-import { isRefWhere, readsFrom } from '../../src/names/refs.ts'
+import { mayStartWithName, readsFrom } from '../../src/names/refs.ts'
 
 const where = suite('name resolution')
 const root = CID.parse('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku')
@@ -15,7 +15,7 @@ function among(...names: string[]) {
     return { owner: 'me', name, sequence: 3, root, history: [{ sequence: 2, root }] } as unknown as RefState
   }
   return async (text: string) => {
-    assert.ok(isRefWhere(text), text)
+    assert.ok(mayStartWithName(text), text)
     const { ref, path } = await readsFrom(get).resolve(text)
     return [ref.name, ...path]
   }

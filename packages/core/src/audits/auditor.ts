@@ -18,7 +18,7 @@ import { pick, type Random, shuffle } from '../base/random.ts'
 import { createTokens } from '../base/store-requests.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, isDistrusted, onlineMembers } from '../placement/holders.ts'
-import { coHolders, convict, type Faults, onHeld, type View } from './faults.ts'
+import { coHolders, convict, type Faults, onPossessionStatement, type View } from './faults.ts'
 import type { AuditAction, AuditMessageOf, Proven } from './messages.ts'
 import type { AuditOptions } from './prover.ts'
 import { type Hold, type Proof, type Range, readHold, readProof } from './statements.ts'
@@ -30,7 +30,7 @@ const WITNESSES_MAX = 8
 /** Delay between notifying the witnesses and the challenge, ms. Above the p99 of a control message. */
 const WITNESS_LEAD_MS = 500
 /** Reply timeout for the store and the prover, ms. A timeout counts as silence, which is not evidence. */
-const ANSWER_MS = 60_000
+const REPLY_TIMEOUT_MS = 60_000
 /** Members examined per audit in search of one that shares blocks with us. */
 const SCANNED_MAX = 8
 /** Limit on concurrent challenges requested by callers. */
@@ -50,7 +50,7 @@ interface Challenge {
   untilMs: number
 }
 
-interface Picked {
+interface SampledBlock {
   key: BlockKey
   size: number
   replicas: number
@@ -62,10 +62,10 @@ interface Round {
   phase: 'picking' | 'asking' | 'making' | 'ready' | 'challenged'
   /** Slots being listed. */
   listing: { slot: number; replicas: number; after: BlockKey | undefined }[]
-  picked: Map<BlockKey, Picked>
+  sampled: Map<BlockKey, SampledBlock>
   /** Earliest time to send the challenge. */
   readyMs: number
-  made: { nonce: Uint8Array; items: readonly ChallengedRange[] } | undefined
+  challenge: { nonce: Uint8Array; items: readonly ChallengedRange[] } | undefined
   untilMs: number
 }
 
@@ -89,7 +89,7 @@ export interface AuditSchedule {
 export interface Audits extends Required<AuditOptions>, AuditSchedule {
   /** When this member last served a client, and last began an audit. Both begin at its start. */
   servedMs: number
-  begunMs: number
+  lastAuditMs: number
   /** Members that are still to be audited in this cycle. */
   queue: PeerId[]
   cycle: number
@@ -106,7 +106,7 @@ export function createAudits(
   const none = { queue: [], cycle: 0, round: undefined, challenges: new Map(), records: new Map() }
   // A random delay, so that members that started together do not audit together.
   const nextMs = nowMs + options.intervalMs * (0.5 + options.random())
-  return { ...options, ...none, nextMs, servedMs: nowMs, begunMs: nowMs, tokens }
+  return { ...options, ...none, nextMs, servedMs: nowMs, lastAuditMs: nowMs, tokens }
 }
 
 /** Starts a round when one is due, and expires unanswered rounds and challenges. */
@@ -115,7 +115,7 @@ export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: 
   for (const [token, { untilMs, request }] of audits.challenges) {
     if (untilMs > nowMs) continue
     if (request === undefined) audits.challenges.delete(token)
-    else actions.push(...silence(audits, token))
+    else actions.push(...timeOutChallenge(audits, token))
   }
   const { round } = audits
   if (round !== undefined) {
@@ -124,15 +124,15 @@ export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: 
   }
   if (audits.round === undefined && nowMs >= audits.nextMs) {
     audits.nextMs = nowMs + audits.intervalMs
-    if (isResting(audits, nowMs)) return actions
-    audits.begunMs = nowMs
+    if (isIdlePause(audits, nowMs)) return actions
+    audits.lastAuditMs = nowMs
     actions.push(...beginAudit(audits, held, holders, nowMs))
   }
   return actions
 }
 
-function isResting({ idle, servedMs, begunMs }: Audits, nowMs: number): boolean {
-  return idle !== undefined && nowMs >= servedMs + idle.afterMs && nowMs < begunMs + idle.intervalMs
+function isIdlePause({ idle, servedMs, lastAuditMs }: Audits, nowMs: number): boolean {
+  return idle !== undefined && nowMs >= servedMs + idle.afterMs && nowMs < lastAuditMs + idle.intervalMs
 }
 
 export function auditsDeadline({ nextMs, round, challenges }: Audits): number {
@@ -147,7 +147,7 @@ export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
   if (audits.round?.peer === peer) audits.round = undefined
   audits.records.delete(peer)
   return [...audits.challenges].flatMap(([token, { to, request }]) => {
-    return to === peer && request !== undefined ? silence(audits, token) : []
+    return to === peer && request !== undefined ? timeOutChallenge(audits, token) : []
   })
 }
 
@@ -164,9 +164,9 @@ function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number)
     }
     const peer = audits.queue.pop()
     if (peer === undefined) return []
-    const isThere = holders.standing.get(peer)?.online === true && !isDistrusted(holders, peer)
-    const partitions = isThere ? sample(audits, held, { peer, holders }) : []
-    if (partitions.length > 0) return pickFrom(audits, peer, partitions, nowMs)
+    const isAuditable = holders.standing.get(peer)?.online === true && !isDistrusted(holders, peer)
+    const partitions = isAuditable ? sample(audits, held, { peer, holders }) : []
+    if (partitions.length > 0) return startSampling(audits, peer, partitions, nowMs)
   }
   return []
 }
@@ -197,17 +197,17 @@ function sample(
   return partitions
 }
 
-function pickFrom(
+function startSampling(
   audits: Audits,
   peer: PeerId,
   partitions: readonly SlotSummary[],
   nowMs: number
 ): AuditAction[] {
   const listing = partitions.map(({ slot, replicas, blocks }) => {
-    return { slot, replicas, after: blocks > LIMITS.pageKeys ? someKey(audits.random, slot) : undefined }
+    return { slot, replicas, after: blocks > LIMITS.pageKeys ? randomKey(audits.random, slot) : undefined }
   })
-  const fresh = { phase: 'picking', picked: new Map(), made: undefined, readyMs: nowMs } as const
-  audits.round = { ...fresh, peer, token: audits.tokens.next++, listing, untilMs: nowMs + ANSWER_MS }
+  const fresh = { phase: 'picking', sampled: new Map(), challenge: undefined, readyMs: nowMs } as const
+  audits.round = { ...fresh, peer, token: audits.tokens.next++, listing, untilMs: nowMs + REPLY_TIMEOUT_MS }
   return [listSlots(audits.round)]
 }
 
@@ -216,7 +216,7 @@ function listSlots({ token, listing }: Round): AuditAction {
 }
 
 /** A random key in a slot with more blocks than one page holds. The page after it is listed. */
-function someKey(random: Random, slot: number): BlockKey {
+function randomKey(random: Random, slot: number): BlockKey {
   const digits = Array.from({ length: 60 }, () => pick(random, 16).toString(16)).join('')
   return `1220${slot.toString(16).padStart(4, '0')}${digits}` as BlockKey
 }
@@ -233,29 +233,29 @@ export function onAuditListed(
   round.listing = empty.flatMap((partition) =>
     partition.after === undefined ? [] : [{ ...partition, after: undefined }]
   )
-  round.untilMs = nowMs + ANSWER_MS
+  round.untilMs = nowMs + REPLY_TIMEOUT_MS
   // some pages were empty: list those slots from their beginning
   if (round.listing.length > 0) return [listSlots(round)]
-  if (round.picked.size === 0) {
+  if (round.sampled.size === 0) {
     audits.round = undefined
     return []
   }
   round.phase = 'asking'
-  const keys = [...round.picked.keys()]
+  const keys = [...round.sampled.keys()]
   return [{ type: 'send', to: round.peer, message: { type: 'ask-hold', token: round.token, keys } }]
 }
 
 function draw(
   { random }: Audits,
-  { picked }: Round,
+  { sampled }: Round,
   partition: Round['listing'][number],
   entries: readonly (Listed & { replicas: number })[]
 ): boolean {
-  const fitting = entries.filter(({ replicas, size }) => replicas === partition.replicas && size > 0)
-  const chosen = fitting[pick(random, fitting.length)]
+  const candidates = entries.filter(({ replicas, size }) => replicas === partition.replicas && size > 0)
+  const chosen = candidates[pick(random, candidates.length)]
   if (chosen === undefined) return false
   const { key, size, replicas } = chosen
-  picked.set(key, { key, size, replicas })
+  sampled.set(key, { key, size, replicas })
   return true
 }
 
@@ -272,63 +272,63 @@ export function onHold(
   if (round?.phase !== 'asking' || round.peer !== from || round.token !== message.token) return []
   const hold = readHold(message.signed, network, crypto)
   if (hold.holder !== from || hold.auditor !== self) return []
-  onHeld(faults, hold, message.signed, nowMs)
-  const items = hold.keys.flatMap((key) => round.picked.get(key) ?? [])
+  onPossessionStatement(faults, hold, message.signed, nowMs)
+  const items = hold.keys.flatMap((key) => round.sampled.get(key) ?? [])
   const witnesses = witnessesOf(items, holders, [self, from])
   const actions = witnesses.map((to): AuditAction => {
     return { type: 'send', to, message: { type: 'witness', signed: message.signed } }
   })
   if (items.length === 0) {
-    endRound(audits, tallyOf(hold, round), nowMs)
+    endRound(audits, absentResults(hold, round), nowMs)
     return actions
   }
   round.phase = 'making'
   round.readyMs = nowMs + WITNESS_LEAD_MS
-  round.untilMs = nowMs + ANSWER_MS
+  round.untilMs = nowMs + REPLY_TIMEOUT_MS
   const wanted = items.map(({ key, size }) => ({ key, size }))
   return [...actions, { type: 'make-challenge', token: round.token, holder: from, items: wanted }]
 }
 
-function tallyOf(hold: Hold, { picked }: Round): Proven[] {
-  return [...picked.keys()].filter((key) => !hold.keys.includes(key)).map(() => 'absent')
+function absentResults(hold: Hold, { sampled }: Round): Proven[] {
+  return [...sampled.keys()].filter((key) => !hold.keys.includes(key)).map(() => 'absent')
 }
 
 /** The members that hold most of the blocks, except for the auditor and the audited. */
-function witnessesOf(items: readonly Picked[], holders: Holders, besides: readonly PeerId[]): PeerId[] {
+function witnessesOf(items: readonly SampledBlock[], holders: Holders, except: readonly PeerId[]): PeerId[] {
   const counts = new Map<PeerId, number>()
   for (const { key, replicas } of items) {
-    for (const id of coHolders(holders, { key, replicas, besides })) counts.set(id, (counts.get(id) ?? 0) + 1)
+    for (const id of coHolders(holders, { key, replicas, except })) counts.set(id, (counts.get(id) ?? 0) + 1)
   }
-  const most = [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
-  return most.slice(0, WITNESSES_MAX).map(([id]) => id)
+  const ranked = [...counts].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1))
+  return ranked.slice(0, WITNESSES_MAX).map(([id]) => id)
 }
 
 /** Handles the digests computed from our replicas. Only ranges of intact replicas are challenged. */
 export function onChallengeMade(
   audits: Audits,
-  made: { token: number; nonce: Uint8Array; items: readonly (Range & { digest: Uint8Array | undefined })[] },
+  built: { token: number; nonce: Uint8Array; items: readonly (Range & { digest: Uint8Array | undefined })[] },
   nowMs: number
 ): AuditAction[] {
   const { round } = audits
-  if (round?.phase !== 'making' || round.token !== made.token) return []
-  const items = made.items.flatMap(({ digest, ...range }) =>
+  if (round?.phase !== 'making' || round.token !== built.token) return []
+  const items = built.items.flatMap(({ digest, ...range }) =>
     digest === undefined ? [] : [{ ...range, digest }]
   )
   if (items.length === 0) {
     audits.round = undefined // none of our replicas is intact; repair handles that
     return []
   }
-  round.made = { nonce: made.nonce, items }
+  round.challenge = { nonce: built.nonce, items }
   round.phase = 'ready'
   return nowMs >= round.readyMs ? send(audits, round, nowMs) : []
 }
 
 function send(audits: Audits, round: Round, nowMs: number): AuditAction[] {
-  const { made, peer, token } = round
-  if (made === undefined) return []
+  const { challenge: built, peer, token } = round
+  if (built === undefined) return []
   round.phase = 'challenged'
-  round.untilMs = nowMs + ANSWER_MS
-  return [challenge(audits, { to: peer, token, request: undefined, ...made }, nowMs)]
+  round.untilMs = nowMs + REPLY_TIMEOUT_MS
+  return [challenge(audits, { to: peer, token, request: undefined, ...built }, nowMs)]
 }
 
 /** Sends a challenge for a caller. If `to` does not reply in time, the result is `silent`. */
@@ -349,7 +349,7 @@ function challenge(
   { token, ...request }: Omit<Challenge, 'untilMs'> & { token: number },
   nowMs: number
 ): AuditAction {
-  challenges.set(token, { ...request, untilMs: nowMs + ANSWER_MS })
+  challenges.set(token, { ...request, untilMs: nowMs + REPLY_TIMEOUT_MS })
   const { to, nonce, items } = request
   const ranges = items.map(({ key, offset, length }) => ({ key, offset, length }))
   return { type: 'send', to, message: { type: 'challenge', token, nonce, items: ranges } }
@@ -394,7 +394,7 @@ function answersChallenge(proof: Proof, { nonce, items }: Challenge): boolean {
   })
 }
 
-function silence(audits: Audits, token: number): AuditAction[] {
+function timeOutChallenge(audits: Audits, token: number): AuditAction[] {
   const known = audits.challenges.get(token)
   audits.challenges.delete(token)
   if (known?.request === undefined) return []

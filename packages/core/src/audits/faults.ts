@@ -119,7 +119,7 @@ function attesterOf(
 }
 
 /** Records a possession statement received directly from its signer. */
-export function onHeld(faults: Faults, hold: Hold, evidence: Uint8Array, nowMs: number): void {
+export function onPossessionStatement(faults: Faults, hold: Hold, evidence: Uint8Array, nowMs: number): void {
   watch(faults, hold, { evidence, attester: attesterOf(faults, hold.holder, hold, nowMs), nowMs })
 }
 
@@ -319,7 +319,7 @@ export function onAccuse(faults: Faults, signed: Uint8Array, view: View): AuditA
 /** The other acting holders of a block, from which a member that lacks it would request it. */
 export function coHolders(
   holders: Holders,
-  { key, replicas, besides }: { key: BlockKey; replicas: number; besides: readonly PeerId[] }
+  { key, replicas, except }: { key: BlockKey; replicas: number; except: readonly PeerId[] }
 ): PeerId[] {
-  return actingHolders(holders, slotOf(key), replicas).filter((id) => !besides.includes(id))
+  return actingHolders(holders, slotOf(key), replicas).filter((id) => !except.includes(id))
 }

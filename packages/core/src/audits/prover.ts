@@ -47,7 +47,7 @@ export interface Prover {
   readonly network: string
   readonly crypto: Crypto
   /** Attested blocks, and until when a peer may remember each statement. */
-  readonly stated: Map<BlockKey, number>
+  readonly attested: Map<BlockKey, number>
   /** Blocks requested from peers, with the time of the last request, oldest first. */
   readonly requested: Map<BlockKey, number>
   /** Nothing is attested before this time, because a record of requested or lost blocks overflowed. */
@@ -69,7 +69,7 @@ export interface Prover {
 
 export function createProver({ random, tokens, ...options }: AuditOptions, nowMs: number): Prover {
   const run = { runId: pick(random, 2 ** 32), startedMs: nowMs, awareOfRun: new Set<PeerId>() }
-  const maps = { stated: new Map(), requested: new Map(), retractions: new Map(), sent: new Map() }
+  const maps = { attested: new Map(), requested: new Map(), retractions: new Map(), sent: new Map() }
   const removed = new Set<BlockKey>()
   const times = { suspendedUntilMs: Number.NEGATIVE_INFINITY, retractMs: Number.POSITIVE_INFINITY }
   return { ...options, ...maps, removed, ...times, ...run, queries: createStoreRequests(tokens) }
@@ -81,15 +81,15 @@ export function onAskHold(
   from: PeerId,
   { token, keys: requested }: AuditMessageOf<'ask-hold'>
 ): AuditAction[] {
-  const { queries, self, network, stated, crypto, runId } = prover
+  const { queries, self, network, attested, crypto, runId } = prover
   if (queries.open.size >= ANSWERS_MAX) return []
   const lookup = (own: number): AuditAction => ({ type: 'look-up', token: own, keys: requested })
   return requestFromStore(queries, lookup, ({ found }, { nowMs }) => {
     forgetOld(prover, nowMs)
     const keys = requested.filter((key) => found?.get(key)?.held === true && canAttest(prover, key, nowMs))
     for (const key of keys) {
-      stated.delete(key) // the newest statement is at the end
-      stated.set(key, nowMs + ATTESTED_MS)
+      attested.delete(key) // the newest statement is at the end
+      attested.set(key, nowMs + ATTESTED_MS)
     }
     const statement = { network, holder: self, auditor: from, runId, upMs: Math.floor(nowMs), keys }
     return [{ type: 'send', to: from, message: { type: 'hold', token, signed: signHold(statement, crypto) } }]
@@ -97,18 +97,18 @@ export function onAskHold(
 }
 
 function canAttest(
-  { stated, requested, removed, suspendedUntilMs }: Prover,
+  { attested, requested, removed, suspendedUntilMs }: Prover,
   key: BlockKey,
   nowMs: number
 ): boolean {
   if (nowMs < suspendedUntilMs || requested.has(key) || removed.has(key)) return false
-  return stated.has(key) || stated.size < ATTESTED_MAX
+  return attested.has(key) || attested.size < ATTESTED_MAX
 }
 
-function forgetOld({ stated, requested }: Prover, nowMs: number): void {
-  for (const [key, untilMs] of stated) {
+function forgetOld({ attested, requested }: Prover, nowMs: number): void {
+  for (const [key, untilMs] of attested) {
     if (untilMs > nowMs) break
-    stated.delete(key)
+    attested.delete(key)
   }
   for (const [key, atMs] of requested) {
     if (atMs > nowMs - REQUEST_DELAY_MS) break
@@ -144,7 +144,7 @@ export function recordRequested(
   { from, keys }: { from: PeerId; keys: readonly BlockKey[] },
   nowMs: number
 ): AuditAction[] {
-  const { requested, stated, retractions } = prover
+  const { requested, attested, retractions } = prover
   forgetOld(prover, nowMs)
   for (const key of keys) {
     requested.delete(key)
@@ -154,7 +154,7 @@ export function recordRequested(
     requested.clear()
     prover.suspendedUntilMs = nowMs + REQUEST_DELAY_MS
   }
-  const toRetract = stated.size === 0 ? [] : keys.filter((key) => stated.has(key))
+  const toRetract = attested.size === 0 ? [] : keys.filter((key) => attested.has(key))
   const hasRestarted = nowMs < prover.startedMs + ATTESTED_MS && !prover.awareOfRun.has(from)
   if (toRetract.length === 0 && !(hasRestarted && !retractions.has(from))) return []
   const untilMs = nowMs + RETRACT_FOR_MS
@@ -165,7 +165,7 @@ export function recordRequested(
 }
 
 /** Records lost or deleted blocks. None is attested until it is stored again. */
-export function recordGone(prover: Prover, keys: readonly BlockKey[], nowMs: number): void {
+export function recordRemoved(prover: Prover, keys: readonly BlockKey[], nowMs: number): void {
   for (const key of keys) prover.removed.add(key)
   if (prover.removed.size <= REMOVED_MAX) return
   prover.removed.clear()

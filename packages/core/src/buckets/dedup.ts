@@ -34,7 +34,7 @@ interface Entry {
 
 export interface DedupTable {
   /** The version of the ref that the table was read from. */
-  readonly at: RefVersion
+  readonly version: RefVersion
   /** Commits up to this sequence may be missing from the table. */
   readonly floor: number
   /** Newest first. */
@@ -52,9 +52,8 @@ export function readDedup(text: string | undefined, { epoch, sequence }: RefVers
   const version = { epoch, sequence }
   const [floor = '', ...rest] = (text ?? '').split(' ')
   const entries = rest.flatMap((token) => parseEntry(token) ?? [])
-  if (!/^\d+$/.test(floor) || entries.length < rest.length)
-    return { at: version, floor: sequence, entries: [] }
-  return { at: version, floor: Number(floor), entries }
+  if (!/^\d+$/.test(floor) || entries.length < rest.length) return { version, floor: sequence, entries: [] }
+  return { version, floor: Number(floor), entries }
 }
 
 function parseEntry(token: string): Entry | undefined {
@@ -68,20 +67,24 @@ function parseEntry(token: string): Entry | undefined {
   }
 }
 
-export function batchStatus({ at, floor, entries }: DedupTable, stamp: BatchStamp): BatchStatus {
+export function batchStatus({ version, floor, entries }: DedupTable, stamp: BatchStamp): BatchStatus {
   const { session, serial, base } = stamp
   const last = entries.find((entry) => entry.session === session)
   if (last?.serial === serial) return { type: 'committed', outcome: last.outcome }
   if (last !== undefined && last.serial > serial) return { type: 'expired' }
   // A forced recovery starts a new epoch and may have lost commits.
-  const isCovered = base.epoch === at.epoch && base.sequence >= floor && base.sequence <= at.sequence
+  const isCovered =
+    base.epoch === version.epoch && base.sequence >= floor && base.sequence <= version.sequence
   return { type: isCovered ? 'new' : 'expired' }
 }
 
 /** Adds a batch that the next version of the ref commits. */
 export function recordBatch(table: DedupTable, { session, serial }: BatchStamp, outcome: bigint): DedupTable {
   const others = table.entries.filter((entry) => entry.session !== session)
-  return { ...table, entries: [{ session, serial, sequence: table.at.sequence + 1, outcome }, ...others] }
+  return {
+    ...table,
+    entries: [{ session, serial, sequence: table.version.sequence + 1, outcome }, ...others]
+  }
 }
 
 /** Encodes the table, evicting the oldest sessions until it fits. */

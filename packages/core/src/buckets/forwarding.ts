@@ -53,10 +53,10 @@ export function createForwarder<Request>(
   }
   /** Calls `done` once, within the ping's timeout. */
   const ping = (peer: PeerId, done: (state: 'reachable' | 'silent' | 'outdated') => void): void => {
-    let isOver = false
+    let isDone = false
     const end: typeof done = (state) => {
-      if (isOver) return
-      isOver = true
+      if (isDone) return
+      isDone = true
       cancel()
       done(state)
     }
@@ -66,18 +66,18 @@ export function createForwarder<Request>(
   return {
     send: (peer, message) =>
       suspend((resolve) => {
-        let isOver = false
+        let isDone = false
         let cancel: () => void
         const end = (answer: Answer): void => {
-          if (isOver) return
-          isOver = true
+          if (isDone) return
+          isDone = true
           cancel()
           if (answer !== 'unsendable') record(peer, typeof answer === 'string' ? answer : 'reachable')
           resolve(answer)
         }
         const watch = (state = 'reachable'): void => {
           if (state !== 'reachable') end('silent')
-          else if (!isOver) cancel = runtime.after(PING_AFTER_MS, () => ping(peer, watch))
+          else if (!isDone) cancel = runtime.after(PING_AFTER_MS, () => ping(peer, watch))
         }
         watch()
         startTask(transport.forward(peer, message), end, () => end('silent'))

@@ -10,7 +10,7 @@ import type { Holders } from '../placement/holders.ts'
 import { quorumCount } from '../refs/quorum-count.ts'
 import { compareRefs, refId } from '../refs/rules/record.ts'
 import type { Refs } from '../refs/state.ts'
-import { knownRef, onlineSlotCarriers } from '../refs/table.ts'
+import { knownRef, onlineSlotLearners } from '../refs/table.ts'
 import { type BatchReply, failedReply, inDoubt, type WriteBatch } from './batch.ts'
 import type { BatchCommitter } from './commit.ts'
 import { tooManyWriters } from './compare-and-swap.ts'
@@ -43,7 +43,7 @@ export function leaderView(core: { refs: Refs; holders: Holders }, owner: PeerId
     candidates(name) {
       // A node whose disk is full, read-only or hung may be unable to log a proposal.
       const isFull = (peer: PeerId) => Number(core.holders.standing.get(peer)?.full === true)
-      return onlineSlotCarriers(table, core.holders, idOf(name)).toSorted((a, b) => isFull(a) - isFull(b))
+      return onlineSlotLearners(table, core.holders, idOf(name)).toSorted((a, b) => isFull(a) - isFull(b))
     },
     isOutdated(name, version) {
       const best = knownRef(table, idOf(name))?.entry.best?.record

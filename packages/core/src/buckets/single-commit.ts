@@ -49,7 +49,7 @@ function* commitOnce<Ref extends BucketRecord, Update>(
       freesSpace: () => freesSpace,
       *attempt({ ref, full }) {
         const table = readDedup(ref?.metadata[DEDUP_KEY], ref ?? NO_VERSION)
-        const stamp = { session: id, serial: 0, base: base ?? table.at }
+        const stamp = { session: id, serial: 0, base: base ?? table.version }
         const { type } = batchStatus(table, stamp)
         if (type === 'committed' || ref?.metadata[COMMIT_IDS]?.split(' ').includes(id)) return 'done'
         if (type === 'expired' && base !== undefined) return outcomeUnknown(name)
@@ -61,7 +61,7 @@ function* commitOnce<Ref extends BucketRecord, Update>(
           yield* register.swap(name, { from: ref, to: planned.to, metadata, reserve: full !== undefined })
           return 'done'
         } catch (error) {
-          if (!CairnError.is(error, 'FULL')) base = table.at
+          if (!CairnError.is(error, 'FULL')) base = table.version
           throw error
         }
       }

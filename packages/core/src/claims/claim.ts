@@ -127,7 +127,7 @@ export function signChange(
   const claims = new Map<BlockKey, HeldClaim>()
   leaves.forEach((value, index) => {
     const proof = encode(own, { index, path: merklePath(tree, index), leaf: value }, shared)
-    const claim = proved(register, proof)
+    const claim = withProof(register, proof)
     for (const key of value.keys) claims.set(key, claim)
   })
   return claims
@@ -145,7 +145,7 @@ function partition(keys: readonly BlockKey[]): { slot: number; keys: BlockKey[] 
 }
 
 /** Copies the fields explicitly: this runs once per block, and spreading is slower. */
-function proved(
+function withProof(
   { claimant, sequence, live, replicas }: Omit<HeldClaim, 'proof'>,
   proof: Uint8Array
 ): HeldClaim {
@@ -189,7 +189,7 @@ export function readClaim(
   // Nodes are cached from a change's second part on: in a repair, each part belongs to another change.
   if (!verifyPacked(part, crypto.sha256, recent?.nodes))
     refuse('its Merkle path does not lead to the signed root')
-  return proved(signed.register, proof)
+  return withProof(signed.register, proof)
 }
 
 /** Parses the part after the header. The encoding is canonical, so the raw leaf bytes can be hashed. */
@@ -240,9 +240,9 @@ function readSigned(
     if (!crypto.verify(head.owner, claimedLeaf, signed)) refuse('invalid owner signature')
     if (seen !== undefined) trusted?.add(seen)
   }
-  const good = { bytes, head, register: registerOf(head, crypto.sha256), nodes: new Map() }
-  trusted?.keep(good)
-  return good
+  const verified = { bytes, head, register: registerOf(head, crypto.sha256), nodes: new Map() }
+  trusted?.keep(verified)
+  return verified
 }
 
 function refuseNetwork(theirs: string, ours: string): never {

@@ -30,9 +30,9 @@ export function mustRefute(state: Membership, rumour: Standing | OnlineMember, n
     return hasSigned(rumour as OnlineMember, state.crypto)
   if (
     rumour.incarnation !== ownMember(state).incarnation ||
-    nowMs < state.heed.answeredMs + REFUTE_INTERVAL_MS
+    nowMs < state.heed.refutedMs + REFUTE_INTERVAL_MS
   )
     return false
-  state.heed.answeredMs = nowMs
+  state.heed.refutedMs = nowMs
   return true
 }

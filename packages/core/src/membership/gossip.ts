@@ -22,7 +22,7 @@ import {
   supersedes
 } from './member.ts'
 import { isNeighbour, isSmall } from './neighbours.ts'
-import { dropRumoursOf, type Rumour, retransmitLimit, spread, takeRumours } from './rumour.ts'
+import { dropRumoursOf, enqueueRumour, type Rumour, retransmitLimit, takeRumours } from './rumour.ts'
 import { isAuthentic, signMetadata } from './signed-metadata.ts'
 import {
   addToProbeRing,
@@ -66,7 +66,7 @@ export function rumourFor(state: Membership, id: PeerId): Rumour | undefined {
 export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, nowMs: number): void {
   switch (rumour.type) {
     case 'metadata':
-      if (applyMetadata(state, rumour.member, from, nowMs)) spread(state.rumours, rumour)
+      if (applyMetadata(state, rumour.member, from, nowMs)) enqueueRumour(state.rumours, rumour)
       else if (from === rumour.member.id) sendNewerRecord(state, rumour.member)
       return
     case 'suspect':
@@ -80,7 +80,7 @@ export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, now
       else declareDead(state, rumour, nowMs)
       return
     case 'left':
-      if (depart(state, rumour, nowMs)) spread(state.rumours, rumour)
+      if (depart(state, rumour, nowMs)) enqueueRumour(state.rumours, rumour)
   }
 }
 
@@ -152,7 +152,7 @@ export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowM
     if (state.random() < CONFIRMING_PROBERS / online) probeSoon(state, id)
   } else if (!confirm(suspicion, accuser, online, state.config)) return
   state.suspicionsDueMs = Math.min(state.suspicionsDueMs, suspicion.dueMs)
-  spread(state.rumours, { type: 'suspect', id, incarnation, accuser })
+  enqueueRumour(state.rumours, { type: 'suspect', id, incarnation, accuser })
 }
 
 type Accusation = Extract<Rumour, { type: 'suspect' }>
@@ -174,7 +174,7 @@ export function declareDead(
   if (member === undefined || member.incarnation !== incarnation || !isOnline(member.state)) return
   clearSuspicion(state, id)
   updateMember(state, { ...member, state: 'dead' }, nowMs)
-  spread(state.rumours, { type: 'dead', id, incarnation })
+  enqueueRumour(state.rumours, { type: 'dead', id, incarnation })
 }
 
 /** Applies a departure if the departing member signed it. Returns false if it is invalid or not new. */
@@ -226,7 +226,7 @@ export function refute(state: Membership, rumour: Standing | OnlineMember, nowMs
 export function announce(state: Membership, own: Member, nowMs: number): void {
   const member = signMetadata(own, state.crypto)
   updateMember(state, member, nowMs)
-  spread(state.rumours, { type: 'metadata', member })
+  enqueueRumour(state.rumours, { type: 'metadata', member })
 }
 
 /** Updates the table and emits a `member` action. */

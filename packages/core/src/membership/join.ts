@@ -53,7 +53,7 @@ export function rememberMembers(state: Membership, stored: readonly KeptMember[]
   for (const one of stored) {
     if (one.id !== state.self && remembered.size < LIMITS.candidates) remembered.set(one.id, one)
   }
-  tryFound(state, stored, nowMs)
+  dialDiscovered(state, stored, nowMs)
 }
 
 /** Offline members that have not left: dead ones, and those of the previous run not seen yet. */
@@ -86,7 +86,7 @@ export function tickDiscovery(state: Membership, nowMs: number): void {
   joining.alone = alone
 }
 
-export function tryFound(state: Membership, found: readonly KeptMember[], nowMs: number): void {
+export function dialDiscovered(state: Membership, found: readonly KeptMember[], nowMs: number): void {
   for (const { id, addresses } of found) {
     const known = state.table.known.get(id)
     const isUp = known !== undefined && isOnline(known.member.state)
@@ -106,10 +106,11 @@ export function dialReported(
   nowMs: number
 ): void {
   let reported = 0
-  for (const candidate of state.joining.candidates.values()) if (candidate.by === reportedBy) reported++
+  for (const candidate of state.joining.candidates.values())
+    if (candidate.reportedBy === reportedBy) reported++
   if (reported >= LIMITS.candidatesToldByOne) return
   const staggerMs = state.self < id ? 0 : DIAL_STAGGER_MS
-  addCandidate(state, id, { peer: id, addresses, by: reportedBy }, nowMs + staggerMs)
+  addCandidate(state, id, { peer: id, addresses, reportedBy }, nowMs + staggerMs)
 }
 
 function addCandidate(
@@ -124,7 +125,7 @@ function addCandidate(
   if (before !== undefined && to.addresses.every((address) => before.includes(address))) return
   // Try the new addresses first, but keep the old ones: the new ones may be wrong.
   const addresses = [...new Set([...to.addresses, ...(before ?? [])])].slice(0, MEMBER_LIMITS.addresses)
-  candidates.set(key, { by: undefined, ...to, addresses, tries: 0, dueMs })
+  candidates.set(key, { reportedBy: undefined, ...to, addresses, tries: 0, dueMs })
   state.joining.dueMs = Math.min(state.joining.dueMs, dueMs)
 }
 
@@ -163,7 +164,7 @@ function dialDue(state: Membership, nowMs: number): void {
   const configured = due.filter(([, { peer }]) => peer === undefined)
   const others = nowMs < joining.pausedUntilMs ? [] : due.filter(([, { peer }]) => peer !== undefined)
   for (const [key, candidate] of [...configured, ...others]) {
-    const isAbandoned = candidate.by !== undefined && candidate.tries === REPORTED_TRIES
+    const isAbandoned = candidate.reportedBy !== undefined && candidate.tries === REPORTED_TRIES
     if (isAbandoned || isDone(state, candidate, joined)) {
       joining.candidates.delete(key)
       continue

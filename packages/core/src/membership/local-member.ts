@@ -10,7 +10,7 @@ import {
 } from './member.ts'
 import type { Rumour } from './rumour.ts'
 import { type Membership, ownMember, send } from './state.ts'
-import { drawSome } from './table.ts'
+import { sampleIds } from './table.ts'
 
 export function describe(state: Membership, metadata: Partial<MemberMetadata>, nowMs: number): void {
   const own = ownMember(state)
@@ -35,7 +35,7 @@ export function leaveNow(state: Membership, nowMs: number): void {
   const { id, incarnation } = withNextIncarnation(state)
   const signature = state.crypto.sign(leftStatement(id, incarnation))
   const departure: Rumour = { type: 'left', id, incarnation, signature }
-  for (const to of drawSome(state.table.online, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
+  for (const to of sampleIds(state.table.online, LEAVE_FANOUT, state.random, (peer) => peer !== state.self)) {
     send(state, to, { type: 'news', rumours: [departure] })
   }
   updateMember(state, departed(ownMember(state), incarnation), nowMs, signature)

@@ -68,7 +68,7 @@ export function isOnline(state: MemberState): boolean {
 }
 
 /** Whether a string has more than `chars` code points. One outside the BMP takes two code units. */
-function isLonger(text: string, chars: number): boolean {
+function exceedsChars(text: string, chars: number): boolean {
   return text.length > chars && [...text].length > chars
 }
 
@@ -80,7 +80,7 @@ function plain(chars: number): Codec<string> {
     read(from) {
       const value = raw.read(from)
       // biome-ignore lint/suspicious/noControlCharactersInRegex: these are what is refused
-      if (/[\u0000-\u001f\u007f-\u009f]/.test(value) || isLonger(value, chars)) {
+      if (/[\u0000-\u001f\u007f-\u009f]/.test(value) || exceedsChars(value, chars)) {
         throw new CairnError('BAD_MESSAGE', 'malformed message: text too long or with control characters')
       }
       return value

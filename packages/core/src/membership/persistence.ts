@@ -6,7 +6,7 @@ import { missedMembers } from './join.ts'
 import { isOnline } from './member.ts'
 import { BEHIND_ROUTER } from './reachability.ts'
 import { type Membership, onlineCount, ownMember } from './state.ts'
-import { drawSome, excludeFromSync } from './table.ts'
+import { excludeFromSync, sampleIds } from './table.ts'
 
 export function persistMembers(state: Membership, nowMs: number): void {
   const { table, random, self, config } = state
@@ -15,7 +15,7 @@ export function persistMembers(state: Membership, nowMs: number): void {
   const isEarly = nowMs < dueMs
   state.persistDueMs = isEarly ? dueMs : Number.POSITIVE_INFINITY
   const all = table.online.length <= LIMITS.kept
-  const ids = all ? table.online : drawSome(table.online, LIMITS.kept, random, () => true)
+  const ids = all ? table.online : sampleIds(table.online, LIMITS.kept, random, () => true)
   const stored = ids
     .filter((id) => id !== self)
     .map((id) => ({ id, addresses: table.known.get(id)?.member.addresses ?? [] }))

@@ -12,7 +12,7 @@ import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
 import { type Membership, onlineCount, type Probe, type Probing, probeSoon, send } from './state.ts'
-import { digestOf, draw, drawSome } from './table.ts'
+import { digestOf, draw, sampleIds } from './table.ts'
 
 export function createProbing(random: Random, nowMs: number): Probing {
   return {
@@ -44,7 +44,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
   for (const [seq, relay] of probing.relays) {
     if (nowMs < relay.dueMs) break
     probing.relays.delete(seq)
-    send(state, relay.asker, { type: 'probed', seq: relay.seq, reached: false })
+    send(state, relay.requester, { type: 'probed', seq: relay.seq, reached: false })
   }
   if (nowMs >= probing.dueMs) {
     probing.dueMs = nowMs + config.probeIntervalMs * healthFactor(state)
@@ -65,7 +65,7 @@ export function onAck(state: Membership, from: PeerId, seq: number): void {
   const relay = relays.get(seq)
   if (relay?.target === from) {
     relays.delete(seq)
-    send(state, relay.asker, { type: 'probed', seq: relay.seq, reached: true })
+    send(state, relay.requester, { type: 'probed', seq: relay.seq, reached: true })
   }
   const probe = probes.get(seq)
   if (probe?.target === from) succeed(state, probe)
@@ -78,7 +78,7 @@ export function onProbed(state: Membership, from: PeerId, answer: { seq: number;
   else probe.nacks++
 }
 
-/** Probes `target` for `asker`. Without an ack, sends a nack before the asker times out (Lifeguard). */
+/** Probes `target` for `requester`. Without an ack, sends a nack before the asker times out (Lifeguard). */
 export function relay(
   state: Membership,
   requester: PeerId,
@@ -89,7 +89,7 @@ export function relay(
   if (probing.relays.size >= GOSSIP_LIMITS.relays || request.target === state.self) return
   const seq = nextSeq(probing)
   const dueMs = nowMs + 0.8 * config.probeTimeoutMs
-  probing.relays.set(seq, { target: request.target, asker: requester, seq: request.seq, dueMs })
+  probing.relays.set(seq, { target: request.target, requester, seq: request.seq, dueMs })
   ping(state, request.target, seq)
 }
 
@@ -191,13 +191,13 @@ function probeIndirectly(state: Membership, probe: Probe): void {
   // load when many members are slow.
   const neighbours = neighboursOf({ table, self: target })
   const count = helpersFor(config, onlineCount(state))
-  const connectedHelpers = drawSome(
+  const connectedHelpers = sampleIds(
     neighbours.filter((id) => state.connected.has(id)),
     count,
     random,
     isEligible
   )
-  const others = drawSome(
+  const others = sampleIds(
     neighbours,
     count - connectedHelpers.length,
     random,

@@ -11,7 +11,7 @@ import { isOnline } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { neighboursOf } from './neighbours.ts'
 import { type Membership, ownMember, type Reach, send } from './state.ts'
-import { drawSome } from './table.ts'
+import { sampleIds } from './table.ts'
 
 /** The zone of all undialable members. */
 export const BEHIND_ROUTER = 'behind a router'
@@ -19,46 +19,47 @@ export const BEHIND_ROUTER = 'behind a router'
 /** Members asked for a dial-back per round, if that many are connected. An estimate. */
 const DIAL_BACKS = 5
 /** Members asked to relay a reverse-dial request. */
-const CALLED = 3
+const RELAYS = 3
 /** Delay before the first round, ms, to let some peers connect. An estimate. */
-const FIRST_MS = 3_000
+const FIRST_ROUND_MS = 3_000
 /** Timeout of a round, ms: a dial may take 10 s, and peers may be busy. */
-const ANSWERS_MS = 20_000
+const ROUND_TIMEOUT_MS = 20_000
 /**
  * Delay before a confirming round, so that brief overload does not decide, and after a new connection, ms.
  */
-const PAUSE_MS = 12_000
+const CONFIRM_DELAY_MS = 12_000
 /**
  * Interval between rounds once the result is stable, ms. Routers and addresses seldom change. An estimate.
  */
-const REST_MS = 600_000
+const STABLE_INTERVAL_MS = 600_000
 /** Consecutive rounds that must agree before the zone changes, because that moves blocks. */
 const ROUNDS = 2
 
 type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dialled' }>
 
-export function createReach(ownZone: string | undefined, nowMs: number): Reach {
-  const times = { pauseMs: FIRST_MS, dueMs: nowMs + FIRST_MS }
-  const none = { answers: new Map(), dialling: new Set<PeerId>(), calling: new Set<PeerId>() }
-  return { replies: 0, rounds: 0, ...times, ownZone, ...none }
+export function createReach(originalZone: string | undefined, nowMs: number): Reach {
+  const transmissionsMax = { pauseMs: FIRST_ROUND_MS, dueMs: nowMs + FIRST_ROUND_MS }
+  const none = { answers: new Map(), dialling: new Set<PeerId>(), diallingRelays: new Set<PeerId>() }
+  return { replies: 0, rounds: 0, ...transmissionsMax, originalZone, ...none }
 }
 
 /** Postpones the deadline after a stall, because replies may still be unread. */
 export function delayReach(reach: Reach, nowMs: number): void {
-  reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_MS)
+  reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_ROUND_MS)
 }
 
 export function tickReach(state: Membership, nowMs: number): void {
   const { reach } = state
   if (nowMs < reach.dueMs) return
   if (reach.answers.size > 0 || requestDialBacks(state) === 0) endRound(state, nowMs)
-  else reach.dueMs = nowMs + ANSWERS_MS
+  else reach.dueMs = nowMs + ROUND_TIMEOUT_MS
 }
 
 /** Starts a round. Returns the number of members asked. */
 function requestDialBacks(state: Membership): number {
-  const fit = [...state.connected].filter((id) => isOnlineMember(state, id))
-  const peers = fit.length <= DIAL_BACKS ? fit : drawSome(fit, DIAL_BACKS, state.random, () => true)
+  const capable = [...state.connected].filter((id) => isOnlineMember(state, id))
+  const peers =
+    capable.length <= DIAL_BACKS ? capable : sampleIds(capable, DIAL_BACKS, state.random, () => true)
   for (const id of peers) {
     state.reach.answers.set(id, undefined)
     send(state, id, { type: 'dial-me' })
@@ -69,21 +70,22 @@ function requestDialBacks(state: Membership): number {
 /** Ends a round. */
 function endRound(state: Membership, nowMs: number): void {
   const { reach, connected } = state
-  const isBehind = ownMember(state).zone === BEHIND_ROUTER
+  const isBehindNat = ownMember(state).zone === BEHIND_ROUTER
   const answers = [...reach.answers.values()]
-  const yes = answers.filter((reached) => reached === true).length
-  const no = answers.filter((reached) => reached === false).length
+  const successes = answers.filter((reached) => reached === true).length
+  const failures = answers.filter((reached) => reached === false).length
   reach.answers.clear()
-  reach.replies = yes + no
-  if (reach.replies > 0) reach.rounds = isHidden(yes, no, isBehind) === isBehind ? 0 : reach.rounds + 1
+  reach.replies = successes + failures
+  if (reach.replies > 0)
+    reach.rounds = isHidden(successes, failures, isBehindNat) === isBehindNat ? 0 : reach.rounds + 1
   if (reach.rounds === ROUNDS) {
     reach.rounds = 0
-    toggleHidden(state, isBehind, nowMs)
+    toggleHidden(state, isBehindNat, nowMs)
   }
-  if (isHidden(yes, no, false)) state.out.push({ type: 'seek-address' })
-  const isSure = reach.replies >= Math.min(DIAL_BACKS, connected.size)
-  if (reach.replies > 0 && reach.rounds > 0) reach.pauseMs = PAUSE_MS
-  else reach.pauseMs = isSure ? REST_MS : Math.min(REST_MS, 2 * reach.pauseMs)
+  if (isHidden(successes, failures, false)) state.out.push({ type: 'seek-address' })
+  const hasEnoughReplies = reach.replies >= Math.min(DIAL_BACKS, connected.size)
+  if (reach.replies > 0 && reach.rounds > 0) reach.pauseMs = CONFIRM_DELAY_MS
+  else reach.pauseMs = hasEnoughReplies ? STABLE_INTERVAL_MS : Math.min(STABLE_INTERVAL_MS, 2 * reach.pauseMs)
   reach.dueMs = nowMs + reach.pauseMs
 }
 
@@ -91,24 +93,24 @@ function endRound(state: Membership, nowMs: number): void {
  * Half of the dial-backs failing is enough, because peers behind the same router succeed. Reverting needs
  * twice as many successes as failures; without this hysteresis the zone would flap and move blocks.
  */
-function isHidden(yes: number, no: number, isBehind: boolean): boolean {
-  return no > 0 && (isBehind ? yes < 2 * no : yes <= no)
+function isHidden(successes: number, failures: number, isBehindNat: boolean): boolean {
+  return failures > 0 && (isBehindNat ? successes < 2 * failures : successes <= failures)
 }
 
 /** Switches between the member's own zone and `BEHIND_ROUTER`. */
-function toggleHidden(state: Membership, isBehind: boolean, nowMs: number): void {
+function toggleHidden(state: Membership, isBehindNat: boolean, nowMs: number): void {
   const own = ownMember(state)
-  if (!isBehind) state.reach.ownZone = own.zone
-  const zone = isBehind ? state.reach.ownZone : BEHIND_ROUTER
+  if (!isBehindNat) state.reach.originalZone = own.zone
+  const zone = isBehindNat ? state.reach.originalZone : BEHIND_ROUTER
   announce(state, { ...own, zone, incarnation: own.incarnation + 1 }, nowMs)
 }
 
 /** Records a new connection. If few members have replied so far, the next round starts sooner. */
 export function recordConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
-  reach.calling.delete(peer)
+  reach.diallingRelays.delete(peer)
   if (reach.replies >= DIAL_BACKS) return
-  reach.pauseMs = FIRST_MS
-  if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + PAUSE_MS)
+  reach.pauseMs = FIRST_ROUND_MS
+  if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + CONFIRM_DELAY_MS)
 }
 
 /**
@@ -117,14 +119,19 @@ export function recordConnected({ reach }: Membership, peer: PeerId, nowMs: numb
  */
 export function requestReverseDial(state: Membership, peer: PeerId): void {
   const { reach, connected, random } = state
-  if (reach.calling.delete(peer) || !isOnlineMember(state, peer)) return
-  const near = neighboursOf({ table: state.table, self: peer }).filter((id) => {
+  if (reach.diallingRelays.delete(peer) || !isOnlineMember(state, peer)) return
+  const neighbours = neighboursOf({ table: state.table, self: peer }).filter((id) => {
     return id !== state.self && id !== peer && isOnlineMember(state, id)
   })
-  const nearBoth = near.filter((id) => connected.has(id))
-  if (nearBoth.length === 0 && reach.calling.size >= LIMITS.dials) return
-  for (const id of drawSome(nearBoth.length > 0 ? nearBoth : near, CALLED, random, () => true)) {
-    if (!connected.has(id)) reach.calling.add(id)
+  const connectedNeighbours = neighbours.filter((id) => connected.has(id))
+  if (connectedNeighbours.length === 0 && reach.diallingRelays.size >= LIMITS.dials) return
+  for (const id of sampleIds(
+    connectedNeighbours.length > 0 ? connectedNeighbours : neighbours,
+    RELAYS,
+    random,
+    () => true
+  )) {
+    if (!connected.has(id)) reach.diallingRelays.add(id)
     send(state, id, { type: 'call', peer })
   }
 }

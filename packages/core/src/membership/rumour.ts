@@ -58,7 +58,7 @@ function keyOf(rumour: Rumour): string {
 }
 
 /** Queues a rumour, replacing an earlier one with the same key. */
-export function spread(rumours: Rumours, rumour: Rumour): void {
+export function enqueueRumour(rumours: Rumours, rumour: Rumour): void {
   drop(rumours, keyOf(rumour))
   const first = rumours.levels[0] ?? new Map<string, Item>()
   rumours.levels[0] = first

@@ -38,10 +38,10 @@ export function hasSigned(member: SettledMember, { verify }: Pick<Crypto, 'verif
 function mayVerify(state: Membership, from: PeerId, nowMs: number): boolean {
   const { checks } = state
   const second = Math.floor(nowMs / 1_000)
-  if (second !== checks.second) Object.assign(checks, { second, all: 0, of: new Map() })
-  const count = (checks.of.get(from) ?? 0) + 1
-  if (count > LIMITS.checksPerSecondOfOne || checks.all >= LIMITS.checksPerSecond) return false
-  checks.of.set(from, count)
-  checks.all++
+  if (second !== checks.second) Object.assign(checks, { second, total: 0, bySender: new Map() })
+  const count = (checks.bySender.get(from) ?? 0) + 1
+  if (count > LIMITS.checksPerSecondOfOne || checks.total >= LIMITS.checksPerSecond) return false
+  checks.bySender.set(from, count)
+  checks.total++
   return true
 }

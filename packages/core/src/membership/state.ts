@@ -67,9 +67,9 @@ export interface Membership {
   readonly meters: Map<PeerId, number>
   metersSecond: number
   /** Signatures verified in the current second, in total and per sender. */
-  readonly checks: { second: number; all: number; of: Map<PeerId, number> }
+  readonly checks: { second: number; total: number; bySender: Map<PeerId, number> }
   /** Probes triggered by accusations in the current second, and the time of our last refutation. */
-  readonly heed: { second: number; probes: number; answeredMs: number }
+  readonly heed: { second: number; probes: number; refutedMs: number }
   /** Lower bound on the next suspicion deadline. */
   suspicionsDueMs: number
   newsDueMs: number
@@ -114,7 +114,7 @@ export interface Probe {
 /** An indirect probe on behalf of another member. */
 export interface Relay {
   readonly target: PeerId
-  readonly asker: PeerId
+  readonly requester: PeerId
   readonly seq: number
   readonly dueMs: number
 }
@@ -157,18 +157,18 @@ export interface Reach {
   pauseMs: number
   dueMs: number
   /** The zone that this member advertised before it was found undialable. */
-  ownZone: string | undefined
+  originalZone: string | undefined
   /** Members with a dial-back in progress. */
   readonly dialling: Set<PeerId>
   /** Members being dialled to relay a reverse-dial request. */
-  readonly calling: Set<PeerId>
+  readonly diallingRelays: Set<PeerId>
 }
 
 export interface Candidate {
   readonly peer: PeerId | undefined
   readonly addresses: readonly string[]
   /** The untrusted member that reported it, in a public network. */
-  readonly by: PeerId | undefined
+  readonly reportedBy: PeerId | undefined
   tries: number
   dueMs: number
 }

@@ -14,11 +14,11 @@ import { applyRumour, declareDead, lowerLocalHealth, piggyback, rumourFor } from
 import {
   createJoining,
   delayJoining,
+  dialDiscovered,
   joinThrough,
   rememberMembers,
   tickDiscovery,
-  tickJoining,
-  tryFound
+  tickJoining
 } from './join.ts'
 import { announceState, describe, leaveNow } from './local-member.ts'
 import { checkMetadata, isOnline, type Member, type MemberMetadata } from './member.ts'
@@ -46,7 +46,7 @@ import {
   requestReverseDial,
   tickReach
 } from './reachability.ts'
-import { createRumours, hasFresh, type Rumour, spread } from './rumour.ts'
+import { createRumours, enqueueRumour, hasFresh, type Rumour } from './rumour.ts'
 import { signMetadata } from './signed-metadata.ts'
 import {
   type KeptMember,
@@ -56,7 +56,7 @@ import {
   probeSoon,
   send
 } from './state.ts'
-import { createTable, digestOf, drawSome, put } from './table.ts'
+import { createTable, digestOf, put, sampleIds } from './table.ts'
 import { onDigests, onEntries, onSummary, syncIfDifferent, syncNow } from './table-sync.ts'
 
 export type MembershipEvent =
@@ -127,8 +127,8 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     reach: createReach(metadata.zone, nowMs),
     meters: new Map(),
     metersSecond: 0,
-    checks: { second: 0, all: 0, of: new Map() },
-    heed: { second: 0, probes: 0, answeredMs: Number.NEGATIVE_INFINITY },
+    checks: { second: 0, total: 0, bySender: new Map() },
+    heed: { second: 0, probes: 0, refutedMs: Number.NEGATIVE_INFINITY },
     suspicionsDueMs: Number.POSITIVE_INFINITY,
     newsDueMs: Number.POSITIVE_INFINITY,
     persistDueMs: Number.POSITIVE_INFINITY,
@@ -142,7 +142,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
   const zone = isHidden ? BEHIND_ROUTER : metadata.zone
   const own = signMetadata({ ...metadata, zone, id, incarnation, state: 'alive' }, crypto)
   put(state.table, own, nowMs)
-  spread(state.rumours, { type: 'metadata', member: own }) // introductions may be lost
+  enqueueRumour(state.rumours, { type: 'metadata', member: own }) // introductions may be lost
   // A random delay, so that members that started together do not probe together.
   state.probing.dueMs += random() * config.probeIntervalMs
   state.probing.retryDueMs += random() * config.retryDeadMs
@@ -228,7 +228,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       askForAttested(state)
       return
     case 'found':
-      tryFound(state, event.members, nowMs)
+      dialDiscovered(state, event.members, nowMs)
       return
     case 'admit-only':
       admitOnly(state, event.members, nowMs)
@@ -250,7 +250,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
 
 /** Gossip about these members was ignored until they were vouched for, so sync now. */
 function askForAttested(state: Membership): void {
-  const [peer] = drawSome([...state.connected], 1, state.random, (id) => isAlive(state, id))
+  const [peer] = sampleIds([...state.connected], 1, state.random, (id) => isAlive(state, id))
   if (peer !== undefined) syncNow(state, peer)
 }
 
@@ -259,7 +259,7 @@ function isAlive(state: Membership, peer: PeerId): boolean {
 }
 
 function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number): void {
-  const wasGone = !isOnline(state.table.known.get(from)?.member.state ?? 'alive')
+  const wasOffline = !isOnline(state.table.known.get(from)?.member.state ?? 'alive')
   if ('rumours' in message) for (const rumour of message.rumours) applyRumour(state, rumour, from, nowMs)
   switch (message.type) {
     case 'ping': {
@@ -283,7 +283,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
       onProbed(state, from, message)
       return
     case 'news':
-      if (wasGone) notifyPresumedDead(state, from)
+      if (wasOffline) notifyPresumedDead(state, from)
       return
     case 'digests':
       onDigests(state, from, message)
@@ -335,10 +335,10 @@ function pushRumours(state: Membership, nowMs: number): void {
   const { config, random, self, table, probing } = state
   const alone = onlineCount(state) === 1
   state.newsDueMs = nowMs + (alone ? config.probeIntervalMs : config.newsIntervalMs)
-  const isHere = (id: PeerId) => id !== self && isOnline(table.known.get(id)?.member.state ?? 'dead')
+  const isTarget = (id: PeerId) => id !== self && isOnline(table.known.get(id)?.member.state ?? 'dead')
   // prefer the probe ring, whose members are connected
-  const near = probing.ring.length > 0 ? probing.ring : table.online
-  for (const to of drawSome(near, config.newsPeers, random, isHere)) {
+  const neighbours = probing.ring.length > 0 ? probing.ring : table.online
+  for (const to of sampleIds(neighbours, config.newsPeers, random, isTarget)) {
     const rumours = piggyback(state, to)
     if (rumours.length > 0) send(state, to, { type: 'news', rumours })
   }

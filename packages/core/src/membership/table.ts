@@ -130,7 +130,7 @@ export function draw(from: readonly PeerId[], random: Random): PeerId | undefine
 }
 
 /** Up to `count` distinct random ids that satisfy `isEligible`, in a bounded number of draws. */
-export function drawSome(
+export function sampleIds(
   from: readonly PeerId[],
   count: number,
   random: Random,

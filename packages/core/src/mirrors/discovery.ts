@@ -61,7 +61,7 @@ export interface MirrorDirectory {
   /** Reports by readers. */
   readonly readers: ExpiringTable
   /** Totals reported by the members that store the ref. */
-  readonly carriers: ExpiringTable
+  readonly learners: ExpiringTable
   /** Blocks read here since the last report, by ref. */
   readonly own: Map<string, number>
   advertiseAtMs: number
@@ -70,7 +70,7 @@ export interface MirrorDirectory {
 
 export function createMirrorDirectory(): MirrorDirectory {
   const never = { advertiseAtMs: Number.POSITIVE_INFINITY, reportReadsAtMs: Number.POSITIVE_INFINITY }
-  return { mirrors: new Map(), readers: new Map(), carriers: new Map(), own: new Map(), ...never }
+  return { mirrors: new Map(), readers: new Map(), learners: new Map(), own: new Map(), ...never }
 }
 
 function write(
@@ -105,7 +105,7 @@ export function recordRead(directory: MirrorDirectory, ref: string, blocks: numb
 export interface DirectoryContext {
   self: PeerId
   mirrors: Mirrors
-  carriersOf(id: string): readonly PeerId[]
+  learnersOf(id: string): readonly PeerId[]
   nowMs: number
 }
 
@@ -116,7 +116,7 @@ export function directoryTick(directory: MirrorDirectory, context: DirectoryCont
 
 function advertiseMirrors(
   directory: MirrorDirectory,
-  { mirrors, carriersOf, nowMs }: DirectoryContext
+  { mirrors, learnersOf, nowMs }: DirectoryContext
 ): Sent[] {
   const complete = [...mirrors.byId.values()].filter((mirror) => mirror.complete !== undefined)
   if (complete.length === 0) directory.advertiseAtMs = Number.POSITIVE_INFINITY
@@ -124,32 +124,32 @@ function advertiseMirrors(
   if (nowMs < directory.advertiseAtMs) return []
   directory.advertiseAtMs = nowMs + ADVERTISE_MS
   const refs = complete.map((mirror) => mirror.id)
-  return byCarrier(refs, carriersOf, (one) => one).map(([to, all]) => {
+  return byLearner(refs, learnersOf, (one) => one).map(([to, all]) => {
     return { type: 'send', to, message: { type: 'mirror-here', refs: all } }
   })
 }
 
 /** Reports read counts, omitting refs that are rarely read. */
-function reportReads(directory: MirrorDirectory, { self, carriersOf, nowMs }: DirectoryContext): Sent[] {
+function reportReads(directory: MirrorDirectory, { self, learnersOf, nowMs }: DirectoryContext): Sent[] {
   if (nowMs < directory.reportReadsAtMs) return []
   directory.reportReadsAtMs = Number.POSITIVE_INFINITY
   const refs = [...directory.own].filter(([, blocks]) => blocks >= HOT_BLOCKS / PEERS_MAX)
   directory.own.clear()
   for (const [ref, blocks] of refs) writeReads(directory, ref, self, blocks, nowMs)
   const reads = refs.map(([ref, blocks]) => ({ id: ref, blocks }))
-  return byCarrier(reads, carriersOf, (one) => one.id).map(([to, all]) => {
+  return byLearner(reads, learnersOf, (one) => one.id).map(([to, all]) => {
     return { type: 'send', to, message: { type: 'ref-heat', refs: all.slice(0, READS_MAX) } }
   })
 }
 
-function byCarrier<T>(
+function byLearner<T>(
   all: readonly T[],
-  carriersOf: DirectoryContext['carriersOf'],
+  learnersOf: DirectoryContext['learnersOf'],
   refOf: (one: T) => string
 ) {
   const byPeer = new Map<PeerId, T[]>()
   for (const one of all) {
-    for (const peer of carriersOf(refOf(one))) {
+    for (const peer of learnersOf(refOf(one))) {
       const directory = byPeer.get(peer)
       if (directory === undefined) byPeer.set(peer, [one])
       else directory.push(one)
@@ -175,7 +175,7 @@ export function onDirectoryMessage(
   message: MirrorMessage | HeatMessage,
   nowMs: number
 ): void {
-  const { mirrors, carriers } = directory
+  const { mirrors, learners } = directory
   const recordMirror = (ref: string, peer: PeerId, agoMs: number): void => {
     const known = mirrors.get(ref)?.get(peer)?.untilMs ?? 0
     const untilMs = Math.max(known, nowMs + MIRROR_TTL_MS - agoMs)
@@ -193,7 +193,7 @@ export function onDirectoryMessage(
       return
     case 'ref-warm': {
       const blocks = Math.min(message.blocks, ON_DEMAND_MIRRORS_MAX * HOT_BLOCKS)
-      write(carriers, message.id, from, { blocks, untilMs: nowMs + READS_TTL_MS })
+      write(learners, message.id, from, { blocks, untilMs: nowMs + READS_TTL_MS })
     }
   }
 }
@@ -234,13 +234,15 @@ export function shareDirectory(
  */
 export function isWorthMirroring(
   directory: MirrorDirectory,
-  { ref, self, isOne }: { ref: string; self: PeerId; isOne: boolean },
+  { ref, self, isMirror }: { ref: string; self: PeerId; isMirror: boolean },
   nowMs: number
 ): boolean {
   // A recently started member knows of fewer readers, so take the highest total.
-  const reported = read(directory.carriers, ref, nowMs).map(({ blocks }) => blocks)
+  const reported = read(directory.learners, ref, nowMs).map(({ blocks }) => blocks)
   const reads = Math.max(readsOf(directory, ref, nowMs), ...reported)
   const justified = Math.min(ON_DEMAND_MIRRORS_MAX, Math.floor(reads / HOT_BLOCKS))
-  const before = mirrorsOf(directory, ref, nowMs).filter((peer) => peer !== self && (!isOne || peer < self))
+  const before = mirrorsOf(directory, ref, nowMs).filter(
+    (peer) => peer !== self && (!isMirror || peer < self)
+  )
   return before.length < justified
 }

@@ -14,13 +14,13 @@ const OPEN_MS = 600_000
 
 export interface CircuitBreaker {
   /** Members that died within the window and are not back, with the bytes that each offered. */
-  readonly gone: Map<PeerId, { atMs: number; capacity: number }>
+  readonly lost: Map<PeerId, { atMs: number; capacity: number }>
   /** Until when dead members keep their places. -Infinity while the breaker is closed. */
   untilMs: number
 }
 
 export function createCircuitBreaker(): CircuitBreaker {
-  return { gone: new Map(), untilMs: Number.NEGATIVE_INFINITY }
+  return { lost: new Map(), untilMs: Number.NEGATIVE_INFINITY }
 }
 
 /** Records a death. `onlineCapacity` is the total capacity of the live members, bytes. */
@@ -30,20 +30,20 @@ export function recordDeath(
   onlineCapacity: number,
   nowMs: number
 ): void {
-  for (const [id, { atMs }] of breaker.gone) if (atMs <= nowMs - WINDOW_MS) breaker.gone.delete(id)
-  breaker.gone.set(member.id, { atMs: nowMs, capacity: member.capacity })
+  for (const [id, { atMs }] of breaker.lost) if (atMs <= nowMs - WINDOW_MS) breaker.lost.delete(id)
+  breaker.lost.set(member.id, { atMs: nowMs, capacity: member.capacity })
   if (isMassLoss(breaker, onlineCapacity)) breaker.untilMs = nowMs + OPEN_MS
 }
 
 /** Records a return. Once enough members are back, the breaker closes and repair resumes. */
 export function recordReturn(breaker: CircuitBreaker, id: PeerId, onlineCapacity: number): void {
-  if (!breaker.gone.delete(id) || isMassLoss(breaker, onlineCapacity)) return
+  if (!breaker.lost.delete(id) || isMassLoss(breaker, onlineCapacity)) return
   breaker.untilMs = Number.NEGATIVE_INFINITY
 }
 
-function isMassLoss({ gone }: CircuitBreaker, onlineCapacity: number): boolean {
-  if (gone.size < MEMBERS_MIN) return false
+function isMassLoss({ lost }: CircuitBreaker, onlineCapacity: number): boolean {
+  if (lost.size < MEMBERS_MIN) return false
   let lostCapacity = 0
-  for (const { capacity } of gone.values()) lostCapacity += capacity
+  for (const { capacity } of lost.values()) lostCapacity += capacity
   return lostCapacity > CAPACITY_FRACTION * (lostCapacity + onlineCapacity)
 }

@@ -12,18 +12,18 @@ import { hasMajorities, isListedEntry, isOpening, needsAdoption, unanimous } fro
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import {
+  mergePeerEntry,
   persist,
   persistDue,
   persistSoon,
   type RefAction,
   type RefContext,
-  type Refs,
-  take
+  type Refs
 } from './state.ts'
-import { directoryRecord, type HeldRef, holdRef, knownRef, storedIds, verifyEntry } from './table.ts'
+import { directoryRecord, ensureRef, knownRef, type LocalRef, storedIds, verifyEntry } from './table.ts'
 
 /** Delay before a request or an announcement is repeated, ms. */
-const AGAIN_MS = 1_000
+const RETRY_MS = 1_000
 
 type Received<T> = { from: PeerId; message: DirectoryMessage & { type: T } }
 
@@ -55,39 +55,40 @@ export function advanceAdoption(refs: Refs, context: RefContext, directory: Name
   const record = directoryRecord(table)
   if (record === undefined || !needsAdoption(record) || !record.electorate.includes(table.self)) return []
   const adoption = adoptionOf(directory, record)
-  const isReached = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.online !== false
+  const isReachablePeer = (peer: PeerId) =>
+    peer !== table.self && holders.standing.get(peer)?.online !== false
   if (adoption.phase === 'syncing' || refs.voter.isBehind) return []
   if (adoption.phase === 'done') {
     if (nowMs < adoption.announceAtMs) return []
-    adoption.announceAtMs = nowMs + AGAIN_MS
+    adoption.announceAtMs = nowMs + RETRY_MS
     const message = { type: 'ref-adopted', directory: directoryBytes(refs, directory) } as const
-    return record.electorate.filter(isReached).map((to) => ({ type: 'send', to, message }))
+    return record.electorate.filter(isReachablePeer).map((to) => ({ type: 'send', to, message }))
   }
   const sources = sourcesOf(refs, context, record)
   const isPulled = (peer: PeerId) => peer === table.self || adoption.pulled.has(peer)
-  const knowsSources = !isOpening(record) || (directory.hasRoster && !context.apart)
+  const knowsSources = !isOpening(record) || (directory.hasRoster && !context.isIsolated)
   if (knowsSources && hasMajorities(sources, isPulled)) {
     adoption.phase = 'syncing'
     const written = persistDue(refs, Number.POSITIVE_INFINITY)
     return [
       ...written,
-      ...persist(refs, holdRef(table, directory.id, true), { type: 'adopted', hash: record.hash })
+      ...persist(refs, ensureRef(table, directory.id, true), { type: 'adopted', hash: record.hash })
     ]
   }
-  const waited = [...new Set(sources.flat())].filter((peer) => !isPulled(peer) && isReached(peer))
-  return waited.flatMap((to) => {
+  const awaited = [...new Set(sources.flat())].filter((peer) => !isPulled(peer) && isReachablePeer(peer))
+  return awaited.flatMap((to) => {
     const pull: Pull = adoption.pulls.get(to) ?? {
-      ...{ token: refs.nextToken++, after: undefined, wanted: [] },
-      ...{ isFullyListed: false, againAtMs: nowMs }
+      ...{ token: refs.nextToken++, after: undefined, missing: [] },
+      ...{ isFullyListed: false, retryAtMs: nowMs }
     }
     adoption.pulls.set(to, pull)
-    if (nowMs < pull.againAtMs) return []
-    pull.againAtMs = nowMs + AGAIN_MS
-    const { token, after, wanted } = pull
+    if (nowMs < pull.retryAtMs) return []
+    pull.retryAtMs = nowMs + RETRY_MS
+    const { token, after, missing } = pull
     const request = {
       token,
       after,
-      wanted: wanted.slice(0, WANTED_MAX),
+      wanted: missing.slice(0, WANTED_MAX),
       directory: directoryBytes(refs, directory)
     }
     return { type: 'send', to, message: { type: 'ref-names', ...request } }
@@ -102,16 +103,16 @@ export function onNames(
   { from, message: { token, after, wanted, ...message } }: Received<'ref-names'>
 ): RefAction[] {
   const { table } = refs
-  const taken = take(refs, context, directory.id, message.directory)
-  const held = table.stored.get(directory.id)
-  if (held?.entry.best === undefined) return taken
+  const merged = mergePeerEntry(refs, context, directory.id, message.directory)
+  const local = table.stored.get(directory.id)
+  if (local?.entry.best === undefined) return merged
   const isListed = (id: string) =>
-    id !== directory.id && isListedEntry((table.stored.get(id) as HeldRef).entry)
+    id !== directory.id && isListedEntry((table.stored.get(id) as LocalRef).entry)
   const rest = wanted.length > 0 ? [] : storedIds(table).filter((id) => id > (after ?? '') && isListed(id))
   const reply = { token, ids: rest.slice(0, NAMES_PAGE), entries: entriesOf(refs, wanted) }
   const sent = { to: from, message: { type: 'ref-named', ...reply } } as const
-  if (wanted.length > 0) return [...taken, { type: 'send', ...sent }]
-  return [...taken, ...persist(refs, held, { type: 'reply', ...sent })]
+  if (wanted.length > 0) return [...merged, { type: 'send', ...sent }]
+  return [...merged, ...persist(refs, local, { type: 'reply', ...sent })]
 }
 
 /** The first entries that fit one message. */
@@ -140,34 +141,34 @@ export function onNamed(
   const { adoption } = directory
   const pull = adoption?.pulls.get(from)
   if (adoption?.phase !== 'pulling' || pull?.token !== token) return []
-  const carry = (id: string): void => {
-    if (!table.stored.has(id)) persistSoon(refs, context, holdRef(table, id, true))
+  const storeRef = (id: string): void => {
+    if (!table.stored.has(id)) persistSoon(refs, context, ensureRef(table, id, true))
   }
   const actions: RefAction[] = []
-  if (pull.wanted.length === 0) {
-    pull.wanted = ids
+  if (pull.missing.length === 0) {
+    pull.missing = ids
     pull.after = ids.at(-1)
     pull.isFullyListed = ids.length < NAMES_PAGE
   }
   for (const [index, entry] of entries.entries()) {
-    const id = pull.wanted[index]
+    const id = pull.missing[index]
     if (id === undefined || entry.records.length === 0) continue
-    actions.push(...take(refs, context, id, entry))
-    carry(id)
+    actions.push(...mergePeerEntry(refs, context, id, entry))
+    storeRef(id)
   }
   // Any committed record proves that a name exists. Of other names every source may know another rival.
   const isCommitted = (id: string) => knownRef(table, id)?.entry.best !== undefined
-  const rest = pull.wanted.slice(entries.length)
-  for (const id of rest.filter(isCommitted)) carry(id)
-  pull.wanted = rest.filter((id) => !isCommitted(id))
+  const rest = pull.missing.slice(entries.length)
+  for (const id of rest.filter(isCommitted)) storeRef(id)
+  pull.missing = rest.filter((id) => !isCommitted(id))
   pull.token = refs.nextToken++
-  pull.againAtMs = context.nowMs
-  if (pull.isFullyListed && pull.wanted.length === 0) adoption.pulled.add(from)
+  pull.retryAtMs = context.nowMs
+  if (pull.isFullyListed && pull.missing.length === 0) adoption.pulled.add(from)
   return [...actions, ...advanceAdoption(refs, context, directory)]
 }
 
 /** The names that were copied are durable, or could not be written. */
-export function onAdoptionKept({ directory, table }: Refs, hash: string, isDurable: boolean): void {
+export function onAdoptionPersisted({ directory, table }: Refs, hash: string, isDurable: boolean): void {
   const adoption = directory?.adoption
   if (directory === undefined || adoption?.hash !== hash) return
   adoption.phase = isDurable ? 'done' : 'pulling'
@@ -182,14 +183,14 @@ export function onAdopted(
   directory: NameDirectory,
   { from, message }: Received<'ref-adopted'>
 ): RefAction[] {
-  const taken = take(refs, context, directory.id, message.directory)
+  const merged = mergePeerEntry(refs, context, directory.id, message.directory)
   const record = directoryRecord(refs.table)
-  if (record === undefined) return taken
+  if (record === undefined) return merged
   if (record.hash === verifyEntry(refs.table, message.directory)[0]?.record.hash) {
     adoptionOf(directory, record).adoptedBy.add(from)
     directory.checkAtMs = 0
-    return taken
+    return merged
   }
-  const later = { type: 'ref-push', token: undefined, entry: directoryBytes(refs, directory) } as const
-  return [...taken, { type: 'send', to: from, message: later }]
+  const push = { type: 'ref-push', token: undefined, entry: directoryBytes(refs, directory) } as const
+  return [...merged, { type: 'send', to: from, message: push }]
 }

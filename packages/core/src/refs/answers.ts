@@ -8,12 +8,12 @@ import { type ListContext, listPage } from './listing.ts'
 import { ABSTAINED, type RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { writeEntry } from './rules/entry.ts'
-import { type RefAction, type RefStage, type Refs, sendTo } from './state.ts'
+import { type LoopbackContext, type RefAction, type Refs, sendTo } from './state.ts'
 import { knownRef } from './table.ts'
 
 export function onQuery(
   refs: Refs,
-  outer: RefStage,
+  outer: LoopbackContext,
   from: PeerId,
   { token, id }: RefMessage & { type: 'ref-query' }
 ): RefAction[] {
@@ -36,7 +36,7 @@ export function onQuery(
 
 export function onList(
   refs: Refs,
-  outer: RefStage,
+  outer: LoopbackContext,
   { from, message }: { from: PeerId; message: RefMessage & { type: 'ref-list' } },
   isExpired: ListContext['isExpired']
 ): RefAction[] {

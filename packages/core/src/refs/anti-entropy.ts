@@ -19,9 +19,9 @@ import { writeEntry } from './rules/entry.ts'
 import {
   digestOf,
   dropRef,
-  type HeldRef,
   isStoredBy,
-  onlineCarriers,
+  type LocalRef,
+  onlineLearners,
   type RefTable,
   storedIds
 } from './table.ts'
@@ -141,7 +141,7 @@ function handOver(
     isSettled = false
     if (antiEntropy.handovers.size >= HANDOVERS_MAX) break
     if (busy.has(id)) continue
-    const to = onlineCarriers(table, holders, id)
+    const to = onlineLearners(table, holders, id)
     if (to.length === 0 || local.entry.best === undefined) continue
     const token = antiEntropy.nextToken++
     antiEntropy.handovers.set(token, { id, waiting: new Set(to), untilMs: nowMs + HANDOVER_MS })
@@ -153,7 +153,7 @@ function handOver(
 }
 
 /** Whether this node must carry a ref: by placement, as a voter, or to remember its own vote. */
-function mustStore(table: RefTable, holders: Holders, { entry, ballot }: HeldRef): boolean {
+function mustStore(table: RefTable, holders: Holders, { entry, ballot }: LocalRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
   return isStoredBy(table, holders, entry.id, table.self)
 }
@@ -190,7 +190,7 @@ function sharedWith(antiEntropy: AntiEntropy, table: RefTable, holders: Holders,
   const ids = storedIds(table).filter((id) => {
     return isStoredBy(table, holders, id, peer) && isStoredBy(table, holders, id, table.self)
   })
-  const lines = ids.map((id) => `${id} ${digestOf(table, table.stored.get(id) as HeldRef)}`)
+  const lines = ids.map((id) => `${id} ${digestOf(table, table.stored.get(id) as LocalRef)}`)
   const digest = toHex(table.crypto.sha256(toUtf8(lines.join('\n'))).subarray(0, 8))
   const shared = { table: table.version, view: holders.version, ids, digest }
   antiEntropy.shared.set(peer, shared)
@@ -200,7 +200,7 @@ function sharedWith(antiEntropy: AntiEntropy, table: RefTable, holders: Holders,
 function pageAfter(table: RefTable, ids: readonly string[], after: string | undefined): RefMessage {
   const rest = after === undefined ? ids : ids.filter((id) => id > after)
   const items = rest.slice(0, REF_PAGE).map((id) => {
-    return { id, digest: digestOf(table, table.stored.get(id) as HeldRef) }
+    return { id, digest: digestOf(table, table.stored.get(id) as LocalRef) }
   })
   return { type: 'ref-page', after, items, last: rest.length <= REF_PAGE }
 }

@@ -13,16 +13,16 @@ import { hasMajorities, isListedEntry, registrarGroups } from './rules/directory
 import { type RefEntry, recordsOf } from './rules/entry.ts'
 import { claimedRefId, compareRefs, type RefRecord } from './rules/record.ts'
 import {
+  mergePeerEntry,
   persist,
   persistDue,
   persistSoon,
   type RefAction,
   type RefContext,
-  type Refs,
-  take
+  type Refs
 } from './state.ts'
-import { directoryRecord, type HeldRef, holdRef, isStoredBy, knownRef } from './table.ts'
-import { advanceMark, type CatchUp, type Copy } from './voter-state.ts'
+import { directoryRecord, ensureRef, isStoredBy, knownRef, type LocalRef } from './table.ts'
+import { advanceMark, type CatchUp, type PeerCopy } from './voter-state.ts'
 
 /** Interval between checks and between retransmissions, ms. */
 const CHECK_MS = 1_000
@@ -95,13 +95,13 @@ function sourcesFor({ table }: Refs, { finished }: CatchUp, id: string): Sources
 /** Whether the copies include every name. Without a directory, any majority of the roster may have one. */
 function knowsAllNames(refs: Refs, context: RefContext, catchUp: CatchUp): boolean {
   const { table, roster, directory } = refs
-  if (context.apart || directory?.hasRoster === false) return false
+  if (context.isIsolated || directory?.hasRoster === false) return false
   const record = directoryRecord(table)
   if (record === undefined) {
     if (roster === undefined) return onlineSources(refs, context).every((peer) => catchUp.finished.has(peer))
     return isCovered([[...roster.nodes.keys()]], sourcesFor(refs, catchUp, ''))
   }
-  const groups = [...registrarGroups(record), ...openGroups(holdRef(table, record.id, true).entry)]
+  const groups = [...registrarGroups(record), ...openGroups(ensureRef(table, record.id, true).entry)]
   return catchUp.recovered.has(record.id) || isCovered(groups, sourcesFor(refs, catchUp, record.id))
 }
 
@@ -111,11 +111,11 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   const { isBehind } = voter
   if (isBehind && !knowsAllNames(refs, context, catchUp)) return []
   const isCopied = (peer: PeerId) => peer === table.self || finished.has(peer)
-  const hasRoster = roster !== undefined && directory?.hasRoster !== false && !context.apart
+  const hasRoster = roster !== undefined && directory?.hasRoster !== false && !context.isIsolated
   const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
   const actions: RefAction[] = []
   for (const id of isBehind ? [...table.stored.keys()] : [...blocked]) {
-    const local = table.stored.get(id) as HeldRef
+    const local = table.stored.get(id) as LocalRef
     const { entry, ballot } = local
     if (recordsOf(entry).length === 0) continue
     // All records of a pin have one root, and nothing would repair a pin that lacks a quorum.
@@ -142,17 +142,17 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
 
 /** Has the other voters commit a record with the same value, which takes a name past its floor. */
 function renewals(refs: Refs, { holders }: RefContext, { blocked }: CatchUp): RefAction[] {
-  const { table, upkeep } = refs
+  const { table, gc } = refs
   const actions: RefAction[] = []
   for (const id of [...blocked]) {
-    const { entry, ballot } = table.stored.get(id) as HeldRef
+    const { entry, ballot } = table.stored.get(id) as LocalRef
     const record = entry.best?.record
     // A new record would restart a lifetime.
     if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
     const { owner, name, electorate } = record
     const isAvailableVoter = (peer: PeerId) =>
       holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
-    if ((owner !== upkeep.shared && owner !== table.self) || !hasMajorities([electorate], isAvailableVoter))
+    if ((owner !== gc.shared && owner !== table.self) || !hasMajorities([electorate], isAvailableVoter))
       continue
     blocked.delete(id) // to the end of the queue
     blocked.add(id)
@@ -170,7 +170,7 @@ function advanceCopy(
 ): RefAction[] {
   const previous = finished.get(peer)
   if (previous !== undefined && previous.abstained !== 'all' && previous.abstained.size === 0) return []
-  const copy: Copy = running.get(peer) ?? {
+  const copy: PeerCopy = running.get(peer) ?? {
     ...{ token: TOKEN_OFFSET + refs.nextToken++, after: undefined, wanted: new Set(), abstained: new Set() },
     againAtMs: previous === undefined ? 0 : context.nowMs + RECOPY_MS
   }
@@ -179,7 +179,7 @@ function advanceCopy(
 }
 
 /** The entries of the last page, or else the next page. */
-function requestsOf({ nowMs }: RefContext, to: PeerId, copy: Copy): RefAction[] {
+function requestsOf({ nowMs }: RefContext, to: PeerId, copy: PeerCopy): RefAction[] {
   const { token, after, wanted } = copy
   copy.againAtMs = nowMs + CHECK_MS
   const messages: RefMessage[] =
@@ -206,7 +206,7 @@ export function onCopied(
   } else {
     if (!copy.wanted.has(message.id)) return []
     if (isAbstention(message.token) && copy.abstained !== 'all') copy.abstained.add(message.id)
-    actions.push(...take(refs, context, message.id, message.entry))
+    actions.push(...mergePeerEntry(refs, context, message.id, message.entry))
     storeCopiedRef(refs, context, catchUp, message.id)
     copy.wanted.delete(message.id)
     if (copy.wanted.size > 0) return actions
@@ -229,7 +229,7 @@ function storeCopiedRef(refs: Refs, context: RefContext, catchUp: CatchUp, id: s
   recordEpoch(catchUp, local.entry)
   const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(local.entry)
   if (!local.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))
-    persistSoon(refs, context, holdRef(table, id, true))
+    persistSoon(refs, context, ensureRef(table, id, true))
 }
 
 /**

@@ -19,8 +19,15 @@ import {
   type UpdateOutcome,
   votersOf
 } from './rules/update.ts'
-import { mergeRecords, type RefAction, type RefContext, type RefStage, type Refs, sendTo } from './state.ts'
-import { holdRef, knownRef, verifyEntry } from './table.ts'
+import {
+  type LoopbackContext,
+  mergeRecords,
+  type RefAction,
+  type RefContext,
+  type Refs,
+  sendTo
+} from './state.ts'
+import { ensureRef, knownRef, verifyEntry } from './table.ts'
 
 /** Minimum wait for the remaining votes, ms, which are cheaper than a confirmation. Above a sync. */
 const UNANIMITY_MS = 25
@@ -32,7 +39,7 @@ export const isConfirmationToken = (token: number): boolean => token >= TOKEN_OF
 /** Holds back the outcome `acknowledged` until the record is final. Undefined while that is pending. */
 export function confirm(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   update: Update,
   outcome: UpdateOutcome | undefined
 ): { outcome: UpdateOutcome | undefined; actions: RefAction[] } {
@@ -104,7 +111,12 @@ function failureOf(
 }
 
 /** A voter has stored the receipts. Only an entry that it shows from now on is conclusive. */
-export function onConfirmationAck(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
+export function onConfirmationAck(
+  refs: Refs,
+  context: LoopbackContext,
+  from: PeerId,
+  token: number
+): RefAction[] {
   const update = refs.updates.get(token - TOKEN_OFFSET)
   if (update?.confirmation === undefined) return []
   return sendTo(refs, context, from, { type: 'ref-query', token, id: update.record.id })
@@ -124,5 +136,5 @@ export function onConfirmationEntry(
     ({ record, receipts }) => receipts.has(from) && supersedes(record, update.record, known)
   )
   update.confirmation.answers.set(from, known[0]?.record.hash === update.record.hash && !votedForSuperseding)
-  return { update, actions: mergeRecords(refs, context, holdRef(refs.table, id, true), known) }
+  return { update, actions: mergeRecords(refs, context, ensureRef(refs.table, id, true), known) }
 }

@@ -6,10 +6,10 @@ import type { RefRecord } from './rules/record.ts'
 export interface Registration {
   readonly proposal: { type: 'ref-propose'; request: number; record: RefRecord }
   /** Hash of the directory record under which `responders` was collected. */
-  under: string | undefined
+  directoryHash: string | undefined
   readonly responders: Set<PeerId>
   readonly startedMs: number
-  againAtMs: number
+  retryAtMs: number
 }
 
 /** Progress of copying the names of one node. */
@@ -17,9 +17,9 @@ export interface Pull {
   token: number
   after: string | undefined
   /** Listed names of which no committed record is known here. */
-  wanted: string[]
+  missing: string[]
   isFullyListed: boolean
-  againAtMs: number
+  retryAtMs: number
 }
 
 /** The adoption of all names under one directory record. */
@@ -43,7 +43,7 @@ export interface NameDirectory {
   /** Whether the roster of the previous run has been restored. */
   hasRoster: boolean
   /** Nodes that have no directory, and whose own roster is online. */
-  readonly without: Set<PeerId>
+  readonly peersWithoutDirectory: Set<PeerId>
   /** Position in the roster of the next node to ask for the directory. */
   nextPeer: number
   findAtMs: number
@@ -66,7 +66,7 @@ export function createNameDirectory(
     ...options,
     isOlderNetwork: !options.joined,
     hasRoster: false,
-    without: new Set(),
+    peersWithoutDirectory: new Set(),
     nextPeer: 0,
     findAtMs: nowMs,
     durable: undefined,

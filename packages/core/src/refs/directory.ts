@@ -16,7 +16,7 @@ import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
-import type { RefAction, RefContext, RefStage, Refs } from './state.ts'
+import type { LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
 import { directoryRecord } from './table.ts'
 
 /** Interval between checks while work is pending, ms. */
@@ -73,11 +73,15 @@ function hasBetterRegistrars(refs: Refs, holders: Holders, record: RefRecord): b
 }
 
 /** Whether all other nodes have answered that they have no directory. A node that joined needs some. */
-function mayCreate(refs: Refs, context: RefContext, { hasRoster, joined, without }: NameDirectory): boolean {
+function mayCreate(
+  refs: Refs,
+  context: RefContext,
+  { hasRoster, joined, peersWithoutDirectory }: NameDirectory
+): boolean {
   const { nodes, removed } = rosterOf(refs)
-  if (!hasRoster || context.young || (joined && nodes.size + removed.size < 2)) return false
+  if (!hasRoster || context.isStarting || (joined && nodes.size + removed.size < 2)) return false
   const others = [...nodes.keys()].filter((peer) => peer !== refs.table.self)
-  return isRosterOnline(refs, context.holders) && others.every((peer) => without.has(peer))
+  return isRosterOnline(refs, context.holders) && others.every((peer) => peersWithoutDirectory.has(peer))
 }
 
 /** The next directory record. Of a caller's request only `settle` and `recover` count. */
@@ -103,34 +107,45 @@ export function draftDirectory(
 }
 
 export function directoryDeadline({ checkAtMs, registrations }: NameDirectory): number {
-  return [...registrations.values()].reduce((next, { againAtMs }) => Math.min(next, againAtMs), checkAtMs)
+  return [...registrations.values()].reduce((next, { retryAtMs }) => Math.min(next, retryAtMs), checkAtMs)
 }
 
-export function nameDirectoryTick(refs: Refs, context: RefStage, directory: NameDirectory): RefAction[] {
+export function nameDirectoryTick(
+  refs: Refs,
+  context: LoopbackContext,
+  directory: NameDirectory
+): RefAction[] {
   const { nowMs, holders } = context
   const { registrations, checked } = directory
   const actions = [...registrations.values()].flatMap((one) =>
     advanceRegistration(refs, context, directory, one)
   )
   const record = directoryRecord(refs.table)
-  const now = { view: holders.version, roster: refs.roster?.version ?? 0, hash: record?.hash }
-  const isSame = checked?.view === now.view && checked.roster === now.roster && checked.hash === now.hash
+  const current = { view: holders.version, roster: refs.roster?.version ?? 0, hash: record?.hash }
+  const isSame =
+    checked?.view === current.view && checked.roster === current.roster && checked.hash === current.hash
   if (isSame && nowMs < directory.checkAtMs) return actions
   if (!isSame) directory.attempt = undefined
-  directory.checked = now
+  directory.checked = current
   const isIdle = directoryPhase(refs, holders) === 'settled'
   directory.checkAtMs = isIdle ? Number.POSITIVE_INFINITY : nowMs + CHECK_MS
   if (isIdle) return actions
   const work =
-    record === undefined ? find(refs, context, directory) : advanceAdoption(refs, context, directory)
+    record === undefined
+      ? queryForDirectory(refs, context, directory)
+      : advanceAdoption(refs, context, directory)
   return [...actions, ...work, ...writeIfDue(refs, context, directory)]
 }
 
 /** Asks other nodes for the directory, in turn. */
-function find(refs: Refs, { holders, nowMs }: RefContext, directory: NameDirectory): RefAction[] {
+function queryForDirectory(
+  refs: Refs,
+  { holders, nowMs }: RefContext,
+  directory: NameDirectory
+): RefAction[] {
   if (nowMs < directory.findAtMs) return []
   const others = [...rosterOf(refs).nodes.keys()].filter((peer) => {
-    return peer !== refs.table.self && isOnline(holders)(peer) && !directory.without.has(peer)
+    return peer !== refs.table.self && isOnline(holders)(peer) && !directory.peersWithoutDirectory.has(peer)
   })
   const isMany = directory.isOlderNetwork && isRosterOnline(refs, holders)
   const length = Math.min(others.length, isMany ? QUERIED_MAX : QUERIED_FEW)
@@ -155,8 +170,8 @@ export function onNoDirectory(
   message: DirectoryMessage & { type: 'ref-no-directory' }
 ): void {
   directory.isOlderNetwork ||= message.isOlderNetwork
-  if (!message.isRosterUpgraded || directory.without.has(from)) return
-  directory.without.add(from)
+  if (!message.isRosterUpgraded || directory.peersWithoutDirectory.has(from)) return
+  directory.peersWithoutDirectory.add(from)
   directory.checked = undefined
 }
 

@@ -12,12 +12,12 @@ import type { RefMessage } from './messages.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
-import { onlineSlotCarriers, type RefTable } from './table.ts'
+import { onlineSlotLearners, type RefTable } from './table.ts'
 
 /** Interval between scans for claims to end, ms. */
 const SCAN_MS = 2_000
 /** Refs collected concurrently. Each may take 40 MB of memory. */
-const UNDER_WAY_MAX = 2
+const CONCURRENT_MAX = 2
 /** Retry delay after a failure caused by offline nodes, ms. A guess. */
 const RETRY_MS = 60_000
 /**
@@ -29,13 +29,13 @@ const REMOVED_MS = 300_000
  * Least interval between two claims on the same forks, ms. They are repeated after each later record, whose
  * tombstones may come from a node that has not learned of the forks. Well within the grace period.
  */
-const FORKS_AGAIN_MS = 120_000
+const FORKS_RECLAIM_MS = 120_000
 /** Timeout of an expiry poll, ms. */
-const ASK_MS = 5_000
+const POLL_TIMEOUT_MS = 5_000
 /** Concurrent expiry polls. */
-const ASKS_MAX = 16
+const POLLS_MAX = 16
 
-export type UpkeepAction =
+export type RefGcAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
   /** Write tombstones for everything that this record does not retain. Answer with `ref-collected`. */
   | { type: 'collect-ref'; id: string; record: RefRecord; expired: boolean }
@@ -48,20 +48,20 @@ interface ForkClaims {
   /** The hash of the record that their claims outrank. Undefined after a failure. */
   above: string | undefined
   /** Infinite while the claims are being made. */
-  againAtMs: number
+  retryAtMs: number
 }
 
-interface Seen {
+interface Progress {
   hash: string
   /** When this node learned the record, in this run. */
   readonly sinceMs: number
   /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
-  againAtMs: number
+  retryAtMs: number
 }
 
-interface Ask {
+interface ExpiryPoll {
   readonly id: string
   readonly hash: string
   readonly polled: readonly PeerId[]
@@ -72,8 +72,8 @@ interface Ask {
 export interface RefGc {
   /** The key that ends the claims of all refs. Without one, each owner's node ends its own. */
   readonly shared: PeerId | undefined
-  readonly seen: Map<string, Seen>
-  readonly asks: Map<number, Ask>
+  readonly seen: Map<string, Progress>
+  readonly polls: Map<number, ExpiryPoll>
   readonly forks: Map<string, ForkClaims>
   /**
    * The wall clock, and the monotonic time at which it was read. Lifetimes run on while the node is stopped.
@@ -88,7 +88,7 @@ export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
   return {
     shared,
     seen: new Map(),
-    asks: new Map(),
+    polls: new Map(),
     forks: new Map(),
     clock: undefined,
     nextToken: 1,
@@ -105,15 +105,15 @@ interface Context {
   nowMs: number
 }
 
-export function refGcTick(state: RefGc, table: RefTable, context: Context): UpkeepAction[] {
+export function refGcTick(state: RefGc, table: RefTable, context: Context): RefGcAction[] {
   const { nowMs } = context
   if (nowMs < state.pollAtMs) return []
   state.pollAtMs = nowMs + SCAN_MS
-  for (const [token, { untilMs }] of state.asks) if (nowMs >= untilMs) state.asks.delete(token)
+  for (const [token, { untilMs }] of state.polls) if (nowMs >= untilMs) state.polls.delete(token)
   for (const id of state.seen.keys()) if (!table.stored.has(id)) state.seen.delete(id)
   for (const id of state.forks.keys()) if (!table.stored.get(id)?.entry.forks.length) state.forks.delete(id)
-  const actions: UpkeepAction[] = []
-  let underWay = [...state.seen.values()].filter(({ busy }) => busy).length
+  const actions: RefGcAction[] = []
+  let inFlight = [...state.seen.values()].filter(({ busy }) => busy).length
   for (const [id, { entry }] of table.stored) {
     const { best } = entry
     if (best === undefined) continue
@@ -122,26 +122,27 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): Upke
       actions.push(...claimForks(state, record, entry, nowMs))
     const expires = record.lifetimeMs > 0 && record.root !== undefined
     if (!expires && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
-    const seen = seenOf(state, id, record, nowMs)
-    if (record.root === undefined && nowMs < seen.sinceMs + REMOVED_MS) continue
-    if (seen.busy || nowMs < seen.againAtMs || !isRefCollector(state, table, context, record)) continue
-    if (seen.done === 'no' && underWay < UNDER_WAY_MAX) {
-      underWay++
-      seen.busy = true
+    const progress = progressOf(state, id, record, nowMs)
+    if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
+    if (progress.busy || nowMs < progress.retryAtMs || !isRefCollector(state, table, context, record))
+      continue
+    if (progress.done === 'no' && inFlight < CONCURRENT_MAX) {
+      inFlight++
+      progress.busy = true
       actions.push({ type: 'collect-ref', id, record, expired: false })
-    } else if (expires && seen.done === 'kept' && isOver(state, table, best, nowMs)) {
-      actions.push(...askExpired(state, table, context, record))
+    } else if (expires && progress.done === 'kept' && isOver(state, table, best, nowMs)) {
+      actions.push(...startExpiryPoll(state, table, context, record))
     }
   }
   return actions
 }
 
-function claimForks(state: RefGc, best: RefRecord, entry: RefEntry, nowMs: number): UpkeepAction[] {
+function claimForks(state: RefGc, best: RefRecord, entry: RefEntry, nowMs: number): RefGcAction[] {
   const forks = entry.forks.map(({ record }) => record)
   const hashes = forks.map(({ hash }) => hash).join()
   const last = state.forks.get(best.id)
-  if (last?.forks === hashes && (last.above === best.hash || nowMs < last.againAtMs)) return []
-  state.forks.set(best.id, { forks: hashes, above: best.hash, againAtMs: Number.POSITIVE_INFINITY })
+  if (last?.forks === hashes && (last.above === best.hash || nowMs < last.retryAtMs)) return []
+  state.forks.set(best.id, { forks: hashes, above: best.hash, retryAtMs: Number.POSITIVE_INFINITY })
   return [{ type: 'claim-forks', best, forks }]
 }
 
@@ -154,16 +155,16 @@ export interface ForksClaimed {
 export function onForksClaimed(state: RefGc, { id, complete }: ForksClaimed, nowMs: number): void {
   const claims = state.forks.get(id)
   if (claims === undefined) return
-  claims.againAtMs = nowMs + FORKS_AGAIN_MS
+  claims.retryAtMs = nowMs + FORKS_RECLAIM_MS
   if (!complete) claims.above = undefined
 }
 
-function seenOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Seen {
+function progressOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Progress {
   const known = state.seen.get(id)
   if (known?.hash === hash) return known
-  const seen: Seen = { hash, sinceMs: nowMs, done: 'no', busy: known?.busy ?? false, againAtMs: 0 }
-  state.seen.set(id, seen)
-  return seen
+  const progress: Progress = { hash, sinceMs: nowMs, done: 'no', busy: known?.busy ?? false, retryAtMs: 0 }
+  state.seen.set(id, progress)
+  return progress
 }
 
 /** Whether this node is the one that releases what a name no longer retains. */
@@ -174,7 +175,7 @@ export function isRefCollector(
   record: RefRecord
 ): boolean {
   if (shared === undefined) return record.owner === table.self
-  return onlineSlotCarriers(table, holders, record.id)[0] === table.self
+  return onlineSlotLearners(table, holders, record.id)[0] === table.self
 }
 
 /** Whether a record has expired by this node's clock. */
@@ -187,39 +188,41 @@ export function isOver(
   const { clock, seen } = state
   const vote = receipts.get(table.self)
   const known = seen.get(record.id)
-  const here = known?.hash === record.hash ? nowMs - known.sinceMs : 0
+  const sinceLearnedMs = known?.hash === record.hash ? nowMs - known.sinceMs : 0
   // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
-  const byClock = vote && clock && clock.atMs + (nowMs - clock.nowMs) - vote.timeMs
-  return record.lifetimeMs > 0 && Math.max(here, byClock ?? 0) >= record.lifetimeMs
+  const sinceVoteMs = vote && clock && clock.atMs + (nowMs - clock.nowMs) - vote.timeMs
+  return record.lifetimeMs > 0 && Math.max(sinceLearnedMs, sinceVoteMs ?? 0) >= record.lifetimeMs
 }
 
-function askExpired(state: RefGc, table: RefTable, context: Context, record: RefRecord): UpkeepAction[] {
+function startExpiryPoll(state: RefGc, table: RefTable, context: Context, record: RefRecord): RefGcAction[] {
   const { id, hash } = record
-  if (state.asks.size >= ASKS_MAX || [...state.asks.values()].some((ask) => ask.id === id)) return []
-  const polled = onlineSlotCarriers(table, context.holders, id)
+  if (state.polls.size >= POLLS_MAX || [...state.polls.values()].some((expiryPoll) => expiryPoll.id === id))
+    return []
+  const polled = onlineSlotLearners(table, context.holders, id)
   const token = state.nextToken++
-  const ask = { id, hash, polled, agreed: new Set<PeerId>(), untilMs: context.nowMs + ASK_MS }
-  state.asks.set(token, ask)
+  const ask = { id, hash, polled, agreed: new Set<PeerId>(), untilMs: context.nowMs + POLL_TIMEOUT_MS }
+  state.polls.set(token, ask)
   const message = { type: 'ref-expiry-poll' as const, token, id, hash }
   const sent = polled
     .filter((to) => to !== table.self)
-    .map((to): UpkeepAction => ({ type: 'send', to, message }))
-  return [...sent, ...agree(state, table, token, table.self)]
+    .map((to): RefGcAction => ({ type: 'send', to, message }))
+  return [...sent, ...recordExpiryVote(state, table, token, table.self)]
 }
 
 /** Needs a majority of N, not only of the online holders, so that a minority partition expires nothing. */
-function agree(state: RefGc, table: RefTable, token: number, from: PeerId): UpkeepAction[] {
-  const ask = state.asks.get(token)
-  const best = ask && table.stored.get(ask.id)?.entry.best?.record
-  if (ask === undefined || best?.hash !== ask.hash || !ask.polled.includes(from)) return []
-  ask.agreed.add(from)
-  const seats = Math.max(ask.polled.length, best.replicas)
-  if (ask.agreed.size < majorityOf(Array(seats).fill(0))) return []
-  state.asks.delete(token)
-  const seen = state.seen.get(ask.id)
-  if (seen === undefined || seen.busy || seen.hash !== ask.hash) return []
-  seen.busy = true
-  return [{ type: 'collect-ref', id: ask.id, record: best, expired: true }]
+function recordExpiryVote(state: RefGc, table: RefTable, token: number, from: PeerId): RefGcAction[] {
+  const expiryPoll = state.polls.get(token)
+  const best = expiryPoll && table.stored.get(expiryPoll.id)?.entry.best?.record
+  if (expiryPoll === undefined || best?.hash !== expiryPoll.hash || !expiryPoll.polled.includes(from))
+    return []
+  expiryPoll.agreed.add(from)
+  const groupSize = Math.max(expiryPoll.polled.length, best.replicas)
+  if (expiryPoll.agreed.size < majorityOf(Array(groupSize).fill(0))) return []
+  state.polls.delete(token)
+  const progress = state.seen.get(expiryPoll.id)
+  if (progress === undefined || progress.busy || progress.hash !== expiryPoll.hash) return []
+  progress.busy = true
+  return [{ type: 'collect-ref', id: expiryPoll.id, record: best, expired: true }]
 }
 
 export function onRefGcMessage(
@@ -228,17 +231,17 @@ export function onRefGcMessage(
   { nowMs }: Context,
   from: PeerId,
   message: RefMessage & { type: 'ref-expiry-poll' | 'ref-expiry-vote' }
-): UpkeepAction[] {
-  if (message.type === 'ref-expiry-vote') return agree(state, table, message.token, from)
+): RefGcAction[] {
+  if (message.type === 'ref-expiry-vote') return recordExpiryVote(state, table, message.token, from)
   const { token, id, hash } = message
   const best = table.stored.get(id)?.entry.best
   if (best?.record.hash !== hash) return []
-  seenOf(state, id, best.record, nowMs)
+  progressOf(state, id, best.record, nowMs)
   if (!isOver(state, table, best, nowMs)) return []
   return [{ type: 'send', to: from, message: { type: 'ref-expiry-vote', token } }]
 }
 
-export interface Tidied {
+export interface RefCollected {
   id: string
   hash: string
   expired: boolean
@@ -246,13 +249,17 @@ export interface Tidied {
   failed: boolean
 }
 
-export function onTidied(state: RefGc, { id, hash, expired, failed }: Tidied, nowMs: number): void {
-  const seen = state.seen.get(id)
-  if (seen === undefined) return
-  seen.busy = false
-  if (seen.hash !== hash) return
-  if (failed) seen.againAtMs = nowMs + RETRY_MS
-  else seen.done = expired ? 'expired' : 'kept'
+export function onRefCollected(
+  state: RefGc,
+  { id, hash, expired, failed }: RefCollected,
+  nowMs: number
+): void {
+  const progress = state.seen.get(id)
+  if (progress === undefined) return
+  progress.busy = false
+  if (progress.hash !== hash) return
+  if (failed) progress.retryAtMs = nowMs + RETRY_MS
+  else progress.done = expired ? 'expired' : 'kept'
 }
 
 export function setClock(state: RefGc, atMs: number, nowMs: number): void {

@@ -8,7 +8,7 @@ import { isFinal } from './rules/finality.ts'
 import type { InlineWait } from './rules/inline.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import { UPDATES_MAX, type UpdateOutcome, votersOf } from './rules/update.ts'
-import type { RefAction, RefStage, Refs } from './state.ts'
+import type { LoopbackContext, RefAction, Refs } from './state.ts'
 import { knownRef } from './table.ts'
 
 /** Time that the original proposer gets, ms. */
@@ -16,7 +16,12 @@ const WATCH_MS = 500
 /** First interval between polls of the voters, ms. It doubles. */
 const POLL_MS = 10
 
-export function watchInline(refs: Refs, context: RefStage, request: number, record: RefRecord): RefAction[] {
+export function watchInline(
+  refs: Refs,
+  context: LoopbackContext,
+  request: number,
+  record: RefRecord
+): RefAction[] {
   const { waits } = refs.inline
   if (waits.size >= UPDATES_MAX) return [{ type: 'ref-unstored', request }]
   const wait = { record, startedMs: context.nowMs, queryAtMs: context.nowMs }
@@ -24,7 +29,12 @@ export function watchInline(refs: Refs, context: RefStage, request: number, reco
   return advanceWait(refs, context, request, wait)
 }
 
-export function advanceWait(refs: Refs, context: RefStage, request: number, wait: InlineWait): RefAction[] {
+export function advanceWait(
+  refs: Refs,
+  context: LoopbackContext,
+  request: number,
+  wait: InlineWait
+): RefAction[] {
   const { inline, table } = refs
   const { record, startedMs } = wait
   const { nowMs, holders } = context

@@ -5,22 +5,22 @@ import type { RefMessage } from './messages.ts'
 import { type KnownRef, readEntry, recordsOf } from './rules/entry.ts'
 import { isInline, toLogged, withoutVerification } from './rules/inline.ts'
 import { votersOf } from './rules/update.ts'
-import { mergeRecords, type RefAction, type RefStage, type Refs } from './state.ts'
+import { type LoopbackContext, mergeRecords, type RefAction, type Refs } from './state.ts'
 import { verifyEntry } from './table.ts'
 import { considerProposal } from './voter.ts'
 
 export function onInline(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   { token, record: bytes, receipts, chain, blocks }: RefMessage & { type: 'ref-inline' }
 ): RefAction[] {
-  const { table, inline, upkeep } = refs
-  if (upkeep.shared === undefined) return []
+  const { table, inline, gc } = refs
+  if (gc.shared === undefined) return []
   const crypto = withoutVerification(table.crypto)
   const records = verifyEntry({ ...table, crypto }, { records: [{ record: bytes, receipts }, ...chain] })
   const { record } = records[0] as KnownRef
-  if (!isInline(record) || record.owner !== upkeep.shared) return []
+  if (!isInline(record) || record.owner !== gc.shared) return []
   const logged = {
     type: 'log-blocks',
     hash: record.hash,
@@ -28,7 +28,7 @@ export function onInline(
   } as const
   const warning = inline.hasSpace ? [] : [spaceReport(refs, from)]
   const replyWhenLogged = (message: RefMessage): RefAction[] => {
-    refs.kept.set(refs.nextToken, { type: 'reply', to: from, message })
+    refs.afterPersist.set(refs.nextToken, { type: 'reply', to: from, message })
     return [...warning, { ...logged, token: refs.nextToken++ }]
   }
   if (!votersOf(record).includes(table.self)) return replyWhenLogged({ type: 'ref-logged', token })
@@ -44,15 +44,15 @@ export function onInline(
 
 export function onCommitted(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   { id, hash, receipts, isOnHolders }: RefMessage & { type: 'ref-committed' }
 ): RefAction[] {
-  const { table, upkeep } = refs
+  const { table, gc } = refs
   const local = table.stored.get(id)
-  if (local === undefined || upkeep.shared === undefined) return []
+  if (local === undefined || gc.shared === undefined) return []
   const released: RefAction[] = isOnHolders ? [{ type: 'release-blocks', hash }] : []
   const known = recordsOf(local.entry).find(({ record }) => record.hash === hash)
-  if (known === undefined || known.record.owner !== upkeep.shared) return released
+  if (known === undefined || known.record.owner !== gc.shared) return released
   const entry = { records: [{ record: known.record.bytes, receipts }] }
   const records = readEntry(entry, table.network, withoutVerification(table.crypto), local.entry)
   return [...mergeRecords(refs, context, local, records), ...released]

@@ -16,7 +16,7 @@ import {
   readEntry
 } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
-import { type HeldRef, type RefTable, storedIds } from './table.ts'
+import { type LocalRef, type RefTable, storedIds } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
@@ -179,7 +179,7 @@ export function listPage(
   let size = 0
   let lastId: string | undefined
   for (const id of ids) {
-    const { entry } = table.stored.get(id) as HeldRef
+    const { entry } = table.stored.get(id) as LocalRef
     const known = [entry.best && !isExpired(entry.best) ? entry.best : undefined, pendingOf(entry)]
     const batch = known
       .filter((one) => one !== undefined)

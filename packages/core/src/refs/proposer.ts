@@ -25,17 +25,17 @@ import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
 import { newUpdate, outcomeOf, UPDATES_MAX, type Update, votersOf, votersToSend } from './rules/update.ts'
 import {
   type AfterPersist,
+  type LoopbackContext,
+  mergePeerEntry,
   mergeRecords,
   persist,
   type RefAction,
   type RefContext,
   type RefEvent,
-  type RefStage,
   type Refs,
-  sendTo,
-  take
+  sendTo
 } from './state.ts'
-import { holdRef, knownRef, mayHaveMoreVoters, onlineCarriers, onlineSlotCarriers } from './table.ts'
+import { ensureRef, knownRef, mayHaveMoreVoters, onlineLearners, onlineSlotLearners } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 /** Reconfigurations started per scan. */
@@ -46,7 +46,7 @@ const RENEW_RETRY_MAX_MS = 60_000
 
 export function propose(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   event: RefEvent & { type: 'ref-propose' }
 ): RefAction[] {
   const { request, record } = event
@@ -57,7 +57,7 @@ export function propose(
     } as const
     return [{ type: 'ref-updated', request, outcome }]
   }
-  const local = holdRef(refs.table, record.id, true)
+  const local = ensureRef(refs.table, record.id, true)
   const merged = mergeRecords(refs, context, local, [{ record, receipts: new Map() }])
   const known = recordsOf(local.entry).find((one) => one.record.hash === record.hash)
   const chain = chainOf(local.entry, record)
@@ -78,7 +78,7 @@ function maySendBeforePersist({ table }: Refs, { owner, predecessors }: RefRecor
   return owner !== table.self || predecessors.length > 0
 }
 
-export function advanceUpdate(refs: Refs, context: RefStage, update: Update): RefAction[] {
+export function advanceUpdate(refs: Refs, context: LoopbackContext, update: Update): RefAction[] {
   const actions: RefAction[] = []
   const { record, request } = update
   if (refs.updates.get(request) !== update) return []
@@ -86,14 +86,14 @@ export function advanceUpdate(refs: Refs, context: RefStage, update: Update): Re
   const knownRecord = known && recordsOf(known).find((one) => one.record.hash === record.hash)
   for (const [peer, receipt] of knownRecord?.receipts ?? []) update.receipts.set(peer, receipt)
   const write = refs.inline.writes.get(request)
-  const { againAtMs } = update
+  const { retryAtMs } = update
   const targets = votersToSend(update, context.nowMs)
-  if (write !== undefined && update.againAtMs !== againAtMs) {
+  if (write !== undefined && update.retryAtMs !== retryAtMs) {
     const proposal = proposalOf(update)
     const { self } = refs.table
     actions.push(...sendInline(refs, context, { update, write, proposal }))
     const hasVoted = knownRef(refs.table, record.id)?.ballot.vote?.hash === record.hash
-    if (targets.includes(self) && (update.kept || !hasVoted))
+    if (targets.includes(self) && (update.isDurable || !hasVoted))
       actions.push(...sendTo(refs, context, self, proposal))
   } else if (targets.length > 0) {
     const proposal = proposalOf(update)
@@ -110,13 +110,13 @@ export function advanceUpdate(refs: Refs, context: RefStage, update: Update): Re
   refs.updates.delete(request)
   refs.inline.writes.delete(request)
   if (outcome.type === 'acknowledged') {
-    refs.mine.add(record.id)
+    refs.committedHere.add(record.id)
     const announced = write && announceInline(refs, { update, write })
     actions.push(
       ...(announced?.actions ?? []),
-      ...pushToCarriers(refs, context, record.id, announced?.informed)
+      ...pushToLearners(refs, context, record.id, announced?.informed)
     )
-  } else refs.mine.delete(record.id)
+  } else refs.committedHere.delete(record.id)
   return [...actions, { type: 'ref-updated', request, outcome }]
 }
 
@@ -141,7 +141,7 @@ function proposalOf({
 
 export function onVote(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   { token, receipt: bytes }: RefMessage & { type: 'ref-vote' }
 ): RefAction[] {
@@ -154,7 +154,7 @@ export function onVote(
   if (update === undefined) return onLateVote(refs, context, receipt)
   if (receipt.hash !== update.record.hash || !votersOf(update.record).includes(from)) return []
   update.receipts.set(from, receipt)
-  const local = holdRef(table, update.record.id, true)
+  const local = ensureRef(table, update.record.id, true)
   const merged = mergeRecords(refs, context, local, [
     { record: update.record, receipts: new Map([[from, receipt]]) }
   ])
@@ -162,7 +162,7 @@ export function onVote(
 }
 
 /** A holder that does not vote has logged its blocks of an inline record. */
-export function onLogged(refs: Refs, context: RefStage, from: PeerId, token: number): RefAction[] {
+export function onLogged(refs: Refs, context: LoopbackContext, from: PeerId, token: number): RefAction[] {
   recordInlineAnswer(refs, context, from, token)
   const update = refs.updates.get(token)
   return update === undefined ? [] : advanceUpdate(refs, context, update)
@@ -172,7 +172,7 @@ export function onLogged(refs: Refs, context: RefStage, from: PeerId, token: num
  * A vote that arrives after the commit. Once all are in, the carriers get them in one message, which is
  * several times cheaper than anti-entropy.
  */
-function onLateVote(refs: Refs, context: RefStage, receipt: RefReceipt): RefAction[] {
+function onLateVote(refs: Refs, context: LoopbackContext, receipt: RefReceipt): RefAction[] {
   const { table } = refs
   const { hash, voter } = receipt
   const local = table.stored.get(table.recent.get(hash) ?? '')
@@ -186,11 +186,11 @@ function onLateVote(refs: Refs, context: RefStage, receipt: RefReceipt): RefActi
   if (!voters.every((peer) => best.receipts.has(peer))) return merged
   // A single late voter already has all other receipts.
   const isOnlyLateVoter = voters.length - majorityOf(voters) === 1
-  return [...merged, ...pushToCarriers(refs, context, local.entry.id, isOnlyLateVoter ? [voter] : [])]
+  return [...merged, ...pushToLearners(refs, context, local.entry.id, isOnlyLateVoter ? [voter] : [])]
 }
 
 /** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
-function pushToCarriers(
+function pushToLearners(
   refs: Refs,
   { holders }: RefContext,
   id: string,
@@ -198,7 +198,7 @@ function pushToCarriers(
 ): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
-  const to = onlineCarriers(refs.table, holders, id).filter((peer) => !except.includes(peer))
+  const to = onlineLearners(refs.table, holders, id).filter((peer) => !except.includes(peer))
   if (to.length === 0) return []
   const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(entry) }
   return to.map((peer) => ({ type: 'send', to: peer, message }))
@@ -243,12 +243,12 @@ function abandonedCreation(
 }
 
 function isReconfigurationDue(
-  { table, upkeep, roster, directory }: Refs,
+  { table, gc, roster, directory }: Refs,
   holders: Holders,
   record: RefRecord
 ): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
-  if (id === directory?.id || (owner !== table.self && owner !== upkeep.shared)) return false
+  if (id === directory?.id || (owner !== table.self && owner !== gc.shared)) return false
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
   const isPin = owner !== table.self && metadata.some(({ key }) => key === PIN_MARK)
@@ -262,13 +262,13 @@ function isReconfigurationDue(
       ? mayHaveMoreVoters(holders, record, isPin)
       : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
   if (!isNeeded) return false
-  return owner === table.self || onlineSlotCarriers(table, holders, id)[0] === table.self
+  return owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
 }
 
 /** The local write of a proposed record has finished or failed. */
 export function onUpdatePersisted(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   after: AfterPersist & { type: 'update' },
   { atMs, failed }: { atMs: number; failed?: string }
 ): RefAction[] {
@@ -278,13 +278,13 @@ export function onUpdatePersisted(
     // The vote counts even if the update has ended meanwhile.
     const merged = (voted ? releaseVote(refs, context, after, atMs)?.merged : undefined) ?? []
     if (update === undefined) return merged
-    update.kept = true
+    update.isDurable = true
     return [...merged, ...advanceUpdate(refs, context, update)]
   }
   if (update === undefined) return []
   refs.updates.delete(request)
   refs.inline.writes.delete(request)
-  refs.mine.delete(id)
+  refs.committedHere.delete(id)
   const reason = update.sendsEarly
     ? `${failed}; the outcome is unknown, and the update may still take effect`
     : failed
@@ -293,13 +293,13 @@ export function onUpdatePersisted(
 
 export function onRefused(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   message: RefMessage & { type: 'ref-refuse' }
 ): RefAction[] {
   const update = refs.updates.get(message.token)
   if (update === undefined) return []
-  const merged = take(refs, context, update.record.id, message.entry)
+  const merged = mergePeerEntry(refs, context, update.record.id, message.entry)
   update.refusals.set(from, message.why)
   return [...merged, ...advanceUpdate(refs, context, update)]
 }

@@ -7,7 +7,7 @@ import { rosterVoters } from './quorum-read.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
 import type { QuorumCount } from './rules/errors.ts'
 import type { Refs } from './state.ts'
-import { directoryRecord, knownRef, slotCarriers } from './table.ts'
+import { directoryRecord, knownRef, slotLearners } from './table.ts'
 
 /**
  * Online voters and all voters of a name as this node sees them. For an unknown name
@@ -30,5 +30,5 @@ export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCou
   const lost = groups.find(({ online, voters }) => 2 * online <= voters)
   const registrars = lost ?? (isRosterInForce(refs) ? undefined : groups[0])
   if (registrars !== undefined) return { ...registrars, isDirectory: true }
-  return count(known ?? rosterVoters(refs, id) ?? slotCarriers(refs.table, holders, id))
+  return count(known ?? rosterVoters(refs, id) ?? slotLearners(refs.table, holders, id))
 }

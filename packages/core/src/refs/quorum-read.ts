@@ -19,17 +19,24 @@ import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
 import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
 import { nextRetryMs, QUORUM_TIMEOUT_MS, RECHECK_MS } from './rules/update.ts'
-import { type QuorumRead, type RefAction, type RefContext, type RefEvent, type Refs, take } from './state.ts'
 import {
-  carriersOf,
+  mergePeerEntry,
+  type QuorumRead,
+  type RefAction,
+  type RefContext,
+  type RefEvent,
+  type Refs
+} from './state.ts'
+import {
   copiesOf,
   directoryRecord,
   electorateOf,
   firstVoters,
   knownRef,
+  learnersOf,
   mayBeBehind,
-  onlineCarriers,
-  slotCarriers
+  onlineLearners,
+  slotLearners
 } from './table.ts'
 
 /** Timeout of a read, ms. After it a majority is enough. */
@@ -57,7 +64,7 @@ export function startRead(
 ): RefAction[] {
   const { request, id, latest } = event
   const known = refs.table.stored.get(id)
-  if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isCarrier(refs, context, id)) {
+  if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isLearner(refs, context, id)) {
     return [{ type: 'ref-read-finished', request, entry: known.entry, quorum: false, begun: [] }]
   }
   if (!latest && event.own === true && known === undefined && hasAllOwnRefs(refs, context)) {
@@ -67,14 +74,14 @@ export function startRead(
 }
 
 /** Whether this node has every ref that it owns. An owner carries its refs regardless of placement. */
-function hasAllOwnRefs({ startedMs, voter }: Refs, { nowMs, apart, young }: RefContext): boolean {
-  return !apart && !young && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
+function hasAllOwnRefs({ startedMs, voter }: Refs, { nowMs, isIsolated, isStarting }: RefContext): boolean {
+  return !isIsolated && !isStarting && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
 }
 
 const noEntry = (id: string): RefEntry => ({ id, best: undefined, rivals: [], forks: [] })
 
-function isCarrier({ table }: Refs, { holders }: RefContext, id: string): boolean {
-  return carriersOf(table, holders, id).includes(table.self)
+function isLearner({ table }: Refs, { holders }: RefContext, id: string): boolean {
+  return learnersOf(table, holders, id).includes(table.self)
 }
 
 export function startDraft(
@@ -85,7 +92,7 @@ export function startDraft(
   const { request, want } = event
   const id = refId(want, refs.table.crypto.sha256)
   const entry = knownRef(refs.table, id)?.entry
-  const isCurrent = refs.mine.has(id) && entry?.best !== undefined && entry.rivals.length === 0
+  const isCurrent = refs.committedHere.has(id) && entry?.best !== undefined && entry.rivals.length === 0
   // All nodes are asked about a missing directory when its first record is registered.
   if (isCurrent || (id === refs.directory?.id && entry?.best === undefined)) {
     return [{ type: 'ref-drafted', request, draft: buildDraft(refs, context, entry ?? noEntry(id), want) }]
@@ -129,7 +136,7 @@ function startQuorumRead(
 ): RefAction[] {
   const { nowMs } = context
   const times = {
-    againAtMs: nowMs + READ_RETRY_MS,
+    retryAtMs: nowMs + READ_RETRY_MS,
     startedMs: nowMs,
     untilMs: nowMs + READ_TIMEOUT_MS,
     widenAtMs: options.latest ? nowMs + rtoMs(refs.rto, WIDEN_MIN_MS, READ_RETRY_MS) : undefined
@@ -143,7 +150,7 @@ function startQuorumRead(
       abstained: new Set(),
       own: 'checking'
     },
-    isCarrier: isCarrier(refs, context, options.id) || refs.table.stored.has(options.id)
+    isLearner: isLearner(refs, context, options.id) || refs.table.stored.has(options.id)
   }
   if (refs.reads.size >= READS_MAX) return readResult(refs, context, pending, false)
   refs.reads.set(options.request, pending)
@@ -156,7 +163,7 @@ function startQuorumRead(
 function countSelf(refs: Refs, context: RefContext, pending: QuorumRead): boolean {
   const before = pending.own
   pending.own = eligibilityFor(refs, context, pending.id)
-  if (pending.own === 'counts' && pending.isCarrier) pending.responders.add(refs.table.self)
+  if (pending.own === 'counts' && pending.isLearner) pending.responders.add(refs.table.self)
   else pending.responders.delete(refs.table.self)
   return pending.own !== before
 }
@@ -165,7 +172,7 @@ function countSelf(refs: Refs, context: RefContext, pending: QuorumRead): boolea
 function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
   const { id, requestedAt } = pending
   const { holders, nowMs } = context
-  const targets = onlineCarriers(refs.table, holders, id)
+  const targets = onlineLearners(refs.table, holders, id)
   if (mustProveAbsence(refs, pending)) {
     const online = new Set(onlineMembers(holders))
     const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
@@ -236,7 +243,7 @@ function nearestMajority(
 
 /** The current configuration, as far as is known. */
 function currentVoters({ table }: Refs, { holders }: RefContext, id: string): readonly PeerId[] {
-  return knownRef(table, id)?.entry.best?.record.electorate ?? slotCarriers(table, holders, id)
+  return knownRef(table, id)?.entry.best?.record.electorate ?? slotLearners(table, holders, id)
 }
 
 /** Asks all remaining nodes, because one of the first is late. */
@@ -265,7 +272,7 @@ export function quorumReadTick(refs: Refs, context: RefContext, pending: QuorumR
       return tryFinishRead(refs, context, pending, false)
     pending.untilMs = nowMs + RECHECK_MS
   }
-  return nowMs >= pending.againAtMs ? [...more, ...retryQueries(refs, context, pending)] : more
+  return nowMs >= pending.retryAtMs ? [...more, ...retryQueries(refs, context, pending)] : more
 }
 
 const hasAnswered = ({ responders, abstained }: QuorumRead, peer: PeerId) =>
@@ -275,7 +282,7 @@ function retryQueries(refs: Refs, context: RefContext, pending: QuorumRead): Ref
   const { nowMs } = context
   if (!pending.latest && isQuorum(refs, context, pending)) return tryFinishRead(refs, context, pending, false)
   const { requestedAt, responders } = pending
-  pending.againAtMs = nextRetryMs(pending, READ_RETRY_MS, nowMs)
+  pending.retryAtMs = nextRetryMs(pending, READ_RETRY_MS, nowMs)
   const silent = [...requestedAt.keys()].filter((peer) => !responders.has(peer))
   return [...silent.map((to) => queryAction(refs, pending, to)), ...queryMore(refs, context, pending)]
 }
@@ -289,7 +296,7 @@ export function onEntryReply(
   const pending = refs.reads.get(message.token % ABSTAINED)
   const requestedMs = pending?.requestedAt.get(from)
   if (pending === undefined || pending.id !== message.id || requestedMs === undefined) return []
-  const merged = take(refs, context, message.id, message.entry)
+  const merged = mergePeerEntry(refs, context, message.id, message.entry)
   if (!hasAnswered(pending, from)) {
     recordLatency(refs.loads, from, context.nowMs - requestedMs)
     recordGap(refs.rto, context.nowMs - requestedMs)
@@ -329,7 +336,7 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefContext, pending: 
  * committed first record.
  */
 function isQuorum(refs: Refs, context: RefContext, pending: QuorumRead): boolean {
-  if (mustProveAbsence(refs, pending)) return !context.apart && provesAbsence(refs, context, pending)
+  if (mustProveAbsence(refs, pending)) return !context.isIsolated && provesAbsence(refs, context, pending)
   return hasMajorities([currentVoters(refs, context, pending.id)], (peer) => pending.responders.has(peer))
 }
 
@@ -350,7 +357,8 @@ function provesAbsence(refs: Refs, context: RefContext, pending: QuorumRead): bo
 
 function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, mayWait: boolean): RefAction[] {
   const { id, request, latest, requestedAt, responders } = pending
-  if (mayWait && context.young && pending.want === undefined && mustProveAbsence(refs, pending)) return []
+  if (mayWait && context.isStarting && pending.want === undefined && mustProveAbsence(refs, pending))
+    return []
   if (mayWait && isDirectoryUnknown(refs) && mustProveAbsence(refs, pending)) return []
   const quorum = isQuorum(refs, context, pending)
   // An abstention may be over in a moment, so a read that needs the vote waits as for a missing answer.
@@ -371,7 +379,7 @@ function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, may
     if (more.length > 0 || !hasAllAnswers) return more
   }
   refs.reads.delete(request)
-  if (local !== undefined) local.reopened = false
+  if (local !== undefined) local.isUnconfirmed = false
   return readResult(refs, context, pending, quorum)
 }
 
@@ -408,12 +416,12 @@ function isAbandoned({ rivals: [rival, other] }: RefEntry, responders: ReadonlyS
 /** Refuses a draft that could mistake an existing ref for a new one. */
 function mayDraft(
   { table }: Refs,
-  { apart }: RefContext,
+  { isIsolated }: RefContext,
   { best, rivals }: RefEntry,
   { want, quorum }: { want: RefWant; quorum: boolean }
 ): boolean {
   if (want.anew === true) return true
-  if (best === undefined && rivals.length === 0) return quorum && !apart
+  if (best === undefined && rivals.length === 0) return quorum && !isIsolated
   // An isolated node would make itself the only voter. That is only correct if it already was.
-  return !apart || want.recover === true || best?.record.electorate.join() === table.self
+  return !isIsolated || want.recover === true || best?.record.electorate.join() === table.self
 }

@@ -8,7 +8,7 @@ import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
-import { onAdopted, onAdoptionKept, onNamed, onNames } from './adoption.ts'
+import { onAdopted, onAdoptionPersisted, onNamed, onNames } from './adoption.ts'
 import { onList, onQuery } from './answers.ts'
 import {
   antiEntropyDeadline,
@@ -26,8 +26,8 @@ import {
   createRefGc,
   isOver,
   onForksClaimed,
+  onRefCollected,
   onRefGcMessage,
-  onTidied,
   refGcDeadline,
   refGcTick,
   setClock
@@ -64,15 +64,15 @@ import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { updateDeadline } from './rules/update.ts'
 import {
+  type LoopbackContext,
+  mergePeerEntry,
   mergePushedEntry,
   persistDue,
   type RefAction,
   type RefContext,
   type RefEvent,
-  type RefStage,
   type Refs,
-  sendTo,
-  take
+  sendTo
 } from './state.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
 import { onPropose, onVotePersisted } from './voter.ts'
@@ -116,7 +116,7 @@ export function createRefs(
     table: createRefTable({ ...table, network: options.network, directoryId: directory?.id }),
     directory,
     antiEntropy: createAntiEntropy(nowMs),
-    upkeep: createRefGc(options.shared, nowMs),
+    gc: createRefGc(options.shared, nowMs),
     inline: createInlineCommits(),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
     voter: createVoterState(options, options.restored !== undefined || Boolean(options.lost?.length), nowMs),
@@ -127,9 +127,9 @@ export function createRefs(
     reads: new Map(),
     loads: new Map(),
     rto: createRtoEstimator(),
-    kept: new Map(),
+    afterPersist: new Map(),
     dirty: new Map(),
-    mine: new Set(),
+    committedHere: new Set(),
     nextToken: 1,
     renewAtMs: nowMs + RENEW_POLL_MS,
     renewals: new Map(),
@@ -186,13 +186,13 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
     case 'ref-list':
       return startListing(refs.antiEntropy, refs.table, antiEntropyContext(refs, context), event)
     case 'ref-persisted':
-      setClock(refs.upkeep, event.atMs, context.nowMs)
+      setClock(refs.gc, event.atMs, context.nowMs)
       return onPersisted(refs, context, event)
     case 'ref-collected':
-      onTidied(refs.upkeep, event, context.nowMs)
+      onRefCollected(refs.gc, event, context.nowMs)
       return []
     case 'forks-claimed':
-      onForksClaimed(refs.upkeep, event, context.nowMs)
+      onForksClaimed(refs.gc, event, context.nowMs)
       return []
     case 'ref-forget-nodes':
       for (const id of event.ids) {
@@ -201,7 +201,7 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
       }
       return []
     case 'ref-clock':
-      setClock(refs.upkeep, event.atMs, context.nowMs)
+      setClock(refs.gc, event.atMs, context.nowMs)
       return []
   }
 }
@@ -221,8 +221,8 @@ export function onRefMessage(
   }
 }
 
-function withLoopback(refs: Refs, context: RefContext): RefStage {
-  const loopback: RefStage = {
+function withLoopback(refs: Refs, context: RefContext): LoopbackContext {
+  const loopback: LoopbackContext = {
     ...context,
     receive: (from, message) => receive(refs, loopback, from, message)
   }
@@ -234,7 +234,7 @@ function withLoopback(refs: Refs, context: RefContext): RefStage {
  */
 const IGNORED_WHILE_BEHIND: readonly RefMessage['type'][] = ['ref-expiry-poll', 'ref-names', 'ref-push-ack']
 
-function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessage): RefAction[] {
+function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: RefMessage): RefAction[] {
   if (message.type === 'ref-push-ack' && isConfirmationToken(message.token))
     return onConfirmationAck(refs, context, from, message.token)
   if (message.type === 'ref-entry' && isConfirmationToken(message.token)) {
@@ -268,7 +268,8 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
       return onList(refs, context, { from, message }, isExpired)
     }
     case 'ref-entry':
-      if (refs.inline.waits.has(message.token)) return take(refs, context, message.id, message.entry)
+      if (refs.inline.waits.has(message.token))
+        return mergePeerEntry(refs, context, message.id, message.entry)
       return onEntryReply(refs, context, from, message)
     case 'ref-boot':
       return onBoot(refs, context, from, message)
@@ -285,7 +286,7 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
     }
     case 'ref-expiry-poll':
     case 'ref-expiry-vote':
-      return onRefGcMessage(refs.upkeep, refs.table, context, from, message)
+      return onRefGcMessage(refs.gc, refs.table, context, from, message)
     case 'ref-listed':
     case 'ref-push-ack':
     case 'ref-compare':
@@ -300,7 +301,7 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
         message
       )
       for (const { id } of actions.filter((action) => action.type === 'drop-ref')) {
-        refs.mine.delete(id)
+        refs.committedHere.delete(id)
         refs.renewals.delete(id)
       }
       return actions
@@ -314,7 +315,7 @@ function receive(refs: Refs, context: RefStage, from: PeerId, message: RefMessag
 
 function receiveForDirectory(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage }
 ): RefAction[] {
@@ -325,7 +326,7 @@ function receiveForDirectory(
       return onRegister(refs, context, directory, { from, message })
     case 'ref-lookup-reply':
       return [
-        ...take(refs, context, directory.id, message.directory),
+        ...mergePeerEntry(refs, context, directory.id, message.directory),
         ...onRegistered(refs, context, directory, { from, message }),
         ...onEntryReply(refs, context, from, message)
       ]
@@ -361,23 +362,23 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
     for (const peer of shared.keys()) if (!standing.has(peer)) shared.delete(peer)
   }
   if (refs.directory !== undefined) actions.push(...nameDirectoryTick(refs, context, refs.directory))
-  actions.push(...refGcTick(refs.upkeep, refs.table, context))
+  actions.push(...refGcTick(refs.gc, refs.table, context))
   actions.push(...persistDue(refs, nowMs))
   return [...actions, ...antiEntropyTick(refs.antiEntropy, refs.table, antiEntropyContext(refs, context))]
 }
 
 function antiEntropyContext(refs: Refs, context: RefContext) {
-  const { upkeep, table } = refs
+  const { gc, table } = refs
   const { holders, nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isOver(upkeep, table, known, nowMs) }
+  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isOver(gc, table, known, nowMs) }
 }
 
 export function refsDeadline(refs: Refs): number {
-  let next = Math.min(refs.renewAtMs, antiEntropyDeadline(refs.antiEntropy), refGcDeadline(refs.upkeep))
+  let next = Math.min(refs.renewAtMs, antiEntropyDeadline(refs.antiEntropy), refGcDeadline(refs.gc))
   for (const update of refs.updates.values()) next = Math.min(next, updateDeadline(update))
-  for (const { untilMs, againAtMs, widenAtMs = untilMs } of refs.reads.values()) {
-    next = Math.min(next, untilMs, againAtMs, widenAtMs)
+  for (const { untilMs, retryAtMs, widenAtMs = untilMs } of refs.reads.values()) {
+    next = Math.min(next, untilMs, retryAtMs, widenAtMs)
   }
   for (const { queryAtMs } of refs.inline.waits.values()) next = Math.min(next, queryAtMs)
   next = Math.min(next, rollbackCheckDeadline(refs), catchUpDeadline(refs))
@@ -388,11 +389,11 @@ export function refsDeadline(refs: Refs): number {
 
 function onPersisted(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   event: RefEvent & { type: 'ref-persisted' }
 ): RefAction[] {
-  const after = refs.kept.get(event.token)
-  refs.kept.delete(event.token)
+  const after = refs.afterPersist.get(event.token)
+  refs.afterPersist.delete(event.token)
   if (after === undefined) return []
   switch (after.type) {
     case 'taken':
@@ -404,7 +405,7 @@ function onPersisted(
       if (refs.directory !== undefined && event.failed === undefined) refs.directory.durable = after.hash
       return []
     case 'adopted':
-      onAdoptionKept(refs, after.hash, event.failed === undefined)
+      onAdoptionPersisted(refs, after.hash, event.failed === undefined)
       return []
     case 'voter':
       return onVoterSaved(refs, context, after, event.failed === undefined)

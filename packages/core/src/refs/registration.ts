@@ -21,8 +21,16 @@ import {
   UPDATES_MAX,
   type UpdateOutcome
 } from './rules/update.ts'
-import { mergeRecords, persist, type RefAction, type RefStage, type Refs, sendTo, take } from './state.ts'
-import { directoryRecord, holdRef, knownRef, verifyEntry } from './table.ts'
+import {
+  type LoopbackContext,
+  mergePeerEntry,
+  mergeRecords,
+  persist,
+  type RefAction,
+  type Refs,
+  sendTo
+} from './state.ts'
+import { directoryRecord, ensureRef, knownRef, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
 const DIRECTORY_BYTES_MAX = 20 * 1024
@@ -37,7 +45,7 @@ export function directoryBytes({ table }: Refs, { id }: NameDirectory): RefEntry
 /** Proposes a record, after registering it if it would create a name. */
 export function registerAndPropose(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   proposal: Registration['proposal']
 ): RefAction[] {
   const { directory } = refs
@@ -51,10 +59,10 @@ export function registerAndPropose(
   const { nowMs } = context
   const registration: Registration = {
     proposal,
-    under: undefined,
+    directoryHash: undefined,
     responders: new Set(),
     startedMs: nowMs,
-    againAtMs: nowMs
+    retryAtMs: nowMs
   }
   directory.registrations.set(request, registration)
   return advanceRegistration(refs, context, directory, registration)
@@ -68,7 +76,7 @@ function createsName({ table }: Refs, directory: NameDirectory, record: RefRecor
 /** Completes a registration, gives it up, or asks the registrars that have not answered. */
 export function advanceRegistration(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   directory: NameDirectory,
   registration: Registration
 ): RefAction[] {
@@ -78,11 +86,11 @@ export function advanceRegistration(
   const { nowMs, holders } = context
   if (directory.registrations.get(request) !== registration) return []
   const current = directoryRecord(table)
-  if (current?.hash !== registration.under) {
+  if (current?.hash !== registration.directoryHash) {
     // A registrar that answered under an earlier record may have adopted more names since.
     responders.clear()
-    registration.under = current?.hash
-    registration.againAtMs = nowMs
+    registration.directoryHash = current?.hash
+    registration.retryAtMs = nowMs
   }
   // The directory's own first record is registered with every node.
   const groups = current === undefined ? unanimous(roster?.nodes.keys() ?? []) : registrarGroups(current)
@@ -98,13 +106,13 @@ export function advanceRegistration(
   if (hasMajorities(groups, (peer) => responders.has(peer))) {
     return end(rivals.every((rival) => includesVoters(record, rival.record)) ? undefined : refused)
   }
-  if (nowMs < registration.againAtMs) return []
+  if (nowMs < registration.retryAtMs) return []
   const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
   const isQuorumPossible = hasMajorities(groups, (peer) => holders.standing.get(peer)?.online === true)
   if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
   }
-  registration.againAtMs = nextRetryMs(registration, PROPOSE_RETRY_MS, nowMs)
+  registration.retryAtMs = nextRetryMs(registration, PROPOSE_RETRY_MS, nowMs)
   const message: DirectoryMessage = {
     type: 'ref-register',
     token: request,
@@ -120,7 +128,7 @@ function includesVoters(record: RefRecord, rival: RefRecord): boolean {
 
 export function onLookup(
   refs: Refs,
-  outer: RefStage,
+  outer: LoopbackContext,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup' } }
 ): RefAction[] {
@@ -151,22 +159,22 @@ function lookupReply(
 /** Stores a record as a rival, without voting for it, and answers once it is durable. */
 export function onRegister(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-register' } }
 ): RefAction[] {
   const { table } = refs
-  const actions = take(refs, context, directory.id, message.directory)
+  const actions = mergePeerEntry(refs, context, directory.id, message.directory)
   const directoryHash = verifyEntry(table, message.directory)[0]?.record.hash
   const [known] = verifyEntry(table, message.entry)
   if (known === undefined) return actions
   // A node that forgot in a crash that it is a registrar would hand the name over and drop it.
   const hash = directoryRecord(table)?.hash
   if (hash !== undefined && hash !== directory.durable) {
-    actions.push(...persist(refs, holdRef(table, directory.id, true), { type: 'directory', hash }))
+    actions.push(...persist(refs, ensureRef(table, directory.id, true), { type: 'directory', hash }))
   }
   const { id } = known.record
-  const local = holdRef(table, id, true)
+  const local = ensureRef(table, id, true)
   actions.push(...mergeRecords(refs, context, local, [known]))
   const stored = afterCheck(refs, context, {
     eligibility: (later) => eligibilityFor(refs, later, id),
@@ -185,13 +193,13 @@ export function onRegister(
 
 export function onRegistered(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup-reply' } }
 ): RefAction[] {
   const registration = directory.registrations.get(message.token)
   if (registration?.proposal.record.id !== message.id) return []
-  const merged = take(refs, context, message.id, message.entry)
-  if (message.under === registration.under) registration.responders.add(from)
+  const merged = mergePeerEntry(refs, context, message.id, message.entry)
+  if (message.under === registration.directoryHash) registration.responders.add(from)
   return [...merged, ...advanceRegistration(refs, context, directory, registration)]
 }

@@ -13,10 +13,10 @@ import { nextRetryMs } from './rules/update.ts'
 import {
   type AfterPersist,
   type DeferredRequest,
+  type LoopbackContext,
   persistSoon,
   type RefAction,
   type RefContext,
-  type RefStage,
   type Refs
 } from './state.ts'
 import {
@@ -44,7 +44,7 @@ const DEFERRED_MS = 4_000
 /** Calls `respond` once the check has ended, which is usually at once. */
 export function afterCheck(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   request: Pick<DeferredRequest, 'eligibility' | 'respond'>
 ): RefAction[] {
   const eligibility = request.eligibility(context)
@@ -54,7 +54,7 @@ export function afterCheck(
   return announce(refs, context)
 }
 
-function resumeDeferred(refs: Refs, context: RefStage): RefAction[] {
+function resumeDeferred(refs: Refs, context: LoopbackContext): RefAction[] {
   return refs.deferred.splice(0).flatMap((request) => {
     const eligibility = request.eligibility(context)
     if (eligibility !== 'checking') return request.respond(context, eligibility === 'counts')
@@ -63,7 +63,7 @@ function resumeDeferred(refs: Refs, context: RefStage): RefAction[] {
   })
 }
 
-export function rollbackCheckTick(refs: Refs, context: RefStage): RefAction[] {
+export function rollbackCheckTick(refs: Refs, context: LoopbackContext): RefAction[] {
   const { voter } = refs
   if (voter.hasVoted && context.nowMs >= voter.markAtMs) {
     voter.hasVoted = false
@@ -127,7 +127,7 @@ function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
   voter.saveAtMs = Number.POSITIVE_INFINITY
   const { history, isBehind } = voter
   const token = refs.nextToken++
-  refs.kept.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
+  refs.afterPersist.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
   return [
     { type: 'persist-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter), isBehind }
   ]
@@ -136,7 +136,7 @@ function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
 /** A witness that cannot write answers too: it cannot vote either, but its peers need it for reads. */
 export function onVoterSaved(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   { history, isBehind, replies }: AfterPersist & { type: 'voter' },
   isDurable: boolean
 ): RefAction[] {
@@ -186,7 +186,7 @@ export function onMark(
 
 export function onMarked(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   { mark, previous }: RefMessage & { type: 'ref-marked' }
 ): RefAction[] {
@@ -212,7 +212,7 @@ export function onMarked(
 /** An older witness has answered with the highest boot counter that it had seen. */
 export function onBooted(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   { id, boot }: RefMessage & { type: 'ref-booted' }
 ): RefAction[] {

@@ -10,7 +10,7 @@ import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, AntiEntropyAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
 import type { Feature } from './features.ts'
-import type { ForksClaimed, RefGc, Tidied, UpkeepAction } from './gc.ts'
+import type { ForksClaimed, RefCollected, RefGc, RefGcAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
@@ -21,11 +21,11 @@ import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Mark } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import {
-  type HeldRef,
-  holdRef,
+  applyRecords,
+  ensureRef,
   isStoredBy,
   knownRef,
-  learn,
+  type LocalRef,
   type RefTable,
   stateBytes,
   verifyEntry
@@ -57,7 +57,7 @@ export type RefEvent =
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
   | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
   /** The work of a `collect-ref` is done, or failed. */
-  | ({ type: 'ref-collected' } & Tidied)
+  | ({ type: 'ref-collected' } & RefCollected)
   | ({ type: 'forks-claimed' } & ForksClaimed)
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
@@ -66,7 +66,7 @@ export type RefEvent =
 
 export type RefAction =
   | AntiEntropyAction
-  | UpkeepAction
+  | RefGcAction
   | InlineAction
   /**
    * Replace the ref's stored state. With `awaited`, answer `ref-persisted` once it is durable; otherwise the
@@ -111,12 +111,12 @@ export interface QuorumRead {
   readonly abstained: Set<PeerId>
   /** Whether this node's own entry counts, and whether the node should have one. */
   own: Eligibility
-  readonly isCarrier: boolean
+  readonly isLearner: boolean
   /** For an unknown name: the registrars that have answered under the directory record with this hash. */
   lookup?: { directoryHash: string; answered: Set<PeerId> }
   /** When to ask beyond the first majority. Undefined once that has happened. */
   widenAtMs: number | undefined
-  againAtMs: number
+  retryAtMs: number
   readonly startedMs: number
   untilMs: number
 }
@@ -134,7 +134,7 @@ export type AfterPersist =
 /** A request that waits for the rollback check. */
 export interface DeferredRequest {
   eligibility(context: RefContext): Eligibility
-  respond(context: RefStage, isEligible: boolean): RefAction[]
+  respond(context: LoopbackContext, isEligible: boolean): RefAction[]
   readonly untilMs: number
 }
 
@@ -145,7 +145,7 @@ export interface Refs {
   /** Undefined where there is no roster. */
   readonly directory: NameDirectory | undefined
   readonly antiEntropy: AntiEntropy
-  readonly upkeep: RefGc
+  readonly gc: RefGc
   readonly inline: InlineCommits
   readonly voter: VoterState
   readonly deferred: DeferredRequest[]
@@ -157,11 +157,11 @@ export interface Refs {
   /** Each node's response time for reads, and the timeout estimate. */
   readonly loads: Loads
   readonly rto: RtoEstimator
-  readonly kept: Map<number, AfterPersist>
+  readonly afterPersist: Map<number, AfterPersist>
   /** Refs with unwritten changes, and when each is to be written. */
   readonly dirty: Map<string, number>
   /** Refs whose last update was committed from here. The next one skips the quorum read. */
-  readonly mine: Set<string>
+  readonly committedHere: Set<string>
   nextToken: number
   renewAtMs: number
   /** Backoff of pending reconfigurations: the next attempt, and the wait after it. */
@@ -175,34 +175,38 @@ export interface RefContext {
   holders: Holders
   nowMs: number
   /** Other nodes exist, but none has been reached since the start. */
-  apart: boolean
+  isIsolated: boolean
   /** This node has just started, and may not know all other nodes yet. */
-  young: boolean
+  isStarting: boolean
   /** Whether a node's gossiped version has this feature. */
   supports(peer: PeerId, feature: Feature): boolean
 }
 
 /** The context inside this module, where a message to the node itself is delivered at once. */
-export interface RefStage extends RefContext {
+export interface LoopbackContext extends RefContext {
   receive(from: PeerId, message: RefMessage): RefAction[]
 }
 
 /** Sends a message to a node, which may be this one. */
-export function sendTo(refs: Refs, context: RefStage, to: PeerId, message: RefMessage): RefAction[] {
+export function sendTo(refs: Refs, context: LoopbackContext, to: PeerId, message: RefMessage): RefAction[] {
   return to === refs.table.self ? context.receive(to, message) : [{ type: 'send', to, message }]
 }
 
-export function persist(refs: Refs, local: HeldRef, after?: AfterPersist): RefAction[] {
+export function persist(refs: Refs, local: LocalRef, after?: AfterPersist): RefAction[] {
   const token = refs.nextToken++
   refs.dirty.delete(local.entry.id)
-  if (after !== undefined) refs.kept.set(token, after)
+  if (after !== undefined) refs.afterPersist.set(token, after)
   const awaited = after !== undefined
   const barrier = after?.type === 'adopted' ? { barrier: true } : {}
   return [{ type: 'persist-ref', token, id: local.entry.id, bytes: stateBytes(local), awaited, ...barrier }]
 }
 
 /** Schedules a write that nobody waits for. */
-export function persistSoon({ dirty }: Refs, { nowMs }: Pick<RefContext, 'nowMs'>, { entry }: HeldRef): void {
+export function persistSoon(
+  { dirty }: Refs,
+  { nowMs }: Pick<RefContext, 'nowMs'>,
+  { entry }: LocalRef
+): void {
   if (!dirty.has(entry.id)) dirty.set(entry.id, nowMs + WRITE_BACK_MS)
 }
 
@@ -225,10 +229,15 @@ export function persistDue(refs: Refs, nowMs: number): RefAction[] {
 }
 
 /** Merges a peer's entry for a ref that is known here or was requested. */
-export function take(refs: Refs, context: RefContext, id: string, received: RefEntryBytes): RefAction[] {
+export function mergePeerEntry(
+  refs: Refs,
+  context: RefContext,
+  id: string,
+  received: RefEntryBytes
+): RefAction[] {
   if (received.records.length === 0) return []
   const { table } = refs
-  const local = holdRef(table, id, false)
+  const local = ensureRef(table, id, false)
   return mergeRecords(refs, context, local, readPeerEntry(refs, received))
 }
 
@@ -236,7 +245,7 @@ export function take(refs: Refs, context: RefContext, id: string, received: RefE
 export function mergeRecords(
   refs: Refs,
   context: Pick<RefContext, 'nowMs'>,
-  local: HeldRef,
+  local: LocalRef,
   records: readonly KnownRef[]
 ): RefAction[] {
   const actions = learnRecords(refs, local, records)
@@ -247,13 +256,13 @@ export function mergeRecords(
 /** Merges records and returns the resulting actions. Undefined if nothing changed. */
 export function learnRecords(
   refs: Refs,
-  local: HeldRef,
+  local: LocalRef,
   records: readonly KnownRef[]
 ): RefAction[] | undefined {
   const before = local.entry.best?.record
   const forks = local.entry.forks.length
   const hasRestoredVote = restoreVote(refs, local, records)
-  if (!learn(refs.table, local, records) && !hasRestoredVote) return undefined
+  if (!applyRecords(refs.table, local, records) && !hasRestoredVote) return undefined
   const { id, best } = local.entry
   if (id === refs.table.directoryId) return []
   if (best === undefined || (best.record === before && local.entry.forks.length === forks)) return []
@@ -265,7 +274,7 @@ export function learnRecords(
  * Takes a receipt of this node's own for its vote, if it is later. Unless the floor allows for it, such a
  * receipt proves a loss that no mark shows, such as the end of the write-ahead log.
  */
-function restoreVote({ table, voter, roster }: Refs, local: HeldRef, records: readonly KnownRef[]): boolean {
+function restoreVote({ table, voter, roster }: Refs, local: LocalRef, records: readonly KnownRef[]): boolean {
   const { ballot, entry } = local
   const before = ballot.vote
   for (const { record, receipts } of records) {
@@ -290,11 +299,11 @@ export function mergePushedEntry(
   const records = readPeerEntry(refs, received)
   const id = records[0]?.record.id
   if (id === undefined) return []
-  const known = knownRef(table, id) ?? holdRef(table, id, false)
+  const known = knownRef(table, id) ?? ensureRef(table, id, false)
   const merged = mergeRecords(refs, context, known, records)
   const wasStored = known.stored
   if (!wasStored && !isStoredBy(table, context.holders, id, table.self)) return merged
-  const local = holdRef(table, id, true)
+  const local = ensureRef(table, id, true)
   if (after !== undefined) return [...merged, ...persist(refs, local, after)]
   if (!wasStored) persistSoon(refs, context, local)
   return merged

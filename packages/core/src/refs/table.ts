@@ -40,12 +40,12 @@ import { votersOf } from './rules/update.ts'
 /** Refs that one node carries, at about 2 KiB of memory each. */
 export const REFS_MAX = 100_000
 /** Cached refs that were read for callers and are not carried. */
-const READ_REFS_MAX = 1_024
+const CACHED_REFS_MAX = 1_024
 
 /** Recent record hashes mapped to ref ids. Each record is soon received again. */
 const RECENT_MAX = 4_096
 
-export interface HeldRef {
+export interface LocalRef {
   readonly entry: RefEntry
   readonly ballot: Ballot
   /** Whether it is on this node's disk. */
@@ -53,10 +53,10 @@ export interface HeldRef {
   /** This node's signed vote, withheld until it is durable. */
   pendingVote?: RefReceipt | undefined
   /** Whether this is only the state from disk: no other node has been asked since the start. */
-  reopened?: boolean
+  isUnconfirmed?: boolean
   /** Cached until the entry or the membership changes. */
   digest?: string | undefined
-  carriers?: { view: number; peers: readonly PeerId[] } | undefined
+  learners?: { view: number; peers: readonly PeerId[] } | undefined
 }
 
 export interface RefTable {
@@ -67,8 +67,8 @@ export interface RefTable {
   readonly replicas: number
   /** The id of the ref that names the directory's registrars. Undefined if there can be no directory. */
   readonly directoryId?: string | undefined
-  readonly stored: Map<string, HeldRef>
-  readonly read: Map<string, HeldRef>
+  readonly stored: Map<string, LocalRef>
+  readonly read: Map<string, LocalRef>
   /** Ref ids by the hashes of recent records. */
   readonly recent: Map<string, string>
   /** Incremented on each change of a carried ref. */
@@ -86,13 +86,13 @@ export function createRefTable(
 
 /** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
 export function loadRef(table: RefTable, bytes: Uint8Array): void {
-  const held = readState(bytes, table)
-  table.stored.set(held.entry.id, held)
+  const local = readState(bytes, table)
+  table.stored.set(local.entry.id, local)
   table.version++
   table.order = undefined
 }
 
-function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'>): HeldRef {
+function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'>): LocalRef {
   const state = decode(refStateCodec, bytes)
   const records = markForks(readEntry(state.entry, table.network, table.crypto))
   const [first] = records
@@ -103,7 +103,7 @@ function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'
   mergeEntry(entry, records, state.vote?.hash)
   const boots = new Map(state.boots.map(({ peer, boot }) => [peer as PeerId, boot]))
   const ballot = { ...newBallot(), vote: state.vote, floor: state.floor, boots }
-  return { entry, ballot, stored: true, reopened: true }
+  return { entry, ballot, stored: true, isUnconfirmed: true }
 }
 
 /**
@@ -115,17 +115,17 @@ export function joinStates(
   other: Uint8Array,
   options: Pick<RefTable, 'network' | 'crypto'>
 ): Uint8Array {
-  const held = readState(one, options)
+  const local = readState(one, options)
   const { entry, ballot } = readState(other, options)
-  const { vote, floor, boots } = held.ballot
+  const { vote, floor, boots } = local.ballot
   const isLater = vote === undefined || (ballot.vote !== undefined && compareRefs(ballot.vote, vote) > 0)
-  held.ballot.vote = isLater ? ballot.vote : vote
+  local.ballot.vote = isLater ? ballot.vote : vote
   // A vote for a recovery removes the floor.
   const epochs = (ballot.vote?.epoch ?? 0) - (vote?.epoch ?? 0)
-  held.ballot.floor = Math.max(epochs > 0 ? 0 : floor, epochs < 0 ? 0 : ballot.floor)
+  local.ballot.floor = Math.max(epochs > 0 ? 0 : floor, epochs < 0 ? 0 : ballot.floor)
   for (const [peer, boot] of ballot.boots) boots.set(peer, Math.max(boot, boots.get(peer) ?? 0))
-  mergeEntry(held.entry, recordsOf(entry), held.ballot.vote?.hash)
-  return stateBytes(held)
+  mergeEntry(local.entry, recordsOf(entry), local.ballot.vote?.hash)
+  return stateBytes(local)
 }
 
 /** Whether a stored state is undamaged. */
@@ -149,7 +149,7 @@ export function recordsInState(
 }
 
 /** Encodes a ref's state for the disk, including the pending vote. */
-export function stateBytes({ entry, ballot, pendingVote }: HeldRef): Uint8Array {
+export function stateBytes({ entry, ballot, pendingVote }: LocalRef): Uint8Array {
   const { vote, floor, boots } = ballot
   const recorded = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
   return encode(refStateCodec, {
@@ -170,11 +170,11 @@ function withVote({ id, best, rivals, forks }: RefEntry, vote: RefReceipt): RefE
 }
 
 /** Whether a rival may have been committed before this start, which only other nodes would know. */
-export function mayBeBehind({ entry, reopened = false }: HeldRef): boolean {
-  return reopened && entry.rivals.length > 0
+export function mayBeBehind({ entry, isUnconfirmed = false }: LocalRef): boolean {
+  return isUnconfirmed && entry.rivals.length > 0
 }
 
-export function knownRef({ stored, read }: RefTable, id: string): HeldRef | undefined {
+export function knownRef({ stored, read }: RefTable, id: string): LocalRef | undefined {
   return stored.get(id) ?? read.get(id)
 }
 
@@ -194,26 +194,27 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 }
 
 /**
- * Returns the ref, adding it to the table if necessary. `carry` stores it on disk. @throws CairnError FULL
+ * Returns the ref, adding it to the table if necessary. `mustStore` stores it on disk. @throws CairnError
+ * FULL
  */
-export function holdRef(table: RefTable, id: string, isStored: boolean): HeldRef {
-  const carry = isStored || id === table.directoryId
+export function ensureRef(table: RefTable, id: string, isStored: boolean): LocalRef {
+  const mustStore = isStored || id === table.directoryId
   const known = knownRef(table, id)
-  if (known !== undefined && (known.stored || !carry)) return known
-  const held = known ?? { entry: emptyEntry(id), ballot: newBallot(), stored: carry }
-  if (!carry) {
-    table.read.set(id, held)
-    evictOldest(table.read, READ_REFS_MAX)
-    return held
+  if (known !== undefined && (known.stored || !mustStore)) return known
+  const local = known ?? { entry: emptyEntry(id), ballot: newBallot(), stored: mustStore }
+  if (!mustStore) {
+    table.read.set(id, local)
+    evictOldest(table.read, CACHED_REFS_MAX)
+    return local
   }
   if (table.stored.size >= REFS_MAX && id !== table.directoryId)
     throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} names`)
   table.read.delete(id)
-  held.stored = true
-  table.stored.set(id, held)
+  local.stored = true
+  table.stored.set(id, local)
   table.version++
   table.order = undefined
-  return held
+  return local
 }
 
 /** Stops carrying a ref after its handover. */
@@ -229,20 +230,20 @@ export function storedIds(table: RefTable): readonly string[] {
 }
 
 /** Merges records into a ref's entry. Returns whether anything changed. */
-export function learn(table: RefTable, held: HeldRef, more: readonly KnownRef[]): boolean {
-  const changed = mergeEntry(held.entry, more, held.ballot.vote?.hash)
-  if (changed) held.digest = held.carriers = undefined
-  for (const { record } of more) {
+export function applyRecords(table: RefTable, local: LocalRef, records: readonly KnownRef[]): boolean {
+  const changed = mergeEntry(local.entry, records, local.ballot.vote?.hash)
+  if (changed) local.digest = local.learners = undefined
+  for (const { record } of records) {
     table.recent.set(record.hash, record.id)
     evictOldest(table.recent, RECENT_MAX)
   }
-  if (changed && held.stored) table.version++
+  if (changed && local.stored) table.version++
   return changed
 }
 
-export function digestOf(table: RefTable, held: HeldRef): string {
-  held.digest ??= entryDigest(held.entry, table.crypto.sha256)
-  return held.digest
+export function digestOf(table: RefTable, local: LocalRef): string {
+  local.digest ??= entryDigest(local.entry, table.crypto.sha256)
+  return local.digest
 }
 
 /** A ref's replication factor as far as it is known, at least three. */
@@ -251,28 +252,28 @@ export function copiesOf(table: RefTable, entry: RefEntry | undefined): number {
 }
 
 /** The holders of the ref's slot. */
-export function slotCarriers(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
+export function slotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   return actingHolders(holders, refSlot(id), copiesOf(table, knownRef(table, id)?.entry))
 }
 
 /** The online holders of the ref's slot. */
-export function onlineSlotCarriers(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return slotCarriers(table, holders, id).filter((peer) => holders.standing.get(peer)?.online === true)
+export function onlineSlotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
+  return slotLearners(table, holders, id).filter((peer) => holders.standing.get(peer)?.online === true)
 }
 
 /**
  * The nodes that must carry the ref: the holders of its slot, its voters, and its owner if that is a node.
  * Without the ref, an isolated owner would take its next record for the first and commit it alone.
  */
-export function carriersOf(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  const held = knownRef(table, id)
-  if (held === undefined) return slotCarriers(table, holders, id)
-  if (held.carriers?.view === holders.version) return held.carriers.peers
-  const { entry } = held
+export function learnersOf(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
+  const local = knownRef(table, id)
+  if (local === undefined) return slotLearners(table, holders, id)
+  if (local.learners?.view === holders.version) return local.learners.peers
+  const { entry } = local
   const voters = recordsOf(entry).flatMap(({ record }) => [record.owner, ...record.electorate])
   const rivals = entry.rivals.flatMap(({ record }) => votersOf(record))
-  const peers = [...new Set([...slotCarriers(table, holders, id), ...voters, ...rivals])]
-  held.carriers = { view: holders.version, peers }
+  const peers = [...new Set([...slotLearners(table, holders, id), ...voters, ...rivals])]
+  local.learners = { view: holders.version, peers }
   return peers
 }
 
@@ -286,7 +287,7 @@ export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | 
  * anti-entropy. Every node stores the directory's own record.
  */
 export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: PeerId): boolean {
-  if (id === table.directoryId || carriersOf(table, holders, id).includes(peer)) return true
+  if (id === table.directoryId || learnersOf(table, holders, id).includes(peer)) return true
   const directory = directoryRecord(table)
   const entry = knownRef(table, id)?.entry
   return (
@@ -304,31 +305,35 @@ export function electorateOf(
   replicas: number,
   before: readonly PeerId[] = []
 ): PeerId[] {
-  const wanted = seatsOf(replicas)
+  const voterCount = voterCountFor(replicas)
   if (holders.placement.size === 0) return []
   const order = (count: number) => votersIn(holders, refSlot(id), count)
   const online = (count: number) => order(count).filter((peer) => isAlive(holders, peer))
-  const near = online(wanted + LIMITS.standIns)
-  const named = (near.length < wanted ? online(holders.placement.size) : near).slice(0, wanted)
-  if (named.length === wanted || named.length % 2 === 1) return named
-  const away = [...order(holders.placement.size), ...before].find((peer) => !named.includes(peer))
-  return away === undefined || named.length === 0 ? named : [...named, away]
+  const nearest = online(voterCount + LIMITS.standIns)
+  const chosen = (nearest.length < voterCount ? online(holders.placement.size) : nearest).slice(0, voterCount)
+  if (chosen.length === voterCount || chosen.length % 2 === 1) return chosen
+  const offline = [...order(holders.placement.size), ...before].find((peer) => !chosen.includes(peer))
+  return offline === undefined || chosen.length === 0 ? chosen : [...chosen, offline]
 }
 
-const seatsOf = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
+const voterCountFor = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
 const isAlive = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
 
 /**
- * Whether `electorateOf` would give more online voters, after a failure or a join. With `patient`, a voter
- * that is within the repair delay still counts.
+ * Whether `electorateOf` would give more online voters, after a failure or a join. With
+ * `countsRecentlyOffline`, a voter that is within the repair delay still counts.
  */
 export function mayHaveMoreVoters(
   holders: Holders,
   { electorate, replicas }: Pick<RefRecord, 'electorate' | 'replicas'>,
-  patient: boolean
+  countsRecentlyOffline: boolean
 ): boolean {
-  const left = electorate.filter((peer) => (patient ? holders.standing.has(peer) : isAlive(holders, peer)))
-  return left.length < Math.min(seatsOf(replicas), onlyCounted(holders, onlineMembers(holders)).length)
+  const remaining = electorate.filter((peer) =>
+    countsRecentlyOffline ? holders.standing.has(peer) : isAlive(holders, peer)
+  )
+  return (
+    remaining.length < Math.min(voterCountFor(replicas), onlyCounted(holders, onlineMembers(holders)).length)
+  )
 }
 
 /**
@@ -340,7 +345,7 @@ export function firstVoters(table: RefTable, holders: Holders, id: string): read
 }
 
 /** Online carriers other than this node. */
-export function onlineCarriers(table: RefTable, holders: Holders, id: string): PeerId[] {
+export function onlineLearners(table: RefTable, holders: Holders, id: string): PeerId[] {
   const online = new Set(onlineMembers(holders))
-  return carriersOf(table, holders, id).filter((peer) => peer !== table.self && online.has(peer))
+  return learnersOf(table, holders, id).filter((peer) => peer !== table.self && online.has(peer))
 }

@@ -34,7 +34,7 @@ export interface Witness {
 }
 
 /** Progress of copying the entries of one node. */
-export interface Copy {
+export interface PeerCopy {
   token: number
   /** The cursor of the listing, or null after its last page. */
   after: string | undefined | null
@@ -48,8 +48,8 @@ export interface CatchUp {
   /** Undefined until the first tick. */
   startedMs: number | undefined
   checkAtMs: number
-  readonly running: Map<PeerId, Copy>
-  readonly finished: Map<PeerId, Copy>
+  readonly running: Map<PeerId, PeerCopy>
+  readonly finished: Map<PeerId, PeerCopy>
   /** Names on whose next record this node may not vote. Filled once the node is no longer behind. */
   readonly blocked: Set<string>
   /** Names for which this node has voted for a recovery since. */

@@ -14,20 +14,20 @@ import { type RefReceipt, signVote } from './rules/receipt.ts'
 import { compareRefs, isAcknowledged, type RefRecord } from './rules/record.ts'
 import {
   type AfterPersist,
+  type LoopbackContext,
   learnRecords,
   mergeRecords,
   persist,
   type RefAction,
   type RefContext,
-  type RefStage,
   type Refs,
   sendTo
 } from './state.ts'
-import { type HeldRef, holdRef, learn, verifyEntry } from './table.ts'
+import { applyRecords, ensureRef, type LocalRef, verifyEntry } from './table.ts'
 
 export function onPropose(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   from: PeerId,
   message: RefMessage & { type: 'ref-propose' }
 ): RefAction[] {
@@ -39,14 +39,14 @@ export function onPropose(
 /** @param records the proposed record, then its predecessors */
 export function considerProposal(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   { from, token, records }: { from: PeerId; token: number; records: readonly KnownRef[] }
 ): RefAction[] {
   const { table } = refs
   const [first, ...chain] = records as [KnownRef, ...KnownRef[]]
   const { record } = first
   if (!record.voters.some((group) => group.includes(table.self))) return []
-  const local = holdRef(table, record.id, true)
+  const local = ensureRef(table, record.id, true)
   const merged = mergeRecords(refs, context, local, records)
   const request = { from, token, proposal: { record, chain } }
   const answered = afterCheck(refs, context, {
@@ -66,7 +66,7 @@ interface VoteRequest {
   isChecked: boolean
 }
 
-function decideRequest(refs: Refs, { entry, ballot }: HeldRef, request: VoteRequest): VoteDecision {
+function decideRequest(refs: Refs, { entry, ballot }: LocalRef, request: VoteRequest): VoteDecision {
   const { from, proposal, isChecked } = request
   const isExempt = isNewRecovery(refs, from, proposal.record)
   const decision = decideVote(isExempt ? { ...ballot, floor: 0 } : ballot, entry, proposal, refs.table.self)
@@ -76,8 +76,8 @@ function decideRequest(refs: Refs, { entry, ballot }: HeldRef, request: VoteRequ
 
 function answerProposal(
   refs: Refs,
-  context: RefStage,
-  local: HeldRef,
+  context: LoopbackContext,
+  local: LocalRef,
   request: VoteRequest & { token: number }
 ): RefAction[] {
   const { from, token, proposal } = request
@@ -103,26 +103,26 @@ function answerProposal(
  * Whether this vote is already being written, for a repeated request or with this node's own proposal. It
  * then causes one write and one answer.
  */
-function isVoteInFlight({ kept, table }: Refs, after: AfterPersist & { type: 'vote' }): boolean {
+function isVoteInFlight({ afterPersist, table }: Refs, after: AfterPersist & { type: 'vote' }): boolean {
   const { id, hash, to, token } = after
-  return [...kept.values()].some((one) => {
+  return [...afterPersist.values()].some((one) => {
     if (one.type === 'update') return one.voted && to === table.self && one.request === token
     return one.type === 'vote' && one.id === id && one.hash === hash && one.to === to && one.token === token
   })
 }
 
 /** Votes and signs the receipt. Both go into the next write, and the receipt is withheld until then. */
-function vote(refs: Refs, { nowMs }: RefContext, local: HeldRef, known: KnownRef): void {
+function vote(refs: Refs, { nowMs }: RefContext, local: LocalRef, known: KnownRef): void {
   const { epoch, sequence, hash } = known.record
   const { self, network, crypto } = refs.table
-  const { clock } = refs.upkeep
+  const { clock } = refs.gc
   local.ballot.vote = { epoch, sequence, hash }
   refs.voter.hasVoted = true
   if (isNewRecovery(refs, self, known.record)) {
     local.ballot.floor = 0
     refs.voter.catchUp?.recovered.add(local.entry.id)
   }
-  learn(refs.table, local, [known])
+  applyRecords(refs.table, local, [known])
   failSuperseded(refs, local, known.record, nowMs)
   const timeMs = clock && Math.round(clock.atMs + nowMs - clock.nowMs)
   local.pendingVote =
@@ -130,7 +130,7 @@ function vote(refs: Refs, { nowMs }: RefContext, local: HeldRef, known: KnownRef
 }
 
 /** Fails the local proposals that a settlement supersedes, unless they are already committed. */
-function failSuperseded({ updates }: Refs, { entry }: HeldRef, settlement: RefRecord, nowMs: number): void {
+function failSuperseded({ updates }: Refs, { entry }: LocalRef, settlement: RefRecord, nowMs: number): void {
   if (settlement.predecessors.length < 2) return
   for (const update of updates.values()) {
     const { record } = update
@@ -147,7 +147,7 @@ function failSuperseded({ updates }: Refs, { entry }: HeldRef, settlement: RefRe
  * Votes for a local proposal if rollback detection is done, so that one write stores both. Returns whether it
  * voted.
  */
-export function voteAtOnce(refs: Refs, context: RefContext, local: HeldRef, proposal: Proposal): boolean {
+export function voteAtOnce(refs: Refs, context: RefContext, local: LocalRef, proposal: Proposal): boolean {
   const { entry } = local
   const { record } = proposal
   const isChecked = rollbackCheckIn(refs, context, record.voters) === 'counts'
@@ -160,7 +160,7 @@ export function voteAtOnce(refs: Refs, context: RefContext, local: HeldRef, prop
 /** Sends a vote that has become durable. */
 export function onVotePersisted(
   refs: Refs,
-  context: RefStage,
+  context: LoopbackContext,
   after: AfterPersist & { type: 'vote' },
   atMs: number
 ): RefAction[] {

@@ -48,7 +48,7 @@ export function* handOverVotes(node: Node, ports: VoteHandoverPorts): Task<Name[
     )
     if (names.length < least) [least, untilMs] = [names.length, runtime.nowMs() + STALL_MS]
     // Only its owner can reconfigure a name that has a key of its own.
-    const foreign = names.filter(({ owner }) => owner !== node.refs.upkeep.shared)
+    const foreign = names.filter(({ owner }) => owner !== node.refs.gc.shared)
     if (foreign.length > 0) return foreign
     if (names.length === 0 || runtime.nowMs() >= untilMs) return names
     ports.resign()
@@ -72,7 +72,7 @@ function namesNeeding({ refs, holders }: Node, staying: readonly PeerId[]): Name
     const record = known[0]?.record
     if (record === undefined || record.metadata.some(({ key }) => key === PIN_MARK)) return []
     const { owner, name, root } = record
-    const isShared = owner === refs.upkeep.shared
+    const isShared = owner === refs.gc.shared
     if (!isShared && (owner === self || isGone(owner) || root === undefined)) return []
     const groups = known.flatMap(({ record: one }) =>
       isShared ? [one.electorate, ...one.voters] : [one.electorate]

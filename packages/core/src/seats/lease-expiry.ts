@@ -49,7 +49,7 @@ export interface LeaseExpiry {
   /** Deleted replicas with the digest of their claims, oldest first. */
   readonly dropped: Map<BlockKey, { readonly claims: string; readonly untilMs: number }>
   /** Replicas that the store is deleting. */
-  readonly going: Set<BlockKey>
+  readonly deleting: Set<BlockKey>
 }
 
 /** This module's view of the rest of the node. */
@@ -68,7 +68,7 @@ export interface ExpiryContext {
 
 export function createLeaseExpiry(rules: SeatRules, nowMs: number): LeaseExpiry {
   const none = { checks: 0, fromSlot: undefined, listing: undefined, pageDueMs: nowMs, nextToken: 1 }
-  return { leases: createLeases(rules, nowMs), ...none, dropped: new Map(), going: new Set() }
+  return { leases: createLeases(rules, nowMs), ...none, dropped: new Map(), deleting: new Set() }
 }
 
 export function expiryDeadline({ leases, fromSlot, listing, pageDueMs }: LeaseExpiry): number {
@@ -118,7 +118,7 @@ export function onOwned(
 ): SeatAction[] {
   if (event.token !== expiry.listing) return []
   expiry.listing = undefined
-  const { leases, dropped, going } = expiry
+  const { leases, dropped, deleting } = expiry
   for (const id of event.owners) {
     if (context.isOnline(id)) continue
     markOwnerOffline(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
@@ -134,7 +134,7 @@ export function onOwned(
   for (const { key, claims } of copies) {
     dropped.delete(key)
     dropped.set(key, { claims: claimsDigest(claims, context.sha256), untilMs })
-    going.add(key)
+    deleting.add(key)
   }
   return copies.length === 0 ? [] : [{ type: 'drop-expired', copies }]
 }
@@ -151,8 +151,8 @@ function mayDelete(
 }
 
 /** Handles the store's reply to `drop-expired`, whether or not it deleted the replicas. */
-export function onDropped({ going }: LeaseExpiry, keys: readonly BlockKey[]): void {
-  for (const key of keys) going.delete(key)
+export function onDropped({ deleting }: LeaseExpiry, keys: readonly BlockKey[]): void {
+  for (const key of keys) deleting.delete(key)
 }
 
 /**

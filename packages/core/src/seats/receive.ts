@@ -58,7 +58,7 @@ function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
     ...(offline.length === 0 ? [] : pagesOf(offline)).map(
       (page) => ({ type: 'absences', absences: page }) as const
     ),
-    ...pagesOf(keptSeats(rounds, nowMs)).map((seats, at, all) => {
+    ...pagesOf(seatList(rounds, nowMs)).map((seats, at, all) => {
       return { type: 'seats', seats, last: at === all.length - 1 } as const
     })
   ]
@@ -66,7 +66,7 @@ function answerTo(rounds: Rounds, to: PeerId, nowMs: number): SeatAction[] {
 }
 
 /** All vouched members, for peers and for persistence. */
-export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
+export function seatList({ seats }: Rounds, nowMs: number): Voucher[] {
   return byAge(seats.attested).map(([id, { sinceMs, range }]) => {
     return { id, knownMs: Math.round(nowMs - sinceMs), range }
   })
@@ -75,10 +75,10 @@ export function keptSeats({ seats }: Rounds, nowMs: number): Voucher[] {
 /** Restores the seats of the previous run. They apply until the bootstrap completes. */
 export function restoreSeats(
   rounds: Rounds,
-  { seats: stored, away }: { seats: readonly Voucher[]; away: readonly Absence[] },
+  { seats: stored, offline }: { seats: readonly Voucher[]; offline: readonly Absence[] },
   nowMs: number
 ): void {
-  adoptAbsences(rounds.leaseExpiry.leases, away, nowMs)
+  adoptAbsences(rounds.leaseExpiry.leases, offline, nowMs)
   if (stored.length === 0 || rounds.bootstrap === undefined) return
   replaceSeats(rounds.seats, stored, nowMs)
   // A founder that nobody has joined yet must not bootstrap from unseated members.

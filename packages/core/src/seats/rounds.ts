@@ -42,7 +42,7 @@ export function seatingFor({ seats, self }: Rounds, members: readonly Member[], 
 }
 
 /** Applies a new or changed member record. */
-export function meetMember(rounds: Rounds, { id, addresses, state }: Member, nowMs: number): void {
+export function observeMember(rounds: Rounds, { id, addresses, state }: Member, nowMs: number): void {
   const { seats, leaseExpiry, reached } = rounds
   reached.delete(id) // its address may have changed
   meet(
@@ -65,9 +65,9 @@ export function forgetMember({ seats }: Rounds, id: PeerId): void {
 }
 
 export function roundsDeadline(rounds: Rounds): number {
-  const { bootstrap, toDial, dialling, found, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
+  const { bootstrap, toDial, dialling, vouchers, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
   const isBusy = bootstrap !== undefined || toDial.length > 0
-  const isReady = found.length > 0 && toDial.length === 0 && dialling.size === 0
+  const isReady = vouchers.length > 0 && toDial.length === 0 && dialling.size === 0
   const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.forwardAtMs)
   return Math.min(dueMs, expiryDeadline(leaseExpiry), ...dialling.values())
 }
@@ -91,7 +91,7 @@ export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number):
     actions.push(...publishVouchers(rounds, context, others, nowMs))
   }
   if (isRoundOver) actions.push(...beginRound(rounds, context, nowMs))
-  const neighbours = () => context.near() ?? others()
+  const neighbours = () => context.neighbours() ?? others()
   actions.push(...forwardReports(rounds.reports, { neighbours, random: rounds.random }, nowMs))
   if (nowMs >= expiryDeadline(rounds.leaseExpiry)) {
     actions.push(...expiryTick(rounds.leaseExpiry, expiryContext(rounds, context, others), nowMs))
@@ -172,13 +172,14 @@ function applySeating(rounds: Rounds, { holders, members }: SeatContext, nowMs: 
 }
 
 function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
-  const { memberOf, near } = context
+  const { memberOf, neighbours } = context
   const { seats, self } = rounds
   const isUp = (id: PeerId) => isOnline(memberOf(id)?.state ?? 'dead')
   endRound(seats, isUp, nowMs)
   const unseated = [...rounds.reports.unseated].filter((id) => isUp(id) && !seats.seated.has(id)).length
   const isBehind =
-    near() !== undefined && unseated > Math.max(RESYNC_MIN_UNSEATED, seats.seated.size / RESYNC_SEATS_DIVISOR)
+    neighbours() !== undefined &&
+    unseated > Math.max(RESYNC_MIN_UNSEATED, seats.seated.size / RESYNC_SEATS_DIVISOR)
   if (isBehind) rounds.bootstrap ??= createBootstrap(true)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
@@ -194,7 +195,7 @@ function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAc
   const isNew = !rounds.wasAttested
   rounds.wasAttested = seats.attested.has(self)
   // In a small network, all members already know each other.
-  return isNew && near() !== undefined ? greetPanel(seats, self, isUp) : []
+  return isNew && neighbours() !== undefined ? greetPanel(seats, self, isUp) : []
 }
 
 /** Connects to this member's panel, so that its witnesses learn of it. */

@@ -36,7 +36,7 @@ export interface Rounds {
   /** When each member's `ask-seats` was last answered. */
   readonly answered: Map<PeerId, number>
   /** This round's vouchers, held until `announceMs` so that the other members have begun the round too. */
-  found: Voucher[]
+  vouchers: Voucher[]
   announceMs: number
   /** State of report gossip in a large network. */
   readonly reports: Reports
@@ -57,9 +57,9 @@ export interface SeatContext {
   /**
    * The neighbours to forward reports to. Undefined in a small network, where vouchers go directly to all.
    */
-  near(): readonly PeerId[] | undefined
+  neighbours(): readonly PeerId[] | undefined
   /** Whether a member responds to audits. */
-  isSound(id: PeerId): boolean
+  passesAudits(id: PeerId): boolean
 }
 
 /** @param founds whether this member is founding the network, and so takes the first seat */
@@ -82,7 +82,7 @@ export function createRounds(
     dialling: new Map(),
     reached: new Map(),
     answered: new Map(),
-    found: [],
+    vouchers: [],
     announceMs: nowMs,
     wasAttested: false,
     nextMs: nowMs,

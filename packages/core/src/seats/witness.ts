@@ -28,11 +28,11 @@ export function onReached(
   const range = address !== undefined && isTrustworthy(context, peer) ? rangeOf(address) : undefined
   const untilMs = nowMs + rounds.seats.rules.roundMs * DIAL_REUSE_FRACTION
   if (range !== undefined) rounds.reached.set(peer, { range, untilMs })
-  rounds.found.push(buildVoucher(rounds.seats, peer, range, nowMs))
+  rounds.vouchers.push(buildVoucher(rounds.seats, peer, range, nowMs))
 }
 
-function isTrustworthy({ isSound, holders }: SeatContext, peer: PeerId): boolean {
-  return isSound(peer) && !isDistrusted(holders, peer)
+function isTrustworthy({ passesAudits, holders }: SeatContext, peer: PeerId): boolean {
+  return passesAudits(peer) && !isDistrusted(holders, peer)
 }
 
 /** Vouches for recently reached members, and returns those that must be dialled. */
@@ -42,26 +42,26 @@ export function remainingToDial(
   assigned: readonly PeerId[],
   nowMs: number
 ): PeerId[] {
-  const { reached, found, seats } = rounds
+  const { reached, vouchers, seats } = rounds
   for (const [id, { untilMs }] of reached) if (untilMs <= nowMs) reached.delete(id)
   return assigned.filter((id) => {
     const range = isTrustworthy(context, id) ? reached.get(id)?.range : undefined
-    if (range !== undefined) found.push(buildVoucher(seats, id, range, nowMs))
+    if (range !== undefined) vouchers.push(buildVoucher(seats, id, range, nowMs))
     return range === undefined
   })
 }
 
 export function publishVouchers(
   rounds: Rounds,
-  { near, memberOf }: SeatContext,
+  { neighbours, memberOf }: SeatContext,
   others: () => readonly PeerId[],
   nowMs: number
 ): SeatAction[] {
-  const { found, seats, self, crypto } = rounds
+  const { vouchers: found, seats, self, crypto } = rounds
   if (found.length === 0) return []
-  rounds.found = []
+  rounds.vouchers = []
   receiveVouchers(seats, self, found, nowMs)
-  if (near() !== undefined) {
+  if (neighbours() !== undefined) {
     const { lengthMs } = roundAt(seats, nowMs)
     const due = found.filter((voucher) => mustPublish(seats, voucher, { lengthMs, nowMs }))
     publishReport(

@@ -25,26 +25,27 @@ export interface WantRequest {
 /** Adds a block to the want list, or merges the request into its existing entry. */
 export function want(fetches: Fetches, request: WantRequest, nowMs: number): void {
   const { key, purpose, source, replicas } = request
-  const want = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
-  if (want === undefined) return
-  if (source !== undefined && want.sources.size < LIMITS.readBreadth) want.sources.add(source)
+  const identity = fetches.wants.byKey.get(key) ?? newWant(fetches, request, nowMs)
+  if (identity === undefined) return
+  if (source !== undefined && identity.sources.size < LIMITS.readBreadth) identity.sources.add(source)
   if (purpose === 'repair') {
-    want.repair = true
-    want.replicas = replicas
-    if (want.size === SIZE_UNKNOWN_BYTES) want.size = Math.min(request.size ?? want.size, BLOCK_BYTES_MAX)
+    identity.repair = true
+    identity.replicas = replicas
+    if (identity.size === SIZE_UNKNOWN_BYTES)
+      identity.size = Math.min(request.size ?? identity.size, BLOCK_BYTES_MAX)
     // A member that already failed us cannot shorten the backoff by reporting the block again.
-    const isNew = source === undefined || !want.requestedFrom.has(source)
-    if (isNew) want.notBeforeMs = Math.min(want.notBeforeMs, request.notBeforeMs)
-  } else if (!want.read) {
-    want.read = true
-    want.notBeforeMs = nowMs
-    want.deadlineMs = nowMs + fetches.config.readTimeoutMs
-    want.requestedFrom = new Set(want.pending.keys())
-    want.resting = false
-    want.tried = []
+    const isNew = source === undefined || !identity.requestedFrom.has(source)
+    if (isNew) identity.notBeforeMs = Math.min(identity.notBeforeMs, request.notBeforeMs)
+  } else if (!identity.read) {
+    identity.read = true
+    identity.notBeforeMs = nowMs
+    identity.deadlineMs = nowMs + fetches.config.readTimeoutMs
+    identity.requestedFrom = new Set(identity.pending.keys())
+    identity.resting = false
+    identity.tried = []
   }
-  queueWant(fetches.wants, want, nowMs)
-  fetches.wakeMs = Math.min(fetches.wakeMs, want.notBeforeMs)
+  queueWant(fetches.wants, identity, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, identity.notBeforeMs)
 }
 
 function newWant(fetches: Fetches, request: WantRequest, nowMs: number): Want | undefined {
@@ -82,26 +83,26 @@ export function hasRepairCapacity(
 
 /** Removes the want for a block that is now stored. */
 export function unwant(fetches: Fetches, key: BlockKey): FetchAction[] {
-  const want = fetches.wants.byKey.get(key)
-  return want === undefined ? [] : endWant(fetches, want, true)
+  const identity = fetches.wants.byKey.get(key)
+  return identity === undefined ? [] : endWant(fetches, identity, true)
 }
 
 /** Cancels the read of a block. A repair of it continues. */
-export function unread(fetches: Fetches, key: BlockKey, nowMs: number): FetchAction[] {
-  const want = fetches.wants.byKey.get(key)
-  if (want === undefined || !want.read) return []
-  want.read = false
-  want.deadlineMs = Number.POSITIVE_INFINITY
-  if (!want.repair) return endWant(fetches, want, false)
-  queueWant(fetches.wants, want, nowMs)
-  fetches.wakeMs = Math.min(fetches.wakeMs, want.notBeforeMs)
+export function cancelRead(fetches: Fetches, key: BlockKey, nowMs: number): FetchAction[] {
+  const identity = fetches.wants.byKey.get(key)
+  if (identity === undefined || !identity.read) return []
+  identity.read = false
+  identity.deadlineMs = Number.POSITIVE_INFINITY
+  if (!identity.repair) return endWant(fetches, identity, false)
+  queueWant(fetches.wants, identity, nowMs)
+  fetches.wakeMs = Math.min(fetches.wakeMs, identity.notBeforeMs)
   return []
 }
 
 /** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
-export function endWant(fetches: Fetches, want: Want, found: boolean): FetchAction[] {
-  const { key, pending, reportedBy, read, tried } = want
-  dropWant(fetches.wants, want)
+export function endWant(fetches: Fetches, addWant: Want, found: boolean): FetchAction[] {
+  const { key, pending, reportedBy, read, tried } = addWant
+  dropWant(fetches.wants, addWant)
   if (reportedBy !== undefined) loadOf(fetches.loads, reportedBy).reported--
   const actions: FetchAction[] = []
   for (const transfer of pending.values()) {
@@ -123,30 +124,30 @@ function isNeeded({ wants }: Fetches, transfer: Transfer): boolean {
 }
 
 /** Ends a read. A repair of the same block continues, after a backoff if the read failed. */
-export function endRead(fetches: Fetches, want: Want, found: boolean, nowMs: number): FetchAction[] {
-  if (!want.repair) return endWant(fetches, want, found)
-  const { key, tried } = want
-  want.read = false
-  want.deadlineMs = Number.POSITIVE_INFINITY
-  want.tried = []
+export function endRead(fetches: Fetches, addWant: Want, found: boolean, nowMs: number): FetchAction[] {
+  if (!addWant.repair) return endWant(fetches, addWant, found)
+  const { key, tried } = addWant
+  addWant.read = false
+  addWant.deadlineMs = Number.POSITIVE_INFINITY
+  addWant.tried = []
   if (found) {
-    want.requestedFrom = new Set(want.pending.keys())
+    addWant.requestedFrom = new Set(addWant.pending.keys())
     fetches.wakeMs = nowMs
-  } else if (want.pending.size === 0) backOff(fetches, want, nowMs)
-  queueWant(fetches.wants, want, nowMs)
+  } else if (addWant.pending.size === 0) backOff(fetches, addWant, nowMs)
+  queueWant(fetches.wants, addWant, nowMs)
   return [{ type: 'read-finished', key, found, tried }]
 }
 
-export function timeOutRead(fetches: Fetches, want: Want, nowMs: number): FetchAction[] {
-  for (const peer of want.pending.keys())
-    want.tried.push({ peer, outcome: 'silent', reason: 'no answer in time' })
-  return endRead(fetches, want, false, nowMs)
+export function timeOutRead(fetches: Fetches, addWant: Want, nowMs: number): FetchAction[] {
+  for (const peer of addWant.pending.keys())
+    addWant.tried.push({ peer, outcome: 'silent', reason: 'no answer in time' })
+  return endRead(fetches, addWant, false, nowMs)
 }
 
-export function backOff(fetches: Fetches, want: Want, nowMs: number): void {
+export function backOff(fetches: Fetches, addWant: Want, nowMs: number): void {
   const { retryMs, retryMaxMs } = fetches.config
-  want.notBeforeMs = nowMs + Math.min(retryMs * 2 ** want.attempts++, retryMaxMs)
-  want.resting = true
-  want.tried = []
-  queueWant(fetches.wants, want, nowMs)
+  addWant.notBeforeMs = nowMs + Math.min(retryMs * 2 ** addWant.attempts++, retryMaxMs)
+  addWant.resting = true
+  addWant.tried = []
+  queueWant(fetches.wants, addWant, nowMs)
 }

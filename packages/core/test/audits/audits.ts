@@ -50,7 +50,7 @@ function signsFor(core: Core, nowMs = 0): number {
     },
     nowMs
   )
-  return core.auditing.holding.stated.size
+  return core.auditing.holding.attested.size
 }
 
 const audits = suite('auditing')

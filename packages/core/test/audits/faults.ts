@@ -10,7 +10,7 @@ import {
   isWatched,
   JUDGE_AFTER_MS,
   onAccuse,
-  onHeld,
+  onPossessionStatement,
   onRequested,
   onRetract,
   onWitness,
@@ -44,7 +44,7 @@ function statement(upMs: number, { runId = 1, keys = [KEY], auditor = peer(0) } 
 
 function reports(faults: Faults, upMs: number, more: Parameters<typeof statement>[1] = {}): void {
   const { hold, signed } = statement(upMs, more)
-  onHeld(faults, hold, signed, upMs)
+  onPossessionStatement(faults, hold, signed, upMs)
 }
 
 const found = (actions: readonly AuditAction[]) =>

@@ -10,7 +10,7 @@ import {
   type Prover,
   proverTick,
   REQUEST_DELAY_MS,
-  recordGone,
+  recordRemoved,
   recordRequested,
   recordStored
 } from '../../src/audits/prover.ts'
@@ -71,7 +71,7 @@ holds('does not attest a recently requested block', () => {
 
 holds('does not attest a lost or released block until it is stored again', () => {
   const holding = holdingOf()
-  recordGone(holding, [KEYS[0] as BlockKey], 0)
+  recordRemoved(holding, [KEYS[0] as BlockKey], 0)
   assert.equal(signs(holding, 1), [KEYS[1], KEYS[2]])
   recordStored(holding, KEYS)
   assert.equal(signs(holding, 2), KEYS)

@@ -95,7 +95,7 @@ reach('the NAT zone and the configured zone both survive a restart', () => {
     0
   )
   assert.is(again.table.known.get(peer('me'))?.member.zone, BEHIND_ROUTER)
-  assert.is(again.reach.ownZone, 'attic')
+  assert.is(again.reach.originalZone, 'attic')
 })
 
 reach('keeps its zone when it is dialable or gets no replies', () => {

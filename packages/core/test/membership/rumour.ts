@@ -5,9 +5,9 @@ import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import {
   createRumours,
   dropRumoursOf,
+  enqueueRumour,
   hasFresh,
   retransmitLimit,
-  spread,
   subjectOf,
   takeRumours
 } from '../../src/membership/rumour.ts'
@@ -26,10 +26,10 @@ const rumour = suite('rumour')
 rumour('sends the least-sent rumours first, each a limited number of times', () => {
   const rumours = createRumours()
   const capacity = encode(rumourCodec, dead('a')).length
-  spread(rumours, dead('a'))
-  spread(rumours, dead('b'))
+  enqueueRumour(rumours, dead('a'))
+  enqueueRumour(rumours, dead('b'))
   assert.equal(ids(takeRumours(rumours, capacity, 2)), ['a'])
-  spread(rumours, dead('c'))
+  enqueueRumour(rumours, dead('c'))
   const next = Array.from({ length: 5 }, () => ids(takeRumours(rumours, capacity, 2))[0])
   assert.equal(next, ['b', 'c', 'a', 'b', 'c'])
   assert.equal(takeRumours(rumours, capacity, 2), [])
@@ -38,7 +38,7 @@ rumour('sends the least-sent rumours first, each a limited number of times', () 
 
 rumour('a rumour is fresh only for its first transmissions', () => {
   const rumours = createRumours()
-  spread(rumours, dead('a'))
+  enqueueRumour(rumours, dead('a'))
   let own = 0
   for (; hasFresh(rumours); own++) takeRumours(rumours, 1_000, 20)
   assert.is(own, 6)
@@ -50,32 +50,32 @@ rumour('a rumour is fresh only for its first transmissions', () => {
 rumour('respects the byte limit, except for a single oversized rumour', () => {
   const rumours = createRumours()
   const capacity = encode(rumourCodec, dead('a')).length
-  for (const id of ['a', 'b', 'c']) spread(rumours, dead(id))
+  for (const id of ['a', 'b', 'c']) enqueueRumour(rumours, dead(id))
   assert.is(takeRumours(rumours, 2 * capacity + 1, 9).length, 2)
-  spread(rumours, dead('x'.repeat(60)))
+  enqueueRumour(rumours, dead('x'.repeat(60)))
   assert.equal(ids(takeRumours(rumours, capacity, 9)), ['c'])
   assert.equal(ids(takeRumours(rumours, capacity, 9)), ['x'.repeat(60)])
 })
 
 rumour('replaces rumours about the same member, but keeps one per accuser', () => {
   const rumours = createRumours()
-  spread(rumours, accusation('a', 'p'))
-  spread(rumours, accusation('a', 'q'))
-  spread(rumours, accusation('a', 'q'))
+  enqueueRumour(rumours, accusation('a', 'p'))
+  enqueueRumour(rumours, accusation('a', 'q'))
+  enqueueRumour(rumours, accusation('a', 'q'))
   assert.is(rumours.size, 2)
   dropRumoursOf(rumours, 'a' as PeerId, ['p', 'q'] as PeerId[])
   assert.is(rumours.size, 0)
-  spread(rumours, dead('a'))
+  enqueueRumour(rumours, dead('a'))
   takeRumours(rumours, 100, 9)
-  spread(rumours, dead('a'))
+  enqueueRumour(rumours, dead('a'))
   assert.is(rumours.size, 1)
 })
 
 rumour('drops the most-sent rumours on overflow', () => {
   const rumours = createRumours()
-  spread(rumours, dead('told'))
+  enqueueRumour(rumours, dead('told'))
   takeRumours(rumours, 1, 9)
-  for (let i = 0; i < GOSSIP_LIMITS.rumours; i++) spread(rumours, dead(`n${i}`))
+  for (let i = 0; i < GOSSIP_LIMITS.rumours; i++) enqueueRumour(rumours, dead(`n${i}`))
   assert.is(rumours.size, GOSSIP_LIMITS.rumours)
   const left = ids(takeRumours(rumours, Number.POSITIVE_INFINITY, 9))
   assert.is(left.length, GOSSIP_LIMITS.rumours)

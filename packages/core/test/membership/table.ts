@@ -5,7 +5,6 @@ import {
   createTable,
   digestOf,
   draw,
-  drawSome,
   enterKnown,
   excludeFromSync,
   membersOf,
@@ -13,6 +12,7 @@ import {
   partDigests,
   put,
   remove,
+  sampleIds,
   type Table,
   usefulBits
 } from '../../src/membership/table.ts'
@@ -124,7 +124,7 @@ table('draws every live member, and no others', () => {
   const { online } = tableOf([...Array(20).keys()].map((i) => member(i, 0, i < 5 ? 'dead' : 'alive')))
   const drawn = new Set(Array.from({ length: 1_000 }, () => draw(online, random)))
   assert.is(drawn.size, 15)
-  assert.is(new Set(drawSome(online, 10, random, (id) => id !== 'peer-9')).size, 10)
+  assert.is(new Set(sampleIds(online, 10, random, (id) => id !== 'peer-9')).size, 10)
   assert.is(draw(createTable().online, random), undefined)
 })
 

@@ -35,7 +35,7 @@ function report(
   carriers: PeerId[],
   nowMs: number
 ) {
-  return directoryTick(state, { self: d, mirrors, carriersOf: () => carriers, nowMs })
+  return directoryTick(state, { self: d, mirrors, learnersOf: () => carriers, nowMs })
 }
 
 reported('a complete mirror advertises itself periodically to the members that store its ref', () => {
@@ -92,18 +92,18 @@ reported('read counts are summed, reported periodically and shared on request', 
   const [warm] = shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS)
   assert.equal(warm?.message, { type: 'ref-warm', id, blocks: 2 * HOT_BLOCKS })
   onDirectoryMessage(willing, b, (warm as NonNullable<typeof warm>).message, HEAT_MS)
-  const options = { ref: id, self: c, isOne: false }
+  const options = { ref: id, self: c, isMirror: false }
   assert.ok(isWorthMirroring(willing, options, HEAT_MS))
   assert.not.ok(isWorthMirroring(willing, options, HEAT_MS + 15_000), 'it expires')
   assert.equal(shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS + 15_000), [])
 })
 
 reported('the number of mirrors grows with reads, and all agree on which are surplus', () => {
-  const worth = (self: PeerId, isOne: boolean, mirrors = [a, b, c], blocks = 2 * HOT_BLOCKS) => {
+  const worth = (self: PeerId, isMirror: boolean, mirrors = [a, b, c], blocks = 2 * HOT_BLOCKS) => {
     const state = createMirrorDirectory()
     onDirectoryMessage(state, d, { type: 'ref-warm', id, blocks }, 0)
     for (const peer of mirrors) onDirectoryMessage(state, peer, { type: 'mirror-here', refs: [id] }, 0)
-    return isWorthMirroring(state, { ref: id, self, isOne }, 0)
+    return isWorthMirroring(state, { ref: id, self, isMirror }, 0)
   }
   assert.equal(
     [a, b, c].map((self) => worth(self, true)),
@@ -116,7 +116,7 @@ reported('the number of mirrors grows with reads, and all agree on which are sur
 
 reported('uses the highest unexpired read total', () => {
   const state = createMirrorDirectory()
-  const options = { ref: id, self: c, isOne: false }
+  const options = { ref: id, self: c, isMirror: false }
   onDirectoryMessage(state, a, { type: 'ref-warm', id, blocks: HOT_BLOCKS }, 0)
   onDirectoryMessage(state, b, { type: 'ref-warm', id, blocks: 1 }, 5_000)
   assert.ok(isWorthMirroring(state, options, 10_000))
@@ -128,7 +128,7 @@ reported('caps the count of one reader, and bounds its tables', () => {
   onDirectoryMessage(state, a, { type: 'ref-heat', refs: [{ id, blocks: 1e9 }] }, 0)
   for (const peer of ids('e', 'f', 'g', 'h'))
     onDirectoryMessage(state, peer, { type: 'mirror-here', refs: [id] }, 0)
-  assert.not.ok(isWorthMirroring(state, { ref: id, self: d, isOne: false }, 0))
+  assert.not.ok(isWorthMirroring(state, { ref: id, self: d, isMirror: false }, 0))
   for (let n = 0; n < 5_000; n++) {
     const other = n.toString(16).padStart(64, '0')
     onDirectoryMessage(state, a, { type: 'mirror-here', refs: [other] }, 0)
@@ -139,8 +139,8 @@ reported('caps the count of one reader, and bounds its tables', () => {
     onDirectoryMessage(state, liar, { type: 'ref-heat', refs: [{ id, blocks: 1 }] }, 0)
     onDirectoryMessage(state, a, { type: 'mirror-there', id, peers: [{ peer: liar, agoMs: 0 }] }, 0)
   }
-  const { mirrors, readers, carriers, own } = state
-  assert.equal([mirrors.size, readers.size, carriers.size, own.size], [4_096, 4_096, 4_096, 4_096])
+  const { mirrors, readers, learners, own } = state
+  assert.equal([mirrors.size, readers.size, learners.size, own.size], [4_096, 4_096, 4_096, 4_096])
   assert.equal([mirrors.get(id)?.size, readers.get(id)?.size], [64, 64])
 })
 

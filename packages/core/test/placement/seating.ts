@@ -115,7 +115,7 @@ seats('elders are the voters, and others only if elders are too few', () => {
 seats('deaths of unseated members do not open the circuit breaker', () => {
   const holders = seatedHolders(seatingOf(12, 6, 20), 32)
   for (let n = 12; n < 32; n++) become(holders, n, { state: 'dead' }, 1_000)
-  assert.is(holders.circuitBreaker.gone.size, 0)
+  assert.is(holders.circuitBreaker.lost.size, 0)
 })
 
 seats.run()

@@ -11,7 +11,13 @@ import {
 } from '../../src/refs/anti-entropy.ts'
 import { listPage, startListing } from '../../src/refs/listing.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
-import { createRefTable, holdRef, learn, onlineCarriers, type RefTable } from '../../src/refs/table.ts'
+import {
+  applyRecords,
+  createRefTable,
+  ensureRef,
+  onlineLearners,
+  type RefTable
+} from '../../src/refs/table.ts'
 import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 
@@ -20,7 +26,7 @@ const holders = holdersOf(3)
 
 function member(n: number, ...records: RefRecord[]) {
   const table = createRefTable({ self: peer(n), network: NETWORK, crypto: cryptoOf(peer(n)), replicas: 3 })
-  for (const one of records) learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
+  for (const one of records) applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   return { table, spread: createAntiEntropy(0) }
 }
 type At = ReturnType<typeof member>
@@ -69,7 +75,7 @@ const known = new Map<string, RefRecord>()
 function take(table: RefTable, records: readonly Uint8Array[]): void {
   for (const bytes of records) {
     const one = known.get(bytes.join()) as RefRecord
-    learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
+    applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   }
 }
 function made(...names: string[]): RefRecord[] {
@@ -91,7 +97,7 @@ spreading('idle nodes compare less often, and a change spreads within a second',
   assert.ok(comparedWithin(0, 10_000) >= 9)
   assert.ok(comparedWithin(30_000, 90_000) <= 13)
   const [one] = made('c') as [RefRecord]
-  learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
+  applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   antiEntropyTick(spread, table, contextAt(90_001))
   assert.ok(antiEntropyDeadline(spread) <= 90_001 + REF_COMPARE_MS)
 })
@@ -110,7 +116,7 @@ spreading('unchanged refs are not hashed again', () => {
     replicas: 3
   })
   const refs = Array.from({ length: 50 }, (_, i) => named(`pin-${i}`))
-  for (const one of refs) learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b')])
+  for (const one of refs) applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   const spread = createAntiEntropy(0)
   const round = (at: number): number => {
     hashed = 0
@@ -121,7 +127,7 @@ spreading('unchanged refs are not hashed again', () => {
   assert.is(round(2), 1, 'the list shared with the other')
   assert.is(round(3), 0)
   const one = refs[7] as RefRecord
-  learn(table, holdRef(table, one.id, true), [voted(one, 'a', 'b', 'c')])
+  applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b', 'c')])
   assert.is(round(4), 2, 'the one that changed, and the list')
 })
 
@@ -155,7 +161,7 @@ spreading('a long list is sent in pages', () => {
 spreading('a misplaced ref is dropped once all its carriers have confirmed it', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = onlineCarriers(member(99).table, far, one.id)
+  const carriers = onlineLearners(member(99).table, far, one.id)
   const outsider = [...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number
   const stray = member(outsider, one)
   const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
@@ -172,9 +178,9 @@ spreading('a misplaced ref is dropped once all its carriers have confirmed it', 
 spreading('a voter never drops its vote, regardless of placement', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = onlineCarriers(member(99).table, far, one.id)
+  const carriers = onlineLearners(member(99).table, far, one.id)
   const stray = member([...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number, one)
-  const held = holdRef(stray.table, one.id, true)
+  const held = ensureRef(stray.table, one.id, true)
   held.ballot.vote = { epoch: 0, sequence: 1, hash: one.hash }
   const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
   assert.is(sends(round).filter(({ message }) => message.type === 'ref-push').length, 0)
@@ -210,7 +216,7 @@ spreading(
   () => {
     const proposed = named('proposed')
     const [asker, voter] = [member(0), member(1)]
-    learn(voter.table, holdRef(voter.table, proposed.id, true), [voted(proposed, 'a')])
+    applyRecords(voter.table, ensureRef(voter.table, proposed.id, true), [voted(proposed, 'a')])
     const context = contextAt(0)
     const requested = startListing(asker.spread, asker.table, context, { request: 7, owner: undefined })
     const [listed] = sends(requested).flatMap(({ to, message }) => {

@@ -13,15 +13,15 @@ import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createRefGc,
   onForksClaimed,
+  onRefCollected,
   onRefGcMessage,
-  onTidied,
   type RefGc,
+  type RefGcAction,
   refGcDeadline,
   refGcTick,
-  setClock,
-  type UpkeepAction
+  setClock
 } from '../../src/refs/gc.ts'
-import { createRefTable, holdRef, learn, type RefTable } from '../../src/refs/table.ts'
+import { applyRecords, createRefTable, ensureRef, type RefTable } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, OWNER, record, voted } from '../support/refs.ts'
 
@@ -40,7 +40,7 @@ function carriers(one: RefRecord, shared = true) {
   const holders = holdersOf(5)
   const all = actingHolders(holders, refSlot(one.id), 3).map((id): Member => {
     const table = createRefTable({ self: id, network: NETWORK, crypto: cryptoOf(id), replicas: 3 })
-    learn(table, holdRef(table, one.id, true), [voted(one, ...one.electorate)])
+    applyRecords(table, ensureRef(table, one.id, true), [voted(one, ...one.electorate)])
     return { id, table, state: createRefGc(shared ? OWNER : undefined, 0) }
   })
   return { holders, all: all as [Member, Member, Member] }
@@ -48,12 +48,12 @@ function carriers(one: RefRecord, shared = true) {
 
 type World = ReturnType<typeof carriers>
 
-function tick({ holders }: World, { state, table }: Member, nowMs: number): UpkeepAction[] {
+function tick({ holders }: World, { state, table }: Member, nowMs: number): RefGcAction[] {
   assert.ok(refGcDeadline(state) <= nowMs)
   return refGcTick(state, table, { holders, nowMs })
 }
 
-const reported = (actions: UpkeepAction[]) =>
+const reported = (actions: RefGcAction[]) =>
   actions.map((one) =>
     one.type === 'send'
       ? one.message.type
@@ -70,10 +70,10 @@ suiteOfUpkeep('the first online holder collects a record once, and retries only 
   assert.equal(reported(tick(world, first, 2_000)), ['tidy'])
   assert.equal(reported(tick(world, first, 4_000)), [], 'under way')
   const done = { id: one.id, hash: one.hash, expired: false }
-  onTidied(first.state, { ...done, failed: true }, 4_000)
+  onRefCollected(first.state, { ...done, failed: true }, 4_000)
   assert.equal(reported(tick(world, first, 6_000)), [])
   assert.equal(reported(tick(world, first, 66_000)), ['tidy'])
-  onTidied(first.state, { ...done, failed: false }, 68_000)
+  onRefCollected(first.state, { ...done, failed: false }, 68_000)
   assert.equal(reported(tick(world, first, 200_000)), [])
   become(world.holders, Number(first.id.slice(5)), { state: 'dead' })
   assert.equal(reported(tick(world, second, 200_000)), ['tidy'], 'the next looks again')
@@ -84,7 +84,9 @@ suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
   const world = carriers(one, false)
   for (const member of world.all) assert.equal(reported(tick(world, member, 2_000)), [])
   const mine = record([], { history: past, keep: 0, owner: world.all[1].id })
-  learn(world.all[1].table, holdRef(world.all[1].table, mine.id, true), [voted(mine, ...mine.electorate)])
+  applyRecords(world.all[1].table, ensureRef(world.all[1].table, mine.id, true), [
+    voted(mine, ...mine.electorate)
+  ])
   assert.equal(reported(tick(world, world.all[1], 4_000)), ['tidy'])
 })
 
@@ -100,7 +102,7 @@ suiteOfUpkeep('a fork is claimed at once, and again after a later record or an i
   const [holder, other] = world.all
   const report = (one: RefRecord) => {
     for (const { table } of world.all)
-      learn(table, holdRef(table, one.id, true), [voted(one, ...one.electorate)])
+      applyRecords(table, ensureRef(table, one.id, true), [voted(one, ...one.electorate)])
   }
   report(record([first], { root: Uint8Array.of(9) }))
   assert.equal(reported(tick(world, other, 2_000)), [])
@@ -135,7 +137,7 @@ function lapsing(): World & { one: RefRecord } {
   const one = record([], { lifetimeMs: HOUR, history: past, keep: 0 })
   const world = carriers(one)
   for (const member of world.all) tick(world, member, 2_000)
-  onTidied(world.all[0].state, { id: one.id, hash: one.hash, expired: false, failed: false }, 3_000)
+  onRefCollected(world.all[0].state, { id: one.id, hash: one.hash, expired: false, failed: false }, 3_000)
   return { ...world, one }
 }
 
@@ -168,9 +170,9 @@ suiteOfUpkeep('an update to the same root restarts the lifetime', () => {
   const [first] = all
   const again = record([one], { lifetimeMs: HOUR })
   tick(world, first, HOUR)
-  learn(first.table, holdRef(first.table, one.id, true), [voted(again, ...again.electorate)])
+  applyRecords(first.table, ensureRef(first.table, one.id, true), [voted(again, ...again.electorate)])
   assert.equal(reported(tick(world, first, 2_000 + HOUR)), ['tidy'], 'what was before is seen to')
-  onTidied(first.state, { id: one.id, hash: again.hash, expired: false, failed: false }, 3_000 + HOUR)
+  onRefCollected(first.state, { id: one.id, hash: again.hash, expired: false, failed: false }, 3_000 + HOUR)
   assert.equal(reported(tick(world, first, 2 * HOUR)), [])
   assert.equal(reported(tick(world, first, 2_000 + 2 * HOUR)), ['ref-expiry-poll', 'ref-expiry-poll'])
 })
@@ -181,14 +183,14 @@ suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clo
   const [first, second] = all
   setClock(first.state, 10 * HOUR, 3_000)
   const own = voted(one, first.id)
-  learn(first.table, holdRef(first.table, one.id, true), [own])
+  applyRecords(first.table, ensureRef(first.table, one.id, true), [own])
   assert.equal(reported(tick(world, first, 4_000)), ['ref-expiry-poll', 'ref-expiry-poll'])
   const requested = { ...ask, id: one.id, hash: one.hash }
   const context = { holders, nowMs: 10 * HOUR }
   const young = { holders, nowMs: 4_000 }
   assert.equal(onRefGcMessage(second.state, second.table, young, first.id, requested), [])
   const next = record([one], { lifetimeMs: HOUR })
-  learn(second.table, holdRef(second.table, one.id, true), [voted(next, ...next.electorate)])
+  applyRecords(second.table, ensureRef(second.table, one.id, true), [voted(next, ...next.electorate)])
   assert.equal(onRefGcMessage(second.state, second.table, context, first.id, requested), [])
 })
 

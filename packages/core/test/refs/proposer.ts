@@ -6,7 +6,7 @@ import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
 import { mergeEntry, RIVALS_MAX } from '../../src/refs/rules/entry.ts'
 import { PIN_MARK } from '../../src/refs/rules/record.ts'
 import type { Refs } from '../../src/refs/state.ts'
-import type { HeldRef } from '../../src/refs/table.ts'
+import type { LocalRef } from '../../src/refs/table.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, OWNER } from '../support/refs.ts'
@@ -39,7 +39,7 @@ updating('of two proposals at one rank, one commits and the other is refused', (
 updating('the proposal to settle many large records fits a message', () => {
   const at = world(3)
   set(at, 0, 1)
-  const { entry } = [...(at.refs[0] as Refs).table.stored.values()][0] as HeldRef
+  const { entry } = [...(at.refs[0] as Refs).table.stored.values()][0] as LocalRef
   const first = entry.best?.record as RefRecord
   // Six of these just fit an entry. With a seventh they would exceed a message.
   const metadata = Array.from({ length: 16 }, (_, n) => ({ key: `${n}`, value: 'x'.repeat(512) }))

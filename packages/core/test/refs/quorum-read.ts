@@ -25,7 +25,7 @@ reading('an isolated node drafts no record, unless it is the only voter', () => 
     const at = world(count)
     set(at, 0, 1)
     const again = start(0, 2, [...(at.states[0]?.values() ?? [])])
-    const context = { ...contextOf(at), holders: holdersOf(1), apart: true, young: true }
+    const context = { ...contextOf(at), holders: holdersOf(1), isIsolated: true, isStarting: true }
     const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(2) }
     const reported = onRefEvent(again, context, { type: 'ref-draft', request: 1, want })
     reported.push(...refsTick(again, { ...context, nowMs: 5_000 }))

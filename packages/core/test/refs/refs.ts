@@ -51,9 +51,9 @@ suiteOfRefs('no state remains of refs carried elsewhere, or of nodes that have l
   })
   const refs = at.refs[outside] as Refs
   assert.is(set(at, outside, 1), 'acknowledged')
-  assert.is(refs.mine.size, 1)
+  assert.is(refs.committedHere.size, 1)
   for (let i = 0; i < 5; i++) tick(at, 1_000)
-  assert.equal([refs.table.stored.size, refs.mine.size], [0, 0])
+  assert.equal([refs.table.stored.size, refs.committedHere.size], [0, 0])
 
   const voter = at.refs.find(({ antiEntropy }) => antiEntropy.shared.size > 1) as Refs
   const [gone] = [...voter.antiEntropy.shared.keys()] as [PeerId]

@@ -1,7 +1,14 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { writeEntry } from '../../src/refs/rules/entry.ts'
-import { mergePushedEntry, persist, type RefStage, type Refs, sendTo, take } from '../../src/refs/state.ts'
+import {
+  type LoopbackContext,
+  mergePeerEntry,
+  mergePushedEntry,
+  persist,
+  type Refs,
+  sendTo
+} from '../../src/refs/state.ts'
 import { peer } from '../support/data.ts'
 import { PHOTOS_ID, record, voted } from '../support/refs.ts'
 import { start, world } from '../support/refs-world.ts'
@@ -16,19 +23,19 @@ const reported = writeEntry({
   forks: []
 })
 
-function stage(count: number): RefStage {
+function stage(count: number): LoopbackContext {
   const { holders, nowMs } = world(count)
-  return { holders, nowMs, apart: false, young: false, supports: () => true, receive: () => [] }
+  return { holders, nowMs, isIsolated: false, isStarting: false, supports: () => true, receive: () => [] }
 }
 
 state('a record from a peer is learned, and announced once', () => {
   const refs: Refs = start(0, 1, [])
   assert.equal(
-    take(refs, stage(3), PHOTOS_ID, reported).map(({ type }) => type),
+    mergePeerEntry(refs, stage(3), PHOTOS_ID, reported).map(({ type }) => type),
     ['ref-changed']
   )
-  assert.equal(take(refs, stage(3), PHOTOS_ID, reported), [])
-  assert.equal(take(refs, stage(3), PHOTOS_ID, { records: [] }), [])
+  assert.equal(mergePeerEntry(refs, stage(3), PHOTOS_ID, reported), [])
+  assert.equal(mergePeerEntry(refs, stage(3), PHOTOS_ID, { records: [] }), [])
 })
 
 state('a pushed ref is stored by its carriers only', () => {
@@ -38,7 +45,7 @@ state('a pushed ref is stored by its carriers only', () => {
     ({ type }) => type === 'persist-ref'
   )
   assert.is(kept.length, 1)
-  assert.equal([...carrier.kept.values()], [after])
+  assert.equal([...carrier.afterPersist.values()], [after])
   const others = Array.from({ length: 20 }, (_, n) => start(n + 3, 1, []))
   const all = others.flatMap((one) =>
     mergePushedEntry(one, stage(23), reported, after).map(({ type }) => type)
@@ -53,7 +60,7 @@ state('a message to oneself is delivered at once, and others are sent', () => {
     received.push(from)
     return []
   }
-  const at: RefStage = { ...stage(3), receive }
+  const at: LoopbackContext = { ...stage(3), receive }
   const message = { type: 'ref-push-ack', token: 1 } as const
   assert.equal(sendTo(refs, at, peer(0), message), [])
   assert.equal(received, [peer(0)])
@@ -62,7 +69,7 @@ state('a message to oneself is delivered at once, and others are sent', () => {
 
 state('each write has its own token', () => {
   const refs = start(0, 1, [])
-  take(refs, stage(3), PHOTOS_ID, reported)
+  mergePeerEntry(refs, stage(3), PHOTOS_ID, reported)
   const [held] = [...refs.table.read.values()]
   assert.ok(held !== undefined)
   const tokens = [persist(refs, held), persist(refs, held)]

@@ -5,15 +5,15 @@ import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import type { Ballot } from '../../src/refs/rules/ballot.ts'
 import { emptyEntry, type KnownRef, writeEntry } from '../../src/refs/rules/entry.ts'
 import {
-  carriersOf,
+  applyRecords,
   createRefTable,
   electorateOf,
-  holdRef,
+  ensureRef,
   knownRef,
-  learn,
+  learnersOf,
   loadRef,
-  onlineCarriers,
-  slotCarriers,
+  onlineLearners,
+  slotLearners,
   stateBytes,
   verifyEntry
 } from '../../src/refs/table.ts'
@@ -27,8 +27,8 @@ const first = record([])
 
 tables('stored state is loaded with its votes', () => {
   const one = table()
-  const held = holdRef(one, first.id, true)
-  learn(one, held, [voted(first, 'a', 'b')])
+  const held = ensureRef(one, first.id, true)
+  applyRecords(one, held, [voted(first, 'a', 'b')])
   held.ballot.vote = { epoch: 0, sequence: 4, hash: 'a'.repeat(64) }
   held.ballot.floor = 3
   held.ballot.boots.set(peer(1), 9)
@@ -46,8 +46,8 @@ tables('stored state is loaded with its votes', () => {
 tables('two stored states merge in either order: votes, receipts and boot counters', () => {
   const next = record([first])
   const state = (known: KnownRef[], more: Partial<Ballot>) => {
-    const held = holdRef(table(), first.id, true)
-    learn(table(), held, known)
+    const held = ensureRef(table(), first.id, true)
+    applyRecords(table(), held, known)
     Object.assign(held.ballot, more)
     return stateBytes(held)
   }
@@ -73,7 +73,7 @@ tables('a record that every carrier sends is verified once', () => {
   }
   const one = createRefTable({ self: peer(0), network: NETWORK, crypto: { ...crypto, verify }, replicas: 3 })
   const reported = writeEntry({ ...emptyEntry(first.id), best: voted(first, 'a', 'b') })
-  learn(one, holdRef(one, first.id, true), verifyEntry(one, reported))
+  applyRecords(one, ensureRef(one, first.id, true), verifyEntry(one, reported))
   assert.is(verified, 3, 'the record and two receipts')
   assert.equal([...(verifyEntry(one, reported)[0]?.receipts.keys() ?? [])].length, 2)
   assert.is(verified, 3)
@@ -83,12 +83,12 @@ tables('a record that every carrier sends is verified once', () => {
 
 tables('a ref that was only read moves to the disk when it is to be carried', () => {
   const one = table()
-  const read = holdRef(one, first.id, false)
+  const read = ensureRef(one, first.id, false)
   assert.is(one.version, 0)
-  assert.is(holdRef(one, first.id, true), read)
+  assert.is(ensureRef(one, first.id, true), read)
   assert.ok(one.stored.has(first.id) && !one.read.has(first.id))
   assert.is(knownRef(one, first.id), read)
-  for (let i = 0; i < 2_000; i++) holdRef(one, `${i}`, false)
+  for (let i = 0; i < 2_000; i++) ensureRef(one, `${i}`, false)
   assert.is(one.read.size, 1_024)
 })
 
@@ -124,19 +124,19 @@ tables('an offline voter is added only if that leaves the majority unchanged', (
 tables('a ref is carried by the holders of its slot, its voters and its owner', () => {
   const one = table()
   const holders = holdersOf(6)
-  const slot = slotCarriers(one, holders, first.id)
+  const slot = slotLearners(one, holders, first.id)
   assert.is(slot.length, 3)
-  learn(one, holdRef(one, first.id, true), [voted(record([], { electorate: ids('x', 'y') }), 'x')])
+  applyRecords(one, ensureRef(one, first.id, true), [voted(record([], { electorate: ids('x', 'y') }), 'x')])
   const all = [...slot, ...ids('x', 'y'), first.owner]
-  assert.equal(new Set(carriersOf(one, holders, first.id)), new Set(all))
-  assert.not(onlineCarriers(one, holders, first.id).some((id) => id === peer(0) || id === 'x'))
+  assert.equal(new Set(learnersOf(one, holders, first.id)), new Set(all))
+  assert.not(onlineLearners(one, holders, first.id).some((id) => id === peer(0) || id === 'x'))
 })
 
 tables('the number of carried refs is bounded', () => {
   const one = table()
-  for (let i = 0; i < 100_000; i++) holdRef(one, `${i}`, true)
+  for (let i = 0; i < 100_000; i++) ensureRef(one, `${i}`, true)
   assert.throws(
-    () => holdRef(one, 'more', true),
+    () => ensureRef(one, 'more', true),
     (error: unknown) => CairnError.is(error, 'FULL')
   )
 })

@@ -4,7 +4,7 @@ import { type Member, seeded } from '../../src/index.ts'
 import { createHolders } from '../../src/placement/holders.ts'
 import type { SeatAction, Voucher } from '../../src/seats/messages.ts'
 import { panelOf, witnessesAmong } from '../../src/seats/panel.ts'
-import { keptSeats, onSeatMessage, restoreSeats } from '../../src/seats/receive.ts'
+import { onSeatMessage, restoreSeats, seatList } from '../../src/seats/receive.ts'
 import { roundsDeadline, roundsTick, seatingFor } from '../../src/seats/rounds.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { createRounds, type SeatContext } from '../../src/seats/state.ts'
@@ -31,10 +31,10 @@ function settled() {
     sha256: () => new Uint8Array(32),
     members: () => members,
     memberOf: (id) => members.find((one) => one.id === id),
-    near: () => members.slice(1, 33).map(({ id }) => id),
-    isSound: () => true
+    neighbours: () => members.slice(1, 33).map(({ id }) => id),
+    passesAudits: () => true
   }
-  restoreSeats(rounds, { seats: vouchers, away: [] }, 0)
+  restoreSeats(rounds, { seats: vouchers, offline: [] }, 0)
   return { rounds, context }
 }
 
@@ -53,7 +53,7 @@ rounds('a member that has fallen behind resyncs once, and keeps the vouchers of 
       })
       for (const request of rpc) {
         if (request.type !== 'send') continue
-        const message = { type: 'seats', seats: keptSeats(rounds, nowMs), last: true } as const
+        const message = { type: 'seats', seats: seatList(rounds, nowMs), last: true } as const
         onSeatMessage(rounds, request.to, message, nowMs)
       }
       if (rpc.length > 0) requested.push(nowMs)

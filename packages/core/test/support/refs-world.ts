@@ -29,7 +29,7 @@ export interface World {
 }
 
 export function contextOf({ holders, nowMs, young }: World): RefContext {
-  return { holders, nowMs, apart: false, young, supports: () => true }
+  return { holders, nowMs, isIsolated: false, isStarting: young, supports: () => true }
 }
 
 export function world(count: number): World {
@@ -55,7 +55,7 @@ export function start(n: number, boot: number, states: readonly Uint8Array[], vo
   const table = { self: peer(n), crypto: cryptoOf(peer(n)), replicas: 3 }
   const start = (++starts).toString(16).padStart(16, '0')
   const refs = createRefs({ network: NETWORK, boot, voter, start, states, shared: SHARED }, table, 0)
-  setClock(refs.upkeep, 5, 0)
+  setClock(refs.gc, 5, 0)
   return refs
 }
 

@@ -5,12 +5,12 @@ import { BLOCK_BYTES_MAX, type BlockKey, slotOf } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
+  cancelRead,
   fetchDeadline,
   fetchForget,
   hasRepairCapacity,
   onFetchEnd,
   onFetched,
-  unread,
   unwant
 } from '../../src/transfer/fetch.ts'
 import { recordServed } from '../../src/transfer/repair-throttle.ts'
@@ -184,8 +184,8 @@ fetching('cancelling a read does not cancel the repair', () => {
   one.read(key)
   one.read(other)
   one.tick()
-  one.take(unread(one.fetches, key, 0))
-  one.take(unread(one.fetches, other, 0))
+  one.take(cancelRead(one.fetches, key, 0))
+  one.take(cancelRead(one.fetches, other, 0))
   assert.ok(one.fetches.wants.byKey.has(key))
   assert.not.ok(one.fetches.wants.byKey.has(other))
   assert.not.ok(one.others.some(({ type }) => type === 'read-finished'))
@@ -319,7 +319,7 @@ fetching('nothing leaks and every read ends, for any sequence of events', () => 
         else if (what === 'here') one.take(unwant(one.fetches, key))
         else if (what === 'unread') {
           if (one.fetches.wants.byKey.get(key)?.read) reading.set(key, (reading.get(key) ?? 0) - 1)
-          one.take(unread(one.fetches, key, nowMs))
+          one.take(cancelRead(one.fetches, key, nowMs))
         } else if (what === 'wait') nowMs += ms
         else if (under !== undefined && what === 'end') {
           onFetchEnd(one.fetches, { transfer: under.id, reason: 'x' }, nowMs)

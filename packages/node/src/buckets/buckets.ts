@@ -68,17 +68,17 @@ const SETTINGS_ROOTS_MAX = 256
 
 export function createBuckets(shell: BucketsDeps): NodeBuckets {
   const { refs, claimer } = shell
-  const contents = createBucketTrees(shell, () => mayWriteDeltas(shell))
-  const votes = createBucketRefs(shell)
-  const folding = createFlattener(shell, contents, votes)
+  const trees = createBucketTrees(shell, () => mayWriteDeltas(shell))
+  const bucketRefs = createBucketRefs(shell)
+  const flattener = createFlattener(shell, trees, bucketRefs)
   serveClaimedNodes(shell)
   const clocks = createPeerClocks(shell)
   // Strangers are not trusted with the time.
   const majorityMs = async () => (claimer.shared ? await clocks.timeIfSlow() : undefined)
   const committer = createCommitter(shell, {
-    trees: contents,
-    refs: votes,
-    onOverlay: folding.due,
+    trees,
+    refs: bucketRefs,
+    onOverlay: flattener.due,
     nowMs: async () => (await majorityMs()) ?? Date.now()
   })
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
@@ -87,10 +87,10 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     withCorrectedDates(withAgreedTime(committer.change, clocks), majorityMs)
   )
   const read = async (ref: BucketRef, signal?: AbortSignal) =>
-    withLossChecks(shell, ref, await contents.open(ref, signal))
+    withLossChecks(shell, ref, await trees.open(ref, signal))
 
   const buckets: Omit<NodeBuckets, 'trash'> = {
-    ...startFolds(shell, votes, committer),
+    ...startFolds(shell, bucketRefs, committer),
     async list(options) {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
@@ -100,15 +100,15 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
-      const ref = await votes.readLatest(toRefName(typed))
-      const secret = ref?.root && (await contents.secretOf({ ...ref, root: ref.root }))
+      const ref = await bucketRefs.readLatest(toRefName(typed))
+      const secret = ref?.root && (await trees.secretOf({ ...ref, root: ref.root }))
       return secret && createFiles(shell, secret)
     },
     async isKnownPlain(typed) {
       try {
-        const ref = claimer.shared ? votes.local(toRefName(typed)) : undefined
+        const ref = claimer.shared ? bucketRefs.local(toRefName(typed)) : undefined
         if (ref === undefined || LIFECYCLE_MARK in ref.metadata) return false
-        return (await contents.secretOf(ref)) === undefined
+        return (await trees.secretOf(ref)) === undefined
       } catch (error) {
         if (CairnError.is(error)) return false // the quorum read that follows reports it
         throw error
@@ -126,8 +126,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
       })
     },
     async usage(name) {
-      const ref = await votes.latest(toRefName(name))
-      const tree = await contents.open(ref)
+      const ref = await bucketRefs.latest(toRefName(name))
+      const tree = await trees.open(ref)
       const { quota = {} } = decodeSettings(await tree.get(SETTINGS_KEY))
       // Counting is a write. It must not turn a directory into a bucket, evict a retained root or renew a
       // lifetime. Libraries of 0.1.0 would not maintain the counters of an encrypted bucket.
@@ -138,21 +138,21 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     },
     async changeEncrypted(typed, request) {
       const name = toRefName(typed)
-      const secret = await contents.secretOf(await votes.latest(name))
+      const secret = await trees.secretOf(await bucketRefs.latest(name))
       if (secret === undefined) throw new CairnError('BAD_REQUEST', `the bucket ${typed} is not encrypted`)
       await write(name, [await openRequest(secret, name, request, Date.now())])
     },
     async get(name, key, { known = false } = {}) {
-      const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
+      const ref = await (known ? bucketRefs.known(toRefName(name)) : bucketRefs.latest(toRefName(name)))
       return await (await read(ref)).get(key)
     },
     async page(name, { signal, ...options }) {
-      const tree = await read(await votes.latest(toRefName(name)), signal)
+      const tree = await read(await bucketRefs.latest(toRefName(name)), signal)
       return await tree.page(options)
     },
     async snapshot(name, { known = false } = {}) {
-      const ref = await (known ? votes.known(toRefName(name)) : votes.latest(toRefName(name)))
-      const tree = await contents.open(ref)
+      const ref = await (known ? bucketRefs.known(toRefName(name)) : bucketRefs.latest(toRefName(name)))
+      const tree = await trees.open(ref)
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
@@ -166,7 +166,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
         page: async ({ signal, ...options }) => (await read(ref, signal)).page(options)
       }
     },
-    salvage: (name, options = {}) => salvage(shell, votes, name, options),
+    salvage: (name, options = {}) => salvage(shell, bucketRefs, name, options),
     updateSettings: (name, update) =>
       updateSettings({ ...buckets, plainFiles: createFiles(shell), countUsage: counter.count }, name, update),
     change: async (name, changes) => await write(toRefName(name), changes),
@@ -185,9 +185,9 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     log: (level, text) => shell.log(level, text)
   }
   startLifecycleSweeps(lifecycle, (work) => shell.during(work))
-  const entries = createTrashRefs(shell, votes)
+  const entries = createTrashRefs(shell, bucketRefs)
   startTrashSweeps({ ...lifecycle, entries }, (work) => shell.during(work))
-  return Object.assign(buckets, { trash: createTrash({ buckets, votes, trees: contents, entries, clocks }) })
+  return Object.assign(buckets, { trash: createTrash({ buckets, bucketRefs, trees, entries, clocks }) })
 }
 
 interface NewBucket {

@@ -4,7 +4,7 @@
  * of nodes may ask for steps at once.
  */
 import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
-import { CairnError, DEDUP_KEY, fromRefName, members, onlineSlotCarriers, type RefRecord } from '@cairn/core'
+import { CairnError, DEDUP_KEY, fromRefName, members, onlineSlotLearners, type RefRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { NodeBuckets } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -100,7 +100,7 @@ function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
     const record = entry.best?.record
     if (record?.root === undefined || record.owner !== claimer.id) continue
     if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
-    if (onlineSlotCarriers(refs.table, holders, record.id)[0] === id) led.push(record)
+    if (onlineSlotLearners(refs.table, holders, record.id)[0] === id) led.push(record)
   }
   return led
 }

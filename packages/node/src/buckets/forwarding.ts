@@ -31,7 +31,7 @@ export function createBatchTransport(
   }
   // Without a shared key, the batch would change this node's own bucket of that name.
   if (shell.claimer.shared) shell.rpcHandlers.set(SUBJECT, onBatch)
-  const ask = (peer: PeerId, content: Uint8Array) =>
+  const call = (peer: PeerId, content: Uint8Array) =>
     shell.transport.ask(peer, SUBJECT, content).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', `${shell.nameOf(peer)}: ${error}`)
       throw error
@@ -40,11 +40,11 @@ export function createBatchTransport(
     *forward(peer, { name, batch, relay }) {
       const content = encodeBatch(name, batch, relay)
       if (content.length > MESSAGE_BYTES_MAX) return 'unsendable'
-      const answer = yield* promiseTask(ask(peer, content))
+      const answer = yield* promiseTask(call(peer, content))
       return answer === undefined ? 'outdated' : decodeReply(answer)
     },
     *ping(peer) {
-      return (yield* promiseTask(ask(peer, PING))) === undefined ? 'outdated' : 'reachable'
+      return (yield* promiseTask(call(peer, PING))) === undefined ? 'outdated' : 'reachable'
     }
   }
 }

@@ -202,7 +202,7 @@ async function openRemains(job: Job, ref: BucketRef) {
     ...ref.history.slice(0, end < 0 ? undefined : end).flatMap(({ root }) => root ?? [])
   ]
   let usesHistory = false
-  const remains: BucketRemains = {
+  const surviving: BucketRemains = {
     getBlock: async (cid) => (await open(cid)).bytes,
     isLost: scan.isLost,
     orphans: () => orphansOf(job, ref),
@@ -219,10 +219,10 @@ async function openRemains(job: Job, ref: BucketRef) {
     }
   }
   const top = scan.isLost(ref.root)
-    ? ((await remains.rootBefore(ref.root)) ?? (await remains.orphans())[0])
+    ? ((await surviving.rootBefore(ref.root)) ?? (await surviving.orphans())[0])
     : ref.root
   const secret = top === undefined ? secretWithoutIndex(shell, ref, secrets) : (await open(top)).secret
-  return { remains, secret, usesHistory: () => usesHistory }
+  return { remains: surviving, secret, usesHistory: () => usesHistory }
 }
 
 /** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it cannot be told */

@@ -13,16 +13,16 @@ import type { BucketTrees } from './trees.ts'
 
 export interface TrashParts {
   readonly buckets: Pick<Buckets, 'change' | 'create'>
-  readonly votes: Pick<BucketRefs, 'latest'>
+  readonly bucketRefs: Pick<BucketRefs, 'latest'>
   readonly trees: Pick<BucketTrees, 'open' | 'secretOf'>
   readonly entries: TrashRefs
   readonly clocks: Pick<PeerClocks, 'agreedTime'>
 }
 
 export function createTrash(parts: TrashParts): Trash {
-  const { buckets, votes, trees, entries } = parts
+  const { buckets, bucketRefs, trees, entries } = parts
   const editedBucket = (name: string, { onProgress, signal }: TrashWork): EditedBucket => ({
-    open: async () => await trees.open(await votes.latest(toRefName(name))),
+    open: async () => await trees.open(await bucketRefs.latest(toRefName(name))),
     change: (changes) => buckets.change(name, changes),
     onProgress(files) {
       onProgress?.({ files })
@@ -73,7 +73,7 @@ export function createTrash(parts: TrashParts): Trash {
     async restore(name, id, { into = '', ...work } = {}) {
       const entry = await existing(id, name)
       await buckets.create(name, { encrypt: entry.encrypted })
-      const secret = await trees.secretOf(await votes.latest(toRefName(name)))
+      const secret = await trees.secretOf(await bucketRefs.latest(toRefName(name)))
       const folder = secret === undefined ? into : await openLabel(secret, entry.root, into)
       const restored = await restoreEntry(editedBucket(name, work), entry, folder)
       if (isFullyRestored(restored)) await entries.replace(entry, undefined)
@@ -89,12 +89,12 @@ const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name)
 
 /** The lifetime counts from the last batch, by the clocks of several nodes if they answer. */
 async function retain(
-  { votes, entries, clocks }: TrashParts,
+  { bucketRefs, entries, clocks }: TrashParts,
   name: string,
   { before, nodes, files, lifetimeMs = TRASH_LIFETIME_MS, ...summary }: TrashUpdate & TrashStep,
   encrypted: boolean
 ): Promise<TrashEntry> {
-  const bucket = await votes.latest(toRefName(name))
+  const bucket = await bucketRefs.latest(toRefName(name))
   const { latestMs: createdMs } = await clocks.agreedTime().catch((error: unknown) => {
     if (!CairnError.is(error, 'CLOCK_UNCONFIRMED')) throw error
     return { latestMs: Date.now() }

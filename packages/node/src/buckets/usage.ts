@@ -16,7 +16,7 @@ import type { Buckets, OpenBucket } from '../api/buckets.ts'
 import { coalesce } from '../base/batcher.ts'
 
 /** Entries per step of a scan. */
-const SCANNED_AT_ONCE = 1_000
+const SCAN_STEP_ENTRIES = 1_000
 /** Roots whose scan is remembered. */
 const SCANS_MAX = 1_000
 
@@ -66,7 +66,7 @@ export function createUsageCounter(buckets: Pick<Buckets, 'snapshot' | 'change'>
 
 async function scanAll(snapshot: Pick<OpenBucket, 'get' | 'page'>): Promise<BucketUsage> {
   let counters: Counters | undefined
-  do counters = await countMore(viewOfSnapshot(snapshot), counters, SCANNED_AT_ONCE)
+  do counters = await countMore(viewOfSnapshot(snapshot), counters, SCAN_STEP_ENTRIES)
   while (counters.cursor !== undefined)
   return counters.usage
 }

@@ -146,7 +146,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
       blocks.return(undefined as never).catch(() => {})
       throw error
     } finally {
-      memory.leave()
+      memory.release()
     }
   }
 

@@ -21,7 +21,7 @@ export interface MemoryShare {
   /** The current limit on its chunks being hashed. */
   maxHashing(): number
   /** Returns the share, after success or failure. */
-  leave(): void
+  release(): void
 }
 
 let largeFiles = 0
@@ -35,7 +35,7 @@ export function acquireMemoryShare(): MemoryShare {
     },
     bytes: () => Math.min(FILE_BYTES_MAX, TOTAL_BYTES_MAX / Math.max(1, largeFiles)),
     maxHashing: () => (largeFiles > FEW_FILES ? 1 : Math.floor(HASHING_MAX / Math.max(1, largeFiles))),
-    leave() {
+    release() {
       largeFiles -= own
       own = 0
     }

@@ -65,7 +65,7 @@ export async function claimKnownForks({ shell, claims }: State): Promise<void> {
 
 export function isCollectorOf({ shell }: State, record: RefRecord): boolean {
   const { refs, holders } = shell().core
-  return isRefCollector(refs.upkeep, refs.table, { holders }, record)
+  return isRefCollector(refs.gc, refs.table, { holders }, record)
 }
 
 /** Ends local claims of failed and superseded proposals. @throws the first failure, after all other refs */

@@ -29,6 +29,6 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
 }
 
 function hasOldRoots({ core }: RefsDeps, record: RefRecord): boolean {
-  const seen = core.refs.upkeep.seen.get(record.id)
+  const seen = core.refs.gc.seen.get(record.id)
   return (seen?.hash !== record.hash || seen.done === 'no') && toEnd(record, false).roots.length > 0
 }

@@ -1,7 +1,7 @@
 /** Forwarding and commits of real leaders over an in-memory ref and a network that delays messages. */
 import { createHash } from 'node:crypto'
 import { cidOf, emptyBucket, getObject, sealFile } from '@cairn/blocks'
-import { applyMember, CairnError, createHolders, onlineSlotCarriers, type PeerId, refId } from '@cairn/core'
+import { applyMember, CairnError, createHolders, onlineSlotLearners, type PeerId, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -30,7 +30,7 @@ function cluster() {
     applyMember(holders, { ...attributes, id, full: false, version: '1', incarnation: 0, state: 'alive' }, 0)
   }
   const table = { stored: new Map(), read: new Map(), replicas: 3 } as Shell['core']['refs']['table']
-  const ids = onlineSlotCarriers(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
+  const ids = onlineSlotLearners(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
   const empty = emptyBucket()
   const blocks = new Map([[`${empty.cid}`, empty.bytes]])
   const get = async (cid: CID) => blocks.get(`${cid}`) as Uint8Array

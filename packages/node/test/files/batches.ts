@@ -38,7 +38,7 @@ async function mostOnTheWay(files: number, blocks: number): Promise<number> {
       { put, memory: position }
     )
     assert.is(size, blocks * MIB)
-    position.leave()
+    position.release()
     over++
   })
   while (over < files) {

@@ -13,7 +13,7 @@ positions('large files share the limit on chunks being hashed', () => {
     })
     assert.equal(shares, [32, 16, 10, 8, 6, 5, 4, 4, 1])
   } finally {
-    for (const position of all) position.leave()
+    for (const position of all) position.release()
   }
 })
 

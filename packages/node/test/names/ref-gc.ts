@@ -27,7 +27,7 @@ function nodeWith(local: RefEntry, latest: RefEntry | undefined) {
   const seen = { released: [] as unknown[], failed: [] as unknown[] }
   const waiting: State['waiting'] = new Map()
   const shell = {
-    core: { refs: { upkeep: {}, table: { stored: new Map([[ID, { entry: local }]]) } } },
+    core: { refs: { gc: {}, table: { stored: new Map([[ID, { entry: local }]]) } } },
     crypto: { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer') },
     usable() {},
     dispatch(event: { type: string; request: number; latest?: boolean; failed?: boolean }) {

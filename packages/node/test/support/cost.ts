@@ -79,13 +79,13 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
   },
   async 'release of old roots'({ core }, _, all) {
     // Only a scan after the last change notices the latest records.
-    const { table, upkeep } = core.refs
+    const { table, gc } = core.refs
     if (scans.get(core)?.version !== table.version)
-      scans.set(core, { version: table.version, atMs: upkeep.pollAtMs })
-    if (scans.get(core)?.atMs === upkeep.pollAtMs) return false
-    return [...upkeep.seen].every(([id, { hash }]) => {
+      scans.set(core, { version: table.version, atMs: gc.pollAtMs })
+    if (scans.get(core)?.atMs === gc.pollAtMs) return false
+    return [...gc.seen].every(([id, { hash }]) => {
       const best = table.stored.get(id)?.entry.best?.record
-      const states = all.flatMap((other) => other.core.refs.upkeep.seen.get(id) ?? [])
+      const states = all.flatMap((other) => other.core.refs.gc.seen.get(id) ?? [])
       const isReleased = states.some((seen) => seen.hash === hash && seen.done !== 'no')
       return isReleased || best?.hash !== hash || best.root === undefined // the remover has released it
     })

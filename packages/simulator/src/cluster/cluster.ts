@@ -128,8 +128,8 @@ function addressOf(node: number): string {
   return `/ip4/10.${node >> 8}.${node & 255}.1/tcp/1`
 }
 
-function recordRead(this: Cluster, node: number, key: BlockKey, isGood: boolean): void {
-  for (const read of this.reads) if (read.node === node && read.key === key && !isGood) read.isGood = false
+function recordRead(this: Cluster, node: number, key: BlockKey, isIntact: boolean): void {
+  for (const read of this.reads) if (read.node === node && read.key === key && !isIntact) read.isGood = false
 }
 
 /** Reports the disk's contents to the new core after a restart. */

@@ -16,7 +16,7 @@ import { feed, nodeOf } from '../engine/simulation.ts'
 import { across } from './bulk.ts'
 import { addClaims, collect, erase, listUnclaimed, type SimulatedDisk, SYNC_MS } from './disk.ts'
 import { type Cluster, diskOf, later, reportChanges } from './state.ts'
-import { date, dated, forgetClaims, listSpent } from './tombstones.ts'
+import { forgetClaims, listExpiredTombstones, stampTombstones, withAges } from './tombstones.ts'
 
 type Action = CoreAction & {
   type: 'take-claims' | 'look-up-claims' | 'list-unclaimed' | 'collect' | 'forget-claims'
@@ -51,8 +51,8 @@ export function performCollect(cluster: Cluster, node: number, action: Action): 
     } else if (action.type === 'list-unclaimed') {
       const { keepEndedMs } = (cluster.cores[node] as (typeof cluster.cores)[0]).config
       const { held, collected } = listUnclaimed(disk)
-      const copies = dated(disk, action.collected ? collected : held, cluster.nowMs)
-      const spent = action.collected ? listSpent(disk, cluster.nowMs, keepEndedMs) : []
+      const copies = withAges(disk, action.collected ? collected : held, cluster.nowMs)
+      const spent = action.collected ? listExpiredTombstones(disk, cluster.nowMs, keepEndedMs) : []
       const version = disk.version + 1 // version 0 is reserved for a full listing
       const isSame = !action.collected && action.since === version
       const listing = isSame ? { copies: [], slots: [] } : { copies }
@@ -99,7 +99,7 @@ function takeClaims(cluster: Cluster, node: number, action: Action & { type: 'ta
       const forMs = tombstoneAgeMs.get(key)
       outcomes.set(key, storeClaims(disk, key, claims))
       if (forMs !== undefined && disk.collected.has(key)) {
-        date(disk, key, disk.collected.get(key) ?? [], cluster.nowMs - forMs)
+        stampTombstones(disk, key, disk.collected.get(key) ?? [], cluster.nowMs - forMs)
       }
     }
     reportChanges(cluster, node)

@@ -107,12 +107,12 @@ export function write(
 export function sync(disk: SimulatedDisk, nowMs: number): void {
   for (const { key, size, claims, corrupt } of disk.written.splice(0)) {
     const known = disk.blocks.get(key)
-    const isBad = known?.corrupt ?? corrupt // an existing block gets the claims but is not rewritten
+    const isCorrupt = known?.corrupt ?? corrupt // an existing block gets the claims but is not rewritten
     store(disk, key, size, claims)
     const block = disk.blocks.get(key) as SimulatedBlock
     block.firmAtMs = nowMs + disk.lieMs
     block.before = disk.lieMs > 0 ? known : undefined
-    if (isBad) rot(disk, key)
+    if (isCorrupt) rot(disk, key)
   }
 }
 
@@ -127,9 +127,9 @@ export function cutPower(disk: SimulatedDisk, nowMs: number): void {
   for (const [key, block] of disk.blocks) {
     if (block.firmAtMs <= nowMs) continue
     disk.version++
-    let left = block.before
-    while (left !== undefined && left.firmAtMs > nowMs) left = left.before
-    if (left !== undefined) disk.blocks.set(key, left)
+    let surviving = block.before
+    while (surviving !== undefined && surviving.firmAtMs > nowMs) surviving = surviving.before
+    if (surviving !== undefined) disk.blocks.set(key, surviving)
     else erase(disk, key)
   }
 }
@@ -219,8 +219,8 @@ export function listUnclaimed(disk: SimulatedDisk): { held: readonly Copy[]; col
   const { version, blocks, collected, unclaimedCache } = disk
   if (unclaimedCache.version === version) return unclaimedCache // called every second, and seldom changes
   const held = [...blocks].flatMap(([key, { claims }]) => unclaimedOf(key, claims))
-  const gone = [...collected].flatMap(([key, claims]) => unclaimedOf(key, claims))
-  return Object.assign(unclaimedCache, { version, held, collected: gone })
+  const collectedCopies = [...collected].flatMap(([key, claims]) => unclaimedOf(key, claims))
+  return Object.assign(unclaimedCache, { version, held, collected: collectedCopies })
 }
 
 function unclaimedOf(key: BlockKey, claims: readonly HeldClaim[]): Copy[] {

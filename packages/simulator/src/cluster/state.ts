@@ -109,7 +109,7 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   /** Called for each quarantined replica. */
   quarantined(node: number, key: BlockKey): void
   /** Called for each block that a node fetched from another. */
-  delivered(node: number, key: BlockKey, isGood: boolean): void
+  delivered(node: number, key: BlockKey, isIntact: boolean): void
   /** The released replicas, and the promises that allowed each release. */
   readonly letGo: LetGo[]
   /** The time of each node's last release request (`node key`) and last promise (`node asker key`). */

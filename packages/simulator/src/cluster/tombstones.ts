@@ -16,7 +16,7 @@ import {
 import type { SimulatedDisk } from './disk.ts'
 
 /** Records the creation time of these tombstones, keeping any earlier record. */
-export function date(
+export function stampTombstones(
   { tombstonedMs }: SimulatedDisk,
   key: BlockKey,
   claims: readonly Register[],
@@ -29,32 +29,32 @@ export function date(
   return since
 }
 
-export function dated(disk: SimulatedDisk, copies: readonly Copy[], nowMs: number): TombstonedCopy[] {
+export function withAges(disk: SimulatedDisk, copies: readonly Copy[], nowMs: number): TombstonedCopy[] {
   return copies.map((copy) => {
-    const since = date(disk, copy.key, copy.claims, nowMs)
+    const since = stampTombstones(disk, copy.key, copy.claims, nowMs)
     return { ...copy, forMs: nowMs - Math.max(...since.values()) }
   })
 }
 
 /** Lists old tombstones of blocks that also have live claims, however few. A real store waits for a batch. */
-export function listSpent(disk: SimulatedDisk, nowMs: number, afterMs: number): TombstonedCopy[] {
-  const spent: TombstonedCopy[] = []
+export function listExpiredTombstones(disk: SimulatedDisk, nowMs: number, afterMs: number): TombstonedCopy[] {
+  const expired: TombstonedCopy[] = []
   for (const [key, block] of disk.blocks) {
     const claims = sharedClaims(block.claims)
     if (claims.every(({ live }) => live) || !claims.some(({ live }) => live)) continue
-    const since = date(disk, key, claims, nowMs)
+    const since = stampTombstones(disk, key, claims, nowMs)
     const forMs = ({ claimant }: Register): number => nowMs - (since.get(claimant) ?? nowMs)
     const old = claims.filter((claim) => !claim.live && forMs(claim) >= afterMs)
     if (old.length === 0) continue
-    spent.push({ key, replicas: replicasOf(claims), claims: old, forMs: Math.min(...old.map(forMs)) })
+    expired.push({ key, replicas: replicasOf(claims), claims: old, forMs: Math.min(...old.map(forMs)) })
   }
-  return spent
+  return expired
 }
 
 export function forgetClaims(disk: SimulatedDisk, copies: readonly Copy[]): void {
   for (const { key, claims } of copies) {
-    const gone = disk.collected.get(key)
-    if (gone !== undefined && isUnchanged(gone, claims)) {
+    const collectedClaims = disk.collected.get(key)
+    if (collectedClaims !== undefined && isUnchanged(collectedClaims, claims)) {
       disk.collected.delete(key)
       disk.tombstonedMs.delete(key)
       disk.version++

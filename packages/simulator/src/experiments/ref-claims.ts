@@ -127,7 +127,7 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
     })
   }
   const check = (): void => {
-    for (const [node, { up }] of cluster.nodes.entries()) if (up) giveUp(chaos, ledger, node)
+    for (const [node, { up }] of cluster.nodes.entries()) if (up) releaseAbandoned(chaos, ledger, node)
     enqueue(cluster.queue, cluster.nowMs + CHECK_MS, check)
   }
   enqueue(cluster.queue, cluster.nowMs + CHECK_MS, check)
@@ -141,7 +141,7 @@ function planted(claims: TreeClaims, bug: ClaimBug | undefined): TreeClaims {
 }
 
 /** Ends a member's claims for abandoned or long-superseded updates. */
-function giveUp(chaos: RefChaos, ledger: RefLedger, node: number): void {
+function releaseAbandoned(chaos: RefChaos, ledger: RefLedger, node: number): void {
   if (ledger.logged[node]?.length === 0) return
   const id = refId(OF_WRITERS, hash256)
   readRefAt(chaos.cluster, node, { id, latest: false }, ({ best, forks }) => {
@@ -149,11 +149,11 @@ function giveUp(chaos: RefChaos, ledger: RefLedger, node: number): void {
     const entry = { best: best.record, forks: forks.map(({ record }) => record) }
     const delegates = pick(chaos.random, 2) === 0
     const { ends, left } = toGiveUp(claimerAt(node), entry, ledger.logged[node] ?? [], delegates)
-    const over = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
+    const released = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
     const done = (failed: boolean): void => {
-      if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !over.includes(one))
+      if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !released.includes(one))
     }
-    if (over.length > 0) collect(chaos, ledger, node, { claims: ends, done })
+    if (released.length > 0) collect(chaos, ledger, node, { claims: ends, done })
   })
 }
 

@@ -80,7 +80,7 @@ export const MUTANTS: readonly Mutant[] = [
     experiment: 'splitVote',
     file: 'core/src/refs/confirmation.ts',
     find: 'if (update.isFinal || isUnanimous(update)) return true',
-    put: 'if (update.kept) return true'
+    put: 'if (update.isDurable) return true'
   },
   {
     name: 'dead nodes leave the roster',

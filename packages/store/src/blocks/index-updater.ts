@@ -63,8 +63,8 @@ export class IndexUpdater {
   }
 
   /** Queues a batch behind all earlier ones. */
-  take(batch: readonly WrittenGroup[], taken: IndexCallbacks): void {
-    this.#applying = this.#applying.then(() => this.#apply(batch, taken))
+  enqueue(batch: readonly WrittenGroup[], callbacks: IndexCallbacks): void {
+    this.#applying = this.#applying.then(() => this.#apply(batch, callbacks))
   }
 
   /** Resolves once every queued batch has been applied or has failed. */
@@ -158,7 +158,7 @@ export class IndexUpdater {
     for (let attempt = 0; ; attempt++) {
       try {
         if (attempt > 0) {
-          await files.rest() // LevelDB needs free file descriptors to reopen
+          await files.closeIdle() // LevelDB needs free file descriptors to reopen
           await catalog.reopen()
         }
         const grew = freeSpace.indexGrew(await catalog.apply(update, this.#syncIndex))

@@ -91,7 +91,7 @@ export interface LoseOp {
 export interface Renewed {
   bytes: Uint8Array
   /** The remaining claims, with their proofs. */
-  kept: readonly HeldClaim[]
+  remaining: readonly HeldClaim[]
 }
 
 export interface MovedProof extends Position {
@@ -246,9 +246,9 @@ function leave(op: Op & { type: 'leave' }, row: Row | undefined): Effect | undef
 }
 
 function renew(op: Op & { type: 'renew' }, row: Row | undefined): Effect | undefined {
-  const { key, bytes, kept, dropped } = op
-  if (row?.block === undefined || !isUnchanged(row.claims, [...kept, ...dropped])) return undefined
-  const claims = kept.map((claim) => withoutPosition(claim, tombstonedAt(row, claim)))
+  const { key, bytes, remaining, dropped } = op
+  if (row?.block === undefined || !isUnchanged(row.claims, [...remaining, ...dropped])) return undefined
+  const claims = remaining.map((claim) => withoutPosition(claim, tombstonedAt(row, claim)))
   const after: Row = {
     block: { segment: 0, offset: 0, size: bytes.length },
     claims: replaceClaims(

@@ -28,7 +28,7 @@ import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from '.
 /** Compaction moves a block at most once during a read; one more attempt covers a transient error. */
 const ATTEMPTS = 3
 /** Concurrent reads per `getMany`: enough to keep a disk busy without starving other callers. */
-const READS_AT_ONCE = 16
+const CONCURRENT_READS = 16
 
 export interface ReaderContext {
   files: Files
@@ -46,7 +46,7 @@ interface ReadOptions {
   /** A reader is waiting, so hash with priority. */
   isAwaited?: boolean
   /** Skip verification. */
-  asTheyAre?: boolean
+  unverified?: boolean
   memory?: ReaderContext['memory']
   lead?: Lead | undefined
 }
@@ -64,11 +64,11 @@ export class Reader {
     return this.#read(key, await this.#context.catalog.row(key))
   }
 
-  async getMany(keys: readonly BlockKey[], asTheyAre: boolean): Promise<(Uint8Array | undefined)[]> {
-    return this.#inOrderOfDisk(keys, (key, row) => this.#read(key, row, { asTheyAre }))
+  async getMany(keys: readonly BlockKey[], unverified: boolean): Promise<(Uint8Array | undefined)[]> {
+    return this.#inDiskOrder(keys, (key, row) => this.#read(key, row, { unverified }))
   }
 
-  async #inOrderOfDisk<T>(
+  async #inDiskOrder<T>(
     keys: readonly BlockKey[],
     read: (key: BlockKey, row: Row | undefined) => Promise<T | undefined>
   ): Promise<(T | undefined)[]> {
@@ -81,14 +81,14 @@ export class Reader {
         found[i] = await read(keys[i] as BlockKey, rows[i])
       }
     }
-    await Promise.all(Array.from({ length: READS_AT_ONCE }, work))
+    await Promise.all(Array.from({ length: CONCURRENT_READS }, work))
     return found
   }
 
   async #read(
     key: BlockKey,
     found: Row | undefined,
-    { isAwaited = true, asTheyAre = false, memory = this.#context.memory, lead }: ReadOptions = {}
+    { isAwaited = true, unverified = false, memory = this.#context.memory, lead }: ReadOptions = {}
   ): Promise<Uint8Array | undefined> {
     let row = found
     for (let attempt = 1; ; attempt++) {
@@ -98,7 +98,7 @@ export class Reader {
       const { block } = row
       this.#context.files.counters.blocksRead++
       const bytes = await this.#bytesAt(block, block.size, memory, attempt === 1 ? lead : undefined)
-      if (bytes !== undefined && (asTheyAre || (await matchesInWorker(key, bytes, isAwaited)))) return bytes
+      if (bytes !== undefined && (unverified || (await matchesInWorker(key, bytes, isAwaited)))) return bytes
       if (attempt === ATTEMPTS) {
         await this.lose(key, block)
         return undefined
@@ -152,14 +152,14 @@ export class Reader {
     const { write, catalog, onLost } = this.#context
     try {
       const row = await catalog.row(key)
-      const held = row?.block
+      const stored = row?.block
       // read now: the write below deletes the row
       const replicas = row && replicasOf(sharedClaims(row.claims))
-      const isThere = held?.segment === at.segment && held.offset === at.offset
-      if (isThere) await write([{ type: 'lose', key, at: { segment: at.segment, offset: at.offset } }])
+      const isPresent = stored?.segment === at.segment && stored.offset === at.offset
+      if (isPresent) await write([{ type: 'lose', key, at: { segment: at.segment, offset: at.offset } }])
       this.#losing.delete(key)
       // Report each copy once. A concurrent reader finds it deleted or already replaced.
-      if (isThere) onLost(key, replicas)
+      if (isPresent) onLost(key, replicas)
     } catch (cause) {
       if (!CairnError.is(cause)) throw cause
       onLost(key, undefined) // it stays in `#losing`, so it counts as absent and is reported once
@@ -190,17 +190,17 @@ export class Reader {
     const known: (KnownBlock | undefined)[] = []
     for (const [i, key] of keys.entries()) {
       const row = rows[i]
-      const isThere = row !== undefined && !this.#losing.has(key)
-      const claims = isThere ? await this.#claims(sharedClaims(row.claims), proofs) : undefined
-      const held = row?.block !== undefined
+      const isPresent = row !== undefined && !this.#losing.has(key)
+      const claims = isPresent ? await this.#claims(sharedClaims(row.claims), proofs) : undefined
+      const stored = row?.block !== undefined
       // Retry individually if a proof is corrupt or was moved by compaction.
-      known.push(claims ? { key, held, replicas: replicasOf(claims), claims } : await this.known(key))
+      known.push(claims ? { key, held: stored, replicas: replicasOf(claims), claims } : await this.known(key))
     }
     return known
   }
 
   /** Operations that delete these blocks and rewrite their tombstones, where the claims are unchanged. */
-  async collecting(copies: readonly KnownCopy[]): Promise<Op[]> {
+  async collectOps(copies: readonly KnownCopy[]): Promise<Op[]> {
     const ops: Op[] = []
     const known = await this.knownMany(copies.map(({ key }) => key))
     for (const [i, { key, claims }] of copies.entries()) {
@@ -223,10 +223,10 @@ export class Reader {
   /** Unverified blocks with their claims and proofs. */
   async read(keys: readonly BlockKey[]): Promise<(HeldBlock | undefined)[]> {
     const proofs = new Map<string, Uint8Array>()
-    return this.#inOrderOfDisk(keys, async (key, row) => {
+    return this.#inDiskOrder(keys, async (key, row) => {
       const claim = row && claimBeforeBlock(row)
       const lead: Lead | undefined = claim && { offset: claim.offset, length: claim.length }
-      const bytes = await this.#read(key, row, { asTheyAre: true, lead })
+      const bytes = await this.#read(key, row, { unverified: true, lead })
       if (claim && lead?.bytes && crc32(lead.bytes) === claim.crc) proofs.set(positionKey(claim), lead.bytes)
       const stat = bytes && (await this.#stat(key, row, proofs))
       return bytes && stat && { bytes, claims: stat.claims }
@@ -319,16 +319,16 @@ export class Reader {
     claims: readonly RowClaim[],
     proofs: Map<string, Uint8Array>
   ): Promise<HeldClaim[] | undefined> {
-    const held: HeldClaim[] = []
+    const stored: HeldClaim[] = []
     for (const claim of claims) {
       const { claimant, sequence, live, replicas } = claim
       const position = positionKey(claim)
       const proof = proofs.get(position) ?? (await this.#proof(claim))
       if (proof === undefined) return undefined
       proofs.set(position, proof)
-      held.push({ claimant, sequence, live, replicas, proof })
+      stored.push({ claimant, sequence, live, replicas, proof })
     }
-    return held
+    return stored
   }
 
   async #proof(claim: RowClaim): Promise<Uint8Array | undefined> {
@@ -342,26 +342,27 @@ export class Reader {
    * Undefined if the claims have changed, if a held block would have no live claim, or if the remaining
    * claims do not fit into one record (the rewrite must be atomic).
    */
-  async forgotten(key: BlockKey, dropped: readonly Register[]): Promise<Op | undefined> {
+  async forgetOp(key: BlockKey, dropped: readonly Register[]): Promise<Op | undefined> {
     const row = await this.#context.catalog.row(key)
     if (row === undefined || this.#losing.has(key)) return undefined
     if (row.block === undefined) return { type: 'forget', key, claims: dropped }
-    const going = new Set(dropped.map(({ claimant }) => claimant))
-    const stay = row.claims.filter(({ claimant }) => !going.has(claimant))
-    const proofBytes = stay.reduce((sum, { length }) => sum + length, 0)
-    if (!sharedClaims(stay).some(({ live }) => live) || proofBytes > EFFECT_PROOF_BYTES_MAX) return undefined
+    const dropping = new Set(dropped.map(({ claimant }) => claimant))
+    const remaining = row.claims.filter(({ claimant }) => !dropping.has(claimant))
+    const proofBytes = remaining.reduce((sum, { length }) => sum + length, 0)
+    if (!sharedClaims(remaining).some(({ live }) => live) || proofBytes > EFFECT_PROOF_BYTES_MAX)
+      return undefined
     const bytes = await this.get(key)
-    const kept = await this.#claims(stay, new Map())
-    return bytes && kept && { type: 'renew', key, bytes, kept, dropped }
+    const kept = await this.#claims(remaining, new Map())
+    return bytes && kept && { type: 'renew', key, bytes, remaining: kept, dropped }
   }
 
   /**
    * The operation that relocates the selected parts of a row. A copy that fails on retry is dropped as lost.
    */
-  async moved(key: BlockKey, row: Row, lies: (at: Position) => boolean): Promise<Op | undefined> {
+  async moveOp(key: BlockKey, row: Row, isAffected: (at: Position) => boolean): Promise<Op | undefined> {
     const { block } = row
     const proofs: MovedProof[] = []
-    for (const claim of row.claims.filter(lies)) {
+    for (const claim of row.claims.filter(isAffected)) {
       const { claimant, segment, offset } = claim
       const { prove } = this.#context
       const proof = (await this.#proof(claim)) ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
@@ -373,7 +374,7 @@ export class Reader {
         return undefined
       }
     }
-    if (block === undefined || !lies(block))
+    if (block === undefined || !isAffected(block))
       return proofs.length === 0 ? undefined : { type: 'move', key, proofs }
     const bytes = await this.#read(key, row, { isAwaited: false, memory: Buffer.allocUnsafeSlow })
     return (

@@ -11,7 +11,7 @@ import { diskFullError, fullError, storeError } from '../segments/disk-errors.ts
 import { ALIGN_BYTES, segmentPage } from '../segments/format.ts'
 import type { Purpose } from '../segments/free-space.ts'
 import type { Position } from '../segments/record.ts'
-import { misnamed, refuse } from '../segments/verify.ts'
+import { findCorrupt, throwMismatch } from '../segments/verify.ts'
 import { CommitGroup, effectBytes, payloadBytes } from './commit-group.ts'
 import { IndexUpdater, type IndexUpdaterContext, type WrittenGroup } from './index-updater.ts'
 import { type Effect, effectOf, isUnverified, type Op, split, type Unverified } from './operations.ts'
@@ -42,11 +42,11 @@ interface Job {
   resolve: () => void
   reject: (error: unknown) => void
   /** Number of its groups that are not yet in the index. */
-  left: number
+  pendingGroups: number
   /** All its effects have been assigned to groups. */
   planned: boolean
   /** It writes only tombstones, which even a full store accepts, because they lead to free space. */
-  ends: boolean
+  onlyTombstones: boolean
   retried: boolean
 }
 
@@ -132,7 +132,15 @@ export class Writer {
           hint: 'send fewer requests at a time'
         })
       }
-      this.#queue.push({ ...job, resolve, reject, left: 0, planned: false, ends: false, retried: false })
+      this.#queue.push({
+        ...job,
+        resolve,
+        reject,
+        pendingGroups: 0,
+        planned: false,
+        onlyTombstones: false,
+        retried: false
+      })
       this.#running ??= this.#run()
     })
   }
@@ -195,8 +203,8 @@ export class Writer {
     if (round.some(({ urgent, retried }) => !urgent && !retried))
       await files.watchdog.watch(freeSpace.ballast(performance.now()))
     const unverified = round.flatMap(({ ops }) => ops.filter(isUnverified))
-    const [rows, wrong] = await Promise.all([this.#rowsOf(round), misnamed(unverified)])
-    for (const job of round) await this.#plan(job, rows, wrong)
+    const [rows, corrupt] = await Promise.all([this.#rowsOf(round), findCorrupt(unverified)])
+    for (const job of round) await this.#plan(job, rows, corrupt)
     await this.#flush()
   }
 
@@ -219,13 +227,17 @@ export class Writer {
     return rows
   }
 
-  async #plan(job: Job, rows: Map<BlockKey, Row | undefined>, wrong: ReadonlySet<Unverified>): Promise<void> {
+  async #plan(
+    job: Job,
+    rows: Map<BlockKey, Row | undefined>,
+    corrupt: ReadonlySet<Unverified>
+  ): Promise<void> {
     const planned = new Map<BlockKey, Row | undefined>()
     const effects: Effect[] = []
     let bytes = 0
     try {
       for (const op of job.ops) {
-        if (isUnverified(op) && wrong.has(op)) refuse(op.key, op.bytes)
+        if (isUnverified(op) && corrupt.has(op)) throwMismatch(op.key, op.bytes)
         const row = planned.has(op.key) ? planned.get(op.key) : rows.get(op.key)
         const effect = effectOf(op, row)
         if (effect === undefined) continue
@@ -235,9 +247,9 @@ export class Writer {
       }
       // Allow for the group's record and padding, a new segment's first page, and the index rows, which are
       // smaller than the record.
-      const need = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
-      job.ends = effects.every(isEnd)
-      if (need > 0 && !this.#context.freeSpace.admits(need, purposeOf(job))) {
+      const neededBytes = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
+      job.onlyTombstones = effects.every(isTombstoneOnly)
+      if (neededBytes > 0 && !this.#context.freeSpace.admits(neededBytes, purposeOf(job))) {
         const { diskFull, capacity } = this.#context.freeSpace
         throw diskFull ? diskFullError() : fullError(capacity)
       }
@@ -262,7 +274,7 @@ export class Writer {
   #join(job: Job, jobs: Set<Job>): void {
     if (jobs.has(job)) return
     jobs.add(job)
-    job.left++
+    job.pendingGroups++
   }
 
   /** A no-op call may depend on writes that are not durable yet, so it waits for them. */
@@ -280,7 +292,7 @@ export class Writer {
     const { files, freeSpace, nonce } = this.#context
     const { offset } = this.#position
     const isFull = offset > ALIGN_BYTES && offset + group.bytes > freeSpace.segmentBytesMax
-    if (isFull || !(await this.#isThere())) await this.#roll()
+    if (isFull || !(await this.#segmentExists())) await this.#roll()
     if (freeSpace.diskFull && !(await files.watchdog.watch(freeSpace.fitsWithoutBallast(group.bytes))))
       throw diskFullError()
     if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
@@ -307,7 +319,7 @@ export class Writer {
   }
 
   /** Checks that the segment file still exists: a write to an unlinked file succeeds but is not durable. */
-  async #isThere(): Promise<boolean> {
+  async #segmentExists(): Promise<boolean> {
     const { segment, offset } = this.#position
     return (await this.#context.files.check(segment, { size: offset, sealed: false })) === undefined
   }
@@ -324,10 +336,10 @@ export class Writer {
     this.#groupJobs = new Set()
     if (error.code === 'DISK_FAILED') this.#refusal.end(error)
     if (error.code === 'READ_ONLY') this.#refusal.readOnly = true
-    const again = error.code === 'FULL' && (await freeSpace.release(files.directory).catch(() => false))
+    const mayRetry = error.code === 'FULL' && (await freeSpace.release(files.directory).catch(() => false))
     for (const job of failed.reverse()) {
-      if (again && purposeOf(job) !== 'store' && !job.retried)
-        this.#queue.unshift({ ...job, left: 0, planned: false, retried: true })
+      if (mayRetry && purposeOf(job) !== 'store' && !job.retried)
+        this.#queue.unshift({ ...job, pendingGroups: 0, planned: false, retried: true })
       else job.reject(error)
     }
   }
@@ -351,8 +363,8 @@ export class Writer {
       } catch (cause) {
         this.#refusal.end(storeError(cause, 'cannot sync'))
       }
-      this.#indexing.take(batch, {
-        done: () => this.#taken(batch),
+      this.#indexing.enqueue(batch, {
+        done: () => this.#onIndexed(batch),
         refused: (error) => this.#reject(batch, error)
       })
     }
@@ -373,7 +385,7 @@ export class Writer {
   }
 
   /** Completes the calls of a batch that is now in the index. */
-  #taken(batch: readonly Written[]): void {
+  #onIndexed(batch: readonly Written[]): void {
     const last = batch.at(-1) as Written
     for (const { effects } of batch) {
       for (const { key } of effects) {
@@ -383,7 +395,7 @@ export class Writer {
     }
     if (this.#last === last) this.#last = undefined
     for (const { jobs } of batch) {
-      for (const job of jobs) if (--job.left === 0 && job.planned) job.resolve()
+      for (const job of jobs) if (--job.pendingGroups === 0 && job.planned) job.resolve()
     }
   }
 
@@ -406,10 +418,10 @@ export class Writer {
   }
 }
 
-function isEnd({ bytes, claims }: Effect): boolean {
+function isTombstoneOnly({ bytes, claims }: Effect): boolean {
   return bytes === undefined && claims.every(({ claim }) => !claim.live)
 }
 
-function purposeOf({ urgent, ends, reserve }: Job): Purpose {
-  return urgent ? 'free' : ends ? 'end' : reserve ? 'delete' : 'store'
+function purposeOf({ urgent, onlyTombstones, reserve }: Job): Purpose {
+  return urgent ? 'free' : onlyTombstones ? 'end' : reserve ? 'delete' : 'store'
 }

@@ -54,8 +54,8 @@ export class Replay {
     this.#nowS = nowS
   }
 
-  /** Applies a group, skipping the blocks that `good` rejects. */
-  async take({ record, section }: ScannedGroup, good: (block: number) => boolean): Promise<void> {
+  /** Applies a group, skipping the blocks that `isIntact` rejects. */
+  async take({ record, section }: ScannedGroup, isIntact: (block: number) => boolean): Promise<void> {
     const at = { segment: record.segment, offset: record.offset }
     const unknown = record.keys.filter((key) => !this.#rows.has(key))
     const found = await this.#catalog.rows(unknown)
@@ -63,7 +63,7 @@ export class Replay {
       this.#rows.set(key, found[i])
     })
     const claims = claimsWithPositions(record, section, this.#nowS)
-    const changed = changedRows({ record, claims }, good, (key) => this.#rows.get(key))
+    const changed = changedRows({ record, claims }, isIntact, (key) => this.#rows.get(key))
     for (const [key, after] of changed) {
       const before = this.#rows.get(key)
       weigh({ key, before, after }, at, (segment, weight) => this.#add(segment, weight))
@@ -98,7 +98,7 @@ export class Replay {
 
 function changedRows(
   { record, claims }: { record: GroupRecord; claims: readonly RowClaim[] },
-  good: (block: number) => boolean,
+  isIntact: (block: number) => boolean,
   rowOf: (key: BlockKey) => Row | undefined
 ): Map<BlockKey, Row | undefined> {
   const changed = new Map<BlockKey, Row | undefined>()
@@ -108,7 +108,7 @@ function changedRows(
   }
   for (const { key, before } of record.deletions) change(key, (row) => without(row, before))
   record.blocks.forEach(({ key, size, offset }, i) => {
-    if (!good(i)) return
+    if (!isIntact(i)) return
     const block = { segment: record.segment, offset: record.offset + offset, size }
     change(key, (row) => ({ block, claims: row?.claims ?? [] }))
   })
@@ -120,14 +120,14 @@ function changedRows(
 
 /** A claim replaces an older one. A rewritten claim replaces its original, whose segment may be removed. */
 function withClaim(row: Row | undefined, claim: RowClaim): Row {
-  const held = row?.claims.find(({ claimant }) => claimant === claim.claimant)
+  const stored = row?.claims.find(({ claimant }) => claimant === claim.claimant)
   const claims = row?.claims ?? []
-  if (supersedes(claim, held))
+  if (supersedes(claim, stored))
     return { block: row?.block, claims: withinLimit(replaceClaims(claims, [claim])) }
-  if (held?.sequence !== claim.sequence || held.live !== claim.live) return { block: row?.block, claims }
-  const { tombstonedAtS } = held
-  const again = tombstonedAtS === undefined ? claim : { ...claim, tombstonedAtS }
-  return { block: row?.block, claims: replaceClaims(claims, [again]) }
+  if (stored?.sequence !== claim.sequence || stored.live !== claim.live) return { block: row?.block, claims }
+  const { tombstonedAtS } = stored
+  const replayed = tombstonedAtS === undefined ? claim : { ...claim, tombstonedAtS }
+  return { block: row?.block, claims: replaceClaims(claims, [replayed]) }
 }
 
 function claimsWithPositions(record: GroupRecord, section: Buffer, nowS: number): RowClaim[] {

@@ -34,10 +34,10 @@ export function weigh(change: RowChange, at: Position, add: (segment: number, we
     if (before?.block) add(before.block.segment, -blockWeight(key, before.block.size))
     if (after?.block) add(after.block.segment, blockWeight(key, after.block.size))
   }
-  const [old, now] = [before?.claims ?? NONE, after?.claims ?? NONE]
-  if (old !== now) {
-    for (const claim of without(old, now)) add(claim.segment, -claim.weight)
-    for (const claim of without(now, old)) add(claim.segment, claim.weight)
+  const [old, current] = [before?.claims ?? NONE, after?.claims ?? NONE]
+  if (old !== current) {
+    for (const claim of without(old, current)) add(claim.segment, -claim.weight)
+    for (const claim of without(current, old)) add(claim.segment, claim.weight)
   }
   if (deletion !== undefined) add(at.segment, DELETION_WEIGHT_BYTES)
 }

@@ -54,7 +54,7 @@ export async function collectedPage(
 
 /** Age of the youngest of these tombstones, ms. */
 function ageOf({ tombstoneAgeMs }: TombstoneSource, claims: readonly Aged[]): number {
-  return claims.reduce((least, claim) => Math.min(least, tombstoneAgeMs(claim)), Number.POSITIVE_INFINITY)
+  return claims.reduce((min, claim) => Math.min(min, tombstoneAgeMs(claim)), Number.POSITIVE_INFINITY)
 }
 
 /** Omits the tombstones of mirrors, which the mirrors remove themselves. */

@@ -145,10 +145,10 @@ export interface Store {
   /** Returns verified bytes. A corrupt copy is deleted, reported to `onLost`, and treated as absent. */
   get(key: BlockKey): Promise<Uint8Array | undefined>
   /**
-   * Batched `get`. Reads in disk order and returns results in key order. `asTheyAre` skips verification, for
+   * Batched `get`. Reads in disk order and returns results in key order. `unverified` skips verification, for
    * a reader that verifies the bytes itself.
    */
-  getMany(keys: readonly BlockKey[], asTheyAre?: boolean): Promise<(Uint8Array | undefined)[]>
+  getMany(keys: readonly BlockKey[], unverified?: boolean): Promise<(Uint8Array | undefined)[]>
   stat(key: BlockKey): Promise<BlockStat | undefined>
   /**
    * Like `stat`, but only if the bytes were verified within the scrub period or verify now. A promise to

@@ -222,8 +222,8 @@ export class Disks {
   async #revive(disk: Disk): Promise<void> {
     const context = this.#context
     const { record } = disk
-    const mayBeBack = disk.fault?.state === 'missing' || disk.fault?.hang === 'over'
-    if (disk.store !== undefined || record.role === 'drained' || !mayBeBack) return
+    const mayHaveReturned = disk.fault?.state === 'missing' || disk.fault?.hang === 'over'
+    if (disk.store !== undefined || record.role === 'drained' || !mayHaveReturned) return
     if (disk.watchdog.error !== undefined) return // it went missing first, and its store is still closing
     // This store has no label, and must not be created anew in an empty mount point.
     if (!context.set.isManaged && !(await hasStore(record.path))) return

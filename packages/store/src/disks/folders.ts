@@ -6,7 +6,7 @@ import { copyFile, mkdir, open, readdir, readFile, realpath, rename, rm, statfs 
 import { dirname, join, sep } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from '../segments/disk-errors.ts'
-import { statIfThere } from '../segments/presence.ts'
+import { statIfExists } from '../segments/presence.ts'
 import { syncDirectory } from '../segments/sync-directory.ts'
 import { isDiskId } from './layout.ts'
 
@@ -24,7 +24,7 @@ export const storeOn = (path: string): string => join(path, 'store')
 const labelOn = (path: string): string => join(storeOn(path), LABEL_NAME)
 
 export async function isLabelled(path: string): Promise<boolean> {
-  return (await statIfThere(labelOn(path))) !== undefined
+  return (await statIfExists(labelOn(path))) !== undefined
 }
 
 /** @throws CairnError if the label exists and cannot be read */
@@ -42,7 +42,7 @@ export async function readLabel(path: string): Promise<Label | undefined> {
 export async function writeLabel(path: string, label: Label): Promise<void> {
   const part = `${labelOn(path)}.part`
   try {
-    if ((await statIfThere(storeOn(path))) === undefined) await mkdir(storeOn(path), { mode: 0o700 })
+    if ((await statIfExists(storeOn(path))) === undefined) await mkdir(storeOn(path), { mode: 0o700 })
     const file = await open(part, 'w', 0o600)
     try {
       await file.writeFile(`${JSON.stringify(label)}\n`)
@@ -60,7 +60,7 @@ export async function writeLabel(path: string, label: Label): Promise<void> {
 
 /** Whether the store's folder has files, apart from a label that was not completed. */
 export async function hasStore(path: string): Promise<boolean> {
-  if ((await statIfThere(storeOn(path))) === undefined) return false
+  if ((await statIfExists(storeOn(path))) === undefined) return false
   try {
     return (await readdir(storeOn(path))).some((name) => name !== `${LABEL_NAME}.part`)
   } catch (cause) {
@@ -80,7 +80,7 @@ export const isWithin = (path: string, folder: string): boolean =>
 export async function mountOf(path: string): Promise<string> {
   const parent = dirname(path)
   if (parent === path) return path
-  const [own, above] = await Promise.all([statIfThere(path), statIfThere(parent)])
+  const [own, above] = await Promise.all([statIfExists(path), statIfExists(parent)])
   return own?.dev === above?.dev ? mountOf(parent) : path
 }
 
@@ -90,7 +90,7 @@ export async function mountOf(path: string): Promise<string> {
  * @throws CairnError BAD_CONFIG
  */
 export async function checkMounted(path: string, was?: string): Promise<string> {
-  if ((await statIfThere(path))?.isDirectory() !== true) {
+  if ((await statIfExists(path))?.isDirectory() !== true) {
     throw new CairnError('BAD_CONFIG', `there is no folder ${path}`, {
       hint: 'check that its disk is mounted, and create the folder'
     })
@@ -137,7 +137,7 @@ export async function defaultSize(path: string, mount: string): Promise<number> 
 /** Copies a closed index durably. If it cannot be read, `to` is left empty, so the store rebuilds it. */
 export async function copyIndex(from: string, to: string): Promise<void> {
   await rm(to, { recursive: true, force: true }) // an index from earlier would be out of date
-  if ((await statIfThere(from)) === undefined) return
+  if ((await statIfExists(from)) === undefined) return
   await mkdir(to, { mode: 0o700 })
   try {
     for (const name of await readdir(from)) {

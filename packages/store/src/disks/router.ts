@@ -45,35 +45,35 @@ export class Router implements Store {
 
   delete(keys: readonly BlockKey[]) {
     const items = keys.map((key) => ({ key }))
-    return this.#write(items, (store, some) => store.delete(some.map(({ key }) => key)))
+    return this.#write(items, (store, batch) => store.delete(batch.map(({ key }) => key)))
   }
 
   letGo(copies: readonly KnownCopy[]) {
-    return this.#write(copies, (store, some) => store.letGo(some))
+    return this.#write(copies, (store, batch) => store.letGo(batch))
   }
 
   collect(copies: readonly KnownCopy[]) {
-    return this.#write(copies, (store, some) => store.collect(some))
+    return this.#write(copies, (store, batch) => store.collect(batch))
   }
 
   forget(copies: readonly KnownCopy[]) {
-    return this.#write(copies, (store, some) => store.forget(some))
+    return this.#write(copies, (store, batch) => store.forget(batch))
   }
 
   unmirror(entries: readonly { key: BlockKey; claim: HeldClaim }[]) {
-    return this.#write(entries, (store, some) => store.unmirror(some))
+    return this.#write(entries, (store, batch) => store.unmirror(batch))
   }
 
   async get(key: BlockKey) {
     return (await this.#bytes([key], async (store) => [await store.get(key)]))[0]
   }
 
-  getMany(keys: readonly BlockKey[], asTheyAre?: boolean) {
-    return this.#bytes(keys, (store, some) => store.getMany(some, asTheyAre))
+  getMany(keys: readonly BlockKey[], unverified?: boolean) {
+    return this.#bytes(keys, (store, batch) => store.getMany(batch, unverified))
   }
 
   read(keys: readonly BlockKey[]) {
-    return this.#bytes(keys, (store, some) => store.read(some))
+    return this.#bytes(keys, (store, batch) => store.read(batch))
   }
 
   stat(key: BlockKey) {
@@ -89,19 +89,19 @@ export class Router implements Store {
   }
 
   heads(keys: readonly BlockKey[]) {
-    return this.#call(() => this.#gather(keys, (store, some) => store.heads(some)))
+    return this.#call(() => this.#gather(keys, (store, batch) => store.heads(batch)))
   }
 
   knownMany(keys: readonly BlockKey[]) {
-    return this.#call(() => this.#gather(keys, (store, some) => store.knownMany(some)))
+    return this.#call(() => this.#gather(keys, (store, batch) => store.knownMany(batch)))
   }
 
   knownHeads(keys: readonly BlockKey[]) {
-    return this.#call(() => this.#gather(keys, (store, some) => store.knownHeads(some)))
+    return this.#call(() => this.#gather(keys, (store, batch) => store.knownHeads(batch)))
   }
 
   mirroredSizes(keys: readonly BlockKey[], claimant: string) {
-    return this.#call(() => this.#gather(keys, (store, some) => store.mirroredSizes(some, claimant)))
+    return this.#call(() => this.#gather(keys, (store, batch) => store.mirroredSizes(batch, claimant)))
   }
 
   async list(slot: number, options: ListOptions) {
@@ -113,7 +113,7 @@ export class Router implements Store {
       const sole = this.#sole()
       if (sole) return await sole.lists(slots, limit)
       const groups = [...byDisk(this.#set, slots, (slot) => slot)]
-      const parts = groups.map(([disk, some]) => this.#on(disk, (store) => store.lists(some, limit)))
+      const parts = groups.map(([disk, batch]) => this.#on(disk, (store) => store.lists(batch, limit)))
       const lists = new Map(slots.map((slot) => [slot, [] as BlockHead[]]))
       for (const part of await Promise.all(parts))
         for (const [slot, list] of part ?? []) lists.set(slot, list)
@@ -233,8 +233,8 @@ export class Router implements Store {
     at: readonly number[],
     { disk, keys, read }: { disk: Disk; keys: readonly BlockKey[]; read: Read<T> }
   ): Promise<void> {
-    const some = at.map((i) => keys[i] as BlockKey)
-    const results = await this.#on(disk, (store) => read(store, some))
+    const batch = at.map((i) => keys[i] as BlockKey)
+    const results = await this.#on(disk, (store) => read(store, batch))
     for (const [j, i] of at.entries()) found[i] = results?.[j]
   }
 }

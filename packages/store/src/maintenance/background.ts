@@ -79,7 +79,7 @@ export class Background {
   }
 
   /** Salvages the segments that were found missing or truncated at open. */
-  async mend(losses: readonly SegmentLoss[]): Promise<void> {
+  async salvage(losses: readonly SegmentLoss[]): Promise<void> {
     if (losses.length > 0) this.#count(await this.#exclusive(() => this.#monitor.salvage(losses)))
   }
 

@@ -148,7 +148,7 @@ async function addMove(
 ): Promise<void> {
   if (batch.keys.has(key)) return
   batch.keys.add(key)
-  const op = await reader.moved(key, row, ({ segment }) => segment === victim)
+  const op = await reader.moveOp(key, row, ({ segment }) => segment === victim)
   if (op === undefined) return
   batch.ops.push(op)
   batch.bytes += bytesOf(op)
@@ -175,7 +175,7 @@ async function evacuateByIndex(
   const inVictim = ({ segment }: Position): boolean => segment === victim
   for await (const [key, row] of catalog.all()) {
     if (!isIn(victim, row)) continue
-    const op = await reader.moved(key, row, inVictim)
+    const op = await reader.moveOp(key, row, inVictim)
     if (op !== undefined) await writer.submit([op], true)
     if (isIn(victim, await catalog.row(key))) return false
   }

@@ -118,7 +118,7 @@ async function catchUp(
   try {
     const [state, segments] = [await catalog.state(), await catalog.segments()]
     await finishRemovals(recovery.files, sizes, segments)
-    if (state === undefined || !agrees(state, segments, sizes, recovery.nonce)) return undefined
+    if (state === undefined || !matchesSegments(state, segments, sizes, recovery.nonce)) return undefined
     const losses = lossesOf(segments, sizes)
     for (const { segment } of losses) sizes.delete(segment) // nothing in them is newer than the index
     return { ...(await replaySegments(recovery, catalog, sizes, { state, segments })), losses }
@@ -185,7 +185,7 @@ function lossesOf(
 }
 
 /** Whether the index belongs to these segments and knows all of them. */
-function agrees(
+function matchesSegments(
   state: CatalogState,
   segments: ReadonlyMap<number, SegmentRow>,
   sizes: ReadonlyMap<number, number>,
@@ -216,7 +216,7 @@ async function replaySegments(
   const totals = { blocks: state.blocks, bytes: state.bytes }
   const { applied } = state
   const { nowS } = recovery
-  const intake = new Replay({ catalog, nonce: state.nonce, segments, totals, applied, nowS })
+  const replay = new Replay({ catalog, nonce: state.nonce, segments, totals, applied, nowS })
   const todo = [...sizes].filter(([segment]) => segment >= applied.segment)
   const last = todo.at(-1)?.[0]
   const progress = { bytes: 0, total: todo.reduce((sum, [, size]) => sum + size, 0), blocks: 0 }
@@ -233,15 +233,15 @@ async function replaySegments(
       progress.blocks += group.record.blocks.length
       recovery.onProgress?.({ ...progress, bytes: progress.bytes + group.record.offset })
       const synced = segment === last || group.record.offset + group.record.length <= durable
-      await intake.take(group, synced ? () => true : await goodBlocks(recovery.files, group))
+      await replay.take(group, synced ? () => true : await intactBlocks(recovery.files, group))
     }
     progress.bytes += found
     known.size = size
     end = { segment, offset: size }
-    intake.reached(end)
+    replay.reached(end)
   }
-  await intake.flush(true)
-  return { catalog, segments, totals, end, orphans: intake.orphans, losses: [] }
+  await replay.flush(true)
+  return { catalog, segments, totals, end, orphans: replay.orphans, losses: [] }
 }
 
 interface Span {
@@ -280,11 +280,11 @@ async function repairTail(recovery: Recovery, span: Span): Promise<number> {
 }
 
 /** Verifies the blocks of a group, and returns a predicate for the intact ones. */
-async function goodBlocks(files: Files, { record }: ScannedGroup): Promise<(block: number) => boolean> {
-  const good = new Set<number>()
+async function intactBlocks(files: Files, { record }: ScannedGroup): Promise<(block: number) => boolean> {
+  const intact = new Set<number>()
   for (const [i, { key, size, offset }] of record.blocks.entries()) {
     const bytes = await files.read(record.segment, record.offset + offset, size)
-    if (bytes.length === size && matches(record.keys[key] as BlockKey, bytes)) good.add(i)
+    if (bytes.length === size && matches(record.keys[key] as BlockKey, bytes)) intact.add(i)
   }
-  return (block) => good.has(block)
+  return (block) => intact.has(block)
 }

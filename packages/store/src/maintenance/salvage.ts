@@ -89,7 +89,7 @@ async function repairRows(
   rows: readonly [BlockKey, Row][],
   { isLost, mended }: { isLost: (at: Position) => boolean; mended: Salvaged }
 ): Promise<void> {
-  const ops = await Promise.all(rows.map(([key, row]) => reader.moved(key, row, isLost)))
+  const ops = await Promise.all(rows.map(([key, row]) => reader.moveOp(key, row, isLost)))
   await Promise.all(
     ops.map(async (op, i) => {
       const [key, { block }] = rows[i] as [BlockKey, Row]

@@ -133,7 +133,7 @@ async function rewriteIntact(
   report.records += gaps.length
   for await (const [key, row] of catalog.all()) {
     if (!partsOf(row).some(isAffected)) continue
-    const op = await reader.moved(key, row, isAffected)
+    const op = await reader.moveOp(key, row, isAffected)
     if (op !== undefined) await writer.submit([op], true)
     else if ((await catalog.row(key))?.block === undefined) report.lost.push(key)
   }

@@ -56,7 +56,7 @@ export class SegmentMonitor {
   async check(): Promise<Salvaged> {
     const { files, segments } = this.#context
     if (this.#gone !== undefined) return { saved: [], lost: [] }
-    if (await files.isThere()) return this.salvage(await findLosses(files, segments))
+    if (await files.isPresent()) return this.salvage(await findLosses(files, segments))
     this.#markGone(`${files.directory} was removed or unmounted`)
     return { saved: [], lost: [] }
   }

@@ -12,8 +12,8 @@ import { after, type DirectWriter, directWriter } from './direct-io.ts'
 import { isErrno, storeError } from './disk-errors.ts'
 import { ALIGN_BYTES, IDENTITY_NAME } from './format.ts'
 import { InlineReads } from './inline-reads.ts'
-import { type Change, type Expected, Presence, statIfThere } from './presence.ts'
-import { ReadAhead, STRETCH_BYTES } from './read-ahead.ts'
+import { type Change, type Expected, Presence, statIfExists } from './presence.ts'
+import { READ_AHEAD_BYTES, ReadAhead } from './read-ahead.ts'
 import type { Position } from './record.ts'
 import { syncDirectory } from './sync-directory.ts'
 import { Watchdog } from './watchdog.ts'
@@ -29,7 +29,7 @@ const syncFd = promisify(fs.fdatasync)
 /** Maximum open segments (each may have two descriptors): 32 GiB of data. Opening one takes about 20 µs. */
 const OPEN_FILES_MAX = 128
 /** Largest synchronous read. Copying this much takes about 10 µs. */
-const AT_ONCE_BYTES = 64 * 1024
+const SYNC_READ_BYTES_MAX = 64 * 1024
 const SEGMENT_NAME = /^(\d{8})\.car$/
 
 interface OpenFile extends Readable {
@@ -57,11 +57,11 @@ export class Files {
   usedAtMs = performance.now()
   readonly #open = new Map<number, OpenFile>()
   readonly #direct: DirectWriter | undefined
-  readonly #once: CacheBypass | undefined
-  readonly #atOnce = new InlineReads()
-  readonly #stretches = new ReadAhead()
+  readonly #cacheBypass: CacheBypass | undefined
+  readonly #inlineReads = new InlineReads()
+  readonly #readAhead = new ReadAhead()
   /** Shared scratch buffer for reads that only warm the page cache. */
-  #unwanted: Buffer | undefined
+  #scratch: Buffer | undefined
   readonly #presence = new Presence()
   readonly #directory: fs.Stats
   /** Callers waiting for a descriptor, because all are in use. */
@@ -72,7 +72,7 @@ export class Files {
     this.directory = directory
     this.#directory = found
     this.#direct = direct ? directWriter() : undefined
-    this.#once = direct ? new CacheBypass() : undefined
+    this.#cacheBypass = direct ? new CacheBypass() : undefined
   }
 
   /** `direct`: use O_DIRECT for large reads and writes where the file system supports it. */
@@ -109,13 +109,13 @@ export class Files {
   }
 
   /** Whether the directory is the one that was opened. False once it was removed or unmounted. */
-  async isThere(): Promise<boolean> {
-    const found = await this.watchdog.watch(statIfThere(this.directory))
+  async isPresent(): Promise<boolean> {
+    const found = await this.watchdog.watch(statIfExists(this.directory))
     if (found?.dev !== this.#directory.dev) return false
     // FAT may renumber a directory. A recreated directory has no identity file.
     return (
       found.ino === this.#directory.ino ||
-      (await statIfThere(join(this.directory, IDENTITY_NAME))) !== undefined
+      (await statIfExists(join(this.directory, IDENTITY_NAME))) !== undefined
     )
   }
 
@@ -140,11 +140,11 @@ export class Files {
       }
       let done = 0
       try {
-        if (length <= AT_ONCE_BYTES) {
-          const atOnce = (): number => fs.readSync(fd, bytes, 0, length, offset)
-          const read = this.watchdog.isStalled ? 0 : this.#atOnce.read(atOnce)
-          done = read ?? ((await this.#cache(fd, { segment, offset })) ? atOnce() : 0)
-        } else if (await this.#once?.read(file, bytes, { segment, offset }, onRequest)) done = length
+        if (length <= SYNC_READ_BYTES_MAX) {
+          const readSync = (): number => fs.readSync(fd, bytes, 0, length, offset)
+          const read = this.watchdog.isStalled ? 0 : this.#inlineReads.read(readSync)
+          done = read ?? ((await this.#cache(fd, { segment, offset })) ? readSync() : 0)
+        } else if (await this.#cacheBypass?.read(file, bytes, { segment, offset }, onRequest)) done = length
         while (done < length) {
           onRequest()
           const { bytesRead } = await readFd(fd, bytes, done, length - done, offset + done)
@@ -162,9 +162,9 @@ export class Files {
    * Reads ahead around a small block, with slack for one that crosses the end. Returns whether it is cached.
    */
   #cache(fd: number, at: Position): Promise<boolean> {
-    return this.#stretches.fetch(at, (from) => {
-      this.#unwanted ??= Buffer.allocUnsafeSlow(STRETCH_BYTES + AT_ONCE_BYTES)
-      return readFd(fd, this.#unwanted, 0, this.#unwanted.length, from)
+    return this.#readAhead.fetch(at, (from) => {
+      this.#scratch ??= Buffer.allocUnsafeSlow(READ_AHEAD_BYTES + SYNC_READ_BYTES_MAX)
+      return readFd(fd, this.#scratch, 0, this.#scratch.length, from)
     })
   }
 
@@ -248,7 +248,7 @@ export class Files {
   }
 
   /** Closes all idle segments, to free file descriptors. */
-  async rest(): Promise<void> {
+  async closeIdle(): Promise<void> {
     for (const [segment, { users }] of [...this.#open]) if (users === 0) await this.#close(segment)
   }
 
@@ -259,7 +259,7 @@ export class Files {
 
   async #using<T>(
     segment: number,
-    doing: string,
+    operation: string,
     work: (fd: number, file: OpenFile) => Promise<T>
   ): Promise<T> {
     while (!this.#mayOpen(segment)) await new Promise<void>((resolve) => this.#waiting.push(resolve))
@@ -267,7 +267,7 @@ export class Files {
     try {
       return await this.watchdog.watch(file.fd.then((fd) => work(fd, file)))
     } catch (cause) {
-      throw storeError(cause, doing)
+      throw storeError(cause, operation)
     } finally {
       file.users--
       this.#waiting.shift()?.()

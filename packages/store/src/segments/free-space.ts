@@ -34,7 +34,7 @@ const BALLAST_HEAD_BYTES = 64
  * Fraction of the capacity reserved for tombstones, each with a proof of about 650 bytes. It suffices to end
  * the claims on all blocks of 256 KiB or more before the first is collected.
  */
-const ENDS = 1 / 256
+const TOMBSTONE_RESERVE = 1 / 256
 
 /**
  * Fraction of the segment reserved for compaction that deletes may borrow. What they write is mostly garbage
@@ -60,7 +60,7 @@ export class FreeSpace {
   #refused = 0
   #retryAtMs = 0
   /** Bytes of the released ballast that tombstones may use. The rest is for operations that free space. */
-  #forEnds = 0
+  #tombstoneBudget = 0
   /** Deletes are borrowing from the compaction reserve, so their tombstones may too. */
   #isUsingReserve = false
   /** While the store opens, its few writes are admitted even if the capacity was lowered. */
@@ -77,9 +77,9 @@ export class FreeSpace {
       )
     }
     this.capacity = capacity
-    this.segmentBytesMax = within(capacity / 16, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX)
-    this.writeBufferBytes = within(capacity / 128, MiB / 4, WRITE_BUFFER_BYTES_MAX)
-    this.#ballastBytes = BALLAST_FILES * within(capacity / 512, MiB / 16, BALLAST_BYTES_MAX / BALLAST_FILES)
+    this.segmentBytesMax = clamp(capacity / 16, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX)
+    this.writeBufferBytes = clamp(capacity / 128, MiB / 4, WRITE_BUFFER_BYTES_MAX)
+    this.#ballastBytes = BALLAST_FILES * clamp(capacity / 512, MiB / 16, BALLAST_BYTES_MAX / BALLAST_FILES)
     this.#ballastPath = join(directory, BALLAST_NAME)
   }
 
@@ -96,7 +96,7 @@ export class FreeSpace {
 
   /** Bytes available for blocks, after the reserve for tombstones. */
   get free(): number {
-    return Math.max(0, this.#unreserved - this.capacity * ENDS)
+    return Math.max(0, this.#unreserved - this.capacity * TOMBSTONE_RESERVE)
   }
 
   get #unreserved(): number {
@@ -117,8 +117,8 @@ export class FreeSpace {
     if (purpose === 'free') return this.opening || this.used + bytes <= this.capacity
     if (purpose === 'delete') this.#isUsingReserve = true
     else if (this.free > 0) this.#isUsingReserve = false
-    if (purpose === 'end') return this.#admitsEnd(bytes, 0)
-    if (purpose === 'delete') return this.#admitsEnd(bytes, this.capacity * ENDS)
+    if (purpose === 'end') return this.#admitsTombstones(bytes, 0)
+    if (purpose === 'delete') return this.#admitsTombstones(bytes, this.capacity * TOMBSTONE_RESERVE)
     const admitted = bytes <= this.free
     if (!admitted) this.#refused = bytes
     else if (bytes >= this.#refused) this.#refused = 0
@@ -126,11 +126,11 @@ export class FreeSpace {
   }
 
   /** @param reserved bytes that must remain for tombstones */
-  #admitsEnd(bytes: number, reserved: number): boolean {
+  #admitsTombstones(bytes: number, reserved: number): boolean {
     const borrowed = this.#isUsingReserve || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
     if (this.#ballast > 0) return bytes + reserved <= this.#unreserved + borrowed
-    if (bytes + Math.min(reserved, this.#ballastBytes / 4) > this.#forEnds) return false
-    this.#forEnds -= bytes
+    if (bytes + Math.min(reserved, this.#ballastBytes / 4) > this.#tombstoneBudget) return false
+    this.#tombstoneBudget -= bytes
     return true
   }
 
@@ -166,8 +166,8 @@ export class FreeSpace {
 
   async #hasBallast(): Promise<boolean> {
     const size = this.#ballastBytes / BALLAST_FILES
-    const held = await Promise.all(this.#ballastPaths().map((path) => isBallastIntact(path, size)))
-    return held.every((holds) => holds)
+    const intact = await Promise.all(this.#ballastPaths().map((path) => isBallastIntact(path, size)))
+    return intact.every((isIntact) => isIntact)
   }
 
   #ballastPaths(): string[] {
@@ -196,7 +196,7 @@ export class FreeSpace {
   async release(directory: string): Promise<boolean> {
     if (this.#ballast === 0) return false
     this.#ballast = 0
-    this.#forEnds = this.#ballastBytes / 2
+    this.#tombstoneBudget = this.#ballastBytes / 2
     await rm(this.#ballastPath, { recursive: true })
     await syncDirectory(directory)
     return true
@@ -232,6 +232,6 @@ export async function dropBallast(directory: string): Promise<boolean> {
   )
 }
 
-function within(value: number, least: number, most: number): number {
-  return Math.floor(Math.min(most, Math.max(least, value)))
+function clamp(value: number, min: number, max: number): number {
+  return Math.floor(Math.min(max, Math.max(min, value)))
 }

@@ -37,7 +37,7 @@ export interface Identity {
   inode: string
 }
 
-export interface Known {
+export interface OpenedIdentity {
   identity: Identity
   /** The directory was empty, or had segments but no identity. */
   created: boolean
@@ -60,7 +60,7 @@ export async function identify(
   directory: string,
   segmentNonce: Buffer | undefined,
   isNumbered = hasStableInodes
-): Promise<Known> {
+): Promise<OpenedIdentity> {
   const stored = await readIdentity(directory, segmentNonce !== undefined)
   if (stored === undefined) {
     const id = randomBytes(ID_BYTES).toString('hex')

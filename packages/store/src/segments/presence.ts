@@ -34,7 +34,7 @@ export class Presence {
     path: string,
     { size, sealed }: Expected
   ): Promise<{ change: Change; size: number } | undefined> {
-    const found = await statIfThere(path)
+    const found = await statIfExists(path)
     if (found === undefined) return { change: 'gone', size: 0 }
     const known = this.#files.get(path)
     const isSame = known === undefined || (known.dev === found.dev && known.ino === found.ino)
@@ -48,7 +48,7 @@ export class Presence {
 }
 
 /** Undefined if the file or its device is gone. @throws any other error */
-export async function statIfThere(path: string): Promise<Stats | undefined> {
+export async function statIfExists(path: string): Promise<Stats | undefined> {
   try {
     return await stat(path)
   } catch (cause) {

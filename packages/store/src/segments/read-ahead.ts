@@ -7,7 +7,7 @@ import { createLru } from '@cairn/core'
 import type { Position } from './record.ts'
 
 /** Range size. A hard disk reads this much in a fifth of a seek time. */
-export const STRETCH_BYTES = 256 * 1024
+export const READ_AHEAD_BYTES = 256 * 1024
 /** Number of ranges tracked: a gigabyte of small blocks. */
 const RANGES_MAX = 4_096
 /** How long a range is assumed to stay in the page cache, ms. */
@@ -33,7 +33,7 @@ export class ReadAhead {
    * @param read reads the range at that offset. Its errors are ignored: the block's own read reports them.
    */
   async fetch({ segment, offset }: Position, read: (from: number) => Promise<unknown>): Promise<boolean> {
-    const from = offset - (offset % STRETCH_BYTES)
+    const from = offset - (offset % READ_AHEAD_BYTES)
     const key = `${segment} ${from}`
     const range = this.#ranges.get(key)
     if (range === undefined || this.#clock() >= range.untilMs) {

@@ -17,7 +17,7 @@ const HASH_BYTES_PER_TICK = 512 * 1024
  * Verifies the large blocks. Undefined if there are none. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE,
  * BUSY
  */
-export function verifyLong(entries: readonly Entry[]): Promise<void> | undefined {
+export function verifyLarge(entries: readonly Entry[]): Promise<void> | undefined {
   const large: Promise<void>[] = []
   for (const { key, bytes, verified } of entries) {
     if (bytes !== undefined && !verified && isLarge(bytes)) large.push(verifyInWorker(key, bytes))
@@ -29,13 +29,13 @@ export function isLarge(bytes: Uint8Array): boolean {
   return bytes.length >= OFF_THREAD_BYTES_MIN
 }
 
-export interface Named {
+export interface KeyedBytes {
   key: BlockKey
   bytes: Uint8Array
 }
 
-/** The small blocks that fail verification; `refuse` throws the reason. Yields to the event loop. */
-export async function misnamed<T extends Named>(blocks: readonly T[]): Promise<ReadonlySet<T>> {
+/** The small blocks that fail verification; `throwMismatch` throws the reason. Yields to the event loop. */
+export async function findCorrupt<T extends KeyedBytes>(blocks: readonly T[]): Promise<ReadonlySet<T>> {
   const corrupt = new Set<T>()
   let hashed = 0
   for (const block of blocks) {
@@ -49,7 +49,7 @@ export async function misnamed<T extends Named>(blocks: readonly T[]): Promise<R
   return corrupt
 }
 
-function isIntact({ key, bytes }: Named): boolean {
+function isIntact({ key, bytes }: KeyedBytes): boolean {
   try {
     return matches(key, bytes)
   } catch {
@@ -70,7 +70,8 @@ export function verifySoon(key: BlockKey, bytes: Uint8Array, isRead = false): Pr
 
 /** @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY */
 export async function verifyInWorker(key: BlockKey, bytes: Uint8Array, isRead = false): Promise<void> {
-  if (bytes.length > BLOCK_BYTES_MAX || !(await matchesInWorker(key, bytes, isRead))) refuse(key, bytes)
+  if (bytes.length > BLOCK_BYTES_MAX || !(await matchesInWorker(key, bytes, isRead)))
+    throwMismatch(key, bytes)
 }
 
 /**
@@ -86,11 +87,11 @@ export async function matchesInWorker(key: BlockKey, bytes: Uint8Array, isRead =
 
 /** @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE */
 export function verifyBytes(key: BlockKey, bytes: Uint8Array): void {
-  if (bytes.length > BLOCK_BYTES_MAX || !matches(key, bytes)) refuse(key, bytes)
+  if (bytes.length > BLOCK_BYTES_MAX || !matches(key, bytes)) throwMismatch(key, bytes)
 }
 
 /** Throws the reason why bytes do not match their key. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE */
-export function refuse(key: BlockKey, bytes: Uint8Array): void {
+export function throwMismatch(key: BlockKey, bytes: Uint8Array): void {
   try {
     verifyBlock(key, bytes)
   } catch (cause) {

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { CACHED_MS, ReadAhead, STRETCH_BYTES } from '../../src/segments/read-ahead.ts'
+import { CACHED_MS, READ_AHEAD_BYTES, ReadAhead } from '../../src/segments/read-ahead.ts'
 
 const stretches = suite('Stretches')
 
@@ -17,14 +17,14 @@ function open(read: () => Promise<void> = async () => {}) {
 
 stretches('the second miss in a range triggers one read-ahead', async () => {
   const { seen, fetch } = open()
-  const offsets = [5_000, 0, 9_000, STRETCH_BYTES - 1].map((offset) => STRETCH_BYTES + offset)
+  const offsets = [5_000, 0, 9_000, READ_AHEAD_BYTES - 1].map((offset) => READ_AHEAD_BYTES + offset)
   assert.equal(await Promise.all(offsets.map((offset) => fetch(offset))), [false, true, true, true])
-  assert.equal(seen.reads, [STRETCH_BYTES])
+  assert.equal(seen.reads, [READ_AHEAD_BYTES])
 })
 
 stretches('reads that are far apart in position or time trigger no read-ahead', async () => {
   const { seen, fetch } = open()
-  assert.equal([await fetch(0), await fetch(STRETCH_BYTES), await fetch(0, 2)], [false, false, false])
+  assert.equal([await fetch(0), await fetch(READ_AHEAD_BYTES), await fetch(0, 2)], [false, false, false])
   seen.nowMs = CACHED_MS
   assert.not(await fetch(100))
   assert.equal(seen.reads, [])

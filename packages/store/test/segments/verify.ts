@@ -8,9 +8,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   areSections,
+  findCorrupt,
   matches,
   matchesInWorker,
-  misnamed,
   verifyBytes,
   verifyInWorker
 } from '../../src/segments/verify.ts'
@@ -59,7 +59,7 @@ verify('corrupt small blocks are found without blocking the event loop', async (
   })
   let rounds = 0
   setImmediate(() => rounds++) // runs before the verifier's own callback
-  const wrong = await misnamed(blocks)
+  const wrong = await findCorrupt(blocks)
   assert.equal(
     [...wrong].map((block) => blocks.indexOf(block)),
     [4, 13, 22, 31, 40, 49, 58]

@@ -29,7 +29,7 @@ export interface Ballot {
   /** The last boot counter seen from each voter of version 0.2.0. */
   boots: Map<PeerId, number>
   /** The answer given to each peer voter's first request in its current run. Not stored. */
-  bootReplies: Map<PeerId, { start: string; known: number }>
+  bootReplies: Map<PeerId, { start: string; highestBoot: number }>
 }
 
 /** The entry and the ballot of one ref, as they are on disk. */

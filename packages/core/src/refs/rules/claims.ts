@@ -69,22 +69,22 @@ export interface Holding extends TreeClaims {
   readonly incomplete: readonly Uint8Array[]
 }
 
-type Kept = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
+type RetentionFields = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
 
 /** The digest records listed in a ref's metadata, newest first. Each is retained as long as its root. */
 export function digestRoots(
-  { root, keep, metadata }: Omit<Kept, 'history'>,
+  { root, keep, metadata }: Omit<RetentionFields, 'history'>,
   { parseCid }: Pick<NameClaimer, 'parseCid'>,
   expired = false
-): { kept: Uint8Array[]; rest: Uint8Array[] } {
+): { kept: Uint8Array[]; released: Uint8Array[] } {
   const value = metadata.find(({ key }) => key === 'digests')?.value ?? ''
   const all = value.split(' ').flatMap((text) => parseCid(text) ?? [])
   const count = root === undefined || expired ? 0 : keep + 1
-  return { kept: all.slice(0, count), rest: all.slice(count) }
+  return { kept: all.slice(0, count), released: all.slice(count) }
 }
 
 /** All roots that a record retains: the current root, earlier roots, and their digest records. */
-export function keptTrees(record: Kept, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
+export function keptTrees(record: RetentionFields, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
   return [...keptRoots(record), ...digestRoots(record, by).kept]
 }
 
@@ -105,16 +105,16 @@ export function toHold(
   const claimed = isClaimed ? keptTrees(before, by) : []
   const roots = keptTrees(record, by)
   const incomplete = incompleteTrees(by, record, last)
-  if (roots.every((root) => isIn(claimed, root) && !isIn(incomplete, root))) return undefined
+  if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
   const { replicas } = record
   const sequence = claimSequence(record)
-  const now = roots.map((root) => ({ root, sequence, replicas }))
-  const others = logged.filter(({ root }) => !isIn(roots, root))
+  const current = roots.map((root) => ({ root, sequence, replicas }))
+  const others = logged.filter(({ root }) => !includesRoot(roots, root))
   // A node with its own claim key cannot rely on the claims of others.
-  const except = claimed.filter((root) => by.shared || logged.some((one) => isIn([one.root], root)))
+  const except = claimed.filter((root) => by.shared || logged.some((one) => includesRoot([one.root], root)))
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
-    logged: [...others, ...now].slice(-LOGGED_ROOTS_MAX),
+    logged: [...others, ...current].slice(-LOGGED_ROOTS_MAX),
     alone: standsAlone(record) === by.self,
     incomplete
   }
@@ -142,7 +142,7 @@ export function toHoldForks(
   if (roots.length === 0) return undefined
   const { id, replicas } = best
   const sequence = claimSequence(best) + 1
-  const others = logged.filter(({ root }) => !isIn(roots, root))
+  const others = logged.filter(({ root }) => !includesRoot(roots, root))
   return {
     ...{ kind: 'ref', id, sequence, live: true, replicas, roots, except: [] },
     logged: [...others, ...roots.map((root) => ({ root, sequence, replicas }))].slice(-LOGGED_ROOTS_MAX),
@@ -164,16 +164,17 @@ export function toGiveUp(
   delegates = false
 ): { ends: TreeClaims; left: readonly LoggedRoot[]; isOver: boolean } {
   // A fork's roots are retained until it is resolved.
-  const kept = [best, ...forks].flatMap((record) => keptTrees(record, by))
-  const now = claimSequence(best)
-  const past = delegates && by.shared && kept.length > 0 ? toLetGo(by, best, false) : []
+  const retained = [best, ...forks].flatMap((record) => keptTrees(record, by))
+  const committedSequence = claimSequence(best)
+  const past = delegates && by.shared && retained.length > 0 ? toLetGo(by, best, false) : []
   const delegated = past.flatMap(({ roots }) => roots)
-  const isPending = ({ root, sequence }: LoggedRoot) => sequence > now || isIn(delegated, root)
-  const left = logged.filter((one) => isPending(one) || isIn(kept, one.root))
+  const isPending = ({ root, sequence }: LoggedRoot) =>
+    sequence > committedSequence || includesRoot(delegated, root)
+  const left = logged.filter((one) => isPending(one) || includesRoot(retained, one.root))
   const remaining = new Set(left)
   const roots = logged.filter((one) => !remaining.has(one)).map(({ root }) => root)
-  const isOver = forks.length === 0 && !left.some(isPending)
-  return { ends: { ...endOf(best), roots, except: kept }, left, isOver }
+  const isFinished = forks.length === 0 && !left.some(isPending)
+  return { ends: { ...endOf(best), roots, except: retained }, left, isOver: isFinished }
 }
 
 /** The claims to end because neither the committed record nor one of its forks retains their blocks. */
@@ -183,13 +184,13 @@ export function toLetGo(
   expired: boolean,
   forks: readonly RefRecord[] = []
 ): TreeClaims[] {
-  const { roots: past, kept } = toEnd(record, expired)
+  const { roots: past, retained } = toEnd(record, expired)
   const digests = digestRoots(record, by, expired)
-  const roots = [...past, ...digests.rest]
+  const roots = [...past, ...digests.released]
   const { uploads, past: before, holds } = adoptedUploads(record, by.id)
-  const isGone = record.root === undefined || expired
-  const adopted = isGone ? endsOfUploads([...uploads, ...before], record, roots) : []
-  const except = [...kept, ...digests.kept, ...forks.flatMap((fork) => keptTrees(fork, by))]
+  const isRemoved = record.root === undefined || expired
+  const adopted = isRemoved ? endsOfUploads([...uploads, ...before], record, roots) : []
+  const except = [...retained, ...digests.kept, ...forks.flatMap((fork) => keptTrees(fork, by))]
   return holds ? [...adopted, { ...endOf(record), roots, except }] : adopted
 }
 
@@ -221,7 +222,7 @@ function endsOfUploads(
   })
 }
 
-function isIn(roots: readonly Uint8Array[], root: Uint8Array): boolean {
+function includesRoot(roots: readonly Uint8Array[], root: Uint8Array): boolean {
   const wanted = toHex(root)
   return roots.some((one) => toHex(one) === wanted)
 }

@@ -75,12 +75,12 @@ function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
  */
 export function claimsWith(now: PinNow, upload: string): Record<string, string> {
   const { [ADOPTS]: uploads = '', [ADOPTED]: past, [HOLDS]: holds } = now?.metadata ?? {}
-  const had = idsIn(uploads)
-  const isGone = now?.root === undefined
-  const over = [...(isGone ? had : []), ...idsIn(past)].slice(0, UPLOADS_MAX)
+  const adopted = idsIn(uploads)
+  const isRemoved = now?.root === undefined
+  const superseded = [...(isRemoved ? adopted : []), ...idsIn(past)].slice(0, UPLOADS_MAX)
   return {
-    [ADOPTS]: [upload, ...(isGone ? [] : had)].slice(0, UPLOADS_MAX).join(' '),
-    ...(over.length === 0 ? {} : { [ADOPTED]: over.join(' ') }),
+    [ADOPTS]: [upload, ...(isRemoved ? [] : adopted)].slice(0, UPLOADS_MAX).join(' '),
+    ...(superseded.length === 0 ? {} : { [ADOPTED]: superseded.join(' ') }),
     ...(holds === '1' || (now !== undefined && uploads === '') ? { [HOLDS]: '1' } : {})
   }
 }
@@ -88,8 +88,8 @@ export function claimsWith(now: PinNow, upload: string): Record<string, string> 
 /** Metadata that gives the pin its own claims, and marks the adopted ones to end. */
 export function claimsAnew(now: PinNow): Record<string, string> {
   const { [ADOPTS]: uploads, [ADOPTED]: past } = now?.metadata ?? {}
-  const over = [...idsIn(uploads), ...idsIn(past)].slice(0, UPLOADS_MAX).join(' ')
-  return { ...(over === '' ? {} : { [ADOPTED]: over }), [HOLDS]: '1' }
+  const superseded = [...idsIn(uploads), ...idsIn(past)].slice(0, UPLOADS_MAX).join(' ')
+  return { ...(superseded === '' ? {} : { [ADOPTED]: superseded }), [HOLDS]: '1' }
 }
 
 /** Whether the pin has claims that were replaced and are still to end. */

@@ -62,7 +62,7 @@ export function toClaim(record: RefRecord, before: RefRecord | undefined): ToCla
 /** Roots whose blocks are released at the record's own sequence, except those that a retained root needs. */
 export interface ToEnd {
   readonly roots: readonly Uint8Array[]
-  readonly kept: readonly Uint8Array[]
+  readonly retained: readonly Uint8Array[]
 }
 
 /** @param expired a majority of the holders agrees that the record has expired, so it retains nothing */
@@ -73,5 +73,5 @@ export function toEnd(record: RefRecord, expired: boolean): ToEnd {
   const roots = new Map<string, Uint8Array>()
   for (const root of all)
     if (root !== undefined && !retainedIds.has(toHex(root))) roots.set(toHex(root), root)
-  return { roots: [...roots.values()], kept: retained }
+  return { roots: [...roots.values()], retained }
 }

@@ -63,10 +63,10 @@ export function recordBoot(
   { boot, start }: { boot: number; start: string }
 ): number {
   const before = bootReplies.get(peer)
-  if (before?.start === start) return before.known
+  if (before?.start === start) return before.highestBoot
   const highestBoot = boots.get(peer) ?? 0
   bootReplies.delete(peer)
-  bootReplies.set(peer, { start, known: highestBoot })
+  bootReplies.set(peer, { start, highestBoot })
   evictOldest(bootReplies, BOOTS_MAX)
   boots.delete(peer)
   boots.set(peer, Math.max(boot, highestBoot))

@@ -53,7 +53,7 @@ export interface Update {
   readonly receipts: Map<PeerId, RefReceipt>
   readonly refusals: Map<PeerId, Refusal>
   /** Whether the record is durable here. No commit is reported to the caller before that. */
-  kept: boolean
+  isDurable: boolean
   /** Whether voters are asked while it is still being written here. */
   readonly sendsEarly: boolean
   /**
@@ -63,7 +63,7 @@ export interface Update {
   isSuperseded: boolean
   confirmation?: Confirmation | undefined
   isFinal?: boolean
-  againAtMs: number
+  retryAtMs: number
   readonly startedMs: number
   untilMs: number
 }
@@ -83,10 +83,10 @@ export function newUpdate(
     chain,
     receipts: own,
     refusals: new Map(),
-    kept: false,
+    isDurable: false,
     sendsEarly,
     isSuperseded: false,
-    againAtMs: nowMs,
+    retryAtMs: nowMs,
     startedMs: nowMs,
     untilMs
   }
@@ -102,15 +102,15 @@ export function nextRetryMs({ startedMs }: { startedMs: number }, minMs: number,
 }
 
 /** The time of the update's next retransmission or timeout. */
-export function updateDeadline({ kept, sendsEarly, againAtMs, untilMs, confirmation }: Update): number {
-  if (confirmation !== undefined) return Math.min(againAtMs, confirmation.queryAtMs)
-  return kept || sendsEarly ? Math.min(againAtMs, untilMs) : untilMs
+export function updateDeadline({ isDurable, sendsEarly, retryAtMs, untilMs, confirmation }: Update): number {
+  if (confirmation !== undefined) return Math.min(retryAtMs, confirmation.queryAtMs)
+  return isDurable || sendsEarly ? Math.min(retryAtMs, untilMs) : untilMs
 }
 
 /** The voters to ask now. */
 export function votersToSend(update: Update, nowMs: number): PeerId[] {
-  if (!(update.kept || update.sendsEarly) || update.isSuperseded || nowMs < update.againAtMs) return []
-  update.againAtMs = nextRetryMs(update, PROPOSE_RETRY_MS, nowMs)
+  if (!(update.isDurable || update.sendsEarly) || update.isSuperseded || nowMs < update.retryAtMs) return []
+  update.retryAtMs = nextRetryMs(update, PROPOSE_RETRY_MS, nowMs)
   return votersOf(update.record).filter((peer) => !update.receipts.has(peer))
 }
 
@@ -123,7 +123,7 @@ export function outcomeOf(
   const { record, receipts, refusals } = update
   const result = { record, receipts: [...receipts.values()] }
   if (update.isSuperseded) return { type: 'refused', ...result, refusals: [...refusals] }
-  if (update.kept && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
+  if (update.isDurable && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
   if (isRefused(update, nowMs, isOnline)) return { type: 'refused', ...result, refusals: [...refusals] }
   if (nowMs < update.untilMs) return undefined
   const isQuorumPossible = record.voters.every((group) => {

@@ -25,7 +25,7 @@ storing('tombstones spare retained roots, and include the current root after exp
   assert.is(ends(of(9, 1, 8, 9, 7, 8)), '07')
   assert.is(ends(of(9, 1, 8, 7), true), '09 08 07')
   assert.is(ends(of(undefined, 1, 8, 7)), '08 07')
-  assert.is(hex(toEnd(of(9, 1, 8), true).kept), '')
+  assert.is(hex(toEnd(of(9, 1, 8), true).retained), '')
 })
 
 storing('existing claims are reused only from a single predecessor', () => {

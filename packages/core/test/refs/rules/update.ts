@@ -19,7 +19,7 @@ const noneOnline = () => false
 
 function update(...voters: string[]) {
   const one = newUpdate({ request: 1, sendsEarly: false }, { record: first, receipts: new Map() }, [], 0)
-  one.kept = true
+  one.isDurable = true
   for (const voter of voters)
     one.receipts.set(voter as PeerId, [...voted(first, voter).receipts.values()][0]!)
   return one
@@ -27,9 +27,9 @@ function update(...voters: string[]) {
 
 primary('voters are asked once the record is durable, and silent ones again', () => {
   const one = update()
-  one.kept = false
+  one.isDurable = false
   assert.equal(votersToSend(one, 0), [])
-  one.kept = true
+  one.isDurable = true
   assert.equal(votersToSend(one, 0), ids('a', 'b', 'c'))
   assert.equal(votersToSend(one, 1), [])
   one.receipts.set('b' as PeerId, [...voted(first, 'b').receipts.values()][0]!)
