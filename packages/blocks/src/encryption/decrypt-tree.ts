@@ -1,6 +1,6 @@
 /**
  * Transparent decryption of trees: fetching an encrypted root yields the plain root, and following its links
- * yields plain blocks.
+ * yields plain blocks. A block's *access* is its read capability: the ciphertext's hash and its key.
  */
 import { CairnError, createLru } from '@cairn/core'
 import { CID } from 'multiformats/cid'

@@ -171,7 +171,7 @@ function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number)
   return []
 }
 
-/** Samples places at random, weighted by block count. */
+/** Samples partitions at random, weighted by block count. */
 function sample(
   { self, random }: Audits,
   { mine }: Held,

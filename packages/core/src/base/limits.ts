@@ -41,7 +41,7 @@ export const DATA_LIMITS = {
    * neighbours and connected anyway (`membership/neighbours.ts`).
    */
   compareAll: 32,
-  /** Places in each per-peer list. Twice the number of slots. */
+  /** Partitions in each per-peer list. Twice the number of slots. */
   placesPerMember: 131_072,
   /** Blocks per peer whose claims are remembered as merged, to avoid fetching them again. */
   claimsPerMember: 8_192,

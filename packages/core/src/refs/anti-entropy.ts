@@ -1,7 +1,7 @@
 /**
  * Anti-entropy for refs (Demers et al. 1987). A node compares with one peer at a time: first a digest of all
- * refs that both should carry, then, on a mismatch, a paged list, then the records that differ. A ref that no
- * longer belongs here is handed to its carriers, and dropped once all of them have confirmed it.
+ * refs that both should store, then, on a mismatch, a paged list, then the records that differ. A ref that no
+ * longer belongs here is handed to its learners, and dropped once all of them have confirmed it.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -152,7 +152,7 @@ function handOver(
   return actions
 }
 
-/** Whether this node must carry a ref: by placement, as a voter, or to remember its own vote. */
+/** Whether this node must store a ref: by placement, as a voter, or to remember its own vote. */
 function mustStore(table: RefTable, holders: Holders, { entry, ballot }: LocalRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
   return isStoredBy(table, holders, entry.id, table.self)
@@ -183,7 +183,7 @@ export function onAntiEntropyMessage(
   }
 }
 
-/** The refs that both nodes should carry, and their digest. */
+/** The refs that both nodes should store, and their digest. */
 function sharedWith(antiEntropy: AntiEntropy, table: RefTable, holders: Holders, peer: PeerId) {
   const known = antiEntropy.shared.get(peer)
   if (known?.table === table.version && known.view === holders.version) return known

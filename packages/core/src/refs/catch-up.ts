@@ -220,7 +220,7 @@ export function onCopied(
 }
 
 /**
- * Until the floors are set, a private node carries every name: an outdated entry may not name it as a voter.
+ * Until the floors are set, a private node stores every name: an outdated entry may not name it as a voter.
  */
 function storeCopiedRef(refs: Refs, context: RefContext, catchUp: CatchUp, id: string): void {
   const { table, roster, voter } = refs

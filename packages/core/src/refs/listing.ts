@@ -1,5 +1,5 @@
 /**
- * Listing of refs for callers: every online node reports the refs that it carries, page by page, and the
+ * Listing of refs for callers: every online node reports the refs that it stores, page by page, and the
  * highest committed record of each wins. `quorum-list.ts` decides whether the result is complete.
  */
 import type { PeerId } from '../base/block.ts'
@@ -25,7 +25,7 @@ const LIST_MS = 2_000
 /** Maximum records per page of a listing. */
 const LISTED_MAX = 512
 /**
- * Cache of verified records that other nodes carry, so that the next listing skips their signatures. About 5
+ * Cache of verified records that other nodes store, so that the next listing skips their signatures. About 5
  * MB.
  */
 const VERIFIED_MAX = 16_384
@@ -47,7 +47,7 @@ export type ListAction =
 
 type Named = Pick<RefRecord, 'id' | 'owner' | 'name'>
 
-/** A verified record, already decoded if this node carries it. */
+/** A verified record, already decoded if this node stores it. */
 export interface ListedRef {
   readonly bytes: Uint8Array
   readonly record?: RefRecord | undefined
@@ -65,7 +65,7 @@ interface Listing {
   /** Nodes whose names are listed, but which count in no quorum. */
   readonly abstained: Set<PeerId>
   readonly pending: Map<string, Named>
-  /** Hashes of the records received so far. Every carrier of a ref sends the same one. */
+  /** Hashes of the records received so far. Every learner of a ref sends the same one. */
   readonly seen: Set<string>
 }
 

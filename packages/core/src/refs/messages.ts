@@ -61,7 +61,7 @@ export const REF_MESSAGES = {
   /** Pushes an entry. With a `token`, the receiver confirms once it is durable. */
   'ref-push': tagged(85, { token: optional(varint), entry: refEntryCodec }),
   'ref-push-ack': tagged(86, { token: varint }),
-  /** Starts anti-entropy with a digest of the refs that both nodes carry. */
+  /** Starts anti-entropy with a digest of the refs that both nodes store. */
   'ref-compare': tagged(87, { digest }),
   /** Answers a digest mismatch with one page of per-ref digests. */
   'ref-page': tagged(88, {
@@ -81,7 +81,7 @@ export const REF_MESSAGES = {
   'ref-mark': tagged(97, { history: historyCodec, signature: bytes(SIGNATURE_BYTES), isBehind: bool }),
   /** Answers the announcement of `mark` with the mark that the sender had stored before. */
   'ref-marked': tagged(98, { mark: markCodec, previous: optional(signedMarkCodec) }),
-  /** Lists the refs that the receiver carries, of one owner or of all. */
+  /** Lists the refs that the receiver stores, of one owner or of all. */
   'ref-list': tagged(93, {
     token: varint,
     owner: optional(text(64) as Codec<string> as Codec<PeerId>),

@@ -169,7 +169,7 @@ export function onLogged(refs: Refs, context: LoopbackContext, from: PeerId, tok
 }
 
 /**
- * A vote that arrives after the commit. Once all are in, the carriers get them in one message, which is
+ * A vote that arrives after the commit. Once all are in, the learners get them in one message, which is
  * several times cheaper than anti-entropy.
  */
 function onLateVote(refs: Refs, context: LoopbackContext, receipt: RefReceipt): RefAction[] {
@@ -189,7 +189,7 @@ function onLateVote(refs: Refs, context: LoopbackContext, receipt: RefReceipt): 
   return [...merged, ...pushToLearners(refs, context, local.entry.id, isOnlyLateVoter ? [voter] : [])]
 }
 
-/** Pushes the entry to its carriers. Anti-entropy reaches those that miss it. */
+/** Pushes the entry to its learners. Anti-entropy reaches those that miss it. */
 function pushToLearners(
   refs: Refs,
   { holders }: RefContext,

@@ -73,7 +73,7 @@ export function startRead(
   return startQuorumRead(refs, context, { request, id, latest, want: undefined })
 }
 
-/** Whether this node has every ref that it owns. An owner carries its refs regardless of placement. */
+/** Whether this node has every ref that it owns. An owner stores its refs regardless of placement. */
 function hasAllOwnRefs({ startedMs, voter }: Refs, { nowMs, isIsolated, isStarting }: RefContext): boolean {
   return !isIsolated && !isStarting && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
 }

@@ -48,8 +48,8 @@ export function needsVotersFromSibling({ siblings, holders }: SiblingContext, re
 }
 
 /**
- * Whether a lifetime is over, for a node that does not carry the name. Such a node must also see that no
- * carrier lists the name any more, so that one wrong clock releases nothing.
+ * Whether a lifetime is over, for a node that does not store the name. Such a node must also see that no
+ * learner lists the name any more, so that one wrong clock releases nothing.
  */
 export function hasOutlived({ record, receipts }: KnownRef, wallMs: number): boolean {
   const times = [...receipts.values()].map(({ timeMs }) => timeMs).sort((a, b) => a - b)

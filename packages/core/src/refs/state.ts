@@ -52,7 +52,7 @@ export type RefEvent =
   | { type: 'ref-finish'; request: number; record: RefRecord }
   /** Whether this node has ample free space for inline commits. */
   | { type: 'ref-space'; hasSpace: boolean }
-  /** Lists the refs that any node carries, of one owner or of all. */
+  /** Lists the refs that any node stores, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
   | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
@@ -288,7 +288,7 @@ function restoreVote({ table, voter, roster }: Refs, local: LocalRef, records: r
   return ballot.vote !== before
 }
 
-/** Merges a pushed entry, and starts to carry the ref if this node should. */
+/** Merges a pushed entry, and starts to store the ref if this node should. */
 export function mergePushedEntry(
   refs: Refs,
   context: RefContext,

@@ -1,6 +1,6 @@
 /**
- * Table of the refs that a node knows. Those that it carries (as a learner or voter) are on disk; those that
- * it only read for callers are cached. Placement and each ref's electorate decide which nodes carry it.
+ * Table of the refs that a node knows. Those that it stores (as a learner or voter) are on disk; those that
+ * it only read for callers are cached. Placement and each ref's electorate decide which nodes store it.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -37,7 +37,7 @@ import {
 } from './rules/record.ts'
 import { votersOf } from './rules/update.ts'
 
-/** Refs that one node carries, at about 2 KiB of memory each. */
+/** Refs that one node stores, at about 2 KiB of memory each. */
 export const REFS_MAX = 100_000
 /** Cached refs that were read for callers and are not carried. */
 const CACHED_REFS_MAX = 1_024
@@ -262,7 +262,7 @@ export function onlineSlotLearners(table: RefTable, holders: Holders, id: string
 }
 
 /**
- * The nodes that must carry the ref: the holders of its slot, its voters, and its owner if that is a node.
+ * The nodes that must store the ref: the holders of its slot, its voters, and its owner if that is a node.
  * Without the ref, an isolated owner would take its next record for the first and commit it alone.
  */
 export function learnersOf(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
@@ -283,7 +283,7 @@ export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | 
 }
 
 /**
- * Whether a node must store the ref: as a carrier, or as a registrar, which gets updates only by
+ * Whether a node must store the ref: as a learner, or as a registrar, which gets updates only by
  * anti-entropy. Every node stores the directory's own record.
  */
 export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: PeerId): boolean {
@@ -344,7 +344,7 @@ export function firstVoters(table: RefTable, holders: Holders, id: string): read
   return order.filter((peer) => peer !== table.self)
 }
 
-/** Online carriers other than this node. */
+/** Online learners other than this node. */
 export function onlineLearners(table: RefTable, holders: Holders, id: string): PeerId[] {
   const online = new Set(onlineMembers(holders))
   return learnersOf(table, holders, id).filter((peer) => peer !== table.self && online.has(peer))

@@ -32,10 +32,10 @@ function mirroring(isComplete: boolean) {
 function report(
   state: MirrorDirectory,
   mirrors: ReturnType<typeof createMirrors>,
-  carriers: PeerId[],
+  learners: PeerId[],
   nowMs: number
 ) {
-  return directoryTick(state, { self: d, mirrors, learnersOf: () => carriers, nowMs })
+  return directoryTick(state, { self: d, mirrors, learnersOf: () => learners, nowMs })
 }
 
 reported('a complete mirror advertises itself periodically to the members that store its ref', () => {
@@ -53,18 +53,18 @@ reported('a complete mirror advertises itself periodically to the members that s
 })
 
 reported('an advertisement is forwarded with its age, and expires everywhere', () => {
-  const [carrier, reader] = [createMirrorDirectory(), createMirrorDirectory()]
-  onDirectoryMessage(carrier, a, { type: 'mirror-here', refs: [id] }, 0)
-  assert.equal(mirrorsOf(carrier, id, 0), [a])
-  const [passed] = shareDirectory(carrier, createMirrors(), { ref: id, self: b, to: c }, 20_000)
+  const [learner, reader] = [createMirrorDirectory(), createMirrorDirectory()]
+  onDirectoryMessage(learner, a, { type: 'mirror-here', refs: [id] }, 0)
+  assert.equal(mirrorsOf(learner, id, 0), [a])
+  const [passed] = shareDirectory(learner, createMirrors(), { ref: id, self: b, to: c }, 20_000)
   assert.ok(passed?.message.type === 'mirror-there')
   assert.equal(passed.message.peers, [{ peer: a, agoMs: 20_000 }])
   assert.equal(decodeMessage(encodeMessage(passed.message)), passed.message)
   onDirectoryMessage(reader, b, passed.message, 100_000)
   assert.equal(mirrorsOf(reader, id, 114_000), [a])
   assert.equal(mirrorsOf(reader, id, 115_000), [])
-  assert.equal(mirrorsOf(carrier, id, 35_000), [])
-  assert.equal(shareDirectory(carrier, createMirrors(), { ref: id, self: b, to: c }, 35_000), [])
+  assert.equal(mirrorsOf(learner, id, 35_000), [])
+  assert.equal(shareDirectory(learner, createMirrors(), { ref: id, self: b, to: c }, 35_000), [])
 })
 
 reported('the shared directory includes the sender and omits the requester', () => {
@@ -76,7 +76,7 @@ reported('the shared directory includes the sender and omits the requester', () 
 })
 
 reported('read counts are summed, reported periodically and shared on request', () => {
-  const [reader, carrier, willing] = [
+  const [reader, learner, willing] = [
     createMirrorDirectory(),
     createMirrorDirectory(),
     createMirrorDirectory()
@@ -88,14 +88,14 @@ reported('read counts are summed, reported periodically and shared on request', 
   const [sent] = report(reader, none, [b], HEAT_MS)
   assert.equal(sent?.message, { type: 'ref-heat', refs: [{ id, blocks: 2 * HOT_BLOCKS }] })
   assert.equal(report(reader, none, [b], 2 * HEAT_MS), [], 'nothing was read since')
-  onDirectoryMessage(carrier, a, (sent as NonNullable<typeof sent>).message, HEAT_MS)
-  const [warm] = shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS)
+  onDirectoryMessage(learner, a, (sent as NonNullable<typeof sent>).message, HEAT_MS)
+  const [warm] = shareDirectory(learner, none, { ref: id, self: b, to: c }, HEAT_MS)
   assert.equal(warm?.message, { type: 'ref-warm', id, blocks: 2 * HOT_BLOCKS })
   onDirectoryMessage(willing, b, (warm as NonNullable<typeof warm>).message, HEAT_MS)
   const options = { ref: id, self: c, isMirror: false }
   assert.ok(isWorthMirroring(willing, options, HEAT_MS))
   assert.not.ok(isWorthMirroring(willing, options, HEAT_MS + 15_000), 'it expires')
-  assert.equal(shareDirectory(carrier, none, { ref: id, self: b, to: c }, HEAT_MS + 15_000), [])
+  assert.equal(shareDirectory(learner, none, { ref: id, self: b, to: c }, HEAT_MS + 15_000), [])
 })
 
 reported('the number of mirrors grows with reads, and all agree on which are surplus', () => {

@@ -158,19 +158,19 @@ spreading('a long list is sent in pages', () => {
   assert.ok(other.table.stored.has(last.id))
 })
 
-spreading('a misplaced ref is dropped once all its carriers have confirmed it', () => {
+spreading('a misplaced ref is dropped once all its learners have confirmed it', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = onlineLearners(member(99).table, far, one.id)
-  const outsider = [...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number
+  const learners = onlineLearners(member(99).table, far, one.id)
+  const outsider = [...Array(8).keys()].find((n) => !learners.includes(peer(n))) as number
   const stray = member(outsider, one)
   const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
   const takes = sends(round).filter(({ message }) => message.type === 'ref-push')
-  assert.equal(takes.map(({ to }) => to).sort(), [...carriers].sort())
+  assert.equal(takes.map(({ to }) => to).sort(), [...learners].sort())
   const token = (takes[0] as { message: { token: number } }).message.token
   const taken = (from: PeerId) =>
     onAntiEntropyMessage(stray.spread, stray.table, contextAt(0, far), from, { type: 'ref-push-ack', token })
-  const dropped = carriers.flatMap(taken)
+  const dropped = learners.flatMap(taken)
   assert.equal(dropped, [{ type: 'drop-ref', id: one.id }])
   assert.is(stray.table.stored.size, 0)
 })
@@ -178,8 +178,8 @@ spreading('a misplaced ref is dropped once all its carriers have confirmed it', 
 spreading('a voter never drops its vote, regardless of placement', () => {
   const far = holdersOf(8)
   const [one] = made('astray') as [RefRecord]
-  const carriers = onlineLearners(member(99).table, far, one.id)
-  const stray = member([...Array(8).keys()].find((n) => !carriers.includes(peer(n))) as number, one)
+  const learners = onlineLearners(member(99).table, far, one.id)
+  const stray = member([...Array(8).keys()].find((n) => !learners.includes(peer(n))) as number, one)
   const held = ensureRef(stray.table, one.id, true)
   held.ballot.vote = { epoch: 0, sequence: 1, hash: one.hash }
   const round = antiEntropyTick(stray.spread, stray.table, contextAt(REF_COMPARE_MS, far))
@@ -234,7 +234,7 @@ spreading(
 
 spreading('a listing verifies each remote record once, and no local one', () => {
   const [mine, theirs] = [named('mine'), named('theirs')]
-  const carrier = member(1, mine, theirs)
+  const learner = member(1, mine, theirs)
   const crypto = cryptoOf(peer(0))
   let verified = 0
   const verify: typeof crypto.verify = (...requested) => {
@@ -247,7 +247,7 @@ spreading('a listing verifies each remote record once, and no local one', () => 
   const list = () => {
     const [requested] = startListing(asker.spread, table, context, { request: 1, owner: undefined })
     const ask = requested?.type === 'send' && requested.message
-    const [page] = pageFor(carrier.table, context, ask)
+    const [page] = pageFor(learner.table, context, ask)
     const [listed] = onAntiEntropyMessage(asker.spread, table, context, peer(1), page?.message as never)
     return listed?.type === 'refs-listed' ? listed.records.length : undefined
   }
@@ -257,14 +257,14 @@ spreading('a listing verifies each remote record once, and no local one', () => 
   assert.is(verified, 3)
 })
 
-spreading('a ref that has expired on every carrier is not listed', () => {
+spreading('a ref that has expired on every learner is not listed', () => {
   const [over, other] = [named('over'), named('other')]
   const list = (countedBy: readonly number[]) => {
     const context = (n: number) => contextAt(0, holdersOf(2), countedBy.includes(n) ? [over] : [])
-    const [asker, carrier] = [member(0, over), member(1, over, other)]
+    const [asker, learner] = [member(0, over), member(1, over, other)]
     const [requested] = startListing(asker.spread, asker.table, context(0), { request: 1, owner: undefined })
     const ask = requested?.type === 'send' && requested.message
-    const [page] = pageFor(carrier.table, context(1), ask)
+    const [page] = pageFor(learner.table, context(1), ask)
     const [listed] = onAntiEntropyMessage(
       asker.spread,
       asker.table,

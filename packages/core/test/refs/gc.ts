@@ -35,8 +35,8 @@ interface Member {
   table: RefTable
 }
 
-/** A five-node network, and the record's carriers with the first holder first. */
-function carriers(one: RefRecord, shared = true) {
+/** A five-node network, and the record's learners with the first holder first. */
+function learners(one: RefRecord, shared = true) {
   const holders = holdersOf(5)
   const all = actingHolders(holders, refSlot(one.id), 3).map((id): Member => {
     const table = createRefTable({ self: id, network: NETWORK, crypto: cryptoOf(id), replicas: 3 })
@@ -46,7 +46,7 @@ function carriers(one: RefRecord, shared = true) {
   return { holders, all: all as [Member, Member, Member] }
 }
 
-type World = ReturnType<typeof carriers>
+type World = ReturnType<typeof learners>
 
 function tick({ holders }: World, { state, table }: Member, nowMs: number): RefGcAction[] {
   assert.ok(refGcDeadline(state) <= nowMs)
@@ -64,7 +64,7 @@ const reported = (actions: RefGcAction[]) =>
 
 suiteOfUpkeep('the first online holder collects a record once, and retries only after a failure', () => {
   const one = record([], { history: past, keep: 0 })
-  const world = carriers(one)
+  const world = learners(one)
   const [first, second] = world.all
   assert.equal(reported(tick(world, second, 2_000)), [])
   assert.equal(reported(tick(world, first, 2_000)), ['tidy'])
@@ -81,7 +81,7 @@ suiteOfUpkeep('the first online holder collects a record once, and retries only 
 
 suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
   const one = record([], { history: past, keep: 0 })
-  const world = carriers(one, false)
+  const world = learners(one, false)
   for (const member of world.all) assert.equal(reported(tick(world, member, 2_000)), [])
   const mine = record([], { history: past, keep: 0, owner: world.all[1].id })
   applyRecords(world.all[1].table, ensureRef(world.all[1].table, mine.id, true), [
@@ -91,14 +91,14 @@ suiteOfUpkeep('without a shared key each owner collects its own refs', () => {
 })
 
 suiteOfUpkeep('a record that retains its whole history needs no collection', () => {
-  const world = carriers(record([], { history: past, keep: 1 }))
+  const world = learners(record([], { history: past, keep: 1 }))
   for (const member of world.all) assert.equal(reported(tick(world, member, 2_000)), [])
 })
 
 suiteOfUpkeep('a fork is claimed at once, and again after a later record or an incomplete attempt', () => {
   const first = record([])
   const recovered = record([first], { epoch: 1, since: 2 })
-  const world = carriers(recovered)
+  const world = learners(recovered)
   const [holder, other] = world.all
   const report = (one: RefRecord) => {
     for (const { table } of world.all)
@@ -132,10 +132,10 @@ suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it i
   assert.ok(outranks(endsAt(later, []), holding))
 })
 
-/** All carriers know the record, and the first has collected its earlier roots. */
+/** All learners know the record, and the first has collected its earlier roots. */
 function lapsing(): World & { one: RefRecord } {
   const one = record([], { lifetimeMs: HOUR, history: past, keep: 0 })
-  const world = carriers(one)
+  const world = learners(one)
   for (const member of world.all) tick(world, member, 2_000)
   onRefCollected(world.all[0].state, { id: one.id, hash: one.hash, expired: false, failed: false }, 3_000)
   return { ...world, one }

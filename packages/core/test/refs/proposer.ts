@@ -96,7 +96,7 @@ updating('slow online voters are awaited, with backoff', () => {
   assert.is(outcome(at), 'acknowledged')
 })
 
-updating('a late vote is pushed to the carriers, so anti-entropy finds no difference', () => {
+updating('a late vote is pushed to the learners, so anti-entropy finds no difference', () => {
   const at = world(3)
   set(at, 0, 1)
   at.sent.length = 0

@@ -34,7 +34,7 @@ reading('an isolated node drafts no record, unless it is the only voter', () => 
   }
 })
 
-reading('a plain read asks the carriers, and a latest read a majority', () => {
+reading('a plain read asks the learners, and a latest read a majority', () => {
   const at = world(5)
   set(at, 0, 1)
   const id = [...(at.refs[0] as Refs).table.stored.keys()][0] as string

@@ -38,14 +38,14 @@ state('a record from a peer is learned, and announced once', () => {
   assert.equal(mergePeerEntry(refs, stage(3), PHOTOS_ID, { records: [] }), [])
 })
 
-state('a pushed ref is stored by its carriers only', () => {
-  const carrier = start(0, 1, [])
+state('a pushed ref is stored by its learners only', () => {
+  const learner = start(0, 1, [])
   const after = { type: 'taken', to: peer(1), token: 7 } as const
-  const kept = mergePushedEntry(carrier, stage(3), reported, after).filter(
+  const kept = mergePushedEntry(learner, stage(3), reported, after).filter(
     ({ type }) => type === 'persist-ref'
   )
   assert.is(kept.length, 1)
-  assert.equal([...carrier.afterPersist.values()], [after])
+  assert.equal([...learner.afterPersist.values()], [after])
   const others = Array.from({ length: 20 }, (_, n) => start(n + 3, 1, []))
   const all = others.flatMap((one) =>
     mergePushedEntry(one, stage(23), reported, after).map(({ type }) => type)

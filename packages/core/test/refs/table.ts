@@ -64,7 +64,7 @@ tables('two stored states merge in either order: votes, receipts and boot counte
   }
 })
 
-tables('a record that every carrier sends is verified once', () => {
+tables('a record that every learner sends is verified once', () => {
   let verified = 0
   const crypto = cryptoOf(peer(0))
   const verify: typeof crypto.verify = (...signed) => {

@@ -225,7 +225,7 @@ async function openRemains(job: Job, ref: BucketRef) {
   return { remains: surviving, secret, usesHistory: () => usesHistory }
 }
 
-/** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it cannot be told */
+/** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it is unknown */
 function secretWithoutIndex(
   shell: SalvageDeps,
   { name, metadata }: BucketRef,

@@ -45,7 +45,7 @@ export interface SimulatedDisk {
   readonly blocks: Map<BlockKey, SimulatedBlock>
   readonly slots: Map<number, Set<BlockKey>>
   readonly changed: Set<number>
-  /** The places reported as non-empty, so that an emptied slot is reported once. */
+  /** The partitions reported as non-empty, so that an emptied slot is reported once. */
   readonly reported: Set<number>
   readonly written: Written[]
   /** Logged blocks of inline commits of which this node is no holder, by record. */
@@ -190,7 +190,7 @@ export function erase(disk: SimulatedDisk, key: BlockKey): void {
   disk.changed.add(slotOf(key))
 }
 
-/** Implements `list-copies`: the replicas of these places. */
+/** Implements `list-copies`: the replicas of these partitions. */
 export function listCopies(
   { slots, blocks }: SimulatedDisk,
   partitions: readonly { slot: number; replicas: number }[],

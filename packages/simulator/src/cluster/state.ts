@@ -102,7 +102,7 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   readonly garbling: Set<number>
   /** Nodes with an unreadable disk. */
   readonly unreadable: Set<number>
-  /** Cancelled transfers, as `node life transfer`. */
+  /** Cancelled transfers, as `node boot transfer`. */
   readonly cancelled: Set<string>
   /** Called for each receipt that a node signs. */
   receipted(node: number, keys: readonly BlockKey[]): void
@@ -176,7 +176,7 @@ export interface MirrorWorld {
   readonly kept: Map<string, KeptMirror>[]
   /** The blocks below each root. */
   readonly roots: Map<string, BlockKey[]>
-  /** Callbacks for the end of a read, by `node life key`. */
+  /** Callbacks for the end of a read, by `node boot key`. */
   readonly waiting: Map<string, (found: boolean) => void>
 }
 
