@@ -1,6 +1,7 @@
 // limit: 240 s
 // beside others
 /** Every way to delete works on a cluster that refuses writes, and the space returns without a command. */
+
 import { randomBytes } from 'node:crypto'
 import {
   AbortMultipartUploadCommand,
@@ -15,6 +16,7 @@ import { keyRingOf, serveNode, serveS3OfNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
+import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { openNodes } from '../packages/node/test/support/nodes.ts'
 import { scoped } from '../packages/node/test/support/scope.ts'
 import { eventually } from './support/eventually.ts'
@@ -101,6 +103,7 @@ full(
     await eventually('the space returns', 120_000, () =>
       net.nodes.every((one) => one.stored().diskBytes < CAPACITY / 2) ? true : undefined
     )
+    await assertConsistent(node)
   })
 )
 

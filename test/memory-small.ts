@@ -2,6 +2,7 @@
 // limit: 600 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { clientOf, type Node, withNodes } from './support/nodes.ts'
 import { PEAK_BYTES_MAX, peakBytes } from './support/peak.ts'
 
@@ -32,6 +33,8 @@ memory(
     const client = clientOf([node])
     const { cid } = await client.putDir(files(), { digests: [] })
     await expectModest(node, 'after the put')
+    assert.ok((await assertConsistent(client)).blocks >= FILES)
+    await expectModest(node, 'after fsck')
     await client.pins.rm(cid)
     await expectModest(node, 'after the removal')
     const { collected } = await client.gc({ now: true })

@@ -17,6 +17,7 @@ import {
 import type { S3Key } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { cairn, clientOf, healed, kill, type Node, type World, withNodes } from './support/nodes.ts'
 import { contentOf, type Release, startRelease } from './support/released.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
@@ -66,6 +67,7 @@ released(
     for (const [name, { owner }] of names)
       await succeed(home, ...(owner === first.id ? [] : ['--key', 'mine']), 'put', changed, '--name', name)
     await healed(nodes, HEAL_MS)
+    await assertConsistent(clientOf([first]))
     await kill([first])
     for (const node of others) {
       const client = clientOf([node])
@@ -117,6 +119,7 @@ async function exercise(world: World, release: Release, key: S3Key, buckets: str
   for (const name of ['secret', 'photos']) contents.set(name, [`${sha256(TEXT)}  today.txt`])
 
   await healed(nodes, HEAL_MS)
+  await assertConsistent(clientOf([first]))
   await kill([first])
   for (const node of others) await verify(node)
 }

@@ -67,6 +67,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'files',
     'health',
     'names',
+    'fsck',
     'buckets',
     'routes',
     'in-process'

@@ -200,6 +200,7 @@ async function health(client: Client): Promise<void> {
     (await client.safetyWithout([`node:${id}`])).verdict
   )
   same((await client.scrub()).damaged, 0)
+  same((await client.fsck()).problems, [])
   const reports = [client.scrubNetwork(), client.prove(cid), client.usage(), client.gc(), client.lending()]
   same(
     (await Promise.all([...reports, client.outlook()])).every((report) => Object.keys(report).length > 0),

@@ -2,6 +2,8 @@
 import type { FaultKind, Member, MirrorPhase, PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
+export type * from './fsck-api.ts'
+
 /** How many receipts a put waits for: N, a majority of N, or one. */
 export type Ack = 'all' | 'quorum' | 'one'
 
@@ -316,6 +318,8 @@ export interface UsageReport {
   /** The sum over all names, each block counted once. */
   blocks: number
   bytes: number
+  /** The unclaimed blocks on the answering node, which await collection. Absent up to release 0.2.0. */
+  garbage?: { blocks: number; bytes: number }
 }
 
 /** Results of one holder's storage challenges. */

@@ -48,7 +48,8 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
     sums: async () => (await import('./commands/sums.ts')).addSums,
     verify: async () => (await import('./commands/verify.ts')).addVerify,
     receipts: async () => (await import('./commands/receipts.ts')).addReceipts,
-    scrub: async () => (await import('./commands/scrub.ts')).addScrub
+    scrub: async () => (await import('./commands/scrub.ts')).addScrub,
+    fsck: async () => (await import('./commands/fsck.ts')).addFsck
   },
   'Network:': {
     start: async () => (await import('./commands/start.ts')).addStart,

@@ -22,6 +22,8 @@ import type { Fetch, OnWork } from './nodes/nodes.ts'
 import type {
   ContentStat,
   DagStatus,
+  FsckProgress,
+  FsckReport,
   GcResult,
   LeaveProgress,
   NetworkScrub,
@@ -268,6 +270,13 @@ export interface Client extends AdminCalls, AdmissionCalls {
   scrubNetwork(
     options?: Signalled & { onProgress?: (progress: ScrubProgress) => void }
   ): Promise<NetworkScrub>
+  /**
+   * Compares the blocks that all names and pins reach with the claims on all nodes of a private network. With
+   * `repair`, it claims unclaimed blocks and ends leaked claims. @throws BAD_REQUEST in another network, BUSY
+   */
+  fsck(
+    options?: Signalled & { repair?: boolean; onProgress?: (progress: FsckProgress) => void }
+  ): Promise<FsckReport>
   /** Storage used by each name and pin of every owner, and the share that nothing else references. */
   usage(options?: Signalled): Promise<UsageReport>
   /**

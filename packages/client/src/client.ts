@@ -321,6 +321,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, decryptName: ReturnType<typeof n
     scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),
     scrubNetwork: async (options = {}) =>
       (await import('./lazy-calls.ts')).scrubNetwork(nodes, first, options),
+    fsck: async (options = {}) => (await import('./lazy-calls.ts')).fsck(nodes, first, options),
     async usage({ signal } = {}) {
       const report = toUsage(await nodes.anyJson({ path: '/v1/usage', signal }))
       return { ...report, names: await Promise.all(report.names.map(decryptName)) }

@@ -149,6 +149,7 @@ const CALLS: Calls<Client> = {
   salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],
   scrub: [0, WATCHED],
   scrubNetwork: [0, WATCHED],
+  fsck: [0, { ...WATCHED, repair: true }],
   usage: [0, SIGNAL],
   invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],
   revokeInvites: [0, { ...SIGNAL, force: true }],

@@ -9,16 +9,12 @@ import {
   leaseHereMs,
   members,
   type PeerId,
-  refId,
-  seatIn,
-  stateAgeMs,
-  withoutFeatures
+  refId
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CairnNode, Pin, Upload } from './api/node.ts'
 import type { RefRequest } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
-import { auditOf } from './blocks/audits.ts'
 import { claimExistingBlocks } from './blocks/claim-existing.ts'
 import { serveDeleteReserve } from './blocks/delete-reserve.ts'
 import { serveDownloadHolds } from './blocks/download-holds.ts'
@@ -26,6 +22,9 @@ import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { createFiles, endUpload } from './files/files.ts'
+import { clusterOf } from './fsck/cluster.ts'
+import { createFsck } from './fsck/fsck.ts'
+import { serveFsck } from './fsck/rpc.ts'
 import { checkup } from './health/checkup.ts'
 import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
@@ -34,6 +33,7 @@ import { collectGarbage } from './health/gc.ts'
 import { withLocalFaults } from './health/local-faults.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages } from './health/node-usage.ts'
+import { peersOf } from './health/peer-list.ts'
 import { outlookOf } from './health/reachability.ts'
 import { lossCheckOf, withLossMarks } from './health/single-copies.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
@@ -60,7 +60,7 @@ export interface Lifecycle {
   readonly notes: readonly string[]
   readonly closed: CairnNode['closed']
   /** The disks and their scrub. */
-  readonly disk: Pick<CairnNode, 'scrub' | 'disks'> & { scrubStatus(): ScrubStatus }
+  readonly disk: Pick<CairnNode, 'scrub' | 'disks'> & { scrubStatus(): ScrubStatus; purge(): Promise<void> }
   stop(): Promise<void>
   /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
@@ -76,6 +76,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   pins.start()
   serveDeleteReserve(shell)
   serveDownloadHolds(shell)
+  serveFsck(shell)
   void closed.then(pins.stop)
   let client: Client | undefined
   const face: CairnNode = {
@@ -260,7 +261,7 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
 }
 
 type Health = ApiPart<
-  'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'disks' | 'forget'
+  'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'fsck' | 'disks' | 'forget'
 >
 
 function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
@@ -303,10 +304,9 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
     ...withLossMarks(shell, disk.disks, losses),
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
-    async gc(options) {
-      if (options?.now === true) await shell.refs.claimForks() // no grace period protects them
-      return await collectGarbage(shell, options)
-    }
+    gc: (options) =>
+      collectGarbage({ ...shell, purge: disk.purge, release: clusterOf(shell).release }, options),
+    fsck: createFsck(shell)
   }
 }
 
@@ -314,30 +314,6 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
 async function wantedOf(shell: Shell, pins: Pins, root: CID): Promise<number> {
   const known = [await pins.replicasOf(root), await claimedReplicas(shell, keyOf(root))]
   return Math.max(...known.map((replicas = 0) => replicas)) || shell.network.replicas
-}
-
-function peersOf(shell: Shell): ReturnType<CairnNode['peers']> {
-  const { id, core, transport, roundTrips } = shell
-  const connected = new Set(transport.connectedPeers())
-  return listedNodes(shell).map(({ signature: _, ...member }) => {
-    const self = member.id === id
-    const rttMs = self ? 0 : (roundTrips.lastMs(member.id) ?? transport.rttMs(member.id))
-    const audit = auditOf(shell, member.id)
-    const isGone = member.state !== 'alive' && member.state !== 'leaving'
-    const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
-    // clients fetch blocks from this URL, so an untrusted peer could direct them into the local network
-    if (!self && transport.hasUntrustedPeers()) member.http = undefined
-    return {
-      ...member,
-      version: withoutFeatures(member.version),
-      rttMs,
-      connected: self || connected.has(member.id),
-      self,
-      goneMs,
-      audit,
-      seat: seatIn(core.holders, member.id)
-    }
-  })
 }
 
 function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNode['flow']> {
@@ -393,7 +369,8 @@ function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
         createdMs: Date.now(),
         lifetimeMs: 0
       }
-      const pin: Pin = await pins.add(digests === undefined ? attributes : { ...attributes, digests })
+      // Tracked, because fsck must wait while the claims pass from the upload's journal to the pin.
+      const pin: Pin = await shell.during(pins.add({ ...attributes, ...(digests && { digests }) }))
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },

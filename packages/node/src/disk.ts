@@ -132,6 +132,7 @@ export async function openDisk(parts: DiskParts) {
     disks: diskCommands(disks, home.path, watchdog),
     damage,
     scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
+    purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
     opened(running: DiskDeps): void {
       for (const one of lost) reportLostBlock(running, ...one)

@@ -11,7 +11,7 @@ export function addGc(root: Command, program: Program): void {
     .description(
       'Every node garbage-collects removed data automatically after a few minutes. This command shows how ' +
         'much garbage one node still holds. With --now the node collects it at once, if the other holders ' +
-        'agree, and drops its surplus replicas.'
+        'agree, drops its surplus replicas, and compacts the files that contained them.'
     )
     .option('--dry-run', 'only report the amount (default)')
     .option('--now', 'collect now, skipping the grace period')

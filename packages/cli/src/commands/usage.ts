@@ -24,8 +24,8 @@ async function usage({ out, signal, ...session }: Session): Promise<void> {
   const names = [...report.names].sort((a, b) => order(a, b))
   if (out.json) {
     for (const one of names) out.result(one, () => '')
-    const { blocks, bytes } = report
-    out.result({ total: { names: names.length, blocks, bytes }, owners: byOwner(names) }, () => '')
+    const { blocks, bytes, garbage } = report
+    out.result({ total: { names: names.length, blocks, bytes }, owners: byOwner(names), garbage }, () => '')
     return
   }
   out.result({}, () => text(names, report))
@@ -47,7 +47,7 @@ function byOwner(names: readonly NameUsage[]) {
   return [...owners.values()]
 }
 
-function text(names: readonly NameUsage[], { blocks, bytes }: UsageReport): string {
+function text(names: readonly NameUsage[], { blocks, bytes, garbage }: UsageReport): string {
   const columns = ['OWNER', 'NAME', 'KIND', '>ROOTS', '>BLOCKS', '>SIZE', '>OWN', '>REPLICAS']
   const rows = names.map((one) => [
     `…${one.owner.slice(-OWNER_CHARS)}`,
@@ -64,7 +64,10 @@ function text(names: readonly NameUsage[], { blocks, bytes }: UsageReport): stri
     return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} not shared`
   })
   const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}`
-  return [table(columns, rows), ...owners, ...trashLine(names), total].join('\n')
+  const waiting = garbage?.blocks
+    ? [`awaiting collection on this node: ${size(garbage.bytes)}; to free it: cairn gc --now`]
+    : []
+  return [table(columns, rows), ...owners, ...trashLine(names), ...waiting, total].join('\n')
 }
 
 function trashLine(names: readonly NameUsage[]): string[] {

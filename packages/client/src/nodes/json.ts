@@ -5,6 +5,7 @@ import { parseCid } from '@cairn/blocks'
 import { CairnError, fromHex, fromRefName } from '@cairn/core'
 import type {
   DagStatus,
+  FsckReport,
   GcResult,
   HeldReceipt,
   NodeEvent,
@@ -127,6 +128,14 @@ export function toEvent(value: unknown): NodeEvent | undefined {
 export function toProof(value: unknown): ProofResult {
   const json = object(value)
   return { ...(json as unknown as ProofResult), root: parseCid(String(json.root)) }
+}
+
+export function toFsckReport(value: unknown): FsckReport {
+  const json = object(value)
+  const problems = list(json.problems).map((row) => {
+    return { ...row, examples: list(row.examples).map((one) => ({ ...one, cid: parseCid(String(one.cid)) })) }
+  })
+  return { ...json, problems } as unknown as FsckReport
 }
 
 export function toText(value: unknown, key: string): string {

@@ -1,10 +1,12 @@
-/** Long-running calls that stream NDJSON: events, leave, scrub and prove. */
+/** Long-running calls that stream NDJSON: events, leave, scrub, fsck and prove. */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { toEvent, toProof } from './json.ts'
+import { toEvent, toFsckReport, toProof } from './json.ts'
 import { askAny, type NodeAt, type Nodes } from './nodes.ts'
 import { errorIn, readLines, resultIn } from './responses.ts'
 import type {
+  FsckProgress,
+  FsckReport,
   LeaveProgress,
   NetworkScrub,
   NodeEvent,
@@ -81,6 +83,17 @@ export async function scrubNetwork(
   options: { onProgress?: (progress: ScrubProgress) => void } & Signalled
 ): Promise<NetworkScrub> {
   return (await streamedCall(nodes, node, { path: '/v1/scrub?network', ...options })) as NetworkScrub
+}
+
+/** Checks the claims of all nodes. @throws the node's error */
+export async function fsck(
+  nodes: Nodes,
+  node: NodeAt,
+  { repair, ...options }: { repair?: boolean; onProgress?: (progress: FsckProgress) => void } & Signalled
+): Promise<FsckReport> {
+  return toFsckReport(
+    await streamedCall(nodes, node, { path: `/v1/fsck${repair ? '?repair=true' : ''}`, ...options })
+  )
 }
 
 /** Has a reachable node challenge all holders. @throws the node's error */

@@ -38,14 +38,16 @@ export function createMetrics(node: CairnNode): Metrics {
   const listBackups = backupReports(node)
   return {
     async text() {
-      const [status, mirrors, backups = []] = await Promise.all([
+      const [status, mirrors, garbage, backups = []] = await Promise.all([
         node.status({ foretell: false }),
         node.mirrors.list(),
+        node.gc(),
         listBackups()
       ])
       const metrics = [
         gauge('cairn_build_info', 'Always 1; the version is a label.', [[{ version: node.version }, 1]]),
         ...diskMetrics(status),
+        gauge('cairn_store_garbage_bytes', 'Bytes of unclaimed blocks that await collection.', garbage.bytes),
         ...networkMetrics(status),
         ...nameMetrics(status),
         ...memberMetrics(node.peers()),

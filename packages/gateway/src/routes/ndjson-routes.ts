@@ -1,9 +1,10 @@
-/** Routes that stream newline-delimited JSON: events, and the progress of prove, scrub and leave. */
+/** Routes that stream newline-delimited JSON: events, and the progress of prove, scrub, fsck and leave. */
 import type { ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import {
   type CairnNode,
+  type FsckReport,
   type NetworkScrub,
   type NodeEvent,
   type ProofResult,
@@ -85,6 +86,21 @@ const networkScrub = shapeOf<NetworkScrub>()(
     )
   })
 )
+const problems = { missing: number, unclaimed: number, leaked: number }
+const fsckReport = shapeOf<FsckReport>()(
+  z.object({
+    verdict: z.enum(['consistent', 'inconsistent', 'incomplete']),
+    ...{ names: number, blocks: number, ...problems, repaired: number },
+    ...{ pending: number, changed: number, unverified: number },
+    problems: z.array(
+      z.object({
+        ...{ owner: peer.optional(), name: text.optional(), ...problems },
+        examples: z.array(z.object({ problem: z.enum(['missing', 'unclaimed', 'leaked']), cid }))
+      })
+    ),
+    obstacles: z.array(text)
+  })
+)
 
 export const NDJSON_ROUTES = [
   streamRoute('events', 'GET /v1/events', {
@@ -124,6 +140,20 @@ export const NDJSON_ROUTES = [
     response: { lines: z.union([scrub, networkScrub]).and(z.object({ done: flag })) },
     run({ node, server, res, query }) {
       const start = (work: WorkContext) => ('network' in query ? node.scrubNetwork(work) : node.scrub(work))
+      return sendWithHeartbeat(res, start, linesAtOnce(server))
+    }
+  }),
+  streamRoute('fsck', 'POST /v1/fsck', {
+    summary: 'Compares the blocks of all names and pins with the claims on all nodes.',
+    query: z.object({
+      repair: z
+        .enum(['true', 'false'])
+        .exactOptional()
+        .describe('claim unclaimed blocks, and end leaked claims')
+    }),
+    response: { lines: fsckReport.extend({ done: flag }) },
+    run({ node, server, res, query }) {
+      const start = (work: WorkContext) => node.fsck({ ...work, repair: query.repair === 'true' })
       return sendWithHeartbeat(res, start, linesAtOnce(server))
     }
   }),

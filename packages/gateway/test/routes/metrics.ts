@@ -89,6 +89,7 @@ function hurt(): Lone {
   const node = loneNode()
   const { status } = node
   node.status = async () => ({ ...(await status()), ...HURT })
+  node.gc = async () => ({ blocks: 2, bytes: 900, collected: 0 })
   node.mirrors.list = async () => [MIRROR, { ...MIRROR, name: 'new', lag: { wantedMs: 1, ms: 0 } }]
   return node
 }
@@ -119,6 +120,7 @@ metrics('metrics agree with status', async () => {
     const all = (name: string) => Object.fromEntries(output.get(name)?.samples ?? [])
     const value = (name: string) => all(name)['']
     assert.is(value('cairn_store_blocks'), 1)
+    assert.is(value('cairn_store_garbage_bytes'), 900)
     assert.is(value('cairn_store_block_bytes'), status.usage.bytes)
     assert.is(value('cairn_store_capacity_bytes'), status.usage.capacity)
     const verdicts = { healthy: 0, 'under-replicated': 0, 'at-risk': 1, lost: 0 }

@@ -91,7 +91,7 @@ const SAMPLES: Samples = (reported) => ({
   mirrors: {},
   'promote-mirror': { path: PHOTOS, body: { name: 'other' }, soon: true },
   'remove-mirror': { path: PHOTOS, status: 404 },
-  ...{ garbage: {}, collect: {}, invite: {}, scrub: {} },
+  ...{ garbage: {}, collect: {}, invite: {}, scrub: {}, fsck: { query: { repair: 'true' } } },
   'add-bucket': { body: { name: 'objects' } },
   'change-bucket-settings': {
     path: { name: 'objects' },

@@ -265,6 +265,10 @@ export function loneNode({
       return { root, wanted: 1, blocks: 1, bytes: 1, unread: 0, byProofs: [0, 1], holders }
     },
     gc: async () => ({ blocks: 0, bytes: 0, collected: 0 }),
+    fsck: async () => ({
+      ...{ verdict: 'consistent', names: 0, changed: 0, blocks: 0, problems: [], obstacles: [] },
+      ...{ missing: 0, unclaimed: 0, leaked: 0, repaired: 0, pending: 0, unverified: 0 }
+    }),
     async scrubNetwork(options = {}) {
       const sum = await lone.scrub(options)
       return { ...sum, members: [{ peer: id, name, state: 'done', ...sum }] }

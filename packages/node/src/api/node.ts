@@ -4,6 +4,8 @@ import type {
   Ack,
   Block,
   DagStatus,
+  FsckProgress,
+  FsckReport,
   GcResult,
   LeaseRenewal,
   LeaseRenewalRequest,
@@ -306,9 +308,15 @@ export interface CairnNode {
    */
   scrub(options?: ScrubOptions): Promise<ScrubResult>
   /**
-   * Reports unclaimed blocks on this node. With `now`, collects them without waiting for the grace period.
+   * Reports unclaimed blocks on this node. With `now`, collects them without waiting for the grace period,
+   * and compacts the files that contained them.
    */
   gc(options?: GcOptions): Promise<GcResult>
+  /**
+   * Compares the blocks that all names and pins reach with the claims on all nodes of a private network.
+   * @throws BAD_REQUEST in another network, BUSY if a check is running, FULL, or the signal's reason
+   */
+  fsck(options?: FsckOptions): Promise<FsckReport>
   /** Scrubs every online node and sums the results. Nodes of an open network refuse. */
   scrubNetwork(options?: ScrubOptions): Promise<NetworkScrub>
   /**
@@ -352,6 +360,13 @@ export type OnWork = (progress: WorkProgress) => void
 
 export interface GcOptions extends WorkOptions {
   now?: boolean
+}
+
+export interface FsckOptions {
+  /** Claims unclaimed blocks, and ends leaked claims. */
+  repair?: boolean
+  onProgress?: (progress: FsckProgress) => void
+  signal?: AbortSignal
 }
 
 export interface LeaveOptions {

@@ -3,9 +3,15 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
+import { within } from '../base/within.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable'>
+type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs'> & {
+  /** Has the nodes write the tombstones that they have deferred. */
+  release(waitMs: number): Promise<unknown>
+  /** Compacts the segments that contain deleted blocks. */
+  purge(): Promise<void>
+}
 
 /** Polling interval, ms. */
 const POLL_MS = 200
@@ -16,6 +22,9 @@ const STALL_MS = 15_000
  * ms.
  */
 const HURRY_MS = 2_000
+/** Time for the deferred tombstones, and for compaction, ms. Both continue in the background afterwards. */
+const RELEASE_MS = 10_000
+const PURGE_MS = 60_000
 
 /** Counts unclaimed blocks. With `now` it has them collected, as far as a majority of the holders agrees. */
 export async function collectGarbage(
@@ -24,6 +33,10 @@ export async function collectGarbage(
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
+  if (now) {
+    await shell.refs.claimForks() // no grace period protects them
+    await shell.release(RELEASE_MS)
+  }
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
   const total = { ...found, collected: 0 }
@@ -52,5 +65,6 @@ export async function collectGarbage(
     }
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
+  await within(PURGE_MS, shell.purge())
   return total
 }

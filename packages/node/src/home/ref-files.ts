@@ -20,6 +20,8 @@ import { BOOT_FILE, loadRefDirectory, RESTORED_FILE, VOTER_FILE } from './ref-st
  * after a crash.
  */
 const BEHIND_MS = 1_000
+/** Age at which a log with blocks is rotated however short it is, ms, so that deleted data leaves it. */
+const BLOCKS_MS_MAX = 5_000
 /** Checkpoint delay after a failed write, ms. */
 const AGAIN_MS = 10_000
 
@@ -66,6 +68,7 @@ export async function openRefFiles(
   )
   /** Such a log is rotated soon: replaying old blocks could outlast their tombstones. */
   let hasBlocks = replayed.blocks.length > 0
+  let rotatedMs = performance.now()
   /** States that are not in the files yet. */
   let behind = new Map<string, Uint8Array>()
   /** The latest states of the refs that had an unlogged write since their last checkpoint. */
@@ -78,7 +81,10 @@ export async function openRefFiles(
   const serial = serialQueue()
 
   const writeFiles = async (isLast = false): Promise<void> => {
-    const isDue = isLast || journal.isLong(backlog.bytes()) || (hasBlocks && backlog.bytes() === 0)
+    // A backlog that the store does not take is not copied again and again.
+    const isOld = performance.now() - rotatedMs > BLOCKS_MS_MAX && journal.isLong(backlog.bytes(), 0)
+    const isDue = isLast || journal.isLong(backlog.bytes()) || (hasBlocks && (backlog.bytes() === 0 || isOld))
+    if (isDue) rotatedMs = performance.now()
     const forget = isDue ? journal.rotate() : undefined
     const rewritten = isDue ? backlog.all() : []
     if (isDue) hasBlocks = rewritten.length > 0

@@ -70,7 +70,7 @@ export interface RefJournal {
   /**
    * Whether the log file is due for rotation by `rotate`. @param rewrittenBytes bytes that would be copied
    */
-  isLong(rewrittenBytes?: number): boolean
+  isLong(rewrittenBytes?: number, fileBytes?: number): boolean
   /**
    * Rotates the log. Call the returned function to delete the earlier files once their contents are durable
    * elsewhere.
@@ -175,7 +175,8 @@ export function createRefJournal(
     },
     unsyncedBytes: () => unsynced,
     position: () => (synced?.number === number ? synced : undefined),
-    isLong: (rewrittenBytes = 0) => sizeOf(number) > FILE_BYTES + 2 * rewrittenBytes || isFull(),
+    isLong: (rewrittenBytes = 0, fileBytes = FILE_BYTES) =>
+      sizeOf(number) > fileBytes + 2 * rewrittenBytes || isFull(),
     rotate() {
       const before = number++
       return async () => {

@@ -31,6 +31,7 @@ export function inProcessClient(
       prove: (cid, options) => node.proofOf(parseCid(cid), options),
       scrub: node.scrub,
       scrubNetwork: node.scrubNetwork,
+      fsck: node.fsck,
       leave: node.leave,
       stop: node.stop
     }

@@ -14,7 +14,7 @@ import { isEscrow } from './key-escrow.ts'
 import { pinOf } from './pin-record.ts'
 import { blocksBelow, rootsOfView } from './trees.ts'
 
-type UsageDeps = Pick<Shell, 'reads' | 'refs'>
+type UsageDeps = Pick<Shell, 'reads' | 'refs' | 'store' | 'summariesDelivered'>
 
 /** Limit of distinct blocks over all names: about 100 MB of memory. */
 const BLOCKS_MAX = 1_500_000
@@ -62,7 +62,9 @@ export async function usageOf(
       count(name, cid, size)
     }
   }
-  return { names, blocks: blocks.size, bytes: sizes.reduce((sum, size) => sum + size, 0) }
+  await shell.summariesDelivered()
+  const bytes = sizes.reduce((sum, size) => sum + size, 0)
+  return { names, blocks: blocks.size, bytes, garbage: shell.store.endedTotal() }
 }
 
 function newUsage(ref: RefRecordView): NameUsage {

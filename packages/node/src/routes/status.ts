@@ -109,7 +109,8 @@ const report = shapeOf<UsageReport>()(
       })
     ),
     blocks: number,
-    bytes: number
+    bytes: number,
+    garbage: z.object({ blocks: number, bytes: number }).optional()
   })
 )
 

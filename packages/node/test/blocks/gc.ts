@@ -92,6 +92,7 @@ collect(
     const finished = async () => (await net.at(1).gc()).blocks === BLOCKS
     await eventually(finished, 'what was unpinned elsewhere is known to have ended')
     assert.equal(await net.at(1).gc(), { blocks: BLOCKS, bytes, collected: 0 })
+    assert.equal((await net.at(1).usage()).garbage, { blocks: BLOCKS, bytes })
     assert.equal(await net.at(1).gc({ now: true }), { blocks: BLOCKS, bytes, collected: BLOCKS })
     assert.equal(await net.at(1).gc(), { blocks: 0, bytes: 0, collected: 0 })
     assert.is(await copiesIn(net), 2 * BLOCKS, 'the others give it its grace')

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { assertConsistent } from '../support/fsck.ts'
 import { copiesIn, eventually, openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -43,6 +44,7 @@ capacity(
     await three.buckets.change('photos', [{ key: 'twin' }, { key: 'b' }, { key: 'c' }])
     await holds(2, 'one file and a node')
     assert.is((await two.buckets.get('photos', 'a'))?.size, 'fourth'.length)
+    await assertConsistent(three)
     await two.buckets.change('photos', [{ key: 'a' }])
     await one.buckets.remove('photos')
     await holds(0, 'nothing')

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { assertConsistent } from '../support/fsck.ts'
 import { eventually, openNodes, sameBytes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -87,6 +88,7 @@ lifecycle(
     for await (const part of node.files.get(old)) parts.push(part)
     assert.ok(sameBytes(Buffer.concat(parts), content))
     await destroyed(oldId, old)
+    await assertConsistent(node)
   })
 )
 

@@ -6,6 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { sweepTrash } from '../../src/buckets/trash-sweep.ts'
+import { assertConsistent } from '../support/fsck.ts'
 import { openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -39,6 +40,7 @@ trash(
     assert.is(last.step, edit.id)
     assert.ok(last.sequence > sequence)
 
+    await assertConsistent(c)
     await a.stop()
     const { restored } = await c.buckets.trash.restore('b', edit.id)
     assert.equal([restored, await countOf(b), await c.buckets.trash.list()], [OBJECTS, OBJECTS + 1, []])

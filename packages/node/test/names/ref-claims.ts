@@ -9,6 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import type { RefRequest } from '../../src/api/refs.ts'
+import { assertConsistent } from '../support/fsck.ts'
 import { blocksOf, copiesIn, eventually, type Nodes, openNodes, sameBytes } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -249,6 +250,7 @@ retains(
     }
     await eventually(isCollected, 'the fork and the current block remain')
     for (const { cid, bytes } of forked) assert.ok(sameBytes(await net.at(0).get(cid), bytes))
+    await assertConsistent(net.at(1))
   })
 )
 

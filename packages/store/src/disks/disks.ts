@@ -296,6 +296,14 @@ export class Disks {
     return total()
   }
 
+  /** Removes deleted blocks from the files of all disks. A disk that refuses is reported by its state. */
+  async purge(): Promise<void> {
+    const { set } = this.#context
+    const purges = set.online().map((disk) => set.call(disk, (store) => store.purge()))
+    for (const purge of await Promise.allSettled(purges))
+      if (purge.status === 'rejected' && !(purge.reason instanceof DiskRefusal)) throw purge.reason
+  }
+
   async #close(): Promise<void> {
     const { set } = this.#context
     this.#isClosed = true

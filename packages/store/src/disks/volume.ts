@@ -28,6 +28,7 @@ export interface Volume extends Store {
   readonly identity: Readonly<Identity>
   readonly created: boolean
   releaseBallast(): Promise<void>
+  purge(): Promise<void>
   scrubStatus(): ScrubStatus
   scrubNow(options?: ScrubOptions): Promise<ScrubReport>
   /** The next run of slots, from `fromSlot`. */

@@ -6,7 +6,7 @@ import type { ScrubStatus } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
-import { type CompactContext, compactOne } from './compact.ts'
+import { type CompactContext, compactOne, purgeSegment, segmentsToPurge } from './compact.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
 import { type ScrubContext, type ScrubReport, scrubSegment } from './scrub.ts'
@@ -53,7 +53,7 @@ export class Background {
   #isScrubbing = false
   /** Monotonic: the interval must not depend on corrections of the wall clock. */
   #indexReadMs = performance.now()
-  /** Pending calls of `compactNow`. They suspend the rate limit. */
+  /** Pending calls of `compactNow` and `purge`. They suspend the rate limit. */
   #urgentCompactions = 0
 
   constructor(context: BackgroundContext) {
@@ -166,13 +166,32 @@ export class Background {
   }
 
   /** Compacts until no segment is worth it. */
-  async compactNow(): Promise<void> {
+  compactNow(): Promise<void> {
+    return this.#unthrottled(async (context) => {
+      while (await compactOne(context));
+    })
+  }
+
+  /** Compacts the segments that contain deleted blocks, as far as the disk has space for their live data. */
+  purge(): Promise<void> {
+    return this.#unthrottled(async (context) => {
+      const { writer, segments, limiter } = context
+      try {
+        for (const segment of segmentsToPurge(segments)) {
+          if (limiter.stopped || writer.readOnly || writer.stuck) return
+          await purgeSegment(context, segment)
+        }
+      } catch (cause) {
+        if (!CairnError.is(cause, 'FULL')) throw cause
+      }
+    })
+  }
+
+  async #unthrottled(work: (context: CompactContext) => Promise<void>): Promise<void> {
     this.#urgentCompactions++
     this.#compactLimiter.wake()
     try {
-      await this.#exclusive(async () => {
-        while (await compactOne({ ...this.#context, limiter: this.#compactLimiter }));
-      })
+      await this.#exclusive(() => work({ ...this.#context, limiter: this.#compactLimiter }))
     } finally {
       this.#urgentCompactions--
     }

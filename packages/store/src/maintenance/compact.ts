@@ -35,6 +35,10 @@ const DELETIONS_MAX = 1 / 32
  */
 const MOVE_BYTES_MAX = 8 * 1024 * 1024
 const MOVE_OPS_MAX = 1024
+/** Live bytes that a purge may always rewrite: about ten seconds of a spinning disk. */
+const PURGE_BYTES = 512 * 1024 * 1024
+/** Further bytes that it may rewrite per byte that it frees. */
+const PURGE_AMPLIFICATION = 9
 
 export interface CompactContext extends ScrubContext {
   freeSpace: FreeSpace
@@ -51,6 +55,31 @@ export async function compactOne(context: CompactContext): Promise<boolean> {
   if (!row.doomed && !(await evacuate(context, victim, scarce))) return false
   await dropSegment(context, victim)
   return true
+}
+
+/**
+ * The segments with deleted blocks, cheapest to free first. Their live bytes are limited, because a few
+ * deletions in each segment would otherwise rewrite the whole store.
+ */
+export function segmentsToPurge(segments: ReadonlyMap<number, SegmentRow>): number[] {
+  const candidates = [...segments]
+    .flatMap(([segment, { live, dead = 0 }]) => (dead > 0 ? [{ segment, live, dead }] : []))
+    .sort((a, b) => a.live / a.dead - b.live / b.dead)
+  let budget = PURGE_BYTES
+  const chosen: number[] = []
+  for (const { segment, live, dead } of candidates) {
+    budget += PURGE_AMPLIFICATION * dead - live
+    if (budget < 0) break
+    chosen.push(segment)
+  }
+  return chosen
+}
+
+/** Compacts a segment however live it is, and seals it first if it is active. */
+export async function purgeSegment(context: CompactContext, segment: number): Promise<void> {
+  if (segment === context.writer.segment) await context.writer.seal()
+  if (context.segments.get(segment)?.doomed || (await evacuate(context, segment, true)))
+    await dropSegment(context, segment)
 }
 
 /** Removes a segment that has no live data. */

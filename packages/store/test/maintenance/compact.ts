@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Op } from '../../src/blocks/operations.ts'
 import { Reader } from '../../src/blocks/reader.ts'
-import { type CompactContext, compactOne } from '../../src/maintenance/compact.ts'
+import { type CompactContext, compactOne, segmentsToPurge } from '../../src/maintenance/compact.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import {
@@ -83,6 +83,42 @@ compact('freeing a byte writes at most one while space is ample', () =>
     })
   )
 )
+
+compact('a purge rewrites every segment with a deleted block, also after a rebuild', () =>
+  inScratch(async (directory) => {
+    const entries = MANY.slice(0, 20)
+    const gone = [entries[0], entries[19]].map((one) => one?.key as BlockKey)
+    await withStore({ directory }, async (store) => {
+      await store.put(entries)
+      await store.delete(gone)
+    })
+    await withStore({ directory, rebuild: true }, async (store) => {
+      const before = await segmentNames(directory)
+      await store.purge()
+      const after = await segmentNames(directory)
+      assert.not.ok(after.some((name) => name === before[0] || name === before.at(-1)))
+      await store.purge()
+      assert.equal(await segmentNames(directory), after, 'a second purge finds nothing')
+    })
+    await withStore({ directory, rebuild: true }, async (store) => {
+      for (const { key, bytes } of entries)
+        assert.equal(await store.get(key), gone.includes(key) ? undefined : bytes)
+    })
+  })
+)
+
+compact('a purge of a few blocks in every segment does not rewrite the store', () => {
+  const MIB = 2 ** 20
+  const row = (dead: number) => ({
+    size: 256 * MIB,
+    live: 256 * MIB - dead,
+    dead,
+    sealed: true,
+    scrubbedAtMs: 0
+  })
+  const segments = new Map(Array.from({ length: 1_000 }, (_, i) => [i, row(i === 7 ? 26 * MIB : 1_000)]))
+  assert.equal(segmentsToPurge(segments), [7, 0, 1])
+})
 
 /** A sealed segment of twenty blocks, five of them live. */
 function withVictim(work: (context: CompactContext) => Promise<void>): Promise<void> {

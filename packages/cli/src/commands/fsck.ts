@@ -1,0 +1,66 @@
+/** `cairn fsck`: compares the blocks that names and pins reach with the claims on all nodes. */
+import type { FsckName, FsckProgress, FsckReport } from '@cairn/client'
+import type { Command } from 'commander'
+import { EXIT } from '../output/failure.ts'
+import { count, plural, safe, table } from '../output/format.ts'
+import { act, type Program, type Session } from '../session/session.ts'
+
+const PHASES: Record<FsckProgress['phase'], string> = {
+  walk: 'walking names',
+  scan: 'reading claims',
+  compare: 'comparing'
+}
+const EXITS: Record<FsckReport['verdict'], number> = {
+  consistent: EXIT.ok,
+  inconsistent: EXIT.integrity,
+  incomplete: EXIT.underReplicated
+}
+
+export function addFsck(root: Command, program: Program): void {
+  root
+    .command('fsck')
+    .summary('find missing blocks, and wrong or leaked claims')
+    .description(
+      'Walks every name and pin of a private network, and compares their blocks with the claims on all ' +
+        'nodes. Writes may continue meanwhile. Exits with 7 if a problem remains, and with 6 if the check ' +
+        'was incomplete, as when a node is offline.'
+    )
+    .option('--repair', 'claim unclaimed blocks, and end leaked claims')
+    .action(act(program, fsck))
+}
+
+async function fsck(session: Session, command: Command): Promise<number> {
+  const { out, signal } = session
+  const repair = command.opts<{ repair?: boolean }>().repair === true
+  const onProgress = ({ phase, blocks }: FsckProgress): void =>
+    out.live.show(() => `${PHASES[phase]}: ${plural(blocks, 'block')}`)
+  const report = await (await session.client()).fsck({ repair, signal, onProgress })
+  out.result(report, () => fsckText(report, repair))
+  return EXITS[report.verdict]
+}
+
+function fsckText(report: FsckReport, repair: boolean): string {
+  const { verdict, names, blocks, missing, unclaimed, leaked, repaired, pending, unverified } = report
+  const columns = ['NAME', '>MISSING', '>UNCLAIMED', '>LEAKED']
+  const unrepaired = unclaimed + leaked - repaired
+  const found = `${count(missing)} missing, ${count(unclaimed)} unclaimed, ${count(leaked)} leaked`
+  const clean = verdict === 'consistent' ? 'no problems found' : 'the check is INCOMPLETE'
+  const result = report.problems.length === 0 ? clean : found
+  const remedy = repair ? 'try again when all nodes are online' : 'run cairn fsck --repair'
+  return [
+    report.problems.length > 0 && table(columns, report.problems.map(rowOf)),
+    `${plural(names, 'name')} and ${plural(blocks, 'block')} checked: ${result}`,
+    repaired > 0 && `${plural(repaired, 'claim')} repaired`,
+    unrepaired > 0 && `${plural(unrepaired, 'claim')} not repaired: ${remedy}`,
+    missing > 0 && 'No node has the missing blocks. Store the data again, or run cairn recover --yes.',
+    pending > 0 && `${plural(pending, 'claim')} skipped: a write or a collection is in progress`,
+    ...report.obstacles.map((obstacle) => `incomplete: ${safe(obstacle)}`),
+    unverified > 0 && `${plural(unverified, 'difference')} not judged and not repaired`
+  ]
+    .filter((line) => line !== false)
+    .join('\n')
+}
+
+function rowOf({ name, missing, unclaimed, leaked }: FsckName): string[] {
+  return [name === undefined ? '(no name)' : safe(name), ...[missing, unclaimed, leaked].map((n) => count(n))]
+}

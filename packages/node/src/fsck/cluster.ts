@@ -1,0 +1,108 @@
+/** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
+import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
+import { type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
+import { callNodes, type QueryDeps } from '../shell/queries.ts'
+import type { StoredBlock } from './ledger.ts'
+import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, type RpcDeps, SCAN } from './rpc.ts'
+
+export type ClusterDeps = RpcDeps & QueryDeps & LostBlocksDeps
+
+/** Time that a node may spend reading its index for one response, ms. */
+const READ_MS = 30_000
+/** Attempts at a listing of names, whose timeout is short for a busy node. */
+const LISTINGS_MAX = 4
+
+export interface Cluster {
+  /** Why the check lacks some node's part, one sentence each. Includes nodes that have joined meanwhile. */
+  gaps(): string[]
+  /** The records of all names, including removed ones. */
+  listNames(): Promise<RefRecord[]>
+  scan(onBlocks: (blocks: StoredBlock[]) => Promise<void>): Promise<void>
+  lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
+  proofOf(key: BlockKey, claimant: string): Promise<Uint8Array | undefined>
+  /** Has all nodes finish their releases. Returns the claimants that are still in use. */
+  release(waitMs: number): Promise<Set<string>>
+}
+
+export function clusterOf(shell: ClusterDeps): Cluster {
+  const members = new Set([shell.id, ...(shell.claimer.shared ? otherNodes(shell).online : [])])
+  const answering = new Set(members)
+  const gaps = new Map<PeerId, string>()
+  const addGap = (peer: PeerId, why: string): void => {
+    if (!gaps.has(peer)) gaps.set(peer, `${shell.nameOf(peer)} ${why}`)
+  }
+  const toAll = <Q>(request: Q) => new Map([...answering].map((peer) => [peer, request]))
+  /** Sends each node its own request. */
+  const query = async <Q, R>(rpc: FsckQuery<Q, R>, requests: Map<PeerId, Q>, workMs = READ_MS) => {
+    const peers = [...requests.keys()].filter((peer) => peer !== shell.id)
+    const [{ answers, silent }, own] = await Promise.all([
+      callNodes(shell, { ...rpc, workMs }, peers, async (peer) => {
+        const answer = await shell.transport.ask(
+          peer,
+          rpc.subject,
+          encode(rpc.request, requests.get(peer) as Q)
+        )
+        return answer && decode(rpc.response, answer)
+      }),
+      requests.has(shell.id) ? rpc.serve(shell, requests.get(shell.id) as Q) : undefined
+    ])
+    for (const peer of peers.filter((one) => !answers.has(one))) {
+      addGap(peer, silent.includes(peer) ? 'did not answer' : 'runs an older release')
+      answering.delete(peer)
+    }
+    return own === undefined ? answers : answers.set(shell.id, own)
+  }
+  return {
+    gaps() {
+      const { online, offline } = otherNodes(shell)
+      for (const peer of offline) addGap(peer, 'is offline')
+      for (const peer of online) if (!members.has(peer)) addGap(peer, 'came online during the check')
+      return [...gaps.values()]
+    },
+    async listNames() {
+      for (let attempt = 1; ; attempt++) {
+        const { records, responders } = await shell.refs.records()
+        const silent = [...members].filter((peer) => !responders.includes(peer) && !gaps.has(peer))
+        if (silent.length > 0 && attempt < LISTINGS_MAX) continue
+        for (const peer of silent) addGap(peer, 'did not list its names')
+        return records
+      }
+    },
+    async scan(onBlocks) {
+      for (let cursors = toAll<Cursor>({ slot: 0, after: undefined }); cursors.size > 0; ) {
+        const pages = await query(SCAN, cursors)
+        cursors = new Map()
+        for (const [peer, { blocks, next }] of pages) {
+          await onBlocks(blocks)
+          if (next.slot < SLOTS) cursors.set(peer, next)
+        }
+      }
+    },
+    async lookUp(keys) {
+      const found = new Map<BlockKey, StoredBlock>()
+      for (let wanted = toAll([...keys]); wanted.size > 0; ) {
+        const rest = new Map<PeerId, BlockKey[]>()
+        for (const [peer, blocks] of await query(LOOK_UP, wanted)) {
+          for (const { key, held, claims } of blocks) {
+            const known = found.get(key) ?? { held, claims: [] }
+            found.set(key, { key, held: held || known.held, claims: mergeClaims(known.claims, claims) })
+          }
+          const unanswered = wanted.get(peer)?.slice(blocks.length) ?? []
+          if (unanswered.length > 0) rest.set(peer, unanswered)
+        }
+        wanted = rest
+      }
+      return found
+    },
+    async proofOf(key, claimant) {
+      const answers = await query(PROOF, toAll({ key, claimant }))
+      return [...answers.values()].find(({ proof }) => proof !== undefined)?.proof
+    },
+    async release(waitMs) {
+      await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: false }), waitMs / 2)
+      const answers = await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: true }), waitMs / 2)
+      for (const [peer, { pending }] of answers) if (!pending) addGap(peer, 'did not finish its collection')
+      return new Set([...answers.values()].flatMap(({ pending = [] }) => pending))
+    }
+  }
+}

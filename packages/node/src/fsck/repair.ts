@@ -1,0 +1,83 @@
+/** Repairs of the check: claims for reachable blocks, and tombstones for leaked claims. */
+import { cidOfKey } from '@cairn/blocks'
+import {
+  adoptedUploads,
+  type BlockKey,
+  CairnError,
+  changeOfClaim,
+  claimSequence,
+  claimsAnew,
+  PIN_CLAIM_KEYS,
+  type Register,
+  readClaim,
+  UPLOAD_TOMBSTONE_SEQUENCE
+} from '@cairn/core'
+import { recordView } from '../names/ref-views.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Cluster } from './cluster.ts'
+import type { CheckedName } from './names.ts'
+
+export type RepairDeps = Pick<
+  Shell,
+  'network' | 'crypto' | 'claimer' | 'uploads' | 'reads' | 'refs' | 'nameOf'
+>
+
+/**
+ * Claims blocks for a name. A claim must outrank the name's tombstone on the block, which wins a tie.
+ * @returns true if that has claimed all blocks of the name
+ */
+export async function restoreClaims(
+  shell: RepairDeps,
+  { record }: CheckedName,
+  blocks: readonly { key: BlockKey; tombstone: Register | undefined }[]
+): Promise<boolean> {
+  const { claimer, uploads, reads, refs } = shell
+  if (adoptedUploads(record, claimer.id).uploads.length > 0) {
+    // An upload's claim cannot follow its tombstone, so the pin gets claims of its own.
+    const view = recordView(shell, record)
+    const others = Object.entries(view.metadata).filter(([key]) => !PIN_CLAIM_KEYS.includes(key))
+    const metadata = { ...Object.fromEntries(others), ...claimsAnew(view) }
+    await refs.set(record.name, { root: 'same', metadata, ifSequence: record.sequence }, claimer)
+    await refs.tidyPast(record)
+    return true
+  }
+  const { id, replicas } = record
+  const sequence = Math.max(claimSequence(record), ...blocks.map((one) => (one.tombstone?.sequence ?? 0) + 1))
+  const claim = { kind: 'ref', id, sequence, live: true, by: claimer } as const
+  const options = { replicas, ack: 'quorum', claim } as const
+  const cids = blocks.map(({ key }) => ({ cid: cidOfKey(key, 'raw') }))
+  const { absent } = await uploads.put(id.slice(0, 32), cids, options)
+  for (const cid of absent)
+    await uploads.put(id.slice(0, 32), [{ cid, bytes: await reads.get(cid) }], options)
+  return false
+}
+
+/** Ends the leaked claims of one claimant. */
+export async function endClaims(
+  shell: RepairDeps,
+  cluster: Cluster,
+  name: CheckedName | undefined,
+  blocks: readonly [Leak, ...Leak[]]
+): Promise<void> {
+  const { network, crypto, claimer, uploads } = shell
+  const [{ key, claim: leaked }] = blocks
+  const proof = await cluster.proofOf(key, leaked.claimant)
+  const verified = proof && readClaim(proof, { network: network.id, key }, crypto)
+  const change = verified?.claimant === leaked.claimant ? changeOfClaim(verified.proof) : undefined
+  if (change?.owner !== claimer.id) {
+    throw new CairnError(
+      'FORBIDDEN',
+      `a claim on ${cidOfKey(key, 'raw')} was not signed with the network's key`
+    )
+  }
+  const { kind, id, replicas } = change
+  const sequence = kind === 'ref' && name !== undefined ? name.sequence : UPLOAD_TOMBSTONE_SEQUENCE
+  const claim = { kind, id, sequence, live: false, by: claimer }
+  const keys = blocks.map((one) => one.key)
+  await uploads.claim(id.slice(0, 32), keys, { replicas, ack: 'quorum', claim })
+}
+
+interface Leak {
+  key: BlockKey
+  claim: Register
+}

@@ -1,0 +1,70 @@
+/** The result of a check, accumulated finding by finding in bounded memory. */
+import { cidOfKey, type FsckName, type FsckProblem, type FsckReport } from '@cairn/blocks'
+import { type BlockKey, counted, fromRefName, type RefRecord } from '@cairn/core'
+import type { CheckedName } from './names.ts'
+
+/** Limits on the rows of a report, the example blocks per row, and the distinct failures of repairs. */
+const ROWS_MAX = 100
+const EXAMPLES_MAX = 5
+const FAILURES_MAX = 10
+
+export interface Tally {
+  add(problem: FsckProblem, name: CheckedName | undefined, key: BlockKey): void
+  addFailure(message: string): void
+  readonly counts: Pick<FsckReport, 'blocks' | 'pending' | 'unverified' | 'repaired' | FsckProblem>
+  report(names: readonly CheckedName[], gaps: readonly string[]): FsckReport
+}
+
+/** A pin's label, or else the name. */
+function titleOf({ name, metadata }: RefRecord): string {
+  return metadata.find(({ key }) => key === 'title')?.value ?? fromRefName(name)
+}
+
+/** Why the retained blocks are not all known, so that no claim may be called leaked. */
+export function nameGaps(names: readonly CheckedName[]): string[] {
+  const describe = (what: string, some: readonly CheckedName[]): string[] => {
+    if (some[0] === undefined) return []
+    const others = some.length > 1 ? ` and ${counted(some.length - 1, 'other name')}` : ''
+    return [`${what} ${titleOf(some[0].record)}${others}`]
+  }
+  const withoutQuorum = names.filter(({ state }) => state === 'no-quorum')
+  const unreadable = names.filter(({ isUnreadable }) => isUnreadable)
+  return [
+    ...describe('no quorum for', withoutQuorum),
+    ...describe('could not read the whole tree of', unreadable)
+  ]
+}
+
+export function createTally(): Tally {
+  const counts = { blocks: 0, missing: 0, unclaimed: 0, leaked: 0, repaired: 0, pending: 0, unverified: 0 }
+  const rows = new Map<CheckedName | undefined, FsckName>()
+  const failures = new Set<string>()
+  return {
+    counts,
+    add(problem, name, key) {
+      counts[problem]++
+      if (!rows.has(name) && rows.size < ROWS_MAX) {
+        const title = name && { owner: name.record.owner, name: titleOf(name.record) }
+        rows.set(name, { ...title, missing: 0, unclaimed: 0, leaked: 0, examples: [] })
+      }
+      const row = rows.get(name)
+      if (row === undefined) return
+      if (row[problem]++ < EXAMPLES_MAX) row.examples.push({ problem, cid: cidOfKey(key, 'raw') })
+    },
+    addFailure(message) {
+      if (failures.size < FAILURES_MAX) failures.add(`a repair failed: ${message}`)
+    },
+    report(names, gaps) {
+      const obstacles = [...gaps, ...failures]
+      const isInconsistent = counts.missing + counts.unclaimed + counts.leaked > counts.repaired
+      return {
+        verdict: isInconsistent ? 'inconsistent' : obstacles.length > 0 ? 'incomplete' : 'consistent',
+        names: names.filter(({ record }) => record.root !== undefined).length,
+        changed: names.filter(({ state }) => state === 'changed').length,
+        ...counts,
+        problems: [...rows.values()],
+        obstacles
+      }
+    }
+  }
+}

@@ -1,0 +1,34 @@
+/** The nodes as `cairn peers` shows them. */
+import { seatIn, stateAgeMs, withoutFeatures } from '@cairn/core'
+import type { PeerInfo } from '../api/node.ts'
+import { auditOf } from '../blocks/audits.ts'
+import type { Shell } from '../shell/shell.ts'
+import { listedNodes } from './forget.ts'
+
+type PeerListDeps = Parameters<typeof auditOf>[0] &
+  Parameters<typeof listedNodes>[0] &
+  Pick<Shell, 'id' | 'core' | 'transport' | 'roundTrips'>
+
+export function peersOf(shell: PeerListDeps): PeerInfo[] {
+  const { id, core, transport, roundTrips } = shell
+  const connected = new Set(transport.connectedPeers())
+  return listedNodes(shell).map(({ signature: _, ...member }) => {
+    const self = member.id === id
+    const rttMs = self ? 0 : (roundTrips.lastMs(member.id) ?? transport.rttMs(member.id))
+    const audit = auditOf(shell, member.id)
+    const isGone = member.state !== 'alive' && member.state !== 'leaving'
+    const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
+    // clients fetch blocks from this URL, so an untrusted peer could direct them into the local network
+    if (!self && transport.hasUntrustedPeers()) member.http = undefined
+    return {
+      ...member,
+      version: withoutFeatures(member.version),
+      rttMs,
+      connected: self || connected.has(member.id),
+      self,
+      goneMs,
+      audit,
+      seat: seatIn(core.holders, member.id)
+    }
+  })
+}
