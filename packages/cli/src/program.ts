@@ -8,7 +8,7 @@ import { operand } from './output/format.ts'
 import { collect, parseDuration } from './session/parse.ts'
 import type { Program } from './session/session.ts'
 
-const FOOT = `
+const HELP_FOOTER = `
 Exit codes:
 ${Object.entries(EXIT_MEANINGS)
   .map(([code, meaning]) => `${code.padStart(5)}  ${meaning}`)
@@ -152,7 +152,7 @@ function globalProgram(): Command {
     .helpOption('-h, --help', 'show help')
     .helpCommand('help [COMMAND]', 'show help for a command')
     .configureHelp({ showGlobalOptions: true, subcommandTerm, commandDescription, optionDescription })
-    .addHelpText('after', FOOT)
+    .addHelpText('after', HELP_FOOTER)
     .exitOverride()
     .configureOutput({ writeErr: () => {} }) // main prints these in the common format
 }

@@ -13,7 +13,7 @@ import { stableNode } from '../local/stable-node.ts'
 import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { ifThere } from '../session/text-file.ts'
+import { ifExists } from '../session/text-file.ts'
 import { stopNode } from './stop.ts'
 
 /** Timeout for each call to the init system, ms. */
@@ -85,7 +85,7 @@ async function install(session: Session, command: Command): Promise<void> {
       hint: `configure your init system to run: ${boot.command.join(' ')}`
     })
   }
-  const earlier = await ifThere(readFile(boot.path))
+  const earlier = await ifExists(readFile(boot.path))
   if (earlier !== undefined && !boot.isSameHome(earlier.toString(boot.encoding))) {
     throw new CairnError('BAD_REQUEST', `${boot.path} belongs to a node with another data directory`, {
       hint: 'choose another service name: cairn service install --as NAME'

@@ -30,8 +30,8 @@ export interface Pruning {
 export async function prune(session: Session, pruning: Pruning): Promise<void> {
   const { out } = session
   const { name, states, retention, allowShrink } = pruning
-  const doubt = dateDoubt(pruning, Date.now())
-  if (doubt !== undefined) return out.warn(`no old states were removed: ${doubt}`)
+  const dateProblem = implausibleDate(pruning, Date.now())
+  if (dateProblem !== undefined) return out.warn(`no old states were removed: ${dateProblem}`)
   const larger = allowShrink ? undefined : shrunkFrom(states)
   if (larger !== undefined) out.warn(shrunkText(states[0]?.bytes ?? 0, larger))
   if (retention === undefined) {
@@ -49,7 +49,7 @@ export async function prune(session: Session, pruning: Pruning): Promise<void> {
   }
 }
 
-function dateDoubt({ name, states, added, receipts }: Pruning, nowMs: number): string | undefined {
+function implausibleDate({ name, states, added, receipts }: Pruning, nowMs: number): string | undefined {
   const clocks = receipts.map(({ timeMs }) => timeMs).sort((a, b) => a - b)
   const aheadMs = nowMs - (clocks[clocks.length >> 1] ?? nowMs)
   if (aheadMs > AHEAD_OF_NODES_MAX_MS) {

@@ -23,12 +23,12 @@ export function addCid(root: Command, program: Program): void {
 
 async function cid({ out, signal }: Session, path: string, command: Command): Promise<void> {
   const { hash, ...flags } = command.opts<CidFlags>()
-  const taken = selectFiles({ ...flags, strict: true })
+  const selection = selectFiles({ ...flags, strict: true })
   const options = hash === undefined ? {} : { hash }
   const blocks =
     path === '-'
       ? fileBlocks(out.streams.stdin, options)
-      : treeBlocks(walkPath(path, { ...taken.how, atOnce: true }), options)
+      : treeBlocks(walkPath(path, { ...selection.how, atOnce: true }), options)
   let count = 0
   let next = await blocks.next()
   while (!next.done) {

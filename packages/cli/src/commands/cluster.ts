@@ -85,15 +85,15 @@ async function start(session: Session, count: string, command: Command): Promise
   const serving = sharedServing(servingFlagsOf(command))
   servingPlan(serving) // refuses half a certificate before any node starts
   const options = { ...clusterOptions(session, command), serving, ...omitUndefined({ port, s3, s3Port }) }
-  const back = await during(out.live, 'starting nodes', () => returnNodes(options))
-  if (back !== undefined) {
-    const value = { event: 'ready', home, nodes: back.map(withoutToken) }
-    out.result(value, () => tableOf(back))
+  const restarted = await during(out.live, 'starting nodes', () => returnNodes(options))
+  if (restarted !== undefined) {
+    const value = { event: 'ready', home, nodes: restarted.map(withoutToken) }
+    out.result(value, () => tableOf(restarted))
     return EXIT.ok
   }
   const startedMs = performance.now()
   let ready = 0
-  let troubles = 0
+  let failures = 0
   const nodes = await startCluster(n, {
     ...options,
     ...omitUndefined({ whilePid: detach === true ? undefined : process.pid }),
@@ -101,14 +101,14 @@ async function start(session: Session, count: string, command: Command): Promise
       ready++
       out.live.show(() => `starting ${ready}/${n} nodes`)
     },
-    onMet: (alive) => out.live.show(() => `${alive}/${ready} nodes connected`),
-    onTrouble: ({ message, hint }) => {
-      troubles++
+    onConverging: (alive) => out.live.show(() => `${alive}/${ready} nodes connected`),
+    onFailure: ({ message, hint }) => {
+      failures++
       out.warn(hint === undefined ? message : `${message}\n  ${hint}`)
     }
   })
   await reportStart(session, nodes, { tookMs: performance.now() - startedMs, detached: detach === true })
-  const exit = troubles === 0 ? EXIT.ok : EXIT.failure
+  const exit = failures === 0 ? EXIT.ok : EXIT.failure
   if (detach === true) return exit
   await untilStopped(home, signal)
   out.info('stopping the cluster')
@@ -130,25 +130,31 @@ function clusterOptions(session: Session, command: Command): ClusterOptions {
 /** Waits for Ctrl-C, or until another command has stopped every node. */
 async function untilStopped(home: string, signal: AbortSignal): Promise<void> {
   while (!signal.aborted) {
-    const over = await until(
+    const hasFinished = await until(
       async () => (signal.aborted || (await runningNodes(home)).length === 0 ? true : undefined),
       { limitMs: 1_000 }
     )
-    if (over === true) return
+    if (hasFinished === true) return
   }
 }
 
 async function reportStart(
   { out, home }: Session,
   nodes: readonly ClusterNode[],
-  { tookMs, detached }: { tookMs: number; detached: boolean }
+  { tookMs: elapsedMs, detached }: { tookMs: number; detached: boolean }
 ): Promise<void> {
   const { network } = await (await clientOf(targetsOf(nodes))).node()
-  const value = { event: 'ready', home, network, tookMs: Math.round(tookMs), nodes: nodes.map(withoutToken) }
+  const value = {
+    event: 'ready',
+    home,
+    network,
+    tookMs: Math.round(elapsedMs),
+    nodes: nodes.map(withoutToken)
+  }
   out.result(value, () => tableOf(nodes))
   const ready = `${plural(nodes.length, 'node')}, replication ${network.replicas}, data in ${home}/cluster`
   const stop = detached ? 'cairn cluster stop' : 'Ctrl-C, or cairn cluster stop'
-  out.info(`${out.prose('green', '✓')} ${ready}    ready in ${duration(tookMs)}`)
+  out.info(`${out.prose('green', '✓')} ${ready}    ready in ${duration(elapsedMs)}`)
   out.info(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
   for (const { k, tls } of nodes) if (tls) out.info(`  n${k} SHA-256 ${tls.fingerprint}`)
   if (nodes[0]?.s3 !== undefined) out.info('  S3 credentials: cairn s3 keys')

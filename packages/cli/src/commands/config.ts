@@ -11,7 +11,7 @@ import { readServing } from '../session/serving.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { keyOf, SETTINGS_FILE, type Settings } from '../session/settings.ts'
 import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/settings-table.ts'
-import { ifThere, readText } from '../session/text-file.ts'
+import { ifExists, readText } from '../session/text-file.ts'
 
 export function addConfig(root: Command, program: Program): void {
   const config = root.command('config').summary('manage settings: init, show').helpCommand(false)
@@ -41,15 +41,15 @@ type Source = 'environment' | 'cairn.toml' | 'an earlier start' | 'default'
 
 async function show({ home, out }: Session): Promise<void> {
   // The session has already validated this file.
-  const written = parse((await ifThere(readText(join(home, SETTINGS_FILE)))) ?? '')
-  const kept = await keptIn(home)
+  const written = parse((await ifExists(readText(join(home, SETTINGS_FILE)))) ?? '')
+  const remembered = await rememberedSettings(home)
   const rows = Object.entries(SETTINGS).map(([field, { without }]) => {
     const key = keyOf(field)
     const variable = BY_VARIABLE.test(key) ? variableOf(key) : undefined
     const sources: [Source, unknown][] = [
       ['environment', variable === undefined ? undefined : process.env[variable]],
       ['cairn.toml', written[key]],
-      ['an earlier start', kept[field as keyof Settings]]
+      ['an earlier start', remembered[field as keyof Settings]]
     ]
     // An existing network keeps its replication factor, whatever the settings say.
     if (field === 'replicas') sources.reverse()
@@ -85,7 +85,7 @@ interface Layout {
 }
 
 /** Settings that the node saved at an earlier start, so that a restart needs no arguments. */
-async function keptIn(home: string): Promise<{ [Key in keyof Settings]?: unknown }> {
+async function rememberedSettings(home: string): Promise<{ [Key in keyof Settings]?: unknown }> {
   const [node, network, layout] = await Promise.all(
     ['node.json', 'network.json', 'disks.json'].map((name) => recordIn(join(home, name)))
   )
@@ -103,5 +103,5 @@ async function keptIn(home: string): Promise<{ [Key in keyof Settings]?: unknown
 }
 
 async function recordIn(path: string): Promise<object> {
-  return JSON.parse((await ifThere(readFile(path, 'utf8'))) ?? '{}') as object
+  return JSON.parse((await ifExists(readFile(path, 'utf8'))) ?? '{}') as object
 }

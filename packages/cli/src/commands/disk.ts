@@ -76,8 +76,8 @@ async function drain(session: Session, text: string, command: Command): Promise<
   const { out, signal } = session
   const { wait: waits, force } = command.opts<{ wait: boolean; force?: boolean }>()
   const client = await session.firstClient()
-  const begun = await client.disks.drain(fullPath(withHome(text)), { force, signal })
-  const disk = waits ? await untilDrained(session, client, begun) : begun
+  const initial = await client.disks.drain(fullPath(withHome(text)), { force, signal })
+  const disk = waits ? await untilDrained(session, client, initial) : initial
   const outcome =
     disk.state !== 'drained'
       ? 'is being drained; keep it attached until cairn disk ls shows it as drained'
@@ -90,20 +90,20 @@ async function drain(session: Session, text: string, command: Command): Promise<
 async function untilDrained(
   { out, signal }: Session,
   client: Client,
-  begun: DiskStatus
+  initial: DiskStatus
 ): Promise<DiskStatus> {
-  for (let disk = begun; ; ) {
+  for (let disk = initial; ; ) {
     const { path, state, blocks, moving, problem } = disk
     if (state === 'drained') return disk
-    const isUnderWay = state === 'draining' || state === 'read-only'
-    if (!isUnderWay || (problem !== undefined && !moving)) {
+    const isInProgress = state === 'draining' || state === 'read-only'
+    if (!isInProgress || (problem !== undefined && !moving)) {
       const code = state === 'draining' ? 'FULL' : problem === undefined ? 'BAD_REQUEST' : 'DISK_FAILED'
       throw new CairnError(code, `${path} is not drained: ${problem ?? 'the drain was cancelled'}`, {
         hint: 'cairn disk ls shows all disks'
       })
     }
     out.live.show(
-      () => `draining ${bar(begun.blocks - blocks, begun.blocks)} ${plural(blocks, 'block')} left`
+      () => `draining ${bar(initial.blocks - blocks, initial.blocks)} ${plural(blocks, 'block')} left`
     )
     await wait(POLL_MS, undefined, { signal }).catch(() => signal.throwIfAborted())
     const all = (await client.disks.list({ signal })).filter((one) => one.path === path)

@@ -8,7 +8,7 @@ const SKEW_MS = 30_000
 /** The lowest sufficient limit on open files. The HTTP API alone accepts 2,000 connections. */
 const OPEN_FILES_MIN = 4_096
 /** Share of the open-file limit, or of a disk's capacity, from which it counts as nearly used up. */
-const NEARLY = 0.9
+const NEARLY_FULL = 0.9
 
 export interface Check {
   check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'data'
@@ -60,31 +60,31 @@ function dnsCheck(name: string): Check {
 function clockChecks({ clocks = [], isPublic }: Outlook): Check[] {
   const found = (ok: boolean, message: string): Check => ({ check: 'clock', ok, message })
   // A slow answer is no evidence of skew.
-  const apart = clocks.filter(({ aheadMs, errorMs }) => Math.abs(aheadMs) - errorMs >= SKEW_MS)
+  const skewed = clocks.filter(({ aheadMs, errorMs }) => Math.abs(aheadMs) - errorMs >= SKEW_MS)
   const fix = 'turn on time synchronisation (NTP)'
   for (const sign of [1, -1]) {
-    const offsets = apart.map(({ aheadMs }) => sign * aheadMs).filter((ms) => ms > 0)
+    const offsets = skewed.map(({ aheadMs }) => sign * aheadMs).filter((ms) => ms > 0)
     if (offsets.length < 2 || 2 * offsets.length <= clocks.length) continue
     const by = offsetText(-sign * Math.min(...offsets))
     return [found(false, `this node's clock is ${by} those of ${plural(offsets.length, 'node')}: ${fix}`)]
   }
   // In a public network, the operator cannot correct other nodes.
-  if (apart.length > 0 && !isPublic) {
-    return apart.map(({ name, aheadMs }) =>
+  if (skewed.length > 0 && !isPublic) {
+    return skewed.map(({ name, aheadMs }) =>
       found(false, `the clock of ${name} is ${offsetText(aheadMs)} this node's: ${fix} on both`)
     )
   }
-  const agreeing = clocks.filter((clock) => !apart.includes(clock))
+  const agreeing = clocks.filter((clock) => !skewed.includes(clock))
   if (agreeing.length === 0) return []
-  const mostMs = Math.max(...agreeing.map(({ aheadMs, errorMs }) => Math.abs(aheadMs) + errorMs))
-  return [found(true, `the clock is within ${duration(mostMs)} of ${plural(agreeing.length, 'node')}`)]
+  const maxSkewMs = Math.max(...agreeing.map(({ aheadMs, errorMs }) => Math.abs(aheadMs) + errorMs))
+  return [found(true, `the clock is within ${duration(maxSkewMs)} of ${plural(agreeing.length, 'node')}`)]
 }
 
 const offsetText = (aheadMs: number) =>
   `${duration(Math.abs(aheadMs))} ${aheadMs > 0 ? 'ahead of' : 'behind'}`
 
 function openFilesCheck({ limit, used }: NonNullable<Outlook['openFiles']>): Check {
-  const ok = limit >= OPEN_FILES_MIN && used < NEARLY * limit
+  const ok = limit >= OPEN_FILES_MIN && used < NEARLY_FULL * limit
   const wanted = Math.max(65_536, 2 * limit)
   const fix = `: raise the limit (ulimit -n ${wanted}, or LimitNOFILE in systemd) and restart the node`
   const message = `${count(used)} files are open, and the limit is ${count(limit)}${ok ? '' : fix}`
@@ -97,6 +97,6 @@ function diskCheck({ path, state, problem, diskBytes, capacity }: DiskStatus): C
   if (state === 'draining' || state === 'drained') return found(true, `disk ${path} is ${state}`)
   if (state !== 'ok') return found(false, `disk ${path} is ${state}: see cairn status`)
   const usage = `disk ${path} uses ${size(diskBytes)} of ${size(capacity)}`
-  if (diskBytes < NEARLY * capacity) return found(true, usage)
+  if (diskBytes < NEARLY_FULL * capacity) return found(true, usage)
   return found(false, `${usage}: add a disk or a node, or raise the capacity`)
 }

@@ -103,10 +103,10 @@ export function remainingText({ nodes }: Revocation): string {
 }
 
 export function warnOfUnconfirmed({ out }: Session, { nodes }: Revocation, trusted: string): void {
-  const late = nodes.filter(({ confirmed }) => !confirmed)
-  if (late.length === 0) return
+  const unconfirmed = nodes.filter(({ confirmed }) => !confirmed)
+  if (unconfirmed.length === 0) return
   out.warn(
-    `not confirmed by ${namesOf(late)}. Such a node accepts ${trusted} until it connects to a node ` +
+    `not confirmed by ${namesOf(unconfirmed)}. Such a node accepts ${trusted} until it connects to a node ` +
       'that has the new secret, which it does by itself.\n' +
       '  Bring it back where it reaches those nodes first.\n' +
       '  If a node has joined through it and is not listed above, restart that one with a new invite.'

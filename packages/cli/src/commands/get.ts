@@ -95,10 +95,10 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
     onUnreadable: unreadable.add
   })
   await metadata.finish(out).finally(() => unreadable.check(target, written.files))
-  const tookMs = performance.now() - startedMs
+  const elapsedMs = performance.now() - startedMs
   const checked = check === true ? await checkFiles(session, client, { what, target }) : undefined
   const { files, directories, symlinks, bytes, kept } = written
-  const value = { cid, path: target, ...written, ...checked, tookMs: Math.round(tookMs) }
+  const value = { cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
   out.result(value, () => {
     const parts = [size(bytes), plural(files, 'file')]
     if (directories > 0) parts.push(plural(directories, 'directory', 'directories'))
@@ -107,7 +107,7 @@ async function toDisk(session: Session, text: string, flags: GetFlags): Promise<
   })
   const fetched = bytes - kept
   const before = kept === 0 ? [] : [`${size(kept)} already present and correct`]
-  const speed = `${size(fetched)} verified in ${duration(tookMs)}, ${rate((1_000 * fetched) / tookMs)}`
+  const speed = `${size(fetched)} verified in ${duration(elapsedMs)}, ${rate((1_000 * fetched) / elapsedMs)}`
   out.info(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
 }
 

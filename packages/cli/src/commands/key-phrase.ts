@@ -47,7 +47,7 @@ async function showPhrase(session: Session): Promise<void> {
   out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => lines.join('\n'))
   out.info('Write these words down in order. Anyone who has them can read your encrypted data.')
   await depositKey(session)
-  const others = await keysBeside(home, secret)
+  const others = await foreignKeys(home, secret)
   if (others.length > 0) {
     out.warn(
       `the phrase does not restore these keys: ${others.join(', ')}\n  Save them with cairn key export.`
@@ -56,7 +56,7 @@ async function showPhrase(session: Session): Promise<void> {
 }
 
 /** Signing keys that are not derived from the encryption key: imported, or created before it. */
-async function keysBeside(home: string, secret: Uint8Array): Promise<string[]> {
+async function foreignKeys(home: string, secret: Uint8Array): Promise<string[]> {
   const { seedOf } = await import('@cairn/client')
   const names = await keyNames(home)
   const isOther = await Promise.all(

@@ -17,7 +17,7 @@ export function addLent(root: Command, program: Program): void {
 async function showEgress({ out, signal, ...session }: Session): Promise<void> {
   const usage = await (await session.firstClient()).lending({ signal })
   const { diskBytes, capacity, sentInHour, sentInDay, hourBytes, dayBytes } = usage
-  const of = (most: number | undefined) => (most === undefined ? '' : ` of ${size(most)}`)
+  const of = (limit: number | undefined) => (limit === undefined ? '' : ` of ${size(limit)}`)
   out.result(usage, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,

@@ -5,7 +5,7 @@ import { duration, fitted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
 /** One row. With `--json` it is merged with the other fields of the name or pin. */
-interface Kept {
+interface RootRow {
   kind: 'name' | 'pin'
   name: string | undefined
   root: Pin['root']
@@ -19,19 +19,19 @@ interface Kept {
 const SIZES_AT_ONCE = 16
 const SIZE_MS = 3_000
 
-export async function listKept({ out, signal, ...session }: Session): Promise<void> {
+export async function listRoots({ out, signal, ...session }: Session): Promise<void> {
   const client = await session.client()
-  const kept: Kept[] = []
-  const report = (one: Kept, all: object): void => {
+  const rootRows: RootRow[] = []
+  const report = (one: RootRow, all: object): void => {
     // JSON lines are streamed; a table needs all rows to compute its widths.
     if (out.json) out.result({ ...all, ...one }, () => '')
-    else kept.push(one)
+    else rootRows.push(one)
   }
   const owners = await client.refs.owners(signal)
   const refs = (await client.refs.list({ all: true, signal })).filter(
     ({ root, name }) => root !== undefined && !isTrashName(name)
   )
-  const isResolved = meaning(refs, owners)
+  const isResolved = resolvesByName(refs, owners)
   const shared = (await client.node()).network.owner
   const sizes = await bucketSizes(
     client,
@@ -54,8 +54,8 @@ export async function listKept({ out, signal, ...session }: Session): Promise<vo
   }
   for await (const pin of client.pins.list({ signal })) report({ kind: 'pin', ...pin, name: pin.name }, pin)
   if (out.json) return
-  out.result({}, () => keptText(kept, out.columns))
-  if (kept.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
+  out.result({}, () => rootsText(rootRows, out.columns))
+  if (rootRows.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
   else if ((await client.status()).verdict !== 'healthy') {
     out.info('COPIES is the target; some copies are missing now. See cairn status.')
   }
@@ -74,16 +74,16 @@ async function bucketSizes(
   const sizes = new Map<Ref, number>()
   const measure = async (): Promise<void> => {
     for (let ref = waiting.pop(); ref !== undefined; ref = waiting.pop()) {
-      const late = AbortSignal.timeout(SIZE_MS)
+      const timeout = AbortSignal.timeout(SIZE_MS)
       try {
         sizes.set(
           ref,
-          (await client.bucket(ref.name).usage({ signal: AbortSignal.any([signal, late]) })).bytes
+          (await client.bucket(ref.name).usage({ signal: AbortSignal.any([signal, timeout]) })).bytes
         )
       } catch (error) {
         // The list must work without a quorum, without the bucket's key, and with an older node.
-        if (signal.aborted || !(late.aborted || CairnError.is(error))) throw error
-        if (late.aborted) return
+        if (signal.aborted || !(timeout.aborted || CairnError.is(error))) throw error
+        if (timeout.aborted) return
       }
     }
   }
@@ -92,20 +92,20 @@ async function bucketSizes(
 }
 
 /** Returns a test for whether the bare name, without an owner, resolves to a given ref. */
-function meaning(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) => boolean {
-  const having = Map.groupBy(refs, ({ name }) => name)
+function resolvesByName(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) => boolean {
+  const byName = Map.groupBy(refs, ({ name }) => name)
   return ({ owner, name }) => {
-    const all = (having.get(name) ?? []).map((ref) => ref.owner)
+    const all = (byName.get(name) ?? []).map((ref) => ref.owner)
     const first = owners.find((one) => all.some((other) => other === one))
     return first === undefined ? all.length === 1 : first === owner
   }
 }
 
-const isSame = ({ root }: Kept, _: number, [first]: readonly Kept[]): boolean =>
+const isSame = ({ root }: RootRow, _: number, [first]: readonly RootRow[]): boolean =>
   `${root}` === `${first?.root}`
 
-export function keptText(kept: readonly Kept[], terminalWidth: number | undefined): string {
-  const sorted = kept
+export function rootsText(rootRows: readonly RootRow[], terminalWidth: number | undefined): string {
+  const sorted = rootRows
     .filter(({ name }) => name !== KEYS_BUCKET)
     .sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''))
   const called = Map.groupBy(sorted, ({ name = '' }) => name.replace(/\/$/, ''))

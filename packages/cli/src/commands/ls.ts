@@ -6,7 +6,7 @@ import { safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { blocksOf, cidText, find } from '../trees/dag.ts'
-import { listKept } from './ls-roots.ts'
+import { listRoots } from './ls-roots.ts'
 
 export function addLs(root: Command, program: Program): void {
   root
@@ -30,7 +30,7 @@ interface Line {
 }
 
 async function ls(session: Session, text: string | undefined): Promise<void> {
-  if (text === undefined) return listKept(session)
+  if (text === undefined) return listRoots(session)
   const { out, signal } = session
   const { client, what } = await resolveSource(session, text)
   const getBlock = blocksOf(client, signal, what)

@@ -72,15 +72,15 @@ async function promote(fullSession: Session, ref: string, command: Command): Pro
   }
   if (to !== undefined) return promoteToNewNetwork(fullSession, { ref, name, home: resolve(to), capacity })
   const { mirrors } = await session.client()
-  const made = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
-  out.result({ ref: made.ref, from: made.from }, () => refLine(made.ref))
-  const { owner, name: old, sequence, behind } = made.from
-  out.info(`promoted, owned by ${made.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
+  const promoted = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
+  out.result({ ref: promoted.ref, from: promoted.from }, () => refLine(promoted.ref))
+  const { owner, name: old, sequence, behind } = promoted.from
+  out.info(`promoted, owned by ${promoted.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
   for (const line of lagText(behind)) out.info(line)
-  out.info(`to let other nodes vote on it again: cairn ref share ${operand(made.ref.name)}`)
-  if (BUCKET_CREATED in made.ref.metadata) {
+  out.info(`to let other nodes vote on it again: cairn ref share ${operand(promoted.ref.name)}`)
+  if (BUCKET_CREATED in promoted.ref.metadata) {
     out.info("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
-    out.info(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${made.ref.root}`)
+    out.info(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${promoted.ref.root}`)
   }
 }
 
@@ -97,14 +97,13 @@ async function promoteToNewNetwork(
   const mirror = await from.mirrors.get(ref, { signal })
   const onProgress = (bytes: number): void => out.live.show(() => `copying: ${size(bytes)}`)
   const options = { home, name: name ?? mirror.name, ...omitUndefined({ capacity }) }
-  const made = await splitOff({ from, mirror, ...options, signal, onProgress })
+  const split = await splitOff({ from, mirror, ...options, signal, onProgress })
   const { lag, owner, name: old, whole } = mirror
   const cairn = `cairn --home ${home}`
   const lineage = { owner, name: old, sequence: whole?.sequence, behind: lag }
-  out.result({ network: made.network, home, ref: made.ref, from: lineage }, () => refLine(made.ref))
-  out.info(
-    `network ${made.network.slice(0, 8)}…: ${plural(made.blocks, 'block')} (${size(made.bytes)}) in ${home}`
-  )
+  out.result({ network: split.network, home, ref: split.ref, from: lineage }, () => refLine(split.ref))
+  const amount = `${plural(split.blocks, 'block')} (${size(split.bytes)})`
+  out.info(`network ${split.network.slice(0, 8)}…: ${amount} in ${home}`)
   out.info(`from ${safe(old)} of ${owner}, at ${whole?.sequence}`)
   for (const line of lagText({ ...lag, updates: lag.updates ?? 0, beyond: [], begun: 0 })) out.info(line)
   out.info(`start it: ${cairn} start --listen ADDRESS`)

@@ -11,10 +11,10 @@ export async function warnOfReadableStates(
   client: Client,
   ref: Ref
 ): Promise<void> {
-  const kept = new Set(rootsKept(ref).map(String))
+  const retained = new Set(rootsKept(ref).map(String))
   const states = new Map<string, NonNullable<Ref['root']>>(
     ref.history.flatMap(({ root, sequence }) =>
-      root !== undefined && kept.has(`${root}`) ? [[`${ref.name}@${sequence}`, root] as const] : []
+      root !== undefined && retained.has(`${root}`) ? [[`${ref.name}@${sequence}`, root] as const] : []
     )
   )
   for await (const { name = '', root } of client.pins.list({ signal })) {

@@ -31,7 +31,7 @@ export function addRefHistory(ref: Command, program: Program): void {
 async function log({ out, signal, ...session }: Session, name: string): Promise<void> {
   const client = await session.client()
   const found = await client.refs.get(name, { signal })
-  const kept = new Set(rootsKept(found).map(String))
+  const retained = new Set(rootsKept(found).map(String))
   const retainedVersions = new Map<string, string>()
   for await (const pin of client.pins.list({ signal }))
     if (parseTitle(pin.name)?.name === found.name)
@@ -49,7 +49,10 @@ async function log({ out, signal, ...session }: Session, name: string): Promise<
     rowOf(found, 'now'),
     ...found.forks.map((one) => rowOf(one, 'fork, also acknowledged')),
     ...found.history.map((past) =>
-      rowOf(past, retainedVersions.get(`${past.root}`) ?? (kept.has(`${past.root}`) ? 'kept' : 'not kept'))
+      rowOf(
+        past,
+        retainedVersions.get(`${past.root}`) ?? (retained.has(`${past.root}`) ? 'kept' : 'not kept')
+      )
     )
   ]
   await out.list(entries, ['>SEQ', 'CID', ''], ({ sequence, root = '(removed)', what }) => {
@@ -116,7 +119,7 @@ function digestsFor(
   root: NonNullable<RefState['root']>
 ): { metadata?: Record<string, string> } {
   const records = now.metadata.digests?.split(' ') ?? []
-  const position = rootsKept(now).findIndex((kept) => kept.equals(root))
+  const position = rootsKept(now).findIndex((retained) => retained.equals(root))
   if (position < 1 || position >= records.length) return {}
   const digests = [...records.splice(position, 1), ...records].join(' ')
   return { metadata: { ...now.metadata, digests } }

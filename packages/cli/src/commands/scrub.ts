@@ -62,8 +62,8 @@ export function resultText({ blocks, bytes, damaged, refetched, besides }: Scrub
   const missing = damaged - refetched - besides
   if (missing === 0 && besides === 0) return `${read}, ${found} and replaced from other nodes`
   const surplus = besides === 0 ? '' : `, ${count(besides)} not needed: other nodes hold enough`
-  const late = missing === 0 ? '' : `; ${count(missing)} not yet replaced: see cairn status`
-  return `${read}, ${found}, ${count(refetched)} replaced${surplus}${late}`
+  const pendingText = missing === 0 ? '' : `; ${count(missing)} not yet replaced: see cairn status`
+  return `${read}, ${found}, ${count(refetched)} replaced${surplus}${pendingText}`
 }
 
 /** A table of each node's results, then the total. */
@@ -80,8 +80,9 @@ export function damageText({ found, healed, latest }: DamageStatus, nowMs: numbe
   if (found === 0) return ['no damaged copy found so far']
   const ago = (ms: number): string => `${duration(Math.max(0, nowMs - ms))} ago`
   const lines = latest.map(({ cid, foundMs, healedMs, besides }) => {
-    const good = besides === true ? 'not needed here, other nodes hold enough' : 'replaced'
-    const end = healedMs === undefined ? 'not yet replaced' : `${good} after ${duration(healedMs - foundMs)}`
+    const repairedText = besides === true ? 'not needed here, other nodes hold enough' : 'replaced'
+    const end =
+      healedMs === undefined ? 'not yet replaced' : `${repairedText} after ${duration(healedMs - foundMs)}`
     return `  ${cid}  damaged, found ${ago(foundMs)}, ${end}`
   })
   return [

@@ -42,11 +42,15 @@ export function addStart(root: Command, program: Program): void {
   nodeFlags(command).action(
     act(program, async (session, command: Command) => {
       const { open, join, ...flags } = command.opts<StartOptions>()
-      const makes = open === true ? '--open' : rulesOf(flags) && '--public'
-      if (makes !== undefined && join !== undefined) {
-        throw new CairnError('BAD_REQUEST', `${makes} creates a network and cannot be combined with --join`, {
-          hint: 'use only one of them'
-        })
+      const creationFlag = open === true ? '--open' : rulesOf(flags) && '--public'
+      if (creationFlag !== undefined && join !== undefined) {
+        throw new CairnError(
+          'BAD_REQUEST',
+          `${creationFlag} creates a network and cannot be combined with --join`,
+          {
+            hint: 'use only one of them'
+          }
+        )
       }
       if (flags.inviteFile !== undefined && join !== undefined) {
         throw new CairnError('BAD_REQUEST', '--invite-file cannot be combined with --join or CAIRN_JOIN', {

@@ -21,13 +21,13 @@ async function stat({ out, signal, ...session }: Session, what: string): Promise
   const replicas = copies < 0 ? 0 : Math.min(copies, wanted)
   const value = { cid: cidText(cid), type, size: bytes, blocks, stored, wanted, replicas, verdict, digests }
   out.result(value, () => {
-    const kept = `${replicas}/${wanted}`
+    const replicaText = `${replicas}/${wanted}`
     const rows: [string, string][] = [
       ['cid', cidText(cid) ?? `- (${safe(what)} is part of a bucket)`],
       ['type', type],
       ['size', sizeText(type, bytes)],
       ['blocks', `${count(blocks)}, ${size(stored)}`],
-      ['copies', out.style(replicas < wanted ? 'yellow' : 'green', `${kept} ${verdict}`)],
+      ['copies', out.style(replicas < wanted ? 'yellow' : 'green', `${replicaText} ${verdict}`)],
       ...DIGEST_NAMES.flatMap((name): [string, string][] => {
         const hex = digests[name]
         return hex === undefined ? [] : [[name, hex]]

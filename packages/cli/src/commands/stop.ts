@@ -28,9 +28,9 @@ export function addStop(root: Command, program: Program): void {
 
 /** Stops the first of these nodes that responds. Returns its name once its process has exited. */
 export async function stopNode({ home, out, trust }: Session, targets: readonly Target[]): Promise<string> {
-  const here = await readRunning(home)
+  const local = await readRunning(home)
   // --node may name another node
-  const running = (here?.localUrl ?? here?.url) === targets[0]?.url ? here : undefined
+  const running = (local?.localUrl ?? local?.url) === targets[0]?.url ? local : undefined
   const client = await clientOf(targets, { trust: await trust() })
   const { name } = await client.node()
   await client.stop()

@@ -29,9 +29,9 @@ async function rebuild({ out, home }: Session): Promise<void> {
         () => `reading ${bar(bytes, total)} ${size(bytes)}/${size(total)} · ${plural(blocks, 'block')}`
       )
   })
-  const tookMs = Math.round(performance.now() - startedMs)
+  const elapsedMs = Math.round(performance.now() - startedMs)
   out.result(
-    { blocks, bytes, diskBytes, tookMs },
+    { blocks, bytes, diskBytes, tookMs: elapsedMs },
     () => `index rebuilt: ${plural(blocks, 'block')} (${size(bytes)})`
   )
 }

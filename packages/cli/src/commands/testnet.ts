@@ -91,9 +91,9 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     ...{ home: homeOf(home, 1), create: { open: true, rules: RULES }, local: true, name: 'n1' },
     ...{ listen: [listenOf(1)], capacity, config: scaledTimeouts(count) }
   }
-  const over = new AbortController()
-  signal.addEventListener('abort', () => over.abort(signal.reason), { once: true })
-  const first = runNode(plan, { out, signal: over.signal })
+  const finished = new AbortController()
+  signal.addEventListener('abort', () => finished.abort(signal.reason), { once: true })
+  const first = runNode(plan, { out, signal: finished.signal })
   first.catch(() => {}) // awaited below
   let testnet: Testnet | undefined
   let withdraw: (() => void) | undefined
@@ -112,15 +112,15 @@ async function run(session: Session, text: string, command: Command): Promise<nu
         `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite}`
       )
     else out.info('Add a node of your own: cairn join testnet --home DIR')
-    const late = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
+    const deadline = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
     const reportCost = measureCost(session, testnet, count)
-    const onAway = (away: number) => reportChurn(session, away)
-    await Promise.race([churn(testnet, { everyMs, signal: late, onAway }), first])
+    const onOffline = (offline: number) => reportChurn(session, offline)
+    await Promise.race([churn(testnet, { everyMs, signal: deadline, onOffline }), first])
     await reportCost()
   } finally {
     withdraw?.()
     await testnet?.close()
-    over.abort()
+    finished.abort()
   }
   return await first
 }
@@ -134,7 +134,7 @@ async function inviteOf({ home, signal }: Session): Promise<string> {
 function progressCallbacks({ out }: Session, count: number) {
   return {
     onChange: (up: number) => out.live.show(() => `${up + 1}/${count} nodes are up`),
-    onTrouble: (k: number, why: string) => out.warn(`node ${k} did not start: ${why}`)
+    onFailure: (k: number, why: string) => out.warn(`node ${k} did not start: ${why}`)
   }
 }
 
@@ -149,18 +149,19 @@ async function startAll({ out, home, signal }: Session, testnet: Testnet, nodes:
     out.live.show(() => `${alive}/${all} nodes connected`)
     return alive >= all ? true : undefined
   }
-  const met = await until(check, { limitMs: FIRST_MS * Math.max(1, all / 50), everyMs: 500, signal })
+  const isConverged = await until(check, { limitMs: FIRST_MS * Math.max(1, all / 50), everyMs: 500, signal })
   out.live.clear()
-  const metMs = performance.now() - startedMs
+  const convergedMs = performance.now() - startedMs
   const value = {
     event: 'ready',
     nodes: all,
     upMs: Math.round(upMs),
-    metMs: Math.round(metMs),
-    met: met === true
+    metMs: Math.round(convergedMs),
+    met: isConverged === true
   }
   out.result(value, () => {
-    const known = met === true ? `all connected after ${duration(metMs)}` : 'not all connected yet'
+    const known =
+      isConverged === true ? `all connected after ${duration(convergedMs)}` : 'not all connected yet'
     return `${plural(all, 'node')} up in ${duration(upMs)}; ${known}`
   })
 }
@@ -184,8 +185,8 @@ function measureCost({ out }: Session, testnet: Testnet, nodes: number): () => P
   }
 }
 
-function reportChurn({ out }: Session, away: number): void {
-  out.result({ event: 'churn', away }, () =>
-    away === 0 ? 'the stopped nodes are back' : `${plural(away, 'node')} stopped`
+function reportChurn({ out }: Session, offline: number): void {
+  out.result({ event: 'churn', away: offline }, () =>
+    offline === 0 ? 'the stopped nodes are back' : `${plural(offline, 'node')} stopped`
   )
 }

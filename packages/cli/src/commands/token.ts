@@ -21,7 +21,7 @@ export function addToken(root: Command, program: Program): void {
     .summary('create a token and print it')
     .addOption(
       new Option('--may <RIGHT>', 'read, put, or name:NAME to update that name (repeatable)')
-        .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...rightsIn(text)])
+        .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...parseScopes(text)])
         .makeOptionMandatory()
     )
     .option('--expires <TIME>', 'lifetime, e.g. 7d (default: until removed)', (text) =>
@@ -33,7 +33,7 @@ export function addToken(root: Command, program: Program): void {
 }
 
 /** Splits `read,name:a,b,put` into three rights: a name may contain a comma. */
-function rightsIn(text: string): string[] {
+function parseScopes(text: string): string[] {
   return text.split(/,(?=\s*(?:read|put|name:))/)
 }
 
@@ -41,20 +41,22 @@ async function addOne(session: Session, command: Command): Promise<void> {
   const { may, expires } = command.opts<{ may: string[]; expires?: number }>()
   const { out, signal } = session
   const client = await session.firstClient()
-  const made = await client.tokens.add({ may, ...(expires && { lifetimeMs: expires }), signal })
-  out.result(made, () => made.token)
+  const created = await client.tokens.add({ may, ...(expires && { lifetimeMs: expires }), signal })
+  out.result(created, () => created.token)
   const { name } = await client.node()
-  out.info(`Allows ${rightsText(made)} ${untilOf(made)}, on ${safe(name)} only. It will not be shown again.`)
+  out.info(
+    `Allows ${scopesText(created)} ${untilOf(created)}, on ${safe(name)} only. It will not be shown again.`
+  )
 }
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const tokens = await (await session.firstClient()).tokens.list({ signal })
-  await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, rightsText(token), untilOf(token)])
+  await out.list(tokens, ['ID', 'MAY', 'GOOD'], (token) => [token.id, scopesText(token), untilOf(token)])
   if (tokens.length === 0) out.info('No tokens yet. Create one: cairn token add --may read')
 }
 
-function rightsText({ may }: Token): string {
+function scopesText({ may }: Token): string {
   return may.map(safe).join(', ')
 }
 

@@ -59,18 +59,18 @@ function whatOf({ action, label, encrypted }: TrashEntry): string {
 }
 
 /** The entry with this id, or else the entries of this name. @throws CairnError NOT_FOUND */
-function select(all: readonly TrashEntry[], which: string): [TrashEntry, ...TrashEntry[]] {
-  const byId = all.filter(({ id }) => id === which)
-  const [first, ...rest] = byId.length > 0 ? byId : all.filter((entry) => isOf(entry, which))
+function select(all: readonly TrashEntry[], selector: string): [TrashEntry, ...TrashEntry[]] {
+  const byId = all.filter(({ id }) => id === selector)
+  const [first, ...rest] = byId.length > 0 ? byId : all.filter((entry) => isOf(entry, selector))
   if (first !== undefined) return [first, ...rest]
-  throw new CairnError('NOT_FOUND', `no online node knows a trash entry for ${safe(which)}`, {
+  throw new CairnError('NOT_FOUND', `no online node knows a trash entry for ${safe(selector)}`, {
     hint: 'it may have been restored or purged, or have expired; list the trash: cairn trash ls'
   })
 }
 
-async function restore(session: Session, which: string, command: Command): Promise<void> {
+async function restore(session: Session, selector: string, command: Command): Promise<void> {
   const client = await session.client()
-  const [entry] = select(await client.trash.list({ signal: session.signal }), which)
+  const [entry] = select(await client.trash.list({ signal: session.signal }), selector)
   await restoreFromTrash(session, client, entry, command.opts<{ into?: string }>().into)
 }
 
@@ -102,17 +102,17 @@ export async function restoreFromTrash(
   })
 }
 
-async function purge(session: Session, which: string | undefined, command: Command): Promise<void> {
+async function purge(session: Session, selector: string | undefined, command: Command): Promise<void> {
   const { out, signal } = session
   const { all = false, yes = false } = command.opts<{ all?: boolean; yes?: boolean }>()
-  if (all === (which !== undefined)) {
+  if (all === (selector !== undefined)) {
     throw new CairnError('BAD_REQUEST', 'give either an entry, a name or --all', {
       hint: 'list the trash: cairn trash ls'
     })
   }
   const client = await session.client()
   const listed = await client.trash.list({ signal })
-  const entries = which === undefined ? listed : select(listed, which)
+  const entries = selector === undefined ? listed : select(listed, selector)
   const [first] = entries
   if (first === undefined) return out.info('The trash has nothing.')
   if (entries.length > 1 && !yes) {

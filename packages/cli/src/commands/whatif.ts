@@ -55,19 +55,19 @@ export function losses(text: string, peers: readonly Named[]): string[] {
     .split(',')
     .map((one) => one.trim())
     .filter((one) => one !== '')
-  if (lose.length === 0) throw notThere(text, 'neither a node nor a zone')
+  if (lose.length === 0) throw notFound(text, 'neither a node nor a zone')
   return lose.map((one) => {
     if (/^(node|zone):./.test(one)) return one
     const isNode = peers.some(({ id, name }) => id === one || name === one)
     const isZone = peers.some(({ zone }) => zone === one)
     if (isNode !== isZone) return `${isNode ? 'node' : 'zone'}:${one}`
-    throw notThere(one, isNode ? 'both a node and a zone' : 'neither a node nor a zone')
+    throw notFound(one, isNode ? 'both a node and a zone' : 'neither a node nor a zone')
   })
 }
 
 type Named = Pick<PeerInfo, 'id' | 'name' | 'zone'>
 
-function notThere(what: string, why: string): CairnError {
+function notFound(what: string, why: string): CairnError {
   return new CairnError('BAD_REQUEST', `--lose ${safe(what)}: ${why}`, {
     hint: 'for example --lose node:amber-fox,zone:attic; cairn peers lists them'
   })
@@ -78,11 +78,11 @@ async function checkSingleLosses(
   { out, signal, ...session }: Session,
   peers: readonly PeerInfo[]
 ): Promise<number> {
-  const alone = singleLosses(peers)
-  if (alone.length > CASES_MAX) {
+  const singles = singleLosses(peers)
+  if (singles.length > CASES_MAX) {
     throw new CairnError(
       'BAD_REQUEST',
-      `too many nodes and zones to check one by one: ${count(alone.length)}`,
+      `too many nodes and zones to check one by one: ${count(singles.length)}`,
       {
         hint: 'choose some: cairn whatif --lose amber-fox'
       }
@@ -91,9 +91,9 @@ async function checkSingleLosses(
   const client = await session.client()
   const results: (Safety & { lose: string })[] = []
   let worst: number = EXIT.ok
-  async function* supposed(): AsyncGenerator<Safety & { lose: string }, void> {
-    for (const [done, { lose, what }] of alone.entries()) {
-      out.live.show(() => `${count(done)} of ${plural(alone.length, 'loss', 'losses')} looked at`)
+  async function* simulateLosses(): AsyncGenerator<Safety & { lose: string }, void> {
+    for (const [done, { lose, what }] of singles.entries()) {
+      out.live.show(() => `${count(done)} of ${plural(singles.length, 'loss', 'losses')} looked at`)
       const safety = await client.safetyWithout([what], { signal })
       const exit = exitOf({ network: safety, affected: [] })
       if (worst !== EXIT.integrity && exit !== EXIT.ok) worst = exit
@@ -102,7 +102,7 @@ async function checkSingleLosses(
     }
   }
   const columns = ['WITHOUT', '>NO COPY LEFT', '>ONE COPY LEFT', 'RESULT']
-  await out.list(supposed(), columns, ({ lose, ...safety }) => {
+  await out.list(simulateLosses(), columns, ({ lose, ...safety }) => {
     return [safe(lose), leftText(safety, 0), leftText(safety, 1), resultText(safety)]
   })
   for (const line of conclusions(results, peers)) out.info(line)
@@ -118,9 +118,9 @@ interface SingleLoss {
 }
 
 export function singleLosses(peers: readonly PeerInfo[]): SingleLoss[] {
-  const here = peers.filter(({ state }) => state === 'alive')
-  const nodes = here.map(({ id, name }) => ({ lose: name ?? id, what: `node:${id}` }))
-  const zones = [...Map.groupBy(here, ({ zone }) => zone)]
+  const online = peers.filter(({ state }) => state === 'alive')
+  const nodes = online.map(({ id, name }) => ({ lose: name ?? id, what: `node:${id}` }))
+  const zones = [...Map.groupBy(online, ({ zone }) => zone)]
     .filter(([zone, members]) => zone !== undefined && members.length > 1)
     .map(([zone]) => ({ lose: `zone:${zone}`, what: `zone:${zone}` }))
   return [...nodes, ...zones]
@@ -137,10 +137,10 @@ const losesQuorum = ({ nameProblems = [] }: Safety) =>
 /** The outcome of one loss: `readable, with 2 of 3 copies`. */
 export function resultText(safety: Safety): string {
   const { verdict, byCopies, wanted, reason, nameProblems = [] } = safety
-  const least = byCopies.findIndex((blocks) => blocks > 0)
-  if (least === 0) return 'data is lost'
+  const fewest = byCopies.findIndex((blocks) => blocks > 0)
+  if (fewest === 0) return 'data is lost'
   if (losesQuorum(safety)) return 'some names have no quorum'
-  if (least > 0 && least < wanted) return `readable, with ${least} of ${wanted} copies`
+  if (fewest > 0 && fewest < wanted) return `readable, with ${fewest} of ${wanted} copies`
   return verdict === 'healthy' || nameProblems.length > 0 ? 'all copies remain' : safe(reason)
 }
 

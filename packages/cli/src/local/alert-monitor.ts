@@ -8,7 +8,7 @@ import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
 import { readSecret } from '../session/secret.ts'
 import { type AddressedNotice, deliveries, type Receivers } from './alert-delivery.ts'
-import { noticesDue, type Troubles } from './alert-rules.ts'
+import { type ActiveAlerts, noticesDue } from './alert-rules.ts'
 import { overdueBackups } from './backup-schedule.ts'
 
 const EVERY_MS = 60_000
@@ -55,7 +55,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
   const { home, receivers, out, signal, everyMs = EVERY_MS } = options
   const path = join(home, FILE)
   const lines: DeliveryQueue[] = deliveries(receivers).map((deliver) => ({ deliver, waiting: [] }))
-  const troubles = await readTroubles(path)
+  const alerts = await readAlerts(path)
   // Durations are measured on the monotonic clock, anchored to the wall clock so that they survive a restart.
   const startMs = Date.now() - performance.now()
   let incomplete: ReturnType<typeof incompleteBackups> = []
@@ -81,7 +81,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
         overdue,
         incomplete
       }
-      const due = noticesDue(troubles, seen, startMs + performance.now())
+      const due = noticesDue(alerts, seen, startMs + performance.now())
       for (const { waiting } of lines) {
         waiting.push(...due.map((notice) => ({ ...notice, node: node.name, atMs })))
         waiting.splice(0, waiting.length - WAITING_MAX)
@@ -89,7 +89,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
       const ends = await Promise.allSettled(lines.map(sendAll))
       const failed = ends.find((end) => end.status === 'rejected')
       if (failed !== undefined) throw failed.reason
-      if (due.length > 0) await writeFile(path, JSON.stringify(troubles), { mode: 0o600 })
+      if (due.length > 0) await writeFile(path, JSON.stringify(alerts), { mode: 0o600 })
     } catch (error) {
       if (!signal.aborted) out.warn(`could not deliver an alert, and will retry: ${(error as Error).message}`)
     }
@@ -97,9 +97,9 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
   }
 }
 
-async function readTroubles(path: string): Promise<Troubles> {
+async function readAlerts(path: string): Promise<ActiveAlerts> {
   try {
-    return JSON.parse(await readFile(path, 'utf8')) as Troubles
+    return JSON.parse(await readFile(path, 'utf8')) as ActiveAlerts
   } catch {
     return {} // missing or torn: at worst an alert is sent twice
   }

@@ -7,15 +7,15 @@ import { incompleteText, overdueText } from '../output/backups.ts'
 import { plural, size } from '../output/format.ts'
 
 /** Delay before at-risk data is reported, ms. A single copy is normal for seconds during a repair. */
-const RISK_LASTS_MS = 10 * 60_000
+const RISK_DELAY_MS = 10 * 60_000
 /** A quorum is often missing for a moment while nodes restart. */
 const NAMES_LAST_MS = 2 * 60_000
-const AWAY_MS = 24 * 3_600_000
+const OFFLINE_DELAY_MS = 24 * 3_600_000
 /** Share of the capacity at which the disk alert fires. It clears below the lower share (hysteresis). */
 const FULL_SHARE = 0.9
 const DISK_FULL_SHARE = 0.85
 /** Time for an overdue backup to catch up after a reboot or sleep before it is reported, ms. */
-const OVERDUE_LASTS_MS = 10 * 60_000
+const OVERDUE_DELAY_MS = 10 * 60_000
 
 export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
@@ -37,88 +37,94 @@ export interface Notice {
 }
 
 /** Active conditions: the start of each (ms since 1970), and whether it was reported. */
-export type Troubles = Record<string, { sinceMs: number; told: boolean; who?: string | undefined }>
+export type ActiveAlerts = Record<string, { sinceMs: number; told: boolean; who?: string | undefined }>
 
-interface Trouble {
+interface Condition {
   about: string
-  lastsMs: number
+  delayMs: number
   text: string
   who?: string
 }
 
 /** Returns the alerts that are due, and marks them as reported in `troubles`. */
-export function noticesDue(troubles: Troubles, seen: NodeSnapshot, nowMs: number): Notice[] {
+export function noticesDue(active: ActiveAlerts, seen: NodeSnapshot, nowMs: number): Notice[] {
   const { status } = seen
-  const now = troublesIn(seen, troubles)
+  const now = conditionsIn(seen, active)
   const due: Notice[] = []
-  for (const { about, lastsMs, text, who } of now) {
-    troubles[about] ??= { sinceMs: nowMs, told: false, who }
-    const known = troubles[about]
+  for (const { about, delayMs, text, who } of now) {
+    active[about] ??= { sinceMs: nowMs, told: false, who }
+    const known = active[about]
     known.sinceMs = Math.min(known.sinceMs, nowMs) // the clock may have been ahead then
-    if (known.told || nowMs - known.sinceMs < lastsMs) continue
+    if (known.told || nowMs - known.sinceMs < delayMs) continue
     known.told = true
     due.push({ about, isOver: false, text })
   }
-  for (const [subject, { told, who }] of Object.entries(troubles)) {
+  for (const [subject, { told, who }] of Object.entries(active)) {
     if (now.some((one) => one.about === subject)) continue
-    delete troubles[subject]
-    const isWorse = subject === 'data' && status.verdict === 'lost'
-    if (told && !isWorse) due.push({ about: subject, isOver: true, text: overText(subject, who, seen) })
+    delete active[subject]
+    const hasEscalated = subject === 'data' && status.verdict === 'lost'
+    if (told && !hasEscalated)
+      due.push({ about: subject, isOver: true, text: resolvedText(subject, who, seen) })
   }
   return due
 }
 
-function troublesIn(
+function conditionsIn(
   { status, peers, freeBytes = Number.POSITIVE_INFINITY, overdue = [], incomplete = [] }: NodeSnapshot,
-  known: Troubles
-): Trouble[] {
+  known: ActiveAlerts
+): Condition[] {
   const { verdict, reason, usage } = status
-  const found: Trouble[] = []
+  const found: Condition[] = []
   const { nameProblems = [], byCopies = [] } = status
   const linesOf = (problem: string) =>
     nameProblems.flatMap((one) => (one.problem === problem ? [one.message] : []))
   if (verdict === 'lost')
     found.push({
       about: 'data lost',
-      lastsMs: 0,
+      delayMs: 0,
       text: [`data is lost: ${reason}`, ...linesOf('lost')].join('\n')
     })
   for (const problem of ['no-quorum', 'fork'] as const) {
     const lines = linesOf(problem)
     if (lines.length > 0)
-      found.push({ about: `names ${problem}`, lastsMs: NAMES_LAST_MS, text: lines.join('\n') })
+      found.push({ about: `names ${problem}`, delayMs: NAMES_LAST_MS, text: lines.join('\n') })
   }
   if (verdict === 'at-risk' && (nameProblems.length === 0 || (byCopies[1] ?? 0) > 0)) {
-    found.push({ about: 'data', lastsMs: RISK_LASTS_MS, text: `data is at risk: ${reason}` })
+    found.push({ about: 'data', delayMs: RISK_DELAY_MS, text: `data is at risk: ${reason}` })
   }
   const { diskBytes, capacity, full, readOnly } = usage
   const share = known.disk === undefined ? FULL_SHARE : DISK_FULL_SHARE
-  if (readOnly) found.push({ about: 'disk fails', lastsMs: 0, text: 'the disk no longer accepts writes' })
+  if (readOnly) found.push({ about: 'disk fails', delayMs: 0, text: 'the disk no longer accepts writes' })
   const disks = (status.disks ?? []).filter(({ state }) => state !== 'drained')
   for (const { path, state, problem } of disks) {
     // The rules for the whole node cover a single disk that is full or read-only.
     const isOwn = disks.length > 1 || state === 'missing' || state === 'failed'
     if (problem !== undefined && isOwn)
-      found.push({ about: `disk at ${path}`, lastsMs: 0, text: problem, who: path })
+      found.push({ about: `disk at ${path}`, delayMs: 0, text: problem, who: path })
   }
   const available = Math.min(capacity, diskBytes + freeBytes)
   if (full || diskBytes >= share * available) {
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(available)}`
-    found.push({ about: 'disk', lastsMs: 0, text })
+    found.push({ about: 'disk', delayMs: 0, text })
   }
   for (const { id, name, state, self } of peers) {
     if (self || state !== 'dead') continue
     const who = name ?? id
-    found.push({ about: `member ${id}`, lastsMs: AWAY_MS, text: `${who} has been offline for a day`, who })
+    found.push({
+      about: `member ${id}`,
+      delayMs: OFFLINE_DELAY_MS,
+      text: `${who} has been offline for a day`,
+      who
+    })
   }
   for (const { name, error } of overdue) {
     const text = overdueText(name, error)
-    found.push({ about: `backup ${name}`, lastsMs: OVERDUE_LASTS_MS, text, who: name })
+    found.push({ about: `backup ${name}`, delayMs: OVERDUE_DELAY_MS, text, who: name })
   }
   for (const { name, unread } of incomplete) {
     found.push({
       about: `incomplete ${name}`,
-      lastsMs: 0,
+      delayMs: 0,
       text: incompleteText(name, { count: unread }),
       who: name
     })
@@ -126,7 +132,7 @@ function troublesIn(
   return found
 }
 
-function overText(subject: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
+function resolvedText(subject: string, who: string | undefined, { status, peers }: NodeSnapshot): string {
   if (subject.startsWith('data')) return `the data is ${status.verdict}: ${status.reason}`
   if (subject === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (subject === 'names fork') return 'all forks are resolved'

@@ -1,7 +1,7 @@
 /** Atomic file write by rename: the target never holds partial content. */
 import { open, realpath, rename, rm, stat } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
-import { ifThere } from '../session/text-file.ts'
+import { ifExists } from '../session/text-file.ts'
 
 /**
  * A symlink is kept and its target replaced. A pipe or device is written directly, because replacing it would
@@ -14,12 +14,12 @@ export async function writeAtomically(
   chunks: AsyncIterable<Uint8Array>,
   onBytes: (done: number) => void
 ): Promise<number> {
-  const there = await ifThere(stat(path))
-  if (there?.isDirectory() === true) {
+  const existing = await ifExists(stat(path))
+  if (existing?.isDirectory() === true) {
     throw new CairnError('FILE_EXISTS', `${path} is a directory`, { hint: 'give a file name' })
   }
-  const isFile = there === undefined || there.isFile()
-  const target = isFile ? ((await ifThere(realpath(path))) ?? path) : path
+  const isFile = existing === undefined || existing.isFile()
+  const target = isFile ? ((await ifExists(realpath(path))) ?? path) : path
   const part = isFile ? `${target}.part` : target
   const file = await open(part, 'w')
   let bytes = 0

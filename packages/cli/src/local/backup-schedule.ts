@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
-import { ifThere } from '../session/text-file.ts'
+import { ifExists } from '../session/text-file.ts'
 import type { BackupRun } from './backup-settings.ts'
 import { isInFuture } from './retention.ts'
 
@@ -72,7 +72,7 @@ export async function writeRecord<K extends keyof Records>(
 
 /** Returns false if there was no such record. */
 export async function removeRecord(home: string, kind: keyof Records, name: string): Promise<boolean> {
-  return (await ifThere(rm(fileOf(home, kind, name)).then(() => true))) === true
+  return (await ifExists(rm(fileOf(home, kind, name)).then(() => true))) === true
 }
 
 /** All records of one kind, by backup name. @throws CairnError BAD_CONFIG for a damaged file */
@@ -81,7 +81,7 @@ export async function readRecords<K extends keyof Records>(
   kind: K
 ): Promise<Map<string, Records[K]>> {
   const records = new Map<string, Records[K]>()
-  for (const file of (await ifThere(readdir(folderOf(home)))) ?? []) {
+  for (const file of (await ifExists(readdir(folderOf(home)))) ?? []) {
     const record = file.endsWith(`.${kind}`) ? await readJson<K>(join(folderOf(home), file)) : undefined
     if (record !== undefined) records.set(record.name, record)
   }
@@ -98,7 +98,7 @@ export function readRecord<K extends keyof Records>(
 }
 
 async function readJson<K extends keyof Records>(path: string): Promise<Records[K] | undefined> {
-  const text = await ifThere(readFile(path, 'utf8'))
+  const text = await ifExists(readFile(path, 'utf8'))
   if (text === undefined) return undefined
   try {
     const { v, ...record } = JSON.parse(text)

@@ -10,7 +10,7 @@ import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
-import { ifThere, readText } from '../session/text-file.ts'
+import { ifExists, readText } from '../session/text-file.ts'
 
 /** Interval between checks of the file and the seeds, ms. */
 const AGAIN_MS = 1_000
@@ -42,7 +42,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
   if (await hasLeft(home))
     options.waiting(`${LEFT}; remove its container, or its volume to join as a new node`)
   while (await hasLeft(home)) await pause()
-  if ((await ifThere(stat(join(home, 'network.json')))) !== undefined) return { type: 'rejoin' }
+  if ((await ifExists(stat(join(home, 'network.json')))) !== undefined) return { type: 'rejoin' }
   let mayCreate = options.isFounder
   let why = ''
   let reported: string | undefined
@@ -71,7 +71,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
 export const leftFile = (home: string): string => join(home, 'left.json')
 
 async function hasLeft(home: string): Promise<boolean> {
-  return (await ifThere(stat(leftFile(home)))) !== undefined
+  return (await ifExists(stat(leftFile(home)))) !== undefined
 }
 
 /** @throws CairnError BAD_CONFIG if the node has left its network */
@@ -83,7 +83,7 @@ export async function refuseIfLeft(home: string): Promise<void> {
 }
 
 async function readInvite(file: string): Promise<string | undefined> {
-  const text = (await ifThere(readText(file)))?.trim()
+  const text = (await ifExists(readText(file)))?.trim()
   if (text !== '') return text
   throw new CairnError('BAD_INVITE', `${file} is empty`, { hint: 'put the output of `cairn invite` in it' })
 }

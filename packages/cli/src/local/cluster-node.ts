@@ -53,12 +53,12 @@ export interface ClusterOptions {
   /** Called with each node once it answers. */
   onReady?: (node: ClusterNode) => void
   /** Called with the number of connected nodes, once all have started. */
-  onMet?: (alive: number) => void
+  onConverging?: (alive: number) => void
   /**
    * Called for each node that fails to start, and if not all connect. Running nodes then stay up. Without
    * this callback, one failure stops the whole cluster.
    */
-  onTrouble?: (trouble: CairnError) => void
+  onFailure?: (failure: CairnError) => void
   signal?: AbortSignal
 }
 
@@ -126,8 +126,8 @@ export async function startNode(
       // Another process, such as a second cluster, may take a port after it was probed or remembered.
       const isTaken = ports.isPeerPortTaken !== true && CairnError.is(error, 'PORT_IN_USE')
       // When many start at once, the running nodes may be too busy to admit another.
-      const isLate = CairnError.is(error, 'UNREACHABLE') && performance.now() < untilMs
-      if (options.signal?.aborted === true || !(isTaken || isLate)) throw error
+      const isStarting = CairnError.is(error, 'UNREACHABLE') && performance.now() < untilMs
+      if (options.signal?.aborted === true || !(isTaken || isStarting)) throw error
       if (isTaken) ports = { http: 0, s3: 0, isPeerPortTaken: ports !== usual }
     }
   }
@@ -228,8 +228,8 @@ async function untilReady(
 async function lastFailure(home: string): Promise<Failure | undefined> {
   const log = await readFile(logPath(home), 'utf8').catch(() => '')
   const lines = log.split('\n')
-  const begun = lines.findLastIndex((line) => line.startsWith('{"started"'))
-  const line = lines.slice(begun + 1).findLast((line) => line.startsWith(`{"v":${JSON_VERSION},"error":`))
+  const lastStart = lines.findLastIndex((line) => line.startsWith('{"started"'))
+  const line = lines.slice(lastStart + 1).findLast((line) => line.startsWith(`{"v":${JSON_VERSION},"error":`))
   return line === undefined ? undefined : (JSON.parse(line) as { error: Failure }).error
 }
 

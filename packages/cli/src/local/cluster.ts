@@ -46,7 +46,7 @@ export function targetsOf(nodes: readonly ClusterNode[]): Target[] {
 /**
  * Starts nodes n1 … nN. Existing nodes keep their data.
  * @throws CairnError after stopping all nodes, if the first fails to start, or if another does and there is
- * no `onTrouble`
+ * no `onFailure`
  */
 export async function startCluster(n: number, options: ClusterOptions): Promise<ClusterNode[]> {
   await refuseRunning(options.home)
@@ -55,7 +55,7 @@ export async function startCluster(n: number, options: ClusterOptions): Promise<
     const first = await startNode(1, undefined, options)
     const invite = await (await clientOf(targetsOf([first]))).invite()
     const nodes = [first, ...(await startOthers(n, invite, options))]
-    await untilMet(nodes, options)
+    await untilConverged(nodes, options)
     return nodes
   } catch (error) {
     await stopCluster(options.home)
@@ -65,17 +65,17 @@ export async function startCluster(n: number, options: ClusterOptions): Promise<
 
 /** Starts nodes 2 to n with bounded concurrency. Waits for every start, so that none escapes cleanup. */
 async function startOthers(n: number, invite: string, options: ClusterOptions): Promise<ClusterNode[]> {
-  const { signal, onTrouble } = options
+  const { signal, onFailure } = options
   const nodes: ClusterNode[] = []
   const failures: unknown[] = []
   let next = 2
   const lane = async (): Promise<void> => {
-    while (next <= n && (failures.length === 0 || onTrouble !== undefined)) {
+    while (next <= n && (failures.length === 0 || onFailure !== undefined)) {
       try {
         nodes.push(await startNode(next++, invite, { ...options, nodes: n }))
       } catch (error) {
-        if (signal?.aborted === true || onTrouble === undefined || !CairnError.is(error)) failures.push(error)
-        else onTrouble(error)
+        if (signal?.aborted === true || onFailure === undefined || !CairnError.is(error)) failures.push(error)
+        else onFailure(error)
       }
       if (signal?.aborted === true) return
     }
@@ -95,37 +95,37 @@ async function refuseRunning(home: string): Promise<void> {
 }
 
 /** Waits until the nodes are connected, so that a put finds its N holders. */
-async function untilMet(nodes: ClusterNode[], options: ClusterOptions): Promise<void> {
-  const { signal, onMet, onTrouble } = options
+async function untilConverged(nodes: ClusterNode[], options: ClusterOptions): Promise<void> {
+  const { signal, onConverging, onFailure } = options
   const client = await clientOf(targetsOf(nodes.slice(0, 1)))
   const limitMs = readyLimitMs(nodes.length)
   let alive = 0
   const check = async (): Promise<true | undefined> => {
     // Ask only the first node, which all others know: its list is local, whereas status asks everybody.
     alive = (await client.peers()).filter(({ state }) => state === 'alive').length
-    onMet?.(alive)
+    onConverging?.(alive)
     return alive >= nodes.length ? true : undefined
   }
   if ((await until(check, { limitMs, everyMs: MEET_POLL_MS, signal })) === true) return
   const seconds = Math.round(limitMs / 1_000)
   const message = `only ${alive} of ${nodes.length} nodes connected within ${seconds} s`
-  const trouble = new CairnError('TIMEOUT', message, {
+  const failure = new CairnError('TIMEOUT', message, {
     hint: 'check cairn peers and the logs in HOME/cluster/*.log'
   })
-  if (onTrouble === undefined) throw trouble
-  onTrouble(trouble)
+  if (onFailure === undefined) throw failure
+  onFailure(failure)
 }
 
 /** Restarts the stopped nodes of a partly running cluster. Undefined if all or none are running. */
 export async function returnNodes(options: ClusterOptions): Promise<ClusterNode[] | undefined> {
   const running = await runningNodes(options.home)
-  const away = (await clusterHomes(options.home)).filter(({ k }) => !running.some((node) => node.k === k))
-  if (running.length === 0 || away.length === 0) return undefined
+  const stopped = (await clusterHomes(options.home)).filter(({ k }) => !running.some((node) => node.k === k))
+  if (running.length === 0 || stopped.length === 0) return undefined
   const invite = await (await clientOf(targetsOf(running))).invite()
-  const alike = await likeOthers(running, options)
-  const back: ClusterNode[] = []
-  for (const { k } of away) back.push(await startNode(k, invite, alike))
-  return back
+  const inherited = await inheritOptions(running, options)
+  const restarted: ClusterNode[] = []
+  for (const { k } of stopped) restarted.push(await startNode(k, invite, inherited))
+  return restarted
 }
 
 /** Adds a node, which joins with a running node's invite. */
@@ -133,12 +133,19 @@ export async function addNode(options: ClusterOptions): Promise<ClusterNode> {
   const running = await runningNodes(options.home)
   if (running.length === 0) throw noCluster(options.home)
   const invite = await (await clientOf(targetsOf(running))).invite()
-  const taken = await clusterHomes(options.home)
-  return startNode(Math.max(...taken.map(({ k }) => k)) + 1, invite, await likeOthers(running, options))
+  const existing = await clusterHomes(options.home)
+  return startNode(
+    Math.max(...existing.map(({ k }) => k)) + 1,
+    invite,
+    await inheritOptions(running, options)
+  )
 }
 
 /** Options for a node that joins running ones: the same services, adjacent ports and parent process. */
-async function likeOthers(running: readonly ClusterNode[], options: ClusterOptions): Promise<ClusterOptions> {
+async function inheritOptions(
+  running: readonly ClusterNode[],
+  options: ClusterOptions
+): Promise<ClusterOptions> {
   const s3 = options.s3 ?? running.some((node) => node.s3 !== undefined)
   const { whilePid, port, s3Port } = await startedWith(running)
   const serving = sharedServing(options.serving ?? {}, await readServing((running[0] as ClusterNode).home))

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
-import { ifThere, readText } from '../session/text-file.ts'
+import { ifExists, readText } from '../session/text-file.ts'
 import { findTestnet, testnetName } from './testnet-beacon.ts'
 
 /** Stands for the network of `cairn testnet`, unless there is a peers file of that name. */
@@ -74,7 +74,7 @@ export async function findRejoining(
     const name = input.trim()
     const isLookup =
       CairnError.is(error, 'BAD_INVITE') && (name === TESTNET || (isDomain(name) && !isPath(name)))
-    if (!isLookup || (await ifThere(readText(join(home, 'network.json')))) === undefined) throw error
+    if (!isLookup || (await ifExists(readText(join(home, 'network.json')))) === undefined) throw error
     warn(`${error.message}; starting with the nodes that this one remembers`)
     return {}
   }
@@ -122,7 +122,7 @@ export async function inviteIn(text: string): Promise<string> {
 async function sourcesOf(name: string, { folders, dns = resolver() }: SearchLocations): Promise<Named[]> {
   const file = await fileOf(name, folders)
   const domain = file === undefined ? (isDomain(name) ? name : undefined) : file.peers.dns
-  if (file === undefined && domain === undefined) throw nowhere(name)
+  if (file === undefined && domain === undefined) throw noNetworkAt(name)
   if (domain === undefined) return [file as Named]
   try {
     const records = await askDns(domain, dns)
@@ -136,7 +136,7 @@ async function sourcesOf(name: string, { folders, dns = resolver() }: SearchLoca
 async function fileOf(name: string, folders: readonly string[]): Promise<Named | undefined> {
   const paths = isPath(name) ? [name] : folders.map((folder) => join(folder, `${name}.toml`))
   for (const path of paths) {
-    const text = await ifThere(readText(path))
+    const text = await ifExists(readText(path))
     if (text !== undefined) return { by: path, peers: parsePeers(text, path) }
   }
   if (isPath(name))
@@ -174,7 +174,7 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
   return { by, peers: { members, ...(network === undefined ? {} : { network, isPublic: true }) } }
 }
 
-function nowhere(name: string): CairnError {
+function noNetworkAt(name: string): CairnError {
   if (name === TESTNET) {
     return new CairnError('BAD_INVITE', 'no testnet is running on this machine', {
       hint: [
@@ -189,6 +189,6 @@ function nowhere(name: string): CairnError {
   })
 }
 
-function chunks<T>(all: readonly T[], most: number): T[][] {
-  return Array.from({ length: Math.ceil(all.length / most) }, (_, i) => all.slice(i * most, (i + 1) * most))
+function chunks<T>(all: readonly T[], size: number): T[][] {
+  return Array.from({ length: Math.ceil(all.length / size) }, (_, i) => all.slice(i * size, (i + 1) * size))
 }

@@ -6,7 +6,7 @@
 import { readdir, rm } from 'node:fs/promises'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifThere } from '../session/text-file.ts'
+import { ifExists } from '../session/text-file.ts'
 
 export interface Split {
   network: string
@@ -58,7 +58,7 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
 }
 
 async function refuseUsed(home: string): Promise<void> {
-  const entries = await ifThere(readdir(home))
+  const entries = await ifExists(readdir(home))
   if (entries === undefined || entries.length === 0) return
   throw new CairnError('BAD_REQUEST', `${home} is not empty`, {
     hint: 'a new network needs an empty data directory'

@@ -53,9 +53,9 @@ export async function recordMount(home: string, name: string, mounted = mountOf)
   if (isOwn && !isKnown) return
   const entries = Object.entries(isOwn ? mounts : { ...mounts, [home]: { mount, name } })
   await mkdir(dirname(fileOf()), { recursive: true, mode: 0o700 })
-  const beside = `${fileOf()}.${process.pid}`
-  await writeFile(beside, JSON.stringify(Object.fromEntries(entries.slice(-HOMES_MAX))), { mode: 0o600 })
-  await rename(beside, fileOf())
+  const temporary = `${fileOf()}.${process.pid}`
+  await writeFile(temporary, JSON.stringify(Object.fromEntries(entries.slice(-HOMES_MAX))), { mode: 0o600 })
+  await rename(temporary, fileOf())
 }
 
 function fileOf(): string {

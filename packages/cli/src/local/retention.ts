@@ -56,15 +56,15 @@ export function applyRetention<T extends DatedState>(
   states: readonly T[],
   policy: RetentionPolicy
 ): { expired: T[]; held: T[] } {
-  const kept = select(states, policy)
-  const surplus = states.filter((state) => !kept.has(state))
+  const retained = select(states, policy)
+  const surplus = states.filter((state) => !retained.has(state))
   if (policy.allowShrink === true) return { expired: surplus, held: [] }
   // Apply the policy again as if the shrunken states had never been made.
   const full = states.filter((state, i) => !states.slice(i + 1).some((older) => isShrunk(state, older)))
-  const keptOfFull = select(full, policy)
+  const retainedOfFull = select(full, policy)
   return {
-    expired: surplus.filter((state) => !keptOfFull.has(state)),
-    held: surplus.filter((state) => keptOfFull.has(state))
+    expired: surplus.filter((state) => !retainedOfFull.has(state)),
+    held: surplus.filter((state) => retainedOfFull.has(state))
   }
 }
 
@@ -76,16 +76,16 @@ export function shrunkFrom<T extends DatedState>(states: readonly T[]): T | unde
 }
 
 function select<T extends DatedState>(states: readonly T[], policy: RetentionPolicy): Set<T> {
-  const kept = new Set(states.slice(0, 1))
+  const retained = new Set(states.slice(0, 1))
   for (const rule of Object.keys(PERIODS) as (keyof typeof PERIODS)[]) {
     const seen = new Set<unknown>()
     for (const [i, state] of states.entries()) {
       if (seen.size >= (policy[rule] ?? 0)) break
       const period = PERIODS[rule](state.atMs, i)
       // A rule with unused periods also keeps the oldest state, so that the history is as long as possible.
-      if (!seen.has(period) || i === states.length - 1) kept.add(state)
+      if (!seen.has(period) || i === states.length - 1) retained.add(state)
       seen.add(period)
     }
   }
-  return kept
+  return retained
 }

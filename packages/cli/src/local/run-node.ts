@@ -105,17 +105,17 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       endLog = out.logInBackground(plan.home)
       const own = logEvents(node.events(), out)
-      const over = new AbortController()
+      const finished = new AbortController()
       const { home, notify: receivers } = plan
-      const watching = receivers && { home, receivers, out, signal: over.signal }
+      const watching = receivers && { home, receivers, out, signal: finished.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
-      const scheduler = runScheduler({ home, url: api.localUrl, out, signal: over.signal })
+      const scheduler = runScheduler({ home, url: api.localUrl, out, signal: finished.signal })
       try {
         const why = await untilEnd({ stopRequested: stopped.promise, own, plan, signal })
         out.info(`stopping: ${why}`)
       } finally {
-        over.abort()
+        finished.abort()
         await withinLimit(scheduler)
         if (watched) await withinLimit(watched)
       }
@@ -175,23 +175,23 @@ interface Ends {
 
 /** Resolves to the reason for stopping. @throws CairnError INTERNAL if the node ended unexpectedly */
 async function untilEnd({ stopRequested, own, plan, signal }: Ends): Promise<string> {
-  const over = new AbortController()
+  const finished = new AbortController()
   const signalled = new Promise<string>((resolve) => {
     const onAbort = () => resolve(signal.reason?.exit === EXIT.interrupted ? 'Ctrl-C' : 'termination signal')
     if (signal.aborted) onAbort()
     signal.addEventListener('abort', onAbort, { once: true })
   })
-  const failed = own.then(async (complaint) => {
+  const failed = own.then(async (problem) => {
     await wait(STOP_GRACE_MS) // a leaving node ends just before its stop request arrives
-    throw new CairnError('INTERNAL', `the node stopped unexpectedly: ${complaint ?? 'no error was logged'}`, {
+    throw new CairnError('INTERNAL', `the node stopped unexpectedly: ${problem ?? 'no error was logged'}`, {
       hint: 'no acknowledged data is lost; start it again'
     })
   })
   failed.catch(() => {}) // after a clean stop nobody awaits this
   try {
-    return await Promise.race([stopRequested, signalled, failed, untilOrphan(plan.whilePid, over.signal)])
+    return await Promise.race([stopRequested, signalled, failed, untilOrphan(plan.whilePid, finished.signal)])
   } finally {
-    over.abort()
+    finished.abort()
   }
 }
 
@@ -207,10 +207,10 @@ export async function untilOrphan(pid: number | undefined, signal: AbortSignal):
 }
 
 async function withinLimit(stopping: Promise<unknown>): Promise<void> {
-  const over = new AbortController()
-  const late = wait(STOP_LIMIT_MS, 'late' as const, { signal: over.signal }).catch(() => undefined)
-  const first = await Promise.race([stopping, late])
-  over.abort()
+  const finished = new AbortController()
+  const timeout = wait(STOP_LIMIT_MS, 'late' as const, { signal: finished.signal }).catch(() => undefined)
+  const first = await Promise.race([stopping, timeout])
+  finished.abort()
   if (first === 'late') {
     throw new CairnError('TIMEOUT', `the node did not stop within ${duration(STOP_LIMIT_MS)}`, {
       hint: 'no acknowledged data is lost; start it again'
@@ -246,7 +246,7 @@ function report(
   const { url } = served
   // Print the sign-in link only to a terminal: others might read a log while the link is valid.
   const page = out.columns === undefined ? 'cairn open' : `${served.signIn()}  (single-use sign-in link)`
-  const took = performance.now() - startedMs
+  const elapsedMs = performance.now() - startedMs
   const name = out.prose('bold', safe(node.name))
   const copies = plural(network.replicas, 'copy', 'copies')
   const kind = kindOf(network)
@@ -266,11 +266,11 @@ function report(
     out.result(value, () => '')
     return
   }
-  const isOnlyHere = network.rules === undefined && isLoopbackOnly(node.addresses())
-  const inviting = isOnlyHere ? `cairn start ${LISTEN_HINT}` : 'cairn invite'
+  const isLocalOnly = network.rules === undefined && isLoopbackOnly(node.addresses())
+  const inviting = isLocalOnly ? `cairn start ${LISTEN_HINT}` : 'cairn invite'
   out.info(
     [
-      `${out.prose('green', '✓')} ${name} is up    ready in ${duration(took)}`,
+      `${out.prose('green', '✓')} ${name} is up    ready in ${duration(elapsedMs)}`,
       `  network    ${network.id.slice(0, 8)}… (${kind}), ${copies} of each block`,
       `  data       ${node.home}`,
       ...diskLines(node),

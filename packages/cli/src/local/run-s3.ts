@@ -26,17 +26,17 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
     if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
     return serveS3OfNode(node, { ...at, port: 0 })
   })
-  const over = new AbortController()
+  const finished = new AbortController()
   const ring = keyRingOf(node)
   const firstKey = async (): Promise<AccessKey | undefined> => {
-    while (!over.signal.aborted) {
+    while (!finished.signal.aborted) {
       try {
         await ring.begin({ private: encrypt })
         return (await ring.list())[0]
       } catch (error) {
         if (!CairnError.is(error) || !error.retryable) throw error
         // an abort also ends the loop
-        await wait(RETRY_MS, undefined, { signal: over.signal }).catch(() => {})
+        await wait(RETRY_MS, undefined, { signal: finished.signal }).catch(() => {})
       }
     }
     return undefined
@@ -48,7 +48,7 @@ export async function runS3(node: CairnNode, plan: S3Plan): Promise<RunningS3> {
     region: S3_REGION,
     key,
     async close() {
-      over.abort()
+      finished.abort()
       await serving.close()
     }
   }

@@ -40,10 +40,10 @@ export async function runServers(
 ): Promise<Servers> {
   const { serveNode } = await import('./node-imports.ts')
   const { home, host, port, hostname = [], origin: origins = [] } = plan
-  const over = new AbortController()
+  const finished = new AbortController()
   const started: { close(): Promise<void> }[] = []
   const close = (): Promise<unknown> => {
-    over.abort()
+    finished.abort()
     return Promise.all(started.map((server) => server.close()))
   }
   const track = <T extends (typeof started)[number]>(server: T): T => {
@@ -51,7 +51,7 @@ export async function runServers(
     return server
   }
   try {
-    const { secure, names, tls } = await startTls(plan, out, over.signal)
+    const { secure, names, tls } = await startTls(plan, out, finished.signal)
     const own = hostname.map((name) => (isIP(name) === 6 ? `[${name}]` : name))
     const common = { ...secure, hosts: [...own, ...names], origins }
     // A host name on a loopback address means a proxy, whose clients are not local.

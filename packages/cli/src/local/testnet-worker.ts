@@ -23,20 +23,20 @@ export function ownCost(): Cost {
 }
 
 /** Event loop lag above which the process counts as overloaded, ms. */
-const LATE_MS = 100
+const LAG_MAX_MS = 100
 /** The longest that a start waits for the overload to end, ms. */
-const CALM_MS = 60_000
+const IDLE_WAIT_MS = 60_000
 
 /**
  * Waits until the event loop is responsive. A handshake takes about ten round trips, so under heavy lag dials
  * time out and their retries add more load.
  */
-async function prompt(): Promise<void> {
-  const untilMs = performance.now() + CALM_MS
-  for (let lateMs = LATE_MS; lateMs >= LATE_MS && performance.now() < untilMs; ) {
+async function untilResponsive(): Promise<void> {
+  const untilMs = performance.now() + IDLE_WAIT_MS
+  for (let lagMs = LAG_MAX_MS; lagMs >= LAG_MAX_MS && performance.now() < untilMs; ) {
     const sinceMs = performance.now()
-    await wait(LATE_MS)
-    lateMs = performance.now() - sinceMs - LATE_MS
+    await wait(LAG_MAX_MS)
+    lagMs = performance.now() - sinceMs - LAG_MAX_MS
   }
 }
 
@@ -47,11 +47,11 @@ export async function runWorker(
   const { createNode } = await import('@cairn/node')
   const nodes = new Map<number, CairnNode>()
   const report = (news: WorkerEvent): void => void stdout.write(`${JSON.stringify(news)}\n`)
-  const obey = async (order: Exclude<WorkerCommand, { tell: 'cost' }>): Promise<void> => {
-    const k = 'start' in order ? order.start : order.stop
+  const execute = async (command: Exclude<WorkerCommand, { tell: 'cost' }>): Promise<void> => {
+    const k = 'start' in command ? command.start : command.stop
     try {
-      if ('start' in order) {
-        nodes.set(k, await createNode(order.options))
+      if ('start' in command) {
+        nodes.set(k, await createNode(command.options))
         report({ up: k })
       } else {
         const node = nodes.get(k)
@@ -65,19 +65,19 @@ export async function runWorker(
     }
   }
   const lines = createInterface({ input: stdin, signal })
-  const over = once(lines, 'close')
-  let isOver = false
+  const closed = once(lines, 'close')
+  let isClosed = false
   let last = Promise.resolve()
   lines.on('line', (line) => {
-    const order = JSON.parse(line) as WorkerCommand
-    if ('tell' in order) return report({ cost: ownCost() })
+    const command = JSON.parse(line) as WorkerCommand
+    if ('tell' in command) return report({ cost: ownCost() })
     // Run commands serially: starts are CPU-bound and share one thread.
     last = last.then(async () => {
-      if ('start' in order && !isOver) await prompt()
-      if (!isOver) await obey(order)
+      if ('start' in command && !isClosed) await untilResponsive()
+      if (!isClosed) await execute(command)
     })
   })
-  await over
-  isOver = true // nodes that are just starting end with the process
+  await closed
+  isClosed = true // nodes that are just starting end with the process
   await Promise.all([...nodes.values()].map((node) => node.stop()))
 }

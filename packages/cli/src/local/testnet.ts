@@ -44,7 +44,7 @@ export interface TestnetOptions {
   invite: string
   capacity: number
   onChange: (up: number) => void
-  onTrouble: (k: number, why: string) => void
+  onFailure: (k: number, why: string) => void
 }
 
 /** The listen address of node K, in a range of its own. The node keeps the first port that it gets. */
@@ -95,7 +95,7 @@ export function scaledTimeouts(
 
 /** Starts the worker processes, but no node yet. */
 export function openTestnet(options: TestnetOptions): Testnet {
-  const { count, home, invite, capacity, onChange, onTrouble } = options
+  const { count, home, invite, capacity, onChange, onFailure } = options
   const up = new Set<number>()
   const waiting = new Map<number, () => void>()
   const parts = Math.min(count, Math.max(availableParallelism(), Math.ceil(count / NODES_A_PART)))
@@ -109,7 +109,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
     const k = 'up' in news ? news.up : 'down' in news ? news.down : news.failed
     if ('up' in news) up.add(k)
     else up.delete(k)
-    if ('failed' in news) onTrouble(k, news.why)
+    if ('failed' in news) onFailure(k, news.why)
     onChange(up.size)
     waiting.get(k)?.()
     waiting.delete(k)
@@ -152,15 +152,15 @@ export function openTestnet(options: TestnetOptions): Testnet {
     async close() {
       const all = children.map((child) => child.exitCode ?? child.signalCode ?? once(child, 'exit'))
       for (const child of children) child.stdin?.end()
-      const late = setTimeout(() => children.map((child) => child.kill('SIGKILL')), STOP_LIMIT_MS)
+      const killTimer = setTimeout(() => children.map((child) => child.kill('SIGKILL')), STOP_LIMIT_MS)
       await Promise.all(all)
-      clearTimeout(late)
+      clearTimeout(killTimer)
     }
   }
 }
 
 /** A larger young generation: with dozens of nodes, V8's default of 16 MiB is collected constantly. */
-const YOUNG = '--max-semi-space-size=64'
+const HEAP_FLAG = '--max-semi-space-size=64'
 
 const sumOf = (costs: readonly Cost[], what: keyof Cost): number =>
   costs.reduce((sum, cost) => sum + cost[what], 0)
@@ -168,7 +168,7 @@ const sumOf = (costs: readonly Cost[], what: keyof Cost): number =>
 function openPart(receive: (news: WorkerEvent) => void): ChildProcess {
   const { command, args } = ownCommand()
   const child = spawn(command, [...args, 'testnet', 'part'], {
-    env: { ...process.env, NODE_OPTIONS: [process.env.NODE_OPTIONS, YOUNG].filter(Boolean).join(' ') },
+    env: { ...process.env, NODE_OPTIONS: [process.env.NODE_OPTIONS, HEAP_FLAG].filter(Boolean).join(' ') },
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
   })
@@ -179,8 +179,8 @@ function openPart(receive: (news: WorkerEvent) => void): ChildProcess {
   return child
 }
 
-function exitError(how: string): CairnError {
-  return new CairnError('INTERNAL', `a worker process exited unexpectedly: ${how}`, {
+function exitError(reason: string): CairnError {
+  return new CairnError('INTERNAL', `a worker process exited unexpectedly: ${reason}`, {
     hint: 'it may have run out of memory; try fewer nodes'
   })
 }
@@ -194,18 +194,22 @@ function aTenthOf(nodes: number[]): number[] {
 /** Repeatedly stops a tenth of the nodes and restarts them after half the interval, until aborted. */
 export async function churn(
   testnet: Testnet,
-  { everyMs, signal, onAway }: { everyMs: number; signal: AbortSignal; onAway: (away: number) => void }
+  {
+    everyMs,
+    signal,
+    onOffline
+  }: { everyMs: number; signal: AbortSignal; onOffline: (offline: number) => void }
 ): Promise<void> {
   const pause = () => wait(everyMs / 2, undefined, { signal }).catch(() => undefined)
   while (!signal.aborted) {
     await pause()
     if (signal.aborted) return
-    const away = aTenthOf([...testnet.up])
-    await testnet.stop(away)
-    onAway(away.length)
+    const offline = aTenthOf([...testnet.up])
+    await testnet.stop(offline)
+    onOffline(offline.length)
     await pause()
     if (signal.aborted) return
-    await testnet.start(away)
-    onAway(0)
+    await testnet.start(offline)
+    onOffline(0)
   }
 }

@@ -17,7 +17,7 @@ export interface BackgroundLog {
 }
 
 /** Whether a descriptor is a file on the file system of `folder`. */
-export function isFileBeside(fd: number | undefined, folder: string): fd is number {
+export function isFileIn(fd: number | undefined, folder: string): fd is number {
   const file = fd === undefined ? undefined : fstatSync(fd)
   return file?.isFile() === true && file.dev === statSync(folder).dev
 }

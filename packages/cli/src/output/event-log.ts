@@ -53,12 +53,12 @@ export async function logEvents(events: AsyncIterable<NodeEvent>, out: Output): 
     if (out.json) out.result({ event: event.type, ...event }, () => '')
     else {
       const text = eventText(event)
-      if (text !== undefined) isAlarming(event) ? out.warn(text) : out.info(`  ${text}`)
+      if (text !== undefined) isWarning(event) ? out.warn(text) : out.info(`  ${text}`)
     }
   }
   return lastError
 }
 
-function isAlarming(event: NodeEvent): boolean {
+function isWarning(event: NodeEvent): boolean {
   return event.type === 'block-lost' || event.type === 'log'
 }

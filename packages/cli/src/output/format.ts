@@ -65,7 +65,7 @@ export function width(text: string): number {
  * right-aligned column.
  */
 export function table(titles: readonly string[], rows: readonly (readonly string[])[]): string {
-  const atRight = titles.map((title) => title.startsWith('>'))
+  const isRightAligned = titles.map((title) => title.startsWith('>'))
   const head = titles.map((title) => title.replace(/^>/, ''))
   const widths = head.map((title, i) => Math.max(width(title), ...rows.map((row) => width(row[i] ?? ''))))
   const line = (cells: readonly string[]): string =>
@@ -73,7 +73,7 @@ export function table(titles: readonly string[], rows: readonly (readonly string
       .map((widest, i) => {
         const cell = cells[i] ?? ''
         const padding = ' '.repeat(widest - width(cell))
-        return atRight[i] === true ? padding + cell : cell + padding
+        return isRightAligned[i] === true ? padding + cell : cell + padding
       })
       .join('  ')
       .trimEnd()
@@ -99,14 +99,14 @@ export function fitted(
     if (excess <= 0 || at < 0) continue
     const widest = Math.max(...body.map((row) => width(row[at] ?? '')))
     const left = widest - excess
-    if (left >= CUT_MIN) body = body.map((row) => row.with(at, cut(row[at] ?? '', left)))
+    if (left >= CUT_MIN) body = body.map((row) => row.with(at, truncate(row[at] ?? '', left)))
     else [head, body] = [head.toSpliced(at, 1), body.map((row) => row.toSpliced(at, 1))]
   }
   return table(head, body)
 }
 
-function cut(text: string, most: number): string {
-  return width(text) <= most ? text : `${[...text].slice(0, most - 1).join('')}…`
+function truncate(text: string, maxWidth: number): string {
+  return width(text) <= maxWidth ? text : `${[...text].slice(0, maxWidth - 1).join('')}…`
 }
 
 /** `2026-01-19 16:42 UTC`, independent of the reader's time zone. */

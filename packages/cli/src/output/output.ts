@@ -4,7 +4,7 @@
  */
 import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
-import { createBackgroundLog, isFileBeside } from './background-log.ts'
+import { createBackgroundLog, isFileIn } from './background-log.ts'
 import { fitted } from './format.ts'
 import { type LiveLine, liveLine } from './progress.ts'
 
@@ -109,7 +109,7 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
     logInBackground(folder) {
       for (const stream of [stdout, stderr]) {
         const { fd } = stream as { fd?: number }
-        if (isFileBeside(fd, folder)) logFiles.set(stream, fd)
+        if (isFileIn(fd, folder)) logFiles.set(stream, fd)
       }
       return () => log.flushed().then(() => logFiles.clear())
     },

@@ -33,13 +33,13 @@ export function replacedText(name: string, { bytes, sequence, pin, reason, forei
       ? `this replaced a state of ${safe(name)} (${size(bytes)}) that another node wrote`
       : `this replaced most of ${safe(name)} (${size(bytes)})`
   if (pin === undefined) return `${what}; the old state could not be retained: ${safe(reason ?? '')}`
-  const [back, away] = [`cairn ref rollback ${operand(name)}`, `cairn rm ${operand(`${name}@${sequence}`)}`]
+  const [undo, remove] = [`cairn ref rollback ${operand(name)}`, `cairn rm ${operand(`${name}@${sequence}`)}`]
   return [
     `${what}; the old state is kept until ${untilText(pin)} as ${earlier}`,
     ...(foreign === true
       ? ['  All nodes share one set of names: use a different name on each machine.']
       : []),
-    `  To undo: ${back}    To free the space: ${away}`
+    `  To undo: ${undo}    To free the space: ${remove}`
   ].join('\n')
 }
 

@@ -4,7 +4,7 @@ import { basename, relative, resolve } from 'node:path'
 import { parseDigest, parseSums, type Sum } from '@cairn/blocks'
 import type { Expect } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifThere, readText } from './text-file.ts'
+import { ifExists, readText } from './text-file.ts'
 
 /**
  * Accepts a digest, a tool's output for one file (whatever its name there), or `@FILE`. That file may be
@@ -31,7 +31,7 @@ async function pasted(text: string): Promise<Pick<Sum, 'name' | 'hex'>[]> {
     try {
       return parseSums(text)
     } catch {
-      if ((await ifThere(stat(text))) === undefined) throw error
+      if ((await ifExists(stat(text))) === undefined) throw error
       throw new CairnError('BAD_REQUEST', `${text} is a file, and a digest was expected`, {
         hint: `for a checksum file, use --expect @${text}`
       })

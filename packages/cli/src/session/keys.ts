@@ -9,7 +9,7 @@ import { setMode } from '@cairn/blocks/fs'
 import type { RefMemory } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { makeHome } from './home.ts'
-import { ifThere } from './text-file.ts'
+import { ifExists } from './text-file.ts'
 
 const NAME = /^[\w.-]{1,64}$/
 const ENDING = '.key'
@@ -32,7 +32,7 @@ export async function makeKeysFolder(home: string): Promise<void> {
 }
 
 export async function keyNames(home: string): Promise<string[]> {
-  const names = (await ifThere(readdir(join(home, 'keys')))) ?? []
+  const names = (await ifExists(readdir(join(home, 'keys')))) ?? []
   return names
     .filter((name) => name.endsWith(ENDING))
     .map((name) => name.slice(0, -ENDING.length))
@@ -42,7 +42,7 @@ export async function keyNames(home: string): Promise<string[]> {
 /** The seed of a key. @throws CairnError NOT_FOUND, BAD_CONFIG */
 export async function readSeed(home: string, name: string): Promise<Uint8Array> {
   const { importKey } = await import('@cairn/client')
-  const key = await ifThere(readFile(pathOf(home, name)))
+  const key = await ifExists(readFile(pathOf(home, name)))
   if (key !== undefined) return await importKey(key)
   throw new CairnError('NOT_FOUND', `there is no key ${name}`, {
     hint: `create it with cairn key new ${name}; list keys with cairn key ls`
@@ -75,7 +75,7 @@ export function refMemory(home: string): RefMemory {
     join(folder, createHash('sha256').update([network, owner, name].join(' ')).digest('hex'))
   return {
     async recall(name) {
-      const text = await ifThere(readFile(fileOf(name), 'utf8'))
+      const text = await ifExists(readFile(fileOf(name), 'utf8'))
       const [, epoch, sequence] = /^(\d+) (\d+)\n$/.exec(text ?? '') ?? []
       return sequence === undefined ? undefined : { epoch: Number(epoch), sequence: Number(sequence) }
     },

@@ -88,7 +88,7 @@ const PART = new RegExp(`(${NUMBER})\\s*([a-z]+)(?:\\s*,?\\s*(?:and\\s)?\\s*)`, 
 const DURATION_MAX_MS = 2 ** 31 - 1
 
 /** `500ms`, `5 min`, `1h30m`, `30 days` -> milliseconds. A number without a unit is rejected. */
-export function parseDuration(text: string, what = 'a duration', mostMs = DURATION_MAX_MS): number {
+export function parseDuration(text: string, what = 'a duration', maxMs = DURATION_MAX_MS): number {
   const trimmed = text.trim()
   const parts = [...trimmed.matchAll(PART)]
   const isComplete = parts.length > 0 && parts.map(([part]) => part).join('') === trimmed
@@ -97,9 +97,9 @@ export function parseDuration(text: string, what = 'a duration', mostMs = DURATI
     return numberIn(number) * (unit?.[1] ?? Number.NaN)
   })
   const ms = Math.round(each.reduce((sum, part) => sum + part, 0))
-  if (!isComplete || !(ms >= 0 && ms <= mostMs)) {
-    const most = Math.floor(mostMs / 864e5)
-    throw refuse(what, text, `write it with its unit: 500ms, 30s, 5m, 1h30m, 2 days (${most}d at most)`)
+  if (!isComplete || !(ms >= 0 && ms <= maxMs)) {
+    const maxDays = Math.floor(maxMs / 864e5)
+    throw refuse(what, text, `write it with its unit: 500ms, 30s, 5m, 1h30m, 2 days (${maxDays}d at most)`)
   }
   return ms
 }
@@ -127,8 +127,8 @@ export type ByteRange = { start: number; end?: number } | { last: number }
 export function parseRange(text: string): ByteRange {
   const [, from = '', to = ''] = /^(\d*)-(\d*)$/.exec(text.trim()) ?? []
   const [start, end] = [Number(from), Number(to)]
-  const good = Number.isSafeInteger(start) && Number.isSafeInteger(end) && from + to !== ''
-  if (!good || (from === '' ? end === 0 : to !== '' && end < start)) {
+  const isValid = Number.isSafeInteger(start) && Number.isSafeInteger(end) && from + to !== ''
+  if (!isValid || (from === '' ? end === 0 : to !== '' && end < start)) {
     const hint = 'write it as 1000-1999 (both included), 1000- (to the end) or -100 (the last hundred)'
     throw refuse('a range of bytes', text, hint)
   }

@@ -10,14 +10,14 @@ import { CairnError, equalBytes } from '@cairn/core'
 import type { Output } from '../output/output.ts'
 import { CLUSTER_FOLDER } from './home.ts'
 import { makeKeysFolder } from './keys.ts'
-import { ifThere } from './text-file.ts'
+import { ifExists } from './text-file.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 
 /** Undefined if there is no key yet. @throws CairnError BAD_CONFIG */
 export async function readSecret(home: string): Promise<Uint8Array | undefined> {
   const path = secretFile(home)
-  const text = await ifThere(readFile(path, 'utf8'))
+  const text = await ifExists(readFile(path, 'utf8'))
   if (text === undefined) return undefined
   const secret = /^[0-9a-f]*$/.test(text.trim()) ? new Uint8Array(Buffer.from(text.trim(), 'hex')) : undefined
   if (secret?.length === SECRET_BYTES) return secret
@@ -56,8 +56,8 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
     for (const folder of [dirname(path), home]) await syncDirectory(folder)
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
-    const there = await readSecret(home)
-    if (there !== undefined && equalBytes(there, secret)) return
+    const existing = await readSecret(home)
+    if (existing !== undefined && equalBytes(existing, secret)) return
     throw new CairnError('FILE_EXISTS', 'this data directory already has a different encryption key', {
       hint:
         'to use both keys, give this one its own directory: --home DIR --node URL\n' +
@@ -81,8 +81,8 @@ async function syncDirectory(path: string): Promise<void> {
 
 /** The encryption key, created if there is none. */
 export async function ownSecret(home: string): Promise<{ secret: Uint8Array; isNew: boolean }> {
-  const there = await readSecret(home)
-  if (there !== undefined) return { secret: there, isNew: false }
+  const existing = await readSecret(home)
+  if (existing !== undefined) return { secret: existing, isNew: false }
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
   await writeSecret(home, secret)
   return { secret, isNew: true }

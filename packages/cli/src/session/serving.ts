@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError } from '@cairn/core'
 import type { Settings } from './settings.ts'
-import { ifThere } from './text-file.ts'
+import { ifExists } from './text-file.ts'
 
 const FILE = 'serving.json'
 const VERSION = 1
@@ -79,7 +79,7 @@ function withoutOff(settings: ServingSettings): ServingSettings {
 /** @throws CairnError BAD_CONFIG, because ignoring the file could turn TLS off */
 export async function readServing(home: string): Promise<ServingSettings> {
   const path = join(home, FILE)
-  const text = await ifThere(readFile(path, 'utf8'))
+  const text = await ifExists(readFile(path, 'utf8'))
   if (text === undefined) return {}
   try {
     const { version, ...settings } = JSON.parse(text) as ServingSettings & { version: unknown }

@@ -207,7 +207,7 @@ export async function clientOf(
 ): Promise<Client> {
   const { createClient } = await import('@cairn/client')
   const urls = targets.map(({ url, token }) => (token === undefined ? url : { url, token }))
-  const how = {
+  const clientOptions = {
     secrets,
     trust,
     // With only two CPUs, the sending nodes need the second one.
@@ -216,7 +216,7 @@ export async function clientOf(
     ...(direct === undefined ? {} : { direct }),
     ...(onProgress && { onProgress })
   }
-  return createClient({ urls, ...how, ...(key === undefined ? {} : { key }) })
+  return createClient({ urls, ...clientOptions, ...(key === undefined ? {} : { key }) })
 }
 
 /** A flag, else its environment variable (commander reads both), else `cairn.toml`. */

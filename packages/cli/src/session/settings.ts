@@ -22,7 +22,7 @@ import {
   parseSize
 } from './parse.ts'
 
-import { ifThere, readText } from './text-file.ts'
+import { ifExists, readText } from './text-file.ts'
 
 export interface Settings {
   /** The URLs of the nodes that commands connect to. */
@@ -104,14 +104,14 @@ function integer(what: string, range: { least: number; most: number }): Kind<num
   }
 }
 
-function worded<T>(kind: string, read: (value: string) => T): Kind<T> {
+function textKind<T>(kind: string, read: (value: string) => T): Kind<T> {
   return { kind, read: (value) => (typeof value === 'string' ? read(value) : undefined) }
 }
 
 /** The parser of each setting, by its camel-case field name. */
 const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   node: texts(),
-  timeout: worded('a duration such as "30s"', parseDuration),
+  timeout: textKind('a duration such as "30s"', parseDuration),
   trust: texts(),
   replicas: integer('a number of replicas', { least: 1, most: REPLICAS_MAX }),
   encrypt: flag,
@@ -119,7 +119,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   advertise: texts(parseAdvertise),
   seed: texts(parseSeed),
   port: integer('a port', { least: 0, most: 65_535 }),
-  host: worded('an address such as "192.168.1.7"', parseHost),
+  host: textKind('an address such as "192.168.1.7"', parseHost),
   hostname: texts(parseHostname),
   tls: flag,
   tlsCert: text,
@@ -142,12 +142,12 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
       return list === undefined ? undefined : parseEgressLimits(list)
     }
   },
-  capacity: worded('a size such as "200GB"', parseSize),
+  capacity: textKind('a size such as "200GB"', parseSize),
   disk: {
     kind: 'a list of folders such as "/mnt/disk1" or "/mnt/disk1:4TB"',
     read: (value) => texts().read(value)?.map(parseDisk)
   },
-  indexDir: worded('a folder', withHome),
+  indexDir: textKind('a folder', withHome),
   zone: text,
   name: text,
   mdns: flag,
@@ -156,8 +156,8 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   s3StaleReads: flag,
   accessLog: text,
   s3Port: integer('a port', { least: 0, most: 65_535 }),
-  repairDelay: worded('a duration such as "15s"', parseDuration),
-  repairRate: worded('a rate such as "20MB/s"', parseRate),
+  repairDelay: textKind('a duration such as "15s"', parseDuration),
+  repairRate: textKind('a rate such as "20MB/s"', parseRate),
   notifyUrl: {
     kind: 'an address such as "https://example.org/hook"',
     read: (value) =>
@@ -223,6 +223,6 @@ function parseToml(toml: string, file: string): Record<string, unknown> {
 /** The settings of a data directory; empty if it has no file. */
 export async function readSettings(home: string): Promise<Settings> {
   const file = join(home, SETTINGS_FILE)
-  const toml = await ifThere(readText(file))
+  const toml = await ifExists(readText(file))
   return toml === undefined ? {} : parseSettings(toml, file)
 }

@@ -23,7 +23,7 @@ export async function readText(path: string, { names = false } = {}): Promise<st
 }
 
 /** Undefined if the file or folder does not exist. */
-export async function ifThere<T>(read: Promise<T>): Promise<T | undefined> {
+export async function ifExists<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read
   } catch (error) {

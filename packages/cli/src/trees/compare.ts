@@ -28,8 +28,8 @@ export async function* compare(
   cid: Cid,
   { getBlock, signal, hidden, onFile }: CompareOptions
 ): AsyncGenerator<Difference, number> {
-  const there = new Map<string, WalkEntry>()
-  for await (const entry of walk(cid, getBlock)) there.set(entry.path.join('/'), entry)
+  const remote = new Map<string, WalkEntry>()
+  for await (const entry of walk(cid, getBlock)) remote.set(entry.path.join('/'), entry)
   const real = await realpath(path) // a symlink given as the argument is followed
   let same = 0
   let files = 0
@@ -38,13 +38,13 @@ export async function* compare(
     const isIgnored = await ignored(path, onDisk)
     // An ignored file is still compared if the stored tree contains it.
     return (name: string, isDirectory: boolean) =>
-      !there.has([...path, name].join('/')) && isIgnored(name, isDirectory)
+      !remote.has([...path, name].join('/')) && isIgnored(name, isDirectory)
   }
   for await (const entry of walkPath(real, { hidden: true, ignores })) {
     signal.throwIfAborted()
     const name = entry.path.join('/')
-    const other = there.get(name)
-    there.delete(name)
+    const other = remote.get(name)
+    remote.delete(name)
     if (other === undefined) {
       if (hidden || !entry.path.some((part) => part.startsWith('.'))) yield { path: name, what: 'only here' }
     } else if (other.type !== entry.type) yield { path: name, what: 'of another type' }
@@ -53,7 +53,7 @@ export async function* compare(
     else yield { path: name, what: 'differs' }
     if (entry.type === 'file') onFile(++files)
   }
-  for (const name of there.keys()) yield { path: name, what: 'missing here' }
+  for (const name of remote.keys()) yield { path: name, what: 'missing here' }
   return same
 }
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Ignore } from 'ignore'
-import { ifThere, readText } from '../session/text-file.ts'
+import { ifExists, readText } from '../session/text-file.ts'
 
 export const IGNORE_FILE = '.cairnignore'
 
@@ -19,7 +19,7 @@ interface Rules {
 export function ignoring(exclude: readonly string[]): NonNullable<WalkPathOptions['ignores']> {
   let above: Rules[] = []
   return async (path, onDisk) => {
-    const text = await ifThere(readText(join(onDisk, IGNORE_FILE)))
+    const text = await ifExists(readText(join(onDisk, IGNORE_FILE)))
     above = above.filter(({ depth }) => depth < path.length)
     if (text !== undefined) above.push({ depth: path.length, patterns: await patternsOf(text) })
     const first = exclude.length === 0 ? [] : [{ depth: 0, patterns: await patternsOf(exclude) }]

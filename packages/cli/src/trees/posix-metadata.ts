@@ -13,7 +13,7 @@ import { diskPath, setMode, unlockDirectory, type WriteTreeOptions } from '@cair
 import { CairnError } from '@cairn/core'
 import { plural } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { ifThere } from '../session/text-file.ts'
+import { ifExists } from '../session/text-file.ts'
 import { readXattrs, writeXattrs, type Xattrs } from './xattrs.ts'
 
 export const METADATA_FILE = '.cairn-metadata.json'
@@ -78,7 +78,7 @@ export async function* withMetadata(
       throw new CairnError('BAD_REQUEST', `${FLAGS} support at most ${ENTRIES_MAX} entries`)
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
-    const stats = await ifThere(lstat(diskPath(`${root}/${path}`), { bigint: true }))
+    const stats = await ifExists(lstat(diskPath(`${root}/${path}`), { bigint: true }))
     if (flags.owners === true && stats !== undefined) add(owners, `${stats.uid}:${stats.gid}`, path)
     if (flags.hardLinks === true && stats?.isFile() === true && stats.nlink > 1n) {
       add(inodes, `${stats.dev} ${stats.ino}`, path)
@@ -204,7 +204,7 @@ async function statsWithin(target: string, path: string) {
     const isUnsafe = /^\.{0,2}$/.test(name) || (process.platform === 'win32' && /[\\:]/.test(name))
     if (isUnsafe || !stats.isDirectory()) return undefined
     at = join(at, name)
-    const next = await ifThere(lstat(diskPath(at)))
+    const next = await ifExists(lstat(diskPath(at)))
     if (next === undefined) return undefined
     stats = next
   }

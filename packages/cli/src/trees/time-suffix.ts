@@ -7,7 +7,7 @@ const CLOCK = String.raw`[T _-](\d\d?)(?:[:-]?(\d\d)(?:[:-]?(\d\d)(\.\d+)?)?)?`
 const ZONE = String.raw` ?(?:Z|UTC|([+-]\d\d):?(\d\d)?)`
 const AT_TIME = new RegExp(`^(.+?)@${DAY}(?:${CLOCK}(?:${ZONE})?)?(/.*)?$`, 'is')
 /** Text after `@` that is meant as a time. A short number is a sequence. */
-const LIKE_A_TIME =
+const TIME_PATTERN =
   /^(.+?)@(\d+[-.: T][^/]*|\d+\/\d\d?\/\d+|\d{8}|(?:today|yesterday|latest|last|now)\b[^/]*)(?:\/|$)/is
 
 export interface NameAtTime {
@@ -35,7 +35,7 @@ export function parseNameAtTime(text: string): NameAtTime | undefined {
 
 /** The error for text that was not found, if it seems to have a time that is not understood. */
 export function timeSpellingError(text: string): CairnError | undefined {
-  const [, name, time] = LIKE_A_TIME.exec(text) ?? []
+  const [, name, time] = TIME_PATTERN.exec(text) ?? []
   if (name === undefined || time === undefined || parseNameAtTime(text) !== undefined) return undefined
   const forms = ['2026-01-31', '2026-01-31T14:30', '2026-01-31T14:30:00+01:00']
   return new CairnError('NOT_FOUND', `"${safe(time)}" is not a valid time`, {

@@ -8,7 +8,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { deliveries, mailText } from '../../src/local/alert-delivery.ts'
 import { watchNode } from '../../src/local/alert-monitor.ts'
-import { type NodeSnapshot, noticesDue, type Troubles } from '../../src/local/alert-rules.ts'
+import { type ActiveAlerts, type NodeSnapshot, noticesDue } from '../../src/local/alert-rules.ts'
 import { until } from '../../src/local/processes.ts'
 import { inTempFolder } from '../support/run.ts'
 
@@ -28,7 +28,7 @@ function seen(
 const notices = suite('notices')
 
 notices('each problem is reported once after its delay, and again when it is resolved', () => {
-  const troubles: Troubles = {}
+  const troubles: ActiveAlerts = {}
   const reported = (what: NodeSnapshot, atMs: number) =>
     noticesDue(troubles, what, atMs).map(({ text }) => text)
   const risk = seen({ verdict: 'at-risk', reason: 'one copy is left' })
@@ -42,7 +42,7 @@ notices('each problem is reported once after its delay, and again when it is res
   assert.equal(reported(seen(), 19 * MINUTE), ['the data is healthy: all is there'])
 
   assert.equal(reported(seen({}, 'dead'), 0), [])
-  const kept = JSON.parse(JSON.stringify(troubles)) as Troubles // a restart of the node
+  const kept = JSON.parse(JSON.stringify(troubles)) as ActiveAlerts // a restart of the node
   assert.equal(noticesDue(kept, seen({}, 'dead'), 23 * HOUR), [])
   assert.match(
     noticesDue(kept, seen({}, 'dead'), 24 * HOUR)[0]?.text ?? '',
@@ -59,7 +59,7 @@ notices('each problem is reported once after its delay, and again when it is res
 })
 
 notices('a problem recorded while the clock was ahead is reported on time', () => {
-  const troubles: Troubles = {}
+  const troubles: ActiveAlerts = {}
   assert.equal(noticesDue(troubles, seen({}, 'dead'), 9_000 * HOUR), [])
   assert.equal(noticesDue(troubles, seen({}, 'dead'), HOUR), [])
   assert.is(noticesDue(troubles, seen({}, 'dead'), 25 * HOUR).length, 1)
@@ -131,7 +131,7 @@ notices('an alert is delivered by URL, command and mail, and its text is never i
 notices('a bucket without a quorum is reported with its remedy, and again when it has recovered', () => {
   const problem = { owner: 'x' as PeerId, name: 'a', title: 'a', voters: 3, offline: [], command: 'c' }
   const nameProblems = [{ ...problem, problem: 'no-quorum' as const, message: 'a: no quorum, run: c' }]
-  const troubles: Troubles = {}
+  const troubles: ActiveAlerts = {}
   const due = (snapshot: NodeSnapshot, atMs: number) =>
     noticesDue(troubles, snapshot, atMs).map(({ text }) => text)
   assert.equal(due(seen({ verdict: 'at-risk', nameProblems }), 0), [])
@@ -164,7 +164,7 @@ notices('a pipeline that hangs is stopped at the time limit', async () => {
 })
 
 notices('an overdue backup is reported once with its error, and again when it has caught up', () => {
-  const troubles: Troubles = {}
+  const troubles: ActiveAlerts = {}
   const reported = (what: NodeSnapshot, atMs: number) =>
     noticesDue(troubles, what, atMs).map(({ text }) => text)
   const late = { ...seen(), overdue: [{ name: 'photos', error: 'no files' }] }

@@ -113,17 +113,17 @@ export function createGc(self: PeerId, runId: string, config: DataConfig): Gc {
 /** @param members the known size of the network */
 export function gcTick(
   state: Gc,
-  around: GcContext,
+  deps: GcContext,
   nowMs: number,
   members = Number.POSITIVE_INFINITY
 ): GcAction[] {
-  const { holders, reconciler } = around
+  const { holders, reconciler } = deps
   // A leaving member merges no more claims: each would change blocks that it must then hand over again.
-  const takesClaims = holders.standing.get(reconciler.self)?.online === true
+  const acceptsClaims = holders.standing.get(reconciler.self)?.online === true
   return [
-    ...surplusTick(state.surplus, around, nowMs),
-    ...(takesClaims ? claimSyncTick(state.claiming) : []),
-    ...collected(state, collectTick(state.collecting, around.holders, nowMs, members))
+    ...surplusTick(state.surplus, deps, nowMs),
+    ...(acceptsClaims ? claimSyncTick(state.claiming) : []),
+    ...collected(state, collectTick(state.collecting, deps.holders, nowMs, members))
   ]
 }
 
@@ -131,22 +131,22 @@ export function gcDeadline({ surplus, collecting }: Gc, { reconciler }: GcContex
   return Math.min(surplusDeadline(surplus, reconciler), collectDeadline(collecting))
 }
 
-export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: number): GcAction[] {
+export function onGcEvent(state: Gc, deps: GcContext, event: GcEvent, nowMs: number): GcAction[] {
   const { surplus, claiming, collecting } = state
   switch (event.type) {
     case 'copies':
-      return onCopies(surplus, around, event, nowMs)
+      return onCopies(surplus, deps, event, nowMs)
     case 'verified':
-      return onCopiesVerified(surplus, claiming, around, event, nowMs)
+      return onCopiesVerified(surplus, claiming, deps, event, nowMs)
     case 'gone':
       onGone(surplus.releases, event.keys)
       return []
     case 'claims-taken':
-      onClaimsTaken(claiming, around, event, nowMs)
+      onClaimsTaken(claiming, deps, event, nowMs)
       for (const key of event.outcomes.keys()) exemptBlock(collecting, key)
       return []
     case 'claims-known': {
-      const { reconciler, holders } = around
+      const { reconciler, holders } = deps
       const { self, sha256 } = reconciler
       const isHolder = ({ key, replicas }: Pick<Copy, 'key' | 'replicas'>): boolean =>
         actingHolders(holders, slotOf(key), replicas).includes(self)
@@ -155,13 +155,13 @@ export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: n
       return []
     }
     case 'unclaimed-listed':
-      return onUnclaimed(collecting, around, event, nowMs)
+      return onUnclaimed(collecting, deps, event, nowMs)
     case 'collected':
       onCollected(collecting, event.keys)
       return []
     case 'collect-now':
       expediteCollection(collecting, event.isStuck)
-      expediteSurplus(surplus, around.reconciler, nowMs)
+      expediteSurplus(surplus, deps.reconciler, nowMs)
       return []
     case 'free-space':
       recordFreeSpace(surplus, event.isShort, nowMs)
@@ -171,7 +171,7 @@ export function onGcEvent(state: Gc, around: GcContext, event: GcEvent, nowMs: n
 
 export function onGcMessage(
   state: Gc,
-  around: GcContext,
+  deps: GcContext,
   from: PeerId,
   message: GcMessage,
   nowMs: number
@@ -179,7 +179,7 @@ export function onGcMessage(
   switch (message.type) {
     case 'release':
     case 'promise':
-      return onReleaseMessage(state.surplus, around, from, message)
+      return onReleaseMessage(state.surplus, deps, from, message)
     case 'more-claims':
       return onMoreClaims(state.claiming, from, message)
     case 'gc-query':

@@ -83,9 +83,9 @@ export function createSurplus(self: PeerId, runId: string, config: DataConfig): 
 }
 
 /** Expires timed-out attempts, and starts the next one when it is due. */
-export function surplusTick(state: Surplus, around: GcContext, nowMs: number): SurplusAction[] {
+export function surplusTick(state: Surplus, deps: GcContext, nowMs: number): SurplusAction[] {
   const { releases, config } = state
-  const { reconciler, holders } = around
+  const { reconciler, holders } = deps
   if (state.viewVersion !== holders.version) {
     state.viewVersion = holders.version
     for (const { key, replicas } of releases.copies.values()) {
@@ -98,7 +98,7 @@ export function surplusTick(state: Surplus, around: GcContext, nowMs: number): S
   record(state, reconciler, nowMs)
   const isAtWork = state.gathering !== undefined || releases.copies.size > 0
   if (isAtWork || !holders.standing.get(releases.self)?.online) return []
-  const partitions = readyPartitions(state, around, nowMs)
+  const partitions = readyPartitions(state, deps, nowMs)
   if (partitions.length === 0) {
     // Replicas that only await confirmation are rechecked soon; those in retention, less often.
     const checkMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
@@ -151,21 +151,21 @@ function record({ sinceMs, restUntilMs }: Surplus, { surplusPartitions }: Reconc
 
 /** Whether the retention of any surplus replica has ended. */
 function isAnyDue(state: Surplus, { surplusPartitions }: Reconciler, nowMs: number): boolean {
-  const leastMs = retentionMs(state)
+  const minAgeMs = retentionMs(state)
   for (const partition of surplusPartitions.keys())
-    if (nowMs - (state.sinceMs.get(partition) ?? nowMs) >= leastMs) return true
+    if (nowMs - (state.sinceMs.get(partition) ?? nowMs) >= minAgeMs) return true
   return false
 }
 
-function readyPartitions(state: Surplus, around: GcContext, nowMs: number) {
+function readyPartitions(state: Surplus, deps: GcContext, nowMs: number) {
   const { sinceMs, restUntilMs } = state
-  const { reconciler, holders } = around
-  const leastMs = retentionMs(state)
+  const { reconciler, holders } = deps
+  const minAgeMs = retentionMs(state)
   const partitions: { slot: number; replicas: number }[] = []
   for (const [partition, { settled }] of reconciler.surplusPartitions) {
     if (partitions.length === LIMITS.releaseKeys) break
-    const heldMs = nowMs - (sinceMs.get(partition) ?? nowMs)
-    if (heldMs < leastMs || restUntilMs.has(partition)) continue
+    const ageMs = nowMs - (sinceMs.get(partition) ?? nowMs)
+    if (ageMs < minAgeMs || restUntilMs.has(partition)) continue
     const { slot, replicas } = fromPartition(partition)
     const acting = actingHolders(holders, slot, replicas)
     if (onlyCounted(holders, acting).filter((id) => settled.has(id)).length >= replicas)
@@ -177,7 +177,7 @@ function readyPartitions(state: Surplus, around: GcContext, nowMs: number) {
 /** Handles the reply to `list-copies`: opens an attempt for the releasable replicas. */
 export function onCopies(
   state: Surplus,
-  around: GcContext,
+  deps: GcContext,
   listed: { token: number; copies: readonly Copy[] },
   nowMs: number
 ): SurplusAction[] {
@@ -194,10 +194,9 @@ export function onCopies(
   }
   for (const copy of listed.copies.slice(0, LIMITS.releaseKeys)) {
     const partition = partitionOf({ slot: slotOf(copy.key), replicas: copy.replicas })
-    const others = onlyCounted(around.holders, actingHolders(around.holders, slotOf(copy.key), copy.replicas))
-    const isStray =
-      around.reconciler.surplusPartitions.has(partition) && !others.includes(state.releases.self)
-    if (!isStray || isUnderWay(around, copy.key)) continue
+    const others = onlyCounted(deps.holders, actingHolders(deps.holders, slotOf(copy.key), copy.replicas))
+    const isStray = deps.reconciler.surplusPartitions.has(partition) && !others.includes(state.releases.self)
+    if (!isStray || isInTransfer(deps, copy.key)) continue
     if (others.length >= copy.replicas) asking.push({ copy, others })
     else postponePartition(state, partition, nowMs)
   }
@@ -205,7 +204,7 @@ export function onCopies(
 }
 
 /** Whether the block is being fetched or is part of an unfinished put. */
-function isUnderWay({ fetches, writes }: GcContext, key: BlockKey): boolean {
+function isInTransfer({ fetches, writes }: GcContext, key: BlockKey): boolean {
   if (fetches.wants.byKey.has(key)) return true
   for (const { blocks } of writes.puts.values()) if (blocks.has(key)) return true
   return false

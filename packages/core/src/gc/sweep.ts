@@ -181,12 +181,12 @@ export function recordAgreement(
   for (const one of blocks) {
     const before = one.alike !== undefined && nowMs - one.alike.sinceMs < freshMs ? one.alike : undefined
     if (before?.ids.includes(id)) continue
-    const alike = after.get(before) ?? {
+    const agreeing = after.get(before) ?? {
       sinceMs: before?.sinceMs ?? nowMs,
       ids: [...(before?.ids ?? []), id]
     }
-    after.set(before, alike)
-    one.alike = alike
+    after.set(before, agreeing)
+    one.alike = agreeing
   }
 }
 

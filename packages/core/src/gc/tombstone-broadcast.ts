@@ -42,8 +42,8 @@ export function isBroadcastDue(
   if (broadcast.viewVersion !== holders.version && isBetween) {
     broadcast.viewVersion = holders.version
     broadcast.rounds = 0
-    const soonestMs = broadcast.broadcastMs + AGAIN_INTERVALS * collectIntervalMs
-    broadcast.nextMs = Math.min(broadcast.nextMs, Math.max(nowMs + collectIntervalMs, soonestMs))
+    const earliestMs = broadcast.broadcastMs + AGAIN_INTERVALS * collectIntervalMs
+    broadcast.nextMs = Math.min(broadcast.nextMs, Math.max(nowMs + collectIntervalMs, earliestMs))
   }
   if (nowMs < broadcast.nextMs || broadcast.listing !== undefined) return false
   broadcast.nextMs = nowMs + collectIntervalMs
@@ -68,19 +68,19 @@ function isBroadcastRound(round: number): boolean {
 /** Applies one page of the listing. Returns the blocks whose tombstones can be dropped. */
 export function recordCollected(
   broadcast: Broadcast,
-  around: SyncContext & { config: DataConfig },
+  deps: SyncContext & { config: DataConfig },
   { copies, spent, next }: CollectedFound
 ): TombstonedCopy[] {
   broadcast.listing = undefined
   broadcast.fromSlot = next ?? 0
   const isBroadcast = isBroadcastRound(broadcast.rounds)
-  const outlived: TombstonedCopy[] = []
+  const expiredCopies: TombstonedCopy[] = []
   for (const copy of copies) {
-    if (isTombstoneExpired(copy, around, around.config)) outlived.push(copy)
+    if (isTombstoneExpired(copy, deps, deps.config)) expiredCopies.push(copy)
     else if (isBroadcast && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
   }
-  outlived.push(...spent.filter((copy) => isTombstoneExpired(copy, around, around.config)))
-  return outlived
+  expiredCopies.push(...spent.filter((copy) => isTombstoneExpired(copy, deps, deps.config)))
+  return expiredCopies
 }
 
 /** The next tombstones for each holder. No reply is expected. */

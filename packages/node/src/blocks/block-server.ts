@@ -113,32 +113,32 @@ async function receive(
     const reason = 'this node is leaving' // so that the sender tries another node at once
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }
-  const good: Entry[] = []
+  const verified: Entry[] = []
   const refused = new Map<BlockKey, string>()
   for (const { key, bytes, proofs } of pushed) {
     try {
       const claims = proofs.map((proof) => claimOf(shell, key, proof))
       if (claims.length === 0) throw new Error('a block without a claim')
-      good.push(bytes === undefined ? { key, claims } : { key, bytes, claims })
+      verified.push(bytes === undefined ? { key, claims } : { key, bytes, claims })
     } catch (error) {
       refused.set(key, asCairnError(error).message)
     }
   }
   if (refused.size > 0)
     shell.log('warn', `${shell.nameOf(from)} sent ${counted(refused.size, 'block')} without a valid claim`)
-  const over = quotas.refuse(good)
-  for (const [key, why] of over) refused.set(key, why)
-  const entries = good.filter(({ key }) => !over.has(key))
-  const kept = entries.length === 0 ? { items: [] } : await storeWrittenEntries(shell, entries)
+  const overQuota = quotas.refuse(verified)
+  for (const [key, why] of overQuota) refused.set(key, why)
+  const entries = verified.filter(({ key }) => !overQuota.has(key))
+  const stored = entries.length === 0 ? { items: [] } : await storeWrittenEntries(shell, entries)
   shell.changed()
   let next = 0
   const items = pushed.map(({ key }) => {
     const reason = refused.get(key)
     return reason === undefined
-      ? (kept.items[next++] as Answer['items'][number])
+      ? (stored.items[next++] as Answer['items'][number])
       : { key, outcome: 'refused' as const, reason }
   })
-  const held = entries.filter((_, i) => kept.items[i]?.outcome === 'held')
+  const held = entries.filter((_, i) => stored.items[i]?.outcome === 'held')
   if (!signs || held.length === 0) return { items }
   const named = held.map((entry) => receiptItem(shell, entry))
   return { items, receipt: receiptFor(shell, named) }

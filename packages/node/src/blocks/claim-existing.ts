@@ -49,6 +49,6 @@ export async function claimExistingBlocks(
   }
   const none = { replicas, wanted: replicas, needed: 1, holders: [], short: [] }
   if (rest.length === 0) return { blocks: absent.length, bytes: 0, ...none, absent }
-  const kept = await shell.uploads.put(upload, rest, options)
-  return { ...kept, blocks: kept.blocks + absent.length, absent: [...kept.absent, ...absent] }
+  const stored = await shell.uploads.put(upload, rest, options)
+  return { ...stored, blocks: stored.blocks + absent.length, absent: [...stored.absent, ...absent] }
 }

@@ -30,7 +30,7 @@ export async function* reachable(
   root: CID,
   signal?: AbortSignal
 ): AsyncGenerator<Reached, void> {
-  const reader = patientReader(shell, signal)
+  const reader = retryingReader(shell, signal)
   const sizes = new Map<string, number>()
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     const bytes = await reader.getBlock(cid)
@@ -53,12 +53,12 @@ export async function* reachableIn(
   { bucket, prefix }: Folder,
   signal?: AbortSignal
 ): AsyncGenerator<Reached, void> {
-  const met = cidSet()
+  const visited = cidSet()
   for await (const object of walkObjects(bucket, (cid) => shell.reads.get(cid, signal), { prefix })) {
     if (isInlined(object.cid)) continue // an empty folder of a directory takes no block
     for await (const reached of reachable(shell, object.cid, signal)) {
-      if (met.has(reached.cid)) continue
-      met.add(reached.cid)
+      if (visited.has(reached.cid)) continue
+      visited.add(reached.cid)
       yield reached
     }
   }
@@ -70,14 +70,14 @@ export async function* reachableBlocks(
   root: CID,
   signal?: AbortSignal
 ): AsyncGenerator<{ cid: CID; bytes: Uint8Array | undefined }, void> {
-  const { getBlock, missing } = patientReader(shell, signal)
+  const { getBlock, missing } = retryingReader(shell, signal)
   for await (const { cid, bytes } of dagBlocks(root, getBlock) as AsyncIterable<Block>) {
     yield { cid, bytes: missing.has(`${cid}`) ? undefined : bytes }
   }
 }
 
 /** Records an unavailable block and returns a placeholder for it. */
-function patientReader({ reads }: DagDeps, signal: AbortSignal | undefined) {
+function retryingReader({ reads }: DagDeps, signal: AbortSignal | undefined) {
   const missing = new Set<string>()
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     try {

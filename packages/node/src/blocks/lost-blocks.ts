@@ -32,8 +32,8 @@ export async function lostAmong(
   for (const peer of online) {
     await shell.transport.fetchBlocks(peer, [...unclaimed.keys()], {
       claimsOnly: true,
-      onBlock(got) {
-        if (checkedClaims(shell, got, peer).some(({ live }) => live)) unclaimed.delete(got.key)
+      onBlock(fetched) {
+        if (checkedClaims(shell, fetched, peer).some(({ live }) => live)) unclaimed.delete(fetched.key)
       }
     })
   }

@@ -41,7 +41,7 @@ export function outcomeOf(
   return {
     blocks: settled.length,
     bytes: put.bytes,
-    replicas: rest.reduce((least, { receipts }) => Math.min(least, receipts.length), put.replicas),
+    replicas: rest.reduce((fewest, { receipts }) => Math.min(fewest, receipts.length), put.replicas),
     wanted: put.replicas,
     needed: Math.max(1, ...rest.map(({ needed }) => needed)),
     holders: [...byHolder].map(([peer, blocks]) => ({ peer, name: shell.nameOf(peer), blocks })),

@@ -34,12 +34,12 @@ export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]
 /** The same for blocks that were put here or pushed by others. Repair need not fetch them any more. */
 export async function storeWrittenEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {
   // A replica that is being deleted gets no receipt, so that the sender tries the next node.
-  const staying = entries.filter(({ key }) => !isDeleting(shell.core, key))
-  const answer = await storeEntries(shell, staying)
+  const storable = entries.filter(({ key }) => !isDeleting(shell.core, key))
+  const answer = await storeEntries(shell, storable)
   const held = answer.items.filter(({ outcome }) => outcome === 'held')
   shell.dispatch({ type: 'stored', keys: held.map(({ key }) => key) })
-  if (staying.length === entries.length) return answer
-  const kept = new Map(answer.items.map((item) => [item.key, item]))
+  if (storable.length === entries.length) return answer
+  const byKey = new Map(answer.items.map((item) => [item.key, item]))
   const going = { outcome: 'failed' as const, reason: 'this replica is being deleted' }
-  return { items: entries.map(({ key }) => kept.get(key) ?? { key, ...going }) }
+  return { items: entries.map(({ key }) => byKey.get(key) ?? { key, ...going }) }
 }

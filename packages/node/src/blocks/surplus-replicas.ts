@@ -53,10 +53,10 @@ export async function verifyCopies(
   const known = new Map<BlockKey, KnownClaims>()
   await attempt(shell, 'cannot verify replicas that another node relies on', async () => {
     for (const key of keys) {
-      const good = await shell.store.verified(key)
-      const one = good === undefined ? await shell.store.known(key) : { ...good, held: true }
+      const isIntact = await shell.store.verified(key)
+      const one = isIntact === undefined ? await shell.store.known(key) : { ...isIntact, held: true }
       // A copy that was not verified does not count as held.
-      if (one !== undefined && (good !== undefined || !one.held)) known.set(key, knownOf(one))
+      if (one !== undefined && (isIntact !== undefined || !one.held)) known.set(key, knownOf(one))
     }
   })
   shell.dispatch({ type: 'verified', token, known })

@@ -27,9 +27,9 @@ const POLL_MS = 20
 /** Returns a note for the operator if the handover is not complete. */
 export async function awaitHandover(shell: HandoverDeps): Promise<string | undefined> {
   const limit = new AbortController()
-  const late = delay(HANDOVER_MS, 'it is taking longer than usual', { signal: limit.signal })
+  const timeout = delay(HANDOVER_MS, 'it is taking longer than usual', { signal: limit.signal })
   const done = handOver(shell, limit.signal).catch((error: unknown) => asCairnError(error).message)
-  const problem = await Promise.race([done, late])
+  const problem = await Promise.race([done, timeout])
   limit.abort()
   if (problem === undefined) return undefined
   return `joined, but this node does not share the names and S3 keys yet (${problem}): check cairn status`

@@ -65,9 +65,9 @@ interface State {
 export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): LeaseRenewer {
   const state: State = { shell, siblings, listed: new Map() }
   const serial = serialQueueByKey()
-  const over = new AbortController()
+  const stopped = new AbortController()
   const rules = shell.network.genesis?.rules
-  const pause = (ms: number) => delay(ms, undefined, { signal: over.signal, ref: false })
+  const pause = (ms: number) => delay(ms, undefined, { signal: stopped.signal, ref: false })
   const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
   const round = async (request: Round) => {
     // The leases of others must not wait for this node's deposit. Its failure is thrown afterwards.
@@ -84,7 +84,7 @@ export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): Leas
       const problem = await awaitSecret(shell, pause)
         .then(() => round({ keys: [], offlineOnly: true }))
         .then(problemOf, (error: unknown) => `could not renew leases: ${asCairnError(error).message}`)
-      over.signal.throwIfAborted()
+      stopped.signal.throwIfAborted()
       if (problem !== undefined && problem !== reported) shell.log('warn', problem)
       reported = problem
     }
@@ -99,7 +99,7 @@ export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): Leas
       while (!hasPeers(shell) && performance.now() < untilMs) await delay(START_POLL_MS)
       await exchangeKeys().catch(() => undefined) // the first round tries again, and reports a failure
     },
-    stop: () => over.abort()
+    stop: () => stopped.abort()
   }
 }
 

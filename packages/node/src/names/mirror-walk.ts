@@ -31,7 +31,7 @@ const PAGE = 512
 /** Share of the capacity that mirrors may fill. The rest is for replicas that the node must hold. A guess. */
 const FILL_MAX = 0.9
 /** Maximum visited nodes remembered, at 50 bytes each, so that another root does not walk them again. */
-const MET_MAX = 1_000_000
+const VISITED_MAX = 1_000_000
 /** Maximum marks per walk, at 8 bytes each. Beyond it nothing is collected, and a warning is logged. */
 const MARKS_MAX = 8_000_000
 const NOTHING = new Uint8Array()
@@ -102,7 +102,7 @@ function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): stri
   return claimantOf({ kind: 'mirror', owner, id }, crypto.sha256)
 }
 
-export interface Held {
+export interface MirrorProgress {
   /** Totals of the walk of the first root. */
   totals: Walked
   /** Whether the other roots were walked completely too. Only then is every unmarked block garbage. */
@@ -110,11 +110,11 @@ export interface Held {
 }
 
 /** @throws NO_PROVIDER, BLOCK_CORRUPT, FULL, BAD_DAG, or the signal's reason */
-export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<Held> {
+export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<MirrorProgress> {
   const { signal } = walk
   const [first, ...rest] = walk.roots as [CID, ...CID[]]
   const hold = holder(shell, walk)
-  const held: Held = { totals: { ...(await hold(first)) }, isAll: true }
+  const held: MirrorProgress = { totals: { ...(await hold(first)) }, isAll: true }
   for (const root of rest) {
     try {
       await hold(root)
@@ -132,7 +132,7 @@ export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<Held> 
 function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walked> {
   const { marks, signal } = walk
   const walked: Walked = { blocks: 0, bytes: 0 }
-  const met = cidSet()
+  const visited = cidSet()
   const sizes = new Map<BlockKey, number>()
   const claimant = mirrorClaimant(shell, walk.id)
   const lookUp = batched<BlockKey, number | undefined>(
@@ -157,13 +157,13 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
     if (size === undefined) await store({ key, bytes })
     return leaf ? NOTHING : bytes
   }
-  const options = { readAhead: READ_AHEAD_BLOCKS, skip: (cid: CID) => met.has(cid) }
+  const options = { readAhead: READ_AHEAD_BLOCKS, skip: (cid: CID) => visited.has(cid) }
   return async (root) => {
     for await (const { cid } of dagBlocks(root, getBlock, options)) {
       signal.throwIfAborted()
       const key = keyOf(cid)
       marks.add(key)
-      if (!isLeaf(cid) && met.size < MET_MAX) met.add(cid)
+      if (!isLeaf(cid) && visited.size < VISITED_MAX) visited.add(cid)
       walked.blocks++
       walked.bytes += sizes.get(key) ?? 0
       sizes.delete(key)

@@ -48,10 +48,10 @@ type MirrorsDeps = Pick<
 >
 
 /** Minimum lag, ms, which bounds the polling rate. */
-const LAG_MS_LEAST = 1_000
-const LAG_MS_MOST = 24 * 3_600_000
+const LAG_MS_MIN = 1_000
+const LAG_MS_MAX = 24 * 3_600_000
 /** Minimum lease, ms. With less, a mirror would keep fetching what it released during a pause. */
-const LEASE_MS_LEAST = 1_000
+const LEASE_MS_MIN = 1_000
 
 type Action<T extends MirrorAction['type']> = Extract<MirrorAction, { type: T }>
 
@@ -74,7 +74,7 @@ interface State {
 }
 
 export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles): NodeMirrors {
-  const generations = new Map(files.found.map(({ id, kept }) => [id, kept.generation]))
+  const generations = new Map(files.found.map(({ id, kept: saved }) => [id, saved.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {
     add: (ref, request = {}) => addMirror(state, ref, request),
@@ -92,9 +92,9 @@ export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles):
     },
     perform: (action) => perform(state, action),
     start() {
-      for (const { id, kept, removed } of files.found) {
-        if (removed === undefined) shell().dispatch({ type: 'mirror', id, kept })
-        else if (removed === 'ending') background(state, dropMirror(state, { id, kept }))
+      for (const { id, kept: saved, removed } of files.found) {
+        if (removed === undefined) shell().dispatch({ type: 'mirror', id, kept: saved })
+        else if (removed === 'ending') background(state, dropMirror(state, { id, kept: saved }))
       }
     },
     close(error) {
@@ -150,10 +150,10 @@ function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-pol
 }
 
 function checkOptions(lagMs: number, leaseMs: number | undefined): void {
-  if (!Number.isInteger(lagMs) || lagMs < LAG_MS_LEAST || lagMs > LAG_MS_MOST) {
+  if (!Number.isInteger(lagMs) || lagMs < LAG_MS_MIN || lagMs > LAG_MS_MAX) {
     throw new CairnError('BAD_REQUEST', `the lag must be 1 s to 24 h, not ${lagMs} ms`)
   }
-  if (leaseMs !== undefined && (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_LEAST)) {
+  if (leaseMs !== undefined && (!Number.isInteger(leaseMs) || leaseMs < LEASE_MS_MIN)) {
     throw new CairnError('BAD_REQUEST', `the lease must be at least 1 s, not ${leaseMs} ms`)
   }
 }
@@ -171,9 +171,9 @@ async function addMirror(state: State, ref: RefName, request: MirrorRequest): Pr
     })
   }
   const generation = generations.get(id) ?? 0
-  const kept: KeptMirror = { ref, lagMs, leaseMs, generation, complete: undefined }
-  await files.persist({ id, kept: { ...kept, ...keptOf(mirrorOf(state, id)) }, removed: undefined })
-  shell().dispatch({ type: 'mirror', id, kept })
+  const saved: KeptMirror = { ref, lagMs, leaseMs, generation, complete: undefined }
+  await files.persist({ id, kept: { ...saved, ...savedStateOf(mirrorOf(state, id)) }, removed: undefined })
+  shell().dispatch({ type: 'mirror', id, kept: saved })
   await shell().eventsProcessed()
   return viewOf(state, mirrorOf(state, id) as Mirror)
 }
@@ -216,12 +216,12 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
   }
 }
 
-async function persistMirror(state: State, { id, kept }: Action<'mirror-persist'>): Promise<void> {
+async function persistMirror(state: State, { id, kept: saved }: Action<'mirror-persist'>): Promise<void> {
   const { shell, files, generations } = state
-  const { generation } = kept
+  const { generation } = saved
   generations.set(id, generation)
   try {
-    await files.persist({ id, kept, removed: undefined })
+    await files.persist({ id, kept: saved, removed: undefined })
     shell().dispatch({ type: 'mirror-persisted', id, generation })
   } catch (error) {
     const failed = asCairnError(error).message
@@ -246,21 +246,21 @@ async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-
 }
 
 /** Ends all claims of a removed mirror. This resumes after a restart until the file is marked `ended`. */
-async function dropMirror(state: State, { id, kept }: Pick<MirrorFile, 'id' | 'kept'>): Promise<void> {
+async function dropMirror(state: State, { id, kept: saved }: Pick<MirrorFile, 'id' | 'kept'>): Promise<void> {
   const { works, generations, files } = state
   works.get(id)?.abort.abort(new CairnError('TIMEOUT', 'the mirror was removed'))
   works.delete(id)
   // Higher than the generation of every claim, including those of a running fetch.
-  const generation = (generations.get(id) ?? kept.generation) + 1
+  const generation = (generations.get(id) ?? saved.generation) + 1
   generations.set(id, generation)
-  const gone = { id, kept: { ...kept, generation, complete: undefined } }
+  const gone = { id, kept: { ...saved, generation, complete: undefined } }
   await files.persist({ ...gone, removed: 'ending' })
   const { signal } = new AbortController()
   await freeRest(state.shell(), { id, generation, signal }, () => false)
   await files.persist({ ...gone, removed: 'ended' })
 }
 
-function keptOf(mirror: Mirror | undefined): Partial<KeptMirror> {
+function savedStateOf(mirror: Mirror | undefined): Partial<KeptMirror> {
   return mirror === undefined ? {} : { generation: mirror.generation, complete: mirror.complete }
 }
 

@@ -28,7 +28,7 @@ import { withoutPin } from './pin-record.ts'
 type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
-const STEADY_MS = 60_000
+const SETTLE_MS = 60_000
 const POLL_MS = 20
 /** Maximum later roots listed in the promoted ref's metadata. They fit a value of 512 bytes. */
 const BEYOND_NAMED_MAX = 7
@@ -48,7 +48,7 @@ export async function promote(
     const [known] = await Promise.all([
       shell.refs.get(mirror.ref),
       isNew(shell, mirror.ref, next),
-      steady(mirror)
+      untilSettled(mirror)
     ])
     const { complete } = mirror
     if (complete === undefined) {
@@ -90,8 +90,8 @@ async function isNew(shell: PromotionDeps, old: RefName, next: RefName): Promise
 }
 
 /** Waits until no write or sweep is running. A fetch may go on, because the complete root stays. */
-async function steady(mirror: Mirror): Promise<void> {
-  const untilMs = monotonicMs() + STEADY_MS
+async function untilSettled(mirror: Mirror): Promise<void> {
+  const untilMs = monotonicMs() + SETTLE_MS
   while (mirror.phase === 'keeping' || mirror.phase === 'freeing') {
     if (monotonicMs() > untilMs) {
       throw new CairnError('BUSY', 'the mirror is still releasing an earlier state', {

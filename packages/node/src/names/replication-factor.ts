@@ -16,9 +16,9 @@ const POLL_MS_PER_NODE = 100
 export function followCopies(shell: ReplicationFactorDeps): () => void {
   if (!shell.claimer.shared) return () => {}
   let timer: NodeJS.Timeout | undefined
-  let isOver = false
+  let isStopped = false
   const later = (): void => {
-    if (isOver) return
+    if (isStopped) return
     const everyMs = Math.max(POLL_MS, POLL_MS_PER_NODE * shell.core.holders.placement.size)
     // A failed read is retried in the next round.
     timer = setTimeout(() => void shell.during(check(shell)).then(later, later), everyMs)
@@ -26,7 +26,7 @@ export function followCopies(shell: ReplicationFactorDeps): () => void {
   }
   later()
   return () => {
-    isOver = true
+    isStopped = true
     clearTimeout(timer)
   }
 }

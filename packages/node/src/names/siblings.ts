@@ -73,17 +73,22 @@ export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, sibli
   return {
     ...refs,
     get: (ref, options) => (isShared(ref.owner, ref.name) ? find(ref.name, options) : refs.get(ref, options)),
-    async set(name, request, by, means) {
-      if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, means)
+    async set(name, request, by, updateOptions) {
+      if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, updateOptions)
       const owner = (await find(name))?.owner
-      return await refs.set(name, request, siblings.signers().find((one) => one.id === owner) ?? by, means)
+      return await refs.set(
+        name,
+        request,
+        siblings.signers().find((one) => one.id === owner) ?? by,
+        updateOptions
+      )
     },
     async list(owner, options) {
       if (!isShared(owner)) return await refs.list(owner, options)
-      const theirs = await Promise.all(siblings.signers().map((one) => refs.list(one.id, options)))
+      const ofSiblings = await Promise.all(siblings.signers().map((one) => refs.list(one.id, options)))
       const all = [
         ...(await refs.list(id, options)),
-        ...theirs.flat().filter(({ name }) => name !== KEYS_BUCKET)
+        ...ofSiblings.flat().filter(({ name }) => name !== KEYS_BUCKET)
       ]
       const byName = new Map(all.toReversed().map((ref) => [ref.name, ref]))
       return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
