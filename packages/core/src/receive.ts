@@ -66,7 +66,7 @@ export function receive(
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
   if (!isCompare(message)) return surveyed(core, from, message, dataMs)
-  const peer = { from, mayAsk: mayList(core.fetches, from) }
+  const peer = { from, canRepair: mayList(core.fetches, from) }
   return onCompareMessage(core.reconciler, core.holders, peer, message, dataMs)
 }
 

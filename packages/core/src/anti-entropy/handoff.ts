@@ -7,7 +7,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
-import { askListings, queueList, wasListed } from './listing.ts'
+import { queueList, requestListings, wasListed } from './listing.ts'
 import type { CompareAction } from './messages.ts'
 import { areActingHolders, wantsList } from './round.ts'
 import type { Peer, Reconciler } from './state.ts'
@@ -71,7 +71,7 @@ export function onOffer(
   state: Reconciler,
   holders: Holders,
   peer: Peer,
-  { summaries, mayAsk, nowMs }: { summaries: readonly SlotSummary[]; mayAsk: boolean; nowMs: number }
+  { summaries, canRepair, nowMs }: { summaries: readonly SlotSummary[]; canRepair: boolean; nowMs: number }
 ): CompareAction[] {
   const alike: SlotSummary[] = []
   for (const value of summaries) {
@@ -83,7 +83,7 @@ export function onOffer(
     else if (!wasListed(peer, partition, value.fingerprint, nowMs))
       queueList(peer, { partition, blocks: value.blocks }, true)
   }
-  const actions = askListings(state, peer, { mayAsk, nowMs })
+  const actions = requestListings(state, peer, { canRepair, nowMs })
   if (alike.length > 0) {
     actions.push({ type: 'send', to: peer.id, message: { type: 'settled', summaries: alike } })
   }

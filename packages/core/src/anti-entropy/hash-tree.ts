@@ -20,16 +20,16 @@ import {
   PARTS_BYTES,
   type Span
 } from './messages.ts'
-import type { Held, Peer, Reconciler } from './state.ts'
+import type { LocalSummaries, Peer, Reconciler } from './state.ts'
 
 /** The places in a group that are shared with a peer, in slot order. */
 export function sharedIn(
-  held: Held,
+  local: LocalSummaries,
   holders: Holders,
   { self, peer, group }: { self: PeerId; peer: PeerId; group: number }
 ): SlotSummary[] {
-  const groupSummaries = held.byGroup[group] as SlotSummary[]
-  held.partitionsRead += groupSummaries.length
+  const groupSummaries = local.byGroup[group] as SlotSummary[]
+  local.partitionsRead += groupSummaries.length
   return groupSummaries.filter(({ slot, replicas }) => {
     const acting = actingHolders(holders, slot, replicas)
     return acting.includes(self) && acting.includes(peer)
@@ -92,12 +92,12 @@ export function rootOf(digests: Uint8Array, sha256: Crypto['sha256']): string {
 
 /** The hashes of a group's parts. */
 export function partDigests(
-  held: Held,
+  local: LocalSummaries,
   holders: Holders,
   { sha256, ...of }: { self: PeerId; peer: PeerId; group: number; sha256: Crypto['sha256'] }
 ): Uint8Array {
   const parts: SlotSummary[][] = Array.from({ length: PARTS }, () => [])
-  for (const one of sharedIn(held, holders, of)) parts[Math.floor(one.slot / PART_SLOTS) % PARTS]?.push(one)
+  for (const one of sharedIn(local, holders, of)) parts[Math.floor(one.slot / PART_SLOTS) % PARTS]?.push(one)
   const digests = new Uint8Array(PARTS_BYTES)
   for (const [i, part] of parts.entries()) digests.set(groupDigest(part, sha256), i * GROUP_DIGEST_BYTES)
   return digests
@@ -189,14 +189,14 @@ export function areValidSpans(spans: readonly Span[]): boolean {
  * slot that is inside the returned spans and not listed is empty.
  */
 export function summariesIn(
-  held: Held,
+  local: LocalSummaries,
   holders: Holders,
   { self, peer, spans }: { self: PeerId; peer: PeerId; spans: readonly Span[] }
 ): { spans: Span[]; summaries: SlotSummary[]; all: boolean } {
   const shared = new Map<number, SlotSummary[]>()
   for (const { from } of spans) {
     const group = groupOf(from)
-    if (!shared.has(group)) shared.set(group, sharedIn(held, holders, { self, peer, group }))
+    if (!shared.has(group)) shared.set(group, sharedIn(local, holders, { self, peer, group }))
   }
   return fitting(spans, LIMITS.marksPerMessage, ({ from, to }) => {
     const inGroup = shared.get(groupOf(from)) ?? []

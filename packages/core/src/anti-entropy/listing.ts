@@ -20,7 +20,7 @@ import {
   type Page,
   type SlotRequest
 } from './messages.ts'
-import type { Held, Listing, Listings, Peer } from './state.ts'
+import type { Listing, Listings, LocalSummaries, Peer } from './state.ts'
 
 /** Timeout of a page, ms. The same as that of a round. */
 const LISTING_TIMEOUT_MS = 5_000
@@ -51,9 +51,9 @@ export function queueList(
   { partition, blocks }: { partition: Partition; blocks: number },
   offered: boolean
 ): boolean {
-  const under = peer.listing.get(partition)
-  if (under !== undefined) {
-    under.offered ||= offered
+  const running = peer.listing.get(partition)
+  if (running !== undefined) {
+    running.offered ||= offered
     return false
   }
   if (peer.toList.size >= LIMITS.listQueue) return false
@@ -73,22 +73,22 @@ export function wasListed(
 }
 
 /** Local summaries and per-peer state. */
-export interface ListContext extends Held {
+export interface ListContext extends LocalSummaries {
   readonly listings: Listings
   readonly peers: ReadonlyMap<PeerId, Peer>
 }
 
-/** Requests as many listings as the limits allow. `mayAsk`: the repair queue has space for the results. */
-export function askListings(
+/** Requests as many listings as the limits allow. `canRepair`: the repair queue has space for the results. */
+export function requestListings(
   { listings, mine, peers }: ListContext,
   peer: Peer,
-  { mayAsk, nowMs }: { mayAsk: boolean; nowMs: number }
+  { canRepair, nowMs }: { canRepair: boolean; nowMs: number }
 ): CompareAction[] {
   for (const [partition, { untilMs }] of peer.listing) {
     if (untilMs > nowMs) break // ordered by deadline
     peer.listing.delete(partition)
   }
-  if (!mayAsk || peer.toList.size === 0) return []
+  if (!canRepair || peer.toList.size === 0) return []
   let keys = keysInFlight(peer)
   if (keys > LIMITS.keysExpected / 2) return [] // avoids one request per slot
   const actions: CompareAction[] = []
@@ -106,8 +106,8 @@ export function askListings(
       const untilMs = nowMs + LISTING_TIMEOUT_MS
       peer.listing.set(partition, { offered, blocks, missing: false, behind: false, ...none, untilMs })
       const own = mine.get(partition)?.blocks ?? 0
-      const isBrief = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
-      ;(isBrief ? held : slots).push({ ...fromPartition(partition), after: undefined, have: undefined })
+      const sendsMarks = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
+      ;(sendsMarks ? held : slots).push({ ...fromPartition(partition), after: undefined, have: undefined })
     }
     if (slots.length + held.length === 0) return actions
     if (slots.length > 0) {
@@ -170,7 +170,7 @@ export function forgetListings(listings: Listings, peer: Peer): void {
 /** Serves a peer's request for the keys of some slots. */
 export function serveList(
   listings: Listings,
-  { mine }: Held,
+  { mine }: LocalSummaries,
   to: PeerId,
   { nonce, slots }: MessageOf<'list'>
 ): CompareAction[] {
@@ -208,15 +208,15 @@ export function onListed(context: ListContext, listed: { token: number; lists: L
     const entries = all.filter(({ replicas }) => replicas === requests.replicas)
     // An empty page asserts that the slot is empty. If a slot should have blocks but lists none, the listing
     // failed, so no page is sent.
-    const isBlank = requests.after === undefined && entries.length === 0 && next === undefined
-    if (isBlank && mine.has(partitionOf(requests))) return
+    const isEmpty = requests.after === undefined && entries.length === 0 && next === undefined
+    if (isEmpty && mine.has(partitionOf(requests))) return
     const rest =
       next === undefined ? withoutPeerKeys(context, served, { request: requests, entries }) : entries
     if (reported + rest.length > LIMITS.keysTold) return
     reported += rest.length
     pages.push({ ...requests, entries: rest, next })
   })
-  return packed(pages).map((some) => {
+  return packPages(pages).map((some) => {
     return { type: 'send', to: served.to, message: { type: 'listing', pages: some } }
   })
 }
@@ -245,7 +245,7 @@ function withoutPeerKeys(
 }
 
 /** Packs pages into as few messages as the limits allow. */
-function packed(pages: readonly Page[]): Page[][] {
+function packPages(pages: readonly Page[]): Page[][] {
   const messages: Page[][] = []
   let keys = Number.POSITIVE_INFINITY
   for (const page of pages) {
@@ -275,14 +275,14 @@ export function onListing(
   nowMs: number
 ): CompareAction[] {
   const token = listings.tokens.next++
-  const good = pages.filter((page) => takePage(peer, page, { token, nowMs }))
-  if (good.length === 0) return []
-  listings.lookups.set(token, { from: peer.id, pages: good })
-  const keys = good.flatMap(({ entries }) => entries.map(({ key }) => key))
+  const accepted = pages.filter((page) => acceptPage(peer, page, { token, nowMs }))
+  if (accepted.length === 0) return []
+  listings.lookups.set(token, { from: peer.id, pages: accepted })
+  const keys = accepted.flatMap(({ entries }) => entries.map(({ key }) => key))
   return [{ type: 'look-up', token, keys }]
 }
 
-function takePage(peer: Peer, page: Page, { token, nowMs }: { token: number; nowMs: number }): boolean {
+function acceptPage(peer: Peer, page: Page, { token, nowMs }: { token: number; nowMs: number }): boolean {
   const partition = partitionOf(page)
   const listing = peer.listing.get(partition)
   if (listing === undefined || listing.token !== undefined || listing.after !== page.after) return false
@@ -291,12 +291,12 @@ function takePage(peer: Peer, page: Page, { token, nowMs }: { token: number; now
   listing.fingerprint =
     listing.pages === 0 || listing.fingerprint === page.fingerprint ? page.fingerprint : undefined
   listing.pages++
-  wait(peer, partition, listing, nowMs)
+  extendDeadline(peer, partition, listing, nowMs)
   return true
 }
 
 /** Restarts a listing's timeout, which moves it to the end of the map. */
-function wait(peer: Peer, partition: Partition, listing: Listing, nowMs: number): void {
+function extendDeadline(peer: Peer, partition: Partition, listing: Listing, nowMs: number): void {
   listing.untilMs = nowMs + LISTING_TIMEOUT_MS
   peer.listing.delete(partition)
   peer.listing.set(partition, listing)
@@ -344,7 +344,7 @@ export function onLookupResult(
     listing.token = undefined
     if (page.next !== undefined && listing.pages < LIMITS.pagesPerListing) {
       listing.after = page.next
-      wait(peer, partition, listing, nowMs)
+      extendDeadline(peer, partition, listing, nowMs)
       slots.push({ ...fromPartition(partition), after: page.next, have: undefined })
       continue
     }

@@ -15,11 +15,11 @@ import { fromPartition, type Partition, partitionOf } from '../placement/partiti
 import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
 import { digestsWith } from './hash-tree.ts'
 import {
-  askListings,
   createListings,
   forgetListings,
   listingDeadline,
   onListing,
+  requestListings,
   serveList
 } from './listing.ts'
 import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
@@ -37,7 +37,7 @@ import {
   recordShrunk
 } from './round.ts'
 import { dueFor, nextPeer, nextRoundAt } from './scheduler.ts'
-import { createHeld, hold, type Peer, peerOf, type Reconciler } from './state.ts'
+import { createLocalSummaries, type Peer, peerOf, type Reconciler, setSummary } from './state.ts'
 
 export function createReconciler(
   self: PeerId,
@@ -46,9 +46,9 @@ export function createReconciler(
   nowMs: number
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
-  const lately = { recent: new Map(), fewer: new Map() }
+  const lately = { recent: new Map(), shrunk: new Map() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
-  const lists = { ...createHeld(), listings: createListings() }
+  const lists = { ...createLocalSummaries(), listings: createListings() }
   const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
   return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...schedule }
 }
@@ -73,7 +73,7 @@ export function onSummaries(
       invalidateCoverage(state, partition)
       recordShrunk(state, partition, nowMs)
     }
-    hold(state, value)
+    setSummary(state, value)
     recordChange(state, partition, nowMs)
     if (value.blocks === 0) {
       state.surplusPartitions.delete(partition)
@@ -195,14 +195,14 @@ export function reconcileForget(state: Reconciler, id: PeerId): void {
 export function reconcileTick(
   state: Reconciler,
   holders: Holders,
-  mayAsk: (peer: PeerId) => boolean,
+  canRepair: (peer: PeerId) => boolean,
   nowMs: number
 ): CompareAction[] {
   onView(state, holders)
   const actions: CompareAction[] = []
   for (const peer of state.peers.values()) {
     if (peer.toList.size + peer.listing.size === 0) continue
-    actions.push(...askListings(state, peer, { mayAsk: mayAsk(peer.id), nowMs }))
+    actions.push(...requestListings(state, peer, { canRepair: canRepair(peer.id), nowMs }))
   }
   if (nowMs < nextRoundAt(state)) return actions
   state.lastRoundMs = nowMs
@@ -246,7 +246,7 @@ function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: numb
 export function onCompareMessage(
   state: Reconciler,
   holders: Holders,
-  { from, mayAsk }: { from: PeerId; mayAsk: boolean },
+  { from, canRepair }: { from: PeerId; canRepair: boolean },
   message: CompareMessage,
   nowMs: number
 ): CompareAction[] {
@@ -271,7 +271,7 @@ export function onCompareMessage(
       if (!message.still) agreed(state, peer, peer.round.version)
       else if (peer.round.awaits === 'groups') stillDiffers(state, holders, peer, nowMs)
       endRound(state, peer)
-      return askListings(state, peer, { mayAsk, nowMs })
+      return requestListings(state, peer, { canRepair, nowMs })
     case 'groups':
       return onGroups({ state, holders, peer, nowMs }, message)
     case 'parts':
@@ -282,14 +282,14 @@ export function onCompareMessage(
       const actions = onSlots({ state, holders, peer, nowMs }, message)
       if (actions === undefined) return []
       if (!message.answer) endRound(state, peer)
-      return [...actions, ...askListings(state, peer, { mayAsk, nowMs })]
+      return [...actions, ...requestListings(state, peer, { canRepair, nowMs })]
     }
     case 'list':
       return serveList(state.listings, state, from, message)
     case 'listing':
       return onListing(state.listings, peer, message, nowMs)
     case 'offer':
-      return onOffer(state, holders, peer, { summaries: message.summaries, mayAsk, nowMs })
+      return onOffer(state, holders, peer, { summaries: message.summaries, canRepair, nowMs })
     case 'settled':
       onSettled(state, peer, message.summaries, nowMs)
       return []

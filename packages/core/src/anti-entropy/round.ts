@@ -262,19 +262,19 @@ export function queueMissing({ state, holders, peer, nowMs }: RoundContext, thei
     peer.listed.set(partition, { fingerprint, untilMs: nowMs + MORE_MS })
     return
   }
-  const isEnding = nowMs < (state.fewer.get(partition) ?? Number.NEGATIVE_INFINITY) + ENDING_MS
+  const isEnding = nowMs < (state.shrunk.get(partition) ?? Number.NEGATIVE_INFINITY) + ENDING_MS
   if (isEnding || queueList(peer, { partition, blocks: theirs.blocks }, false)) peer.foundSome = true
 }
 
-export function recordShrunk({ fewer }: Reconciler, partition: Partition, nowMs: number): void {
-  fewer.delete(partition)
-  fewer.set(partition, nowMs)
+export function recordShrunk({ shrunk }: Reconciler, partition: Partition, nowMs: number): void {
+  shrunk.delete(partition)
+  shrunk.set(partition, nowMs)
 }
 
-export function expireShrunk({ fewer }: Reconciler, nowMs: number): void {
-  for (const [partition, sinceMs] of fewer) {
+export function expireShrunk({ shrunk }: Reconciler, nowMs: number): void {
+  for (const [partition, sinceMs] of shrunk) {
     if (nowMs < sinceMs + ENDING_MS) return // ordered oldest first
-    fewer.delete(partition)
+    shrunk.delete(partition)
   }
 }
 

@@ -9,7 +9,7 @@ import { type Partition, partitionOf } from '../placement/partition.ts'
 import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
 /** Local slot summaries, by place and by group in slot order. */
-export interface Held {
+export interface LocalSummaries {
   readonly mine: Map<Partition, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
   /** Places read since the last round began. */
@@ -96,12 +96,12 @@ export interface Listing {
   untilMs: number
 }
 
-export function createHeld(): Held {
+export function createLocalSummaries(): LocalSummaries {
   return { mine: new Map(), byGroup: Array.from({ length: GROUPS }, () => []), partitionsRead: 0 }
 }
 
 /** Updates the local summary of a place. */
-export function hold({ mine, byGroup }: Held, value: SlotSummary): void {
+export function setSummary({ mine, byGroup }: LocalSummaries, value: SlotSummary): void {
   const partition = partitionOf(value)
   const group = byGroup[groupOf(value.slot)] as SlotSummary[]
   const at = positionOf(group, value)
@@ -144,7 +144,7 @@ export function createPeer(id: PeerId): Peer {
   }
 }
 
-export interface Reconciler extends Held {
+export interface Reconciler extends LocalSummaries {
   readonly self: PeerId
   readonly config: DataConfig
   readonly sha256: Crypto['sha256']
@@ -155,7 +155,7 @@ export interface Reconciler extends Held {
   /** Places that changed recently under the current placement, and when, oldest first. */
   readonly recent: Map<Partition, number>
   /** Places whose local block count recently fell, and when. */
-  readonly fewer: Map<Partition, number>
+  readonly shrunk: Map<Partition, number>
   /** The last known acting holders of each local place, used to detect new holders. */
   readonly knownActing: Map<Partition, readonly PeerId[]>
   /** Incremented on each change of local blocks or of placement. */

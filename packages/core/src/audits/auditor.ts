@@ -10,7 +10,7 @@
  */
 
 import type { Listed } from '../anti-entropy/messages.ts'
-import type { Held } from '../anti-entropy/state.ts'
+import type { LocalSummaries } from '../anti-entropy/state.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { equalBytes } from '../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -110,7 +110,12 @@ export function createAudits(
 }
 
 /** Starts a round when one is due, and expires unanswered rounds and challenges. */
-export function auditsTick(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
+export function auditsTick(
+  audits: Audits,
+  held: LocalSummaries,
+  holders: Holders,
+  nowMs: number
+): AuditAction[] {
   const actions: AuditAction[] = []
   for (const [token, { untilMs, request }] of audits.challenges) {
     if (untilMs > nowMs) continue
@@ -152,7 +157,7 @@ export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
 }
 
 /** Begins an audit of the next member in the cycle that shares blocks with us. */
-function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number): AuditAction[] {
+function beginAudit(audits: Audits, held: LocalSummaries, holders: Holders, nowMs: number): AuditAction[] {
   for (let examined = 0; examined < SCANNED_MAX; examined++) {
     if (audits.queue.length === 0) {
       if (examined > 0) return []
@@ -174,7 +179,7 @@ function beginAudit(audits: Audits, held: Held, holders: Holders, nowMs: number)
 /** Samples partitions at random, weighted by block count. */
 function sample(
   { self, random }: Audits,
-  { mine }: Held,
+  { mine }: LocalSummaries,
   { peer, holders }: { peer: PeerId; holders: Holders }
 ): SlotSummary[] {
   const shared: SlotSummary[] = []

@@ -3,7 +3,7 @@
  * detection (`faults.ts`).
  */
 
-import type { Held } from '../anti-entropy/state.ts'
+import type { LocalSummaries } from '../anti-entropy/state.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
 import { onStoreAnswer } from '../base/store-requests.ts'
@@ -137,7 +137,7 @@ export function onAuditStore(auditing: Auditing, result: FromStore, view: View):
   return [...onStoreAnswer(holding.queries, result, view), ...onStoreAnswer(faults.checks, result, view)]
 }
 
-export function auditTick(auditing: Auditing, held: Held, view: View): AuditAction[] {
+export function auditTick(auditing: Auditing, held: LocalSummaries, view: View): AuditAction[] {
   const { audits, holding, faults } = auditing
   return [
     ...proverTick(holding, view.nowMs),

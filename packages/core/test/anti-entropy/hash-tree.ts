@@ -12,17 +12,17 @@ import {
   sharedIn,
   summariesIn
 } from '../../src/anti-entropy/hash-tree.ts'
-import { createHeld, createPeer, hold } from '../../src/anti-entropy/state.ts'
+import { createLocalSummaries, createPeer, setSummary } from '../../src/anti-entropy/state.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { holdersOf, peer, sha256 } from '../support/data.ts'
 
 const TWO = holdersOf(2)
 
 function held(partitions: readonly { slot: number; replicas?: number; mark?: number }[]) {
-  const all = createHeld()
+  const all = createLocalSummaries()
   for (const { slot, replicas = 3, mark = 1 } of partitions) {
     const fingerprint = mark.toString(16).padStart(32, '0')
-    hold(all, { slot, replicas, fingerprint, blocks: 1, bytes: 1 })
+    setSummary(all, { slot, replicas, fingerprint, blocks: 1, bytes: 1 })
   }
   return all
 }
@@ -66,7 +66,7 @@ shared('recomputes only stale groups', () => {
   assert.is(check(), before)
   assert.is(hashes, 1, 'only the group, because its digest is unchanged')
   hashes = 0
-  for (const value of held([{ slot: 300, mark: 2 }]).mine.values()) hold(all, value)
+  for (const value of held([{ slot: 300, mark: 2 }]).mine.values()) setSummary(all, value)
   known.outdated.add(1)
   assert.is.not(check(), before)
   assert.is(hashes, 2, 'the group and the root')
@@ -87,7 +87,7 @@ shared('a removed place no longer affects the hashes', () => {
   const known = createPeer(peer(1))
   const check = () => digestsOf(all, known).root
   check()
-  for (const value of held([{ slot: 300 }]).mine.values()) hold(all, { ...value, blocks: 0 })
+  for (const value of held([{ slot: 300 }]).mine.values()) setSummary(all, { ...value, blocks: 0 })
   known.outdated.add(1)
   known.digested = false
   assert.is(check(), digestsOf(held([{ slot: 5 }])).root)

@@ -1,7 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
-  askListings,
   createListings,
   forgetListings,
   keyMark,
@@ -11,11 +10,12 @@ import {
   onListing,
   onLookupResult,
   queueList,
+  requestListings,
   serveList,
   wasListed
 } from '../../src/anti-entropy/listing.ts'
 import type { MessageOf, Page } from '../../src/anti-entropy/messages.ts'
-import { createHeld, createPeer, type Peer } from '../../src/anti-entropy/state.ts'
+import { createLocalSummaries, createPeer, type Peer } from '../../src/anti-entropy/state.ts'
 import type { BlockKey } from '../../src/base/block.ts'
 import { toHex } from '../../src/base/bytes.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
@@ -24,13 +24,13 @@ import { keyIn, peer, sha256 } from '../support/data.ts'
 const OFFSET = 3 * 65_536 + 9
 const PRINT = 'ab'.repeat(16)
 const CLAIMS = '00'.repeat(8)
-const NOW = { mayAsk: true, nowMs: 0 }
+const NOW = { canRepair: true, nowMs: 0 }
 
 const entry = (i: number, slot = 9) => ({ key: keyIn(slot, i), size: 1, claims: CLAIMS })
 
 /** A node's state with these listings. */
 function contextOf(listings = createListings(), others: readonly Peer[] = []) {
-  return { ...createHeld(), listings, peers: new Map(others.map((other) => [other.id, other])) }
+  return { ...createLocalSummaries(), listings, peers: new Map(others.map((other) => [other.id, other])) }
 }
 
 function page(statement: Partial<Page> = {}): Page {
@@ -43,7 +43,7 @@ function asking(offered = false) {
   const listings = createListings()
   const other = createPeer(peer(1))
   queueList(other, { partition: OFFSET, blocks: 2 }, offered)
-  askListings(contextOf(listings), other, NOW)
+  requestListings(contextOf(listings), other, NOW)
   const peerOf = () => other
   return {
     ...{ listings, other },
@@ -161,7 +161,7 @@ listing('expires a listing together with its lookup', () => {
   const one = asking()
   one.receive(page(), 100)
   assert.is(listingDeadline(one.other), 5_100)
-  askListings(contextOf(one.listings), one.other, { mayAsk: true, nowMs: 5_100 })
+  requestListings(contextOf(one.listings), one.other, { canRepair: true, nowMs: 5_100 })
   assert.is(one.other.listing.size, 0)
   assert.is(listingDeadline(one.other), Number.POSITIVE_INFINITY)
   assert.equal(one.lookedUp([]), [], 'a late reply from the store is ignored')
@@ -180,22 +180,22 @@ listing('bounds queued and running listings, and starts none while the repair qu
     queueList(other, { partition: 3 * 65_536 + slot, blocks: 1 }, false)
   }
   assert.is(other.toList.size, DATA_LIMITS.listQueue)
-  assert.equal(askListings(contextOf(), other, { mayAsk: false, nowMs: 0 }), [])
-  const requested = slotsOf(askListings(contextOf(), other, NOW))
+  assert.equal(requestListings(contextOf(), other, { canRepair: false, nowMs: 0 }), [])
+  const requested = slotsOf(requestListings(contextOf(), other, NOW))
   assert.equal(requested, [DATA_LIMITS.slotsListed, DATA_LIMITS.slotsListed])
   assert.is(other.listing.size, DATA_LIMITS.listsPerMember)
-  assert.equal(askListings(contextOf(), other, NOW), [])
+  assert.equal(requestListings(contextOf(), other, NOW), [])
 })
 
 listing('a slot with many keys counts as one page', () => {
   const other = createPeer(peer(1))
   for (let i = 0; i < 20; i++) queueList(other, { partition: OFFSET + i, blocks: 1e9 }, true)
-  assert.equal(slotsOf(askListings(contextOf(), other, NOW)), [
+  assert.equal(slotsOf(requestListings(contextOf(), other, NOW)), [
     DATA_LIMITS.keysExpected / DATA_LIMITS.pageKeys
   ])
 })
 
-function slotsOf(actions: ReturnType<typeof askListings>): number[] {
+function slotsOf(actions: ReturnType<typeof requestListings>): number[] {
   return actions.map((action) => {
     assert.ok(action.type === 'send' && action.message.type === 'list')
     return action.message.slots.length
@@ -208,7 +208,7 @@ const ask = (slot: number): MessageOf<'list'> => {
 
 listing('bounds served list requests, in total and per member', () => {
   const listings = createListings()
-  const held = createHeld()
+  const held = createLocalSummaries()
   const from = (n: number) => serveList(listings, held, peer(n), ask(1))
   for (let i = 0; i < 100; i++) from(1)
   assert.is(listings.served.size, DATA_LIMITS.listsServedPerMember)
@@ -228,7 +228,7 @@ function pagesOf(actions: ReturnType<typeof onListed>): Page[][] {
 
 listing('a page lists only the requested N, but its cursor covers every N', () => {
   const listings = createListings()
-  const held = createHeld()
+  const held = createLocalSummaries()
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 300, bytes: 300 }
   held.mine.set(OFFSET, value)
   serveList(listings, held, peer(1), ask(9))
@@ -250,14 +250,14 @@ listing('packs pages into messages and omits those beyond the key limit', () => 
   const slots = Array.from({ length: 256 }, (_, slot) => ({
     ...{ slot, replicas: 3, after: undefined, have: undefined }
   }))
-  serveList(listings, createHeld(), peer(1), { type: 'list', nonce: 0, slots })
+  serveList(listings, createLocalSummaries(), peer(1), { type: 'list', nonce: 0, slots })
   const lists = slots.map(({ slot }) => [{ ...entry(1, slot), replicas: 3 }])
   const sent = pagesOf(onListed(contextOf(listings), { token: 1, lists }))
   assert.equal(
     sent.map((pages) => pages.length),
     [DATA_LIMITS.pagesPerMessage, DATA_LIMITS.pagesPerMessage]
   )
-  serveList(listings, createHeld(), peer(1), { type: 'list', nonce: 0, slots })
+  serveList(listings, createLocalSummaries(), peer(1), { type: 'list', nonce: 0, slots })
   const many = slots.map(({ slot }) =>
     Array.from({ length: 200 }, (_, i) => ({ ...entry(i, slot), replicas: 3 }))
   )
@@ -268,7 +268,7 @@ listing('packs pages into messages and omits those beyond the key limit', () => 
 
 listing('sends no page if the store lists nothing for a non-empty slot', () => {
   const listings = createListings()
-  const held = createHeld()
+  const held = createLocalSummaries()
   held.mine.set(OFFSET, { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 1, bytes: 1 })
   serveList(listings, held, peer(1), ask(9))
   assert.equal(onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [[]] }), [])
@@ -285,7 +285,7 @@ listing('a member with most of a slot sends key marks and receives only the othe
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 5, bytes: 5 }
   asker.mine.set(OFFSET, value)
   queueList(other, { partition: OFFSET, blocks: 6 }, false)
-  const [read] = askListings(asker, other, NOW)
+  const [read] = requestListings(asker, other, NOW)
   assert.ok(read?.type === 'list-slots')
   const all = Array.from({ length: 6 }, (_, i) => {
     const key = `12200009${toHex(sha256(Uint8Array.of(i))).slice(4)}` as BlockKey
@@ -342,8 +342,8 @@ function withFullSlots(id: number, blockBytes: number): Peer {
 
 listing('expects no more keys from a member than the repair queue has space for', () => {
   const [context, other] = [contextOf(), withFullSlots(1, 16)]
-  askListings(context, other, NOW)
-  assert.equal(askListings(context, other, NOW), [])
+  requestListings(context, other, NOW)
+  assert.equal(requestListings(context, other, NOW), [])
   assert.is(other.listing.size, Math.floor(DATA_LIMITS.keysExpected / 150))
 })
 
@@ -351,13 +351,13 @@ listing('lists a slot of small blocks from one member only, unless it still diff
   for (const blockBytes of [16, 2 ** 20]) {
     const [one, two] = [withFullSlots(1, blockBytes), withFullSlots(2, blockBytes)]
     const context = contextOf(createListings(), [one, two])
-    for (const other of [one, two]) askListings(context, other, NOW)
+    for (const other of [one, two]) requestListings(context, other, NOW)
     assert.is(two.listing.size, one.listing.size)
     assert.is(two.listing.has(OFFSET), blockBytes > 16)
     two.listing.clear()
     two.toList.clear()
     queueList(two, { partition: OFFSET, blocks: 150 }, false)
-    askListings(context, two, NOW)
+    requestListings(context, two, NOW)
     assert.equal([one.listing.has(OFFSET), two.listing.has(OFFSET)], [true, true])
   }
 })

@@ -29,7 +29,7 @@ const second = (nodes: readonly Node[]) => nodes[1] as Node
 const FULL_DIGESTS = new Uint8Array(2_048).fill(255)
 
 function report(to: Node, from: number, message: CompareMessage, nowMs = 0) {
-  return onCompareMessage(to.state, to.holders, { from: peer(from), mayAsk: true }, message, nowMs)
+  return onCompareMessage(to.state, to.holders, { from: peer(from), canRepair: true }, message, nowMs)
 }
 
 /** The number of entries that a faulty or hostile peer can make a node hold. */

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createHeld, hold } from '../../src/anti-entropy/state.ts'
+import { createLocalSummaries, setSummary } from '../../src/anti-entropy/state.ts'
 import {
   type Audits,
   auditsDeadline,
@@ -29,11 +29,11 @@ const nonce = new Uint8Array(16).fill(4)
 /** Member 0, with one block in each of the first 200 slots that it is a holder of. */
 function context(members = 3) {
   const holders = holdersOf(members)
-  const held = createHeld()
+  const held = createLocalSummaries()
   for (let slot = 0; slot < SLOTS; slot++) {
     const value = { slot, replicas: 3, blocks: 1, bytes: 10, fingerprint: '00'.repeat(16) }
     if (!actingHolders(holders, slot, 3).includes(peer(0))) continue
-    hold(held, value)
+    setSummary(held, value)
   }
   const crypto = encrypted(peer(0))
   const random = seeded(1)

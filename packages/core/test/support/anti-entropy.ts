@@ -147,7 +147,7 @@ export function settle(
         }
         traffic.messages.push(message)
         if (lost(message)) break
-        const statement = { from: node.id, mayAsk: true }
+        const statement = { from: node.id, canRepair: true }
         push(to, onCompareMessage(to.state, to.holders, statement, message, nowMs))
         break
       }
