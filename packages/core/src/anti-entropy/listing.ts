@@ -5,22 +5,14 @@
  */
 
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
-import { concat, fromHex, toHex } from '../base/bytes.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createTokens } from '../base/store-requests.ts'
-import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
+import { requestDelta } from './key-marks.ts'
+import { sendPages } from './list-server.ts'
 import { isListedElsewhere, keysInFlight, keysOnPage } from './listing-budget.ts'
-import type { Claimed } from './messages.ts'
-import {
-  type CompareAction,
-  KEY_MARK_BYTES,
-  type Listed,
-  type MessageOf,
-  type Page,
-  type SlotRequest
-} from './messages.ts'
-import type { Listing, Listings, LocalSummaries, Peer } from './state.ts'
+import type { Claimed, CompareAction, Lists, MessageOf, Page, SlotRequest } from './messages.ts'
+import type { ListContext, Listing, Listings, Peer } from './state.ts'
 
 /** Timeout of a page, ms. The same as that of a round. */
 const LISTING_TIMEOUT_MS = 5_000
@@ -31,13 +23,6 @@ const LISTING_TIMEOUT_MS = 5_000
 const LISTED_MS = 5_000
 /** A member sends marks of its own keys only if the peer has at least this many and it lacks at most half. */
 const DELTA_MIN_KEYS = 4
-/**
- * Offset of the key bytes used for marks, in hex digits: after the hash code, length and slot. Every digest
- * has at least 32 bytes.
- */
-const KEY_MARK_FROM = 8
-const KEY_MARK_WINDOWS = 32 - 2 - KEY_MARK_BYTES + 1
-
 export function createListings(tokens = createTokens()): Listings {
   return { served: new Map(), own: new Map(), lookups: new Map(), tokens }
 }
@@ -72,12 +57,6 @@ export function wasListed(
   return last?.fingerprint === fingerprint && nowMs < last.untilMs
 }
 
-/** Local summaries and per-peer state. */
-export interface ListContext extends LocalSummaries {
-  readonly listings: Listings
-  readonly peers: ReadonlyMap<PeerId, Peer>
-}
-
 /** Requests as many listings as the limits allow. `canRepair`: the repair queue has space for the results. */
 export function requestListings(
   { listings, mine, peers }: ListContext,
@@ -94,9 +73,9 @@ export function requestListings(
   const actions: CompareAction[] = []
   for (;;) {
     const slots: SlotRequest[] = []
-    const held: SlotRequest[] = []
+    const withMarks: SlotRequest[] = []
     for (const [partition, { offered, blocks }] of peer.toList) {
-      const count = slots.length + held.length
+      const count = slots.length + withMarks.length
       if (peer.listing.size >= LIMITS.listsPerMember || count === LIMITS.slotsListed) break
       if (keys + keysOnPage(blocks) > LIMITS.keysExpected) break
       peer.toList.delete(partition)
@@ -107,52 +86,21 @@ export function requestListings(
       peer.listing.set(partition, { offered, blocks, missing: false, behind: false, ...none, untilMs })
       const own = mine.get(partition)?.blocks ?? 0
       const sendsMarks = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
-      ;(sendsMarks ? held : slots).push({ ...fromPartition(partition), after: undefined, have: undefined })
+      ;(sendsMarks ? withMarks : slots).push({
+        ...fromPartition(partition),
+        after: undefined,
+        have: undefined
+      })
     }
-    if (slots.length + held.length === 0) return actions
+    if (slots.length + withMarks.length === 0) return actions
     if (slots.length > 0) {
       actions.push({ type: 'send', to: peer.id, message: { type: 'list', nonce: 0, slots } })
     }
-    if (held.length === 0) continue
+    if (withMarks.length === 0) continue
     const token = listings.tokens.next++
-    listings.own.set(token, { to: peer.id, slots: held })
-    actions.push({ type: 'list-slots', token, slots: held, limit: LIMITS.pageKeys })
+    listings.own.set(token, { to: peer.id, slots: withMarks })
+    actions.push({ type: 'list-slots', token, slots: withMarks, limit: LIMITS.pageKeys })
   }
-}
-
-/** Requests the keys of these slots, with marks of our own keys so that the peer omits them. */
-function requestDelta(
-  { to, slots }: { to: PeerId; slots: readonly SlotRequest[] },
-  nonce: number,
-  lists: Lists
-) {
-  const messages: SlotRequest[][] = []
-  let bytes = Number.POSITIVE_INFINITY
-  slots.forEach((slot, i) => {
-    const all = lists[i] ?? []
-    const own = all.filter(({ replicas }) => replicas === slot.replicas)
-    const have = all.length < LIMITS.pageKeys ? concat(own.map((one) => keyMark(one, nonce))) : undefined
-    bytes += have?.length ?? 0
-    if (bytes > LIMITS.haveBytes) {
-      messages.push([])
-      bytes = have?.length ?? 0
-    }
-    messages.at(-1)?.push({ ...slot, have })
-  })
-  return messages.map((some): CompareAction => {
-    return { type: 'send', to, message: { type: 'list', nonce, slots: some } }
-  })
-}
-
-/**
- * An eight-byte mark of a key and its claims. The nonce selects the key bytes, so a crafted collision works
- * for one nonce only.
- */
-export function keyMark({ key, claims }: Pick<Listed, 'key' | 'claims'>, nonce: number): Uint8Array {
-  const at = KEY_MARK_FROM + 2 * (nonce % KEY_MARK_WINDOWS)
-  const mark = fromHex(key.slice(at, at + 2 * KEY_MARK_BYTES))
-  const of = fromHex(claims)
-  return mark.map((byte, i) => byte ^ (of[i] ?? 0))
 }
 
 /** The deadline of the oldest pending page. */
@@ -167,98 +115,14 @@ export function forgetListings(listings: Listings, peer: Peer): void {
   for (const [token, { to }] of listings.own) if (to === peer.id) listings.own.delete(token)
 }
 
-/** Serves a peer's request for the keys of some slots. */
-export function serveList(
-  listings: Listings,
-  { mine }: LocalSummaries,
-  to: PeerId,
-  { nonce, slots }: MessageOf<'list'>
-): CompareAction[] {
-  const { served } = listings
-  if (slots.length === 0 || served.size >= LIMITS.listsServed) return []
-  let theirs = 0
-  for (const page of served.values()) if (page.to === to) theirs++
-  if (theirs >= LIMITS.listsServedPerMember) return []
-  const token = listings.tokens.next++
-  const requests = slots.map((slot) => {
-    return { ...slot, fingerprint: mine.get(partitionOf(slot))?.fingerprint ?? NO_FINGERPRINT }
-  })
-  served.set(token, { to, nonce, requests })
-  return [{ type: 'list-slots', token, slots, limit: LIMITS.pageKeys }]
-}
-
-type Lists = readonly (readonly (Listed & { replicas: number })[])[]
-
-/** Handles the reply to `list-slots`. A page contains only blocks with the requested replication factor. */
+/** Handles the reply to `list-slots`, which was for a request of our own or for a peer's. */
 export function onListed(context: ListContext, listed: { token: number; lists: Lists }): CompareAction[] {
-  const { listings, mine } = context
-  const own = listings.own.get(listed.token)
-  if (own !== undefined) {
-    listings.own.delete(listed.token)
-    return requestDelta(own, listed.token, listed.lists)
-  }
-  const served = listings.served.get(listed.token)
-  if (served === undefined) return []
-  listings.served.delete(listed.token)
-  const pages: Page[] = []
-  let reported = 0
-  served.requests.forEach((requests, i) => {
-    const all = listed.lists[i] ?? []
-    const next = all.length === LIMITS.pageKeys ? all.at(-1)?.key : undefined
-    const entries = all.filter(({ replicas }) => replicas === requests.replicas)
-    // An empty page asserts that the slot is empty. If a slot should have blocks but lists none, the listing
-    // failed, so no page is sent.
-    const isEmpty = requests.after === undefined && entries.length === 0 && next === undefined
-    if (isEmpty && mine.has(partitionOf(requests))) return
-    const rest =
-      next === undefined ? withoutPeerKeys(context, served, { request: requests, entries }) : entries
-    if (reported + rest.length > LIMITS.keysTold) return
-    reported += rest.length
-    pages.push({ ...requests, entries: rest, next })
-  })
-  return packPages(pages).map((some) => {
-    return { type: 'send', to: served.to, message: { type: 'listing', pages: some } }
-  })
-}
-
-/** Omits the keys that the requester has. If it has none that we lack, we need not list its slot. */
-function withoutPeerKeys(
-  { peers }: ListContext,
-  { to, nonce }: { to: PeerId; nonce: number },
-  { request, entries }: { request: SlotRequest; entries: Listed[] }
-): Listed[] {
-  const { have } = request
-  if (have === undefined || request.after !== undefined) return entries
-  const marks = new Set<string>()
-  for (let at = 0; at < have.length; at += KEY_MARK_BYTES) {
-    marks.add(toHex(have.subarray(at, at + KEY_MARK_BYTES)))
-  }
-  const rest = entries.filter((one) => !marks.has(toHex(keyMark(one, nonce))))
-  const partition = partitionOf(request)
-  const peer = peers.get(to)
-  const theirs = peer?.differing.get(partition)
-  if (entries.length - rest.length === marks.size && theirs !== undefined) {
-    peer?.covered.set(partition, theirs.fingerprint)
-    peer?.toList.delete(partition)
-  }
-  return rest
-}
-
-/** Packs pages into as few messages as the limits allow. */
-function packPages(pages: readonly Page[]): Page[][] {
-  const messages: Page[][] = []
-  let keys = Number.POSITIVE_INFINITY
-  for (const page of pages) {
-    const last = messages.at(-1)
-    keys += page.entries.length
-    if (last !== undefined && keys <= LIMITS.keysPerMessage && last.length < LIMITS.pagesPerMessage) {
-      last.push(page)
-      continue
-    }
-    messages.push([page])
-    keys = page.entries.length
-  }
-  return messages
+  const { own } = context.listings
+  const request = own.get(listed.token)
+  own.delete(listed.token)
+  return request === undefined
+    ? sendPages(context, listed)
+    : requestDelta(request, listed.token, listed.lists)
 }
 
 /** Handles a failed store read. No page is sent, and the requester retries after its timeout. */

@@ -149,6 +149,9 @@ export interface Listed {
   claims: string
 }
 
+/** The store's reply to `list-slots`: one list per slot. `replicas` is 0 for an unclaimed block. */
+export type Lists = readonly (readonly (Listed & { replicas: number })[])[]
+
 export function groupOf(slot: number): number {
   return Math.floor(slot / GROUP_SLOTS)
 }

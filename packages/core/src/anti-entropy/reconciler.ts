@@ -14,14 +14,8 @@ import { actingHolders, type Holders, onlineMembers } from '../placement/holders
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
 import { digestsWith } from './hash-tree.ts'
-import {
-  createListings,
-  forgetListings,
-  listingDeadline,
-  onListing,
-  requestListings,
-  serveList
-} from './listing.ts'
+import { serveList } from './list-server.ts'
+import { createListings, forgetListings, listingDeadline, onListing, requestListings } from './listing.ts'
 import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
 import { expireChanges, recordChange } from './recent-writes.ts'
 import {

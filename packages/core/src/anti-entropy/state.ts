@@ -188,6 +188,12 @@ export interface Listings {
   readonly tokens: Tokens
 }
 
+/** Local summaries and per-peer state. */
+export interface ListContext extends LocalSummaries {
+  readonly listings: Listings
+  readonly peers: ReadonlyMap<PeerId, Peer>
+}
+
 export interface SurplusPartition {
   fingerprint: string
   /** Members that confirmed holding all of it, and when. */

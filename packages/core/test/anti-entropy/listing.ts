@@ -1,9 +1,10 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { keyMark } from '../../src/anti-entropy/key-marks.ts'
+import { serveList } from '../../src/anti-entropy/list-server.ts'
 import {
   createListings,
   forgetListings,
-  keyMark,
   listingDeadline,
   onListed,
   onListFailed,
@@ -11,7 +12,6 @@ import {
   onLookupResult,
   queueList,
   requestListings,
-  serveList,
   wasListed
 } from '../../src/anti-entropy/listing.ts'
 import type { MessageOf, Page } from '../../src/anti-entropy/messages.ts'

@@ -1,0 +1,104 @@
+/** The serving side of key listing: reads the requested slots from the store, and sends them in pages. */
+import type { PeerId } from '../base/block.ts'
+import { toHex } from '../base/bytes.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
+import { partitionOf } from '../placement/partition.ts'
+import { keyMark } from './key-marks.ts'
+import {
+  type CompareAction,
+  KEY_MARK_BYTES,
+  type Listed,
+  type Lists,
+  type MessageOf,
+  type Page,
+  type SlotRequest
+} from './messages.ts'
+import type { ListContext, Listings, LocalSummaries } from './state.ts'
+
+/** Serves a peer's request for the keys of some slots. */
+export function serveList(
+  listings: Listings,
+  { mine }: LocalSummaries,
+  to: PeerId,
+  { nonce, slots }: MessageOf<'list'>
+): CompareAction[] {
+  const { served } = listings
+  if (slots.length === 0 || served.size >= LIMITS.listsServed) return []
+  let theirs = 0
+  for (const page of served.values()) if (page.to === to) theirs++
+  if (theirs >= LIMITS.listsServedPerMember) return []
+  const token = listings.tokens.next++
+  const requests = slots.map((slot) => {
+    return { ...slot, fingerprint: mine.get(partitionOf(slot))?.fingerprint ?? NO_FINGERPRINT }
+  })
+  served.set(token, { to, nonce, requests })
+  return [{ type: 'list-slots', token, slots, limit: LIMITS.pageKeys }]
+}
+
+/** Answers with the store's listing. A page contains only blocks with the requested replication factor. */
+export function sendPages(context: ListContext, listed: { token: number; lists: Lists }): CompareAction[] {
+  const { listings, mine } = context
+  const served = listings.served.get(listed.token)
+  if (served === undefined) return []
+  listings.served.delete(listed.token)
+  const pages: Page[] = []
+  let reported = 0
+  served.requests.forEach((requests, i) => {
+    const all = listed.lists[i] ?? []
+    const next = all.length === LIMITS.pageKeys ? all.at(-1)?.key : undefined
+    const entries = all.filter(({ replicas }) => replicas === requests.replicas)
+    // An empty page asserts that the slot is empty. If a slot should have blocks but lists none, the listing
+    // failed, so no page is sent.
+    const isEmpty = requests.after === undefined && entries.length === 0 && next === undefined
+    if (isEmpty && mine.has(partitionOf(requests))) return
+    const rest =
+      next === undefined ? withoutPeerKeys(context, served, { request: requests, entries }) : entries
+    if (reported + rest.length > LIMITS.keysTold) return
+    reported += rest.length
+    pages.push({ ...requests, entries: rest, next })
+  })
+  return packPages(pages).map((some) => {
+    return { type: 'send', to: served.to, message: { type: 'listing', pages: some } }
+  })
+}
+
+/** Omits the keys that the requester has. If it has none that we lack, we need not list its slot. */
+function withoutPeerKeys(
+  { peers }: ListContext,
+  { to, nonce }: { to: PeerId; nonce: number },
+  { request, entries }: { request: SlotRequest; entries: Listed[] }
+): Listed[] {
+  const { have } = request
+  if (have === undefined || request.after !== undefined) return entries
+  const marks = new Set<string>()
+  for (let at = 0; at < have.length; at += KEY_MARK_BYTES) {
+    marks.add(toHex(have.subarray(at, at + KEY_MARK_BYTES)))
+  }
+  const rest = entries.filter((one) => !marks.has(toHex(keyMark(one, nonce))))
+  const partition = partitionOf(request)
+  const peer = peers.get(to)
+  const theirs = peer?.differing.get(partition)
+  if (entries.length - rest.length === marks.size && theirs !== undefined) {
+    peer?.covered.set(partition, theirs.fingerprint)
+    peer?.toList.delete(partition)
+  }
+  return rest
+}
+
+/** Packs pages into as few messages as the limits allow. */
+function packPages(pages: readonly Page[]): Page[][] {
+  const messages: Page[][] = []
+  let keys = Number.POSITIVE_INFINITY
+  for (const page of pages) {
+    const last = messages.at(-1)
+    keys += page.entries.length
+    if (last !== undefined && keys <= LIMITS.keysPerMessage && last.length < LIMITS.pagesPerMessage) {
+      last.push(page)
+      continue
+    }
+    messages.push([page])
+    keys = page.entries.length
+  }
+  return messages
+}
