@@ -23,7 +23,7 @@ import { openStore } from '@cairn/store'
 import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { check, expectations } from './store-model.ts'
+import { check, checkSums, expectations } from './store-model.ts'
 import { hasStrace } from './support/strace.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
@@ -139,6 +139,7 @@ async function recovered(directory: string, output: string): Promise<void> {
     try {
       const present = await check(store, blocks)
       assert.is(store.usage().blocks, present.length)
+      await checkSums(store, present)
       assert.ok(store.usage().diskBytes <= CAPACITY_BYTES)
       const { key, bytes } = sampleBlock(7, 77)
       await store.put([{ key, bytes, claims: [sampleClaim('01')] }])

@@ -3,7 +3,8 @@
  * blocks are absent, and writes in progress are complete or absent.
  */
 import assert from 'node:assert/strict'
-import type { BlockKey } from '@cairn/core'
+import { hash } from 'node:crypto'
+import { type BlockKey, fingerprintSumOf, SLOTS, slotOf } from '@cairn/core'
 import type { DiskStore } from '@cairn/store'
 import { sampleBlock } from '@cairn/store/contract'
 
@@ -61,4 +62,17 @@ export async function check(store: DiskStore, blocks: ReadonlyMap<number, Expect
     present.push(key)
   }
   return present
+}
+
+/** Checks a freshly opened store's incremental sums against a recomputation from its blocks. */
+export async function checkSums(store: DiskStore, present: readonly BlockKey[]): Promise<void> {
+  const lists = await store.lists(present.map(slotOf), Number.POSITIVE_INFINITY)
+  const expected = [...lists].map(([slot, heads]) => {
+    const bytes = heads.reduce((sum, { size }) => sum + size, 0)
+    const fingerprint = fingerprintSumOf(heads, '', (input) => hash('sha256', input, 'buffer'))
+    return { slot, replicas: 3, blocks: heads.length, bytes, fingerprint }
+  })
+  expected.sort((a, b) => a.slot - b.slot)
+  // The workload names no secret. Another one would make the store compute the sums anew.
+  assert.deepEqual(await store.changes(SLOTS, { scheme: 'sum', secret: '' }), expected)
 }

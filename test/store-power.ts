@@ -13,7 +13,7 @@ import { openStore } from '@cairn/store'
 import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { check, expectations } from './store-model.ts'
+import { check, checkSums, expectations } from './store-model.ts'
 import { canMount, type Disk, onDisk, ownMounts } from './support/disk.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
@@ -96,6 +96,7 @@ async function verify(directory: string, output: string, rebuild: boolean): Prom
   try {
     const present = await check(store, expectations(output))
     assert.is(store.usage().blocks, present.length)
+    await checkSums(store, present)
     await store.delete(present) // the next round starts with a small store
     await store.compactNow()
   } finally {

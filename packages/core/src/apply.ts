@@ -75,7 +75,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       recordStored(core.auditing.holding, event.keys)
       return event.keys.flatMap((key) => unwant(fetches, key))
     case 'summaries':
-      onSummaries(reconciler, holders, event.summaries, dataMs)
+      onSummaries(reconciler, holders, event.summaries, dataMs, event.scheme)
       return []
     case 'listed':
       onRecountListed(surveys.recounts, event)

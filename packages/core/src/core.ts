@@ -43,6 +43,7 @@ import {
   refContext,
   seatContext,
   surveyContext,
+  updateScheme,
   viewOf,
   withSeats
 } from './views.ts'
@@ -85,7 +86,8 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
       else if (action.type === 'ref-read-finished' && isPoll(action.request))
         onMirrorPolled(core.mirrors, action, dataMs)
       else actions.push(action.type === 'persist-members' ? withSeats(core, action, dataMs) : action)
-      if (action.type === 'member') emit(memberChanged(core, action.member, dataMs))
+      if (action.type === 'member')
+        emit([...memberChanged(core, action.member, dataMs), ...updateScheme(core.reconciler, action.member)])
       if (action.type === 'forget' && core.rounds !== undefined) forgetMember(core.rounds, action.id)
     }
   }
@@ -99,6 +101,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     core.placementRecord = ownMember(core.membership)
     applyMember(core.holders, core.placementRecord, dataMs)
     if (core.refs.roster !== undefined) updateRoster(core.refs.roster, core.placementRecord)
+    emit(updateScheme(core.reconciler, core.placementRecord))
   }
   if (core.rounds !== undefined) {
     const { attested } = core.rounds.seats
@@ -152,7 +155,7 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
   if (core.auditing.faults.cases.length > 0) return 'all' // any message proves that its sender is alive
   if (type === 'ref-compare' || type === 'ref-query') return 'nothing' // read-only: they only reply
   const isView = core.reconciler.viewVersion === core.holders.version
-  return isView && (type === 'compare' || type === 'agree') ? 'comparing' : 'all'
+  return isView && (type === 'compare' || type === 'compare-sums' || type === 'agree') ? 'comparing' : 'all'
 }
 
 /**

@@ -19,6 +19,7 @@ import { createRounds } from './seats/state.ts'
 import { createFetches } from './transfer/fetch.ts'
 import { createWrites } from './transfer/write.ts'
 import type { Core, CoreOptions } from './types.ts'
+import { updateScheme } from './views.ts'
 
 /** Placeholder network id for a node without refs. Nothing is signed for it. */
 const NO_NETWORK = '0'.repeat(2 * NETWORK_ID_BYTES)
@@ -44,6 +45,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [ownRecord], nowMs))
   applyMember(holders, ownRecord, nowMs)
   const reconciler = createReconciler(id, config, crypto.sha256, nowMs)
+  updateScheme(reconciler, ownRecord)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const hasRoster = !isPublic && options.refs?.shared !== undefined

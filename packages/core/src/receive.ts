@@ -74,6 +74,7 @@ export function receive(
 const RATE_LIMITED: readonly Message['type'][] = [
   ...([
     'compare',
+    'compare-sums',
     'offer',
     'survey',
     'inquiry',

@@ -7,7 +7,7 @@ import type { AuditAction } from './audits/messages.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
 import type { Config } from './base/config.ts'
 import type { Crypto } from './base/crypto.ts'
-import type { SlotSummary } from './claims/fingerprint.ts'
+import type { FingerprintScheme, SlotSummary } from './claims/fingerprint.ts'
 import type { Gc, GcAction, GcEvent } from './gc/gc.ts'
 import type { Member } from './membership/member.ts'
 import type { Membership, MembershipAction } from './membership/state.ts'
@@ -54,7 +54,8 @@ export type CoreEvent =
   | { type: 'fetch-finished'; transfer: number; reason: string | undefined }
   /** These blocks are now durable locally, from any source. */
   | { type: 'stored'; keys: readonly BlockKey[] }
-  | { type: 'summaries'; summaries: readonly SlotSummary[] }
+  /** `scheme`: that of the fingerprints. Default: the current `reconciler.scheme`. */
+  | { type: 'summaries'; summaries: readonly SlotSummary[]; scheme?: FingerprintScheme }
   /** The store could not be read. No page is sent, and the requester retries. */
   | { type: 'list-failed'; token: number }
   /** The store's listings of the requested slots, in request order. */

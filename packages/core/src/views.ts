@@ -1,7 +1,10 @@
 /** Read-only views that each core module gets of the others, so that modules need not import each other. */
 
+import type { CompareAction } from './anti-entropy/messages.ts'
+import { setSortedOnly } from './anti-entropy/scheme.ts'
+import type { Reconciler } from './anti-entropy/state.ts'
 import type { PeerId } from './base/block.ts'
-import { isOnline } from './membership/member.ts'
+import { isOnline, type Member } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
@@ -147,4 +150,10 @@ export function restorePersisted(
   return members.filter(({ id, addresses, awayMs }) => {
     return id !== self && (awayMs === undefined || addresses.length > 0)
   })
+}
+
+/** Applies a member's record to the fingerprint scheme. */
+export function updateScheme(reconciler: Reconciler, { id, state, version }: Member): CompareAction[] {
+  const counts = isOnline(state) || id === reconciler.self
+  return setSortedOnly(reconciler, id, counts && !hasFeature(version, 'fingerprint-sums'))
 }

@@ -60,6 +60,10 @@ const tally = fc.record({
 })
 const after = fc.option(key, { nil: undefined })
 const listed = fc.record({ key, size: varint, claims: hex(8) })
+const opening = fc.record({ round: varint, root: hex(16), known: fc.option(hex(16), { nil: undefined }) })
+const pages = fc.record({
+  pages: some(fc.record({ slot, replicas, after, fingerprint: hex(16), entries: some(listed), next: after }))
+})
 const register = fc.record({ claimant: hex(33), sequence: varint, live: fc.boolean() })
 
 const known = fc.record({ record: bytes(300), receipts: some(bytes(120)) })
@@ -155,7 +159,8 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     wants: some(fc.record({ part: fc.nat(255), tag: u32 })),
     more: fc.boolean()
   }),
-  compare: fc.record({ round: varint, root: hex(16), known: fc.option(hex(16), { nil: undefined }) }),
+  compare: opening,
+  'compare-sums': opening,
   agree: fc.record({ round: varint, still: fc.boolean() }),
   groups: fc.record({ round: varint, digests: bytes(2_048) }),
   slots: fc.record({
@@ -180,11 +185,9 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
     nonce: varint,
     slots: some(fc.record({ slot, replicas, after, have: fc.option(bytes(16), { nil: undefined }) }))
   }),
-  listing: fc.record({
-    pages: some(
-      fc.record({ slot, replicas, after, fingerprint: hex(16), entries: some(listed), next: after })
-    )
-  }),
+  listing: pages,
+  'list-recent': fc.record({ slots: some(fc.record({ slot, replicas })) }),
+  'recent-listing': pages,
   offer: fc.record({ summaries: some(summary) }),
   settled: fc.record({ summaries: some(summary) }),
   release: fc.record({

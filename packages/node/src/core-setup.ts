@@ -1,16 +1,8 @@
 /** Creation of the core from a node's settings, disk and transport. */
 import { randomInt } from 'node:crypto'
-import {
-  type Core,
-  type Crypto,
-  createCore,
-  type MemberMetadata,
-  type RefOptions,
-  seeded,
-  withFeatures
-} from '@cairn/core'
+import { type Core, type Crypto, createCore, type MemberMetadata, type RefOptions, seeded } from '@cairn/core'
 import type { NodeOptions } from './api/options.ts'
-import { VERSION } from './base/version.ts'
+import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { isOutOfSpace } from './blocks/slot-summaries.ts'
 import { incarnationOf } from './blocks/surplus-replicas.ts'
 import type { openDisk } from './disk.ts'
@@ -26,7 +18,7 @@ interface CoreParts {
   network: Network
   home: Home
   transport: Transport
-  disk: Pick<Awaited<ReturnType<typeof openDisk>>, 'store' | 'identity'>
+  disk: Pick<Awaited<ReturnType<typeof openDisk>>, 'store' | 'identity' | 'upgrading'>
   crypto: Crypto
   refs: RefOptions
   /** Whether this start creates the network. */
@@ -44,7 +36,7 @@ export function coreOf(parts: CoreParts): Core {
     name: settings.name,
     full: isOutOfSpace(usage),
     http: undefined,
-    version: withFeatures(VERSION)
+    version: gossipedVersion(network, disk.upgrading !== undefined)
   }
   return createCore(
     {

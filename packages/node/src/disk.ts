@@ -4,6 +4,7 @@ import { blockBuffers, type DisksOptions, openDisks, Watchdog } from '@cairn/sto
 import type { NodeOptions } from './api/options.ts'
 import { registerReserve } from './base/disk-reserve.ts'
 import type { Shutdown } from './base/shutdown.ts'
+import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
 import { type Scrubbed, scrubOf } from './health/scrub.ts'
 import { keptByOthers } from './health/surplus-replicas.ts'
@@ -105,7 +106,7 @@ export async function openDisk(parts: DiskParts) {
       shell()?.changed() // blocks may have been lost
     }
   })
-  const { store } = disks
+  const { store, upgrading } = disks
   ending.add(() => store.close())
   const watchdog = new Watchdog(home.path)
   watchdog.onHang(({ message }) =>
@@ -129,6 +130,7 @@ export async function openDisk(parts: DiskParts) {
   return {
     store,
     identity: disks.identity,
+    upgrading,
     disks: diskCommands(disks, home.path, watchdog),
     damage,
     scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
@@ -138,6 +140,9 @@ export async function openDisk(parts: DiskParts) {
       for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) reportSalvaged(running, one)
       changed()
+      void upgrading?.then(() => {
+        running.dispatch({ type: 'describe', metadata: { version: gossipedVersion(running.network, false) } })
+      })
     }
   }
 }

@@ -51,7 +51,8 @@ export function transportEvents(to: {
       if (error === undefined) {
         const receive = (): void => dispatch({ type: 'message', from, message })
         if (message.type === 'survey') shell?.expediteSummaries()
-        const first = message.type === 'compare' ? shell?.beforeCompare(from, message.root) : undefined
+        const opensRound = message.type === 'compare' || message.type === 'compare-sums'
+        const first = opensRound ? shell?.beforeCompare(from, message.root) : undefined
         return void (first === undefined ? receive() : first.then(receive))
       }
       log('error', error.message)

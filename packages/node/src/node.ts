@@ -12,6 +12,7 @@ import { asCairnError } from './base/errors.ts'
 import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
 import { tuneV8 } from './base/v8-tuning.ts'
 import { bulkServer } from './blocks/block-server.ts'
+import { firstSummaries } from './blocks/fingerprint-scheme.ts'
 import { createCairnNode } from './cairn-node.ts'
 import type { ByteChannel } from './channels/channel.ts'
 import { resolveNames } from './channels/resolve.ts'
@@ -157,6 +158,7 @@ async function start(
     there
   })
   const { store, damage, scrub } = disk
+  const summaries = known ? [await firstSummaries(store, known, disk.upgrading !== undefined)] : []
   const found = createDiscoveredPeers()
   // runs after the transport has closed, so that no new work arrives
   ending.add(async () => shell && withinLimit(shell.drained()))
@@ -254,6 +256,7 @@ async function start(
   disk.opened(shell)
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
+  for (const event of summaries.splice(0)) shell.dispatch(event)
   shell.dispatch({ type: 'join', addresses })
   await startParticipating(shell, ending)
   const unfinished = joins ? await awaitHandover(shell) : undefined

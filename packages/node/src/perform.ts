@@ -66,6 +66,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'read-finished': ({ reads }, action) => reads.over(action),
   'list-slots': listSlots,
   'look-up': lookUp,
+  summarize: (shell) => shell.summariesDelivered(),
   'persist-ref': ofRefs,
   'drop-ref': ofRefs,
   'log-blocks': ofRefs,

@@ -5,6 +5,7 @@ import type { CairnNode } from './api/node.ts'
 import { asCairnError } from './base/errors.ts'
 import { roundTrips } from './base/round-trips.ts'
 import type { Shutdown } from './base/shutdown.ts'
+import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
@@ -85,7 +86,9 @@ export function runningShell({
       ending.fail(asCairnError(error))
     }
   })
-  const summaries = startSummaries(store, loop.dispatch, log)
+  const secret = sumSecret(parts.network)
+  const options = () => ({ scheme: core.reconciler.scheme, secret })
+  const summaries = startSummaries(store, loop.dispatch, log, { options })
   ending.add(async () => {
     loop.stop()
     await summaries.stop()

@@ -29,6 +29,7 @@ import type {
   MirroredPage,
   SlotSummary,
   StoreOptions,
+  SummaryOptions,
   UnclaimedOptions,
   UnclaimedPage,
   UnclaimedTotal
@@ -42,6 +43,7 @@ import {
   type Volume
 } from './disks/volume.ts'
 import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
+import { Conversion } from './maintenance/conversion.ts'
 import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
 import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
@@ -91,7 +93,8 @@ export class DiskStore implements Volume {
   readonly #freeSpace: FreeSpace
   readonly #totals: Totals
   readonly #segments: Map<number, SegmentRow>
-  readonly #changes = new SlotChanges({ sweep: true })
+  readonly #changes: SlotChanges
+  readonly #conversion: Conversion
   readonly #order = createCallOrder()
   readonly #writer: Writer
   readonly #reader: Reader
@@ -114,7 +117,8 @@ export class DiskStore implements Volume {
     this.#segments = segments
     this.#nowMs = options.nowMs ?? Date.now
     this.#openedMs = this.#nowMs()
-    const changes = this.#changes
+    const changes = new SlotChanges(slotSource(catalog))
+    this.#changes = changes
     this.#writer = new Writer({ files, catalog, nonce, segments, totals, freeSpace, changes, position })
     catalog.watchdog = files.watchdog
     // The caller of a rejected put reuses its bytes. The next open verifies what was being written.
@@ -124,6 +128,7 @@ export class DiskStore implements Volume {
     const { onSaved = () => undefined } = options
     this.#reader = new Reader({ files, catalog, write, onLost, memory, prove: options.prove })
     const [writer, reader] = [this.#writer, this.#reader]
+    this.#conversion = new Conversion(catalog.slotIndex, writer, (error) => onError(this.#noticed(error)))
     const { compactBytesPerSecond = COMPACT_BYTES_PER_SECOND } = options
     const parts = { files, catalog, writer, reader, freeSpace, segments, nonce, compactBytesPerSecond }
     this.#background = new Background({
@@ -165,6 +170,7 @@ export class DiskStore implements Volume {
     if (orphans) await deleteOrphans(this.#catalog, this.#writer)
     this.#freeSpace.opening = false
     this.#background.start()
+    this.#conversion.resume()
   }
 
   async #measure(): Promise<void> {
@@ -256,16 +262,12 @@ export class DiskStore implements Volume {
     const tombstoneAgeMs = ({ tombstonedAtS }: { tombstonedAtS?: number }): number =>
       Math.max(0, nowMs - (tombstonedAtS === undefined ? this.#openedMs : tombstonedAtS * 1_000))
     const where = { catalog: this.#catalog, tombstoneAgeMs }
-    return this.#call(() =>
-      options.collected
-        ? collectedPage(where, options)
-        : unclaimedPage(where, this.#changes.unclaimedSlots(options))
-    )
+    return this.#call(() => (options.collected ? collectedPage : unclaimedPage)(where, options))
   }
 
   endedTotal(): UnclaimedTotal {
     this.#usable()
-    return this.#changes.unclaimedTotal
+    return this.#catalog.slotIndex.unclaimed.total
   }
 
   async list(slot: number, { after, limit }: ListOptions): Promise<BlockHead[]> {
@@ -330,9 +332,15 @@ export class DiskStore implements Volume {
     this.#background.wake()
   }
 
-  async changes(limit: number): Promise<SlotSummary[]> {
-    const summaries = await this.#call(() => this.#changes.take(limit, slotSource(this.#catalog)))
-    this.#writer.saveSummaries()
+  get upgrading(): Promise<void> | undefined {
+    return this.#catalog.hasSummaries ? this.#conversion.running : undefined
+  }
+
+  async changes(limit: number, options?: SummaryOptions): Promise<SlotSummary[]> {
+    this.#usable()
+    this.#conversion.resume(options?.secret)
+    const summaries = await this.#call(() => this.#changes.take(limit, options))
+    this.#writer.derived.saveSummaries()
     return summaries
   }
 
@@ -351,6 +359,7 @@ export class DiskStore implements Volume {
 
   takeOver(slot: number, reported: number): void {
     this.#changes.takeOver(slot, reported)
+    this.#catalog.slotIndex.unclaimed.relist(slot)
   }
 
   usage(): Usage {

@@ -8,6 +8,7 @@ import type { IndexUpdaterContext } from '../src/blocks/index-updater.ts'
 import { Writer } from '../src/blocks/writer.ts'
 import { Catalog, type SegmentRow } from '../src/catalog/catalog.ts'
 import { SlotChanges } from '../src/catalog/slot-changes.ts'
+import { slotSource } from '../src/catalog/slot-source.ts'
 import type { Entry } from '../src/contract/store.ts'
 import type { DiskStore } from '../src/disk.ts'
 import { type OpenOptions, openStore } from '../src/open.ts'
@@ -107,7 +108,7 @@ function withParts(work: (parts: Parts) => Promise<void>): Promise<void> {
       [1, { size: ALIGN_BYTES, live: 0, sealed: false, scrubbedAtMs: 0 }]
     ])
     const [totals, capacity] = [{ blocks: 0, bytes: 0 }, new FreeSpace(directory, CAPACITY_BYTES)]
-    const changes = new SlotChanges({ sweep: false })
+    const changes = new SlotChanges(slotSource(catalog))
     const writer = new Writer({
       files,
       catalog,

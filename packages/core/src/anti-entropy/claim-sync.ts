@@ -11,7 +11,7 @@ import type { Register } from '../claims/claim.ts'
 import { claimsDigest } from '../claims/fingerprint.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
-import type { Claimed, ClaimSyncMessage } from './messages.ts'
+import { type Claimed, type ClaimSyncMessage, claimNotices } from './messages.ts'
 import { peerOf, type Reconciler } from './state.ts'
 
 /**
@@ -185,10 +185,5 @@ export function notifyNewerClaims(
   sha256: Crypto['sha256']
 ): ClaimSyncAction[] {
   const blocks = known.map(({ key, claims }) => ({ key, claims: claimsDigest(claims, sha256) }))
-  const actions: ClaimSyncAction[] = []
-  for (let i = 0; i < blocks.length; i += LIMITS.claimedTold) {
-    const some = blocks.slice(i, i + LIMITS.claimedTold)
-    actions.push({ type: 'send', to, message: { type: 'more-claims', blocks: some } })
-  }
-  return actions
+  return claimNotices(to, blocks)
 }

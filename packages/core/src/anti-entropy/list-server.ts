@@ -7,6 +7,7 @@ import { partitionOf } from '../placement/partition.ts'
 import { keyMark } from './key-marks.ts'
 import {
   type CompareAction,
+  claimNotices,
   KEY_MARK_BYTES,
   type Listed,
   type Lists,
@@ -14,15 +15,19 @@ import {
   type Page,
   type SlotRequest
 } from './messages.ts'
-import type { ListContext, Listings, LocalSummaries } from './state.ts'
+import type { ListContext, Listings, LocalSummaries, PageRequest } from './state.ts'
 
 /** Serves a peer's request for the keys of some slots. */
 export function serveList(
   listings: Listings,
-  { mine }: LocalSummaries,
+  { mine, recentKeys }: LocalSummaries,
   to: PeerId,
-  { nonce, slots }: MessageOf<'list'>
+  message: MessageOf<'list' | 'list-recent'>
 ): CompareAction[] {
+  const isRecent = message.type === 'list-recent'
+  const slots = isRecent
+    ? message.slots.map((slot) => ({ ...slot, after: undefined, have: undefined }))
+    : message.slots
   const { served } = listings
   if (slots.length === 0 || served.size >= LIMITS.listsServed) return []
   let theirs = 0
@@ -32,8 +37,11 @@ export function serveList(
   const requests = slots.map((slot) => {
     return { ...slot, fingerprint: mine.get(partitionOf(slot))?.fingerprint ?? NO_FINGERPRINT }
   })
-  served.set(token, { to, nonce, requests })
-  return [{ type: 'list-slots', token, slots, limit: LIMITS.pageKeys }]
+  served.set(token, { to, nonce: isRecent ? 0 : message.nonce, isRecent, requests })
+  const queries = isRecent
+    ? slots.map((slot) => ({ ...slot, keys: recentKeys.get(partitionOf(slot))?.keys ?? [] }))
+    : slots
+  return [{ type: 'list-slots', token, slots: queries, limit: LIMITS.pageKeys }]
 }
 
 /** Answers with the store's listing. A page contains only blocks with the requested replication factor. */
@@ -42,6 +50,7 @@ export function sendPages(context: ListContext, listed: { token: number; lists: 
   const served = listings.served.get(listed.token)
   if (served === undefined) return []
   listings.served.delete(listed.token)
+  if (served.isRecent) return sendRecent(served, listed.lists)
   const pages: Page[] = []
   let reported = 0
   served.requests.forEach((requests, i) => {
@@ -61,6 +70,21 @@ export function sendPages(context: ListContext, listed: { token: number; lists: 
   return packPages(pages).map((some) => {
     return { type: 'send', to: served.to, message: { type: 'listing', pages: some } }
   })
+}
+
+/** A block that has left its place, as after a delete, is on no page. The requester fetches its claims. */
+function sendRecent({ to, requests }: { to: PeerId; requests: readonly PageRequest[] }, lists: Lists) {
+  const departed: Listed[] = []
+  const pages = requests.map((request, i): Page => {
+    const all = lists[i] ?? []
+    departed.push(...all.filter(({ replicas }) => replicas !== request.replicas))
+    const entries = all.filter(({ replicas }) => replicas === request.replicas)
+    return { ...request, entries, next: undefined }
+  })
+  const replies = packPages(pages).map((some): CompareAction => {
+    return { type: 'send', to, message: { type: 'recent-listing', pages: some } }
+  })
+  return [...replies, ...claimNotices(to, departed)]
 }
 
 /** Omits the keys that the requester has. If it has none that we lack, we need not list its slot. */

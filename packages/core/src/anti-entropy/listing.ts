@@ -10,8 +10,22 @@ import { createTokens } from '../base/store-requests.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { requestDelta } from './key-marks.ts'
 import { sendPages } from './list-server.ts'
-import { isListedElsewhere, keysInFlight, keysOnPage } from './listing-budget.ts'
-import type { Claimed, CompareAction, Lists, MessageOf, Page, SlotRequest } from './messages.ts'
+import {
+  isListedElsewhere,
+  keysInFlight,
+  keysOnPage,
+  recentKeysNeeded,
+  recordListing
+} from './listing-budget.ts'
+import {
+  type Claimed,
+  type CompareAction,
+  claimNotices,
+  type Lists,
+  type MessageOf,
+  type Page,
+  type SlotRequest
+} from './messages.ts'
 import type { ListContext, Listing, Listings, Peer } from './state.ts'
 
 /** Timeout of a page, ms. The same as that of a round. */
@@ -59,10 +73,11 @@ export function wasListed(
 
 /** Requests as many listings as the limits allow. `canRepair`: the repair queue has space for the results. */
 export function requestListings(
-  { listings, mine, peers }: ListContext,
+  context: ListContext,
   peer: Peer,
   { canRepair, nowMs }: { canRepair: boolean; nowMs: number }
 ): CompareAction[] {
+  const { listings, mine, peers } = context
   for (const [partition, { untilMs }] of peer.listing) {
     if (untilMs > nowMs) break // ordered by deadline
     peer.listing.delete(partition)
@@ -74,25 +89,30 @@ export function requestListings(
   for (;;) {
     const slots: SlotRequest[] = []
     const withMarks: SlotRequest[] = []
+    const recent: SlotRequest[] = []
+    let count = 0
     for (const [partition, { offered, blocks }] of peer.toList) {
-      const count = slots.length + withMarks.length
       if (peer.listing.size >= LIMITS.listsPerMember || count === LIMITS.slotsListed) break
-      if (keys + keysOnPage(blocks) > LIMITS.keysExpected) break
+      const recentKeysMin = offered ? undefined : recentKeysNeeded(context, peer, partition)
+      const isRecent = recentKeysMin !== undefined
+      if (keys + keysOnPage(blocks, isRecent) > LIMITS.keysExpected) break
       peer.toList.delete(partition)
       if (!offered && isListedElsewhere({ peers, peer, nowMs }, partition, blocks)) continue
-      keys += keysOnPage(blocks)
+      keys += keysOnPage(blocks, isRecent)
+      count++
+      recordListing(peer, partition, isRecent)
       const none = { fingerprint: undefined, after: undefined, token: undefined, pages: 0 }
-      const untilMs = nowMs + LISTING_TIMEOUT_MS
-      peer.listing.set(partition, { offered, blocks, missing: false, behind: false, ...none, untilMs })
+      const progress = { missing: false, behind: false, untilMs: nowMs + LISTING_TIMEOUT_MS }
+      peer.listing.set(partition, { offered, blocks, recentKeysMin, ...none, ...progress })
       const own = mine.get(partition)?.blocks ?? 0
       const sendsMarks = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
-      ;(sendsMarks ? withMarks : slots).push({
-        ...fromPartition(partition),
-        after: undefined,
-        have: undefined
-      })
+      const requests = isRecent ? recent : sendsMarks ? withMarks : slots
+      requests.push({ ...fromPartition(partition), after: undefined, have: undefined })
     }
-    if (slots.length + withMarks.length === 0) return actions
+    if (count === 0) return actions
+    if (recent.length > 0) {
+      actions.push({ type: 'send', to: peer.id, message: { type: 'list-recent', slots: recent } })
+    }
     if (slots.length > 0) {
       actions.push({ type: 'send', to: peer.id, message: { type: 'list', nonce: 0, slots } })
     }
@@ -135,11 +155,14 @@ export function onListFailed({ served, own }: Listings, token: number): void {
 export function onListing(
   listings: Listings,
   peer: Peer,
-  { pages }: MessageOf<'listing'>,
+  { type, pages }: MessageOf<'listing' | 'recent-listing'>,
   nowMs: number
 ): CompareAction[] {
   const token = listings.tokens.next++
-  const accepted = pages.filter((page) => acceptPage(peer, page, { token, nowMs }))
+  // A late page of recent keys must not pass for the complete slot.
+  const isExpected = (page: Page): boolean =>
+    (peer.listing.get(partitionOf(page))?.recentKeysMin !== undefined) === (type === 'recent-listing')
+  const accepted = pages.filter((page) => isExpected(page) && acceptPage(peer, page, { token, nowMs }))
   if (accepted.length === 0) return []
   listings.lookups.set(token, { from: peer.id, pages: accepted })
   const keys = accepted.flatMap(({ entries }) => entries.map(({ key }) => key))
@@ -206,6 +229,13 @@ export function onLookupResult(
     listing.missing ||= found.missing.length + found.differing.length > 0
     listing.behind ||= found.behind.length > 0
     listing.token = undefined
+    if (listing.recentKeysMin !== undefined) {
+      peer.listing.delete(partition)
+      if (page.entries.length >= listing.recentKeysMin)
+        postponeListing(peer, partition, page.fingerprint, nowMs)
+      else queueList(peer, { partition, blocks: listing.blocks }, listing.offered)
+      continue
+    }
     if (page.next !== undefined && listing.pages < LIMITS.pagesPerListing) {
       listing.after = page.next
       extendDeadline(peer, partition, listing, nowMs)
@@ -218,10 +248,7 @@ export function onLookupResult(
   const send = (message: MessageOf<'list' | 'settled'>) =>
     actions.push({ type: 'send', to: peer.id, message })
   if (differing.length > 0) actions.push({ type: 'differing', from: peer.id, blocks: differing })
-  for (let i = 0; i < behind.length; i += LIMITS.claimedTold) {
-    const blocks = behind.slice(i, i + LIMITS.claimedTold)
-    actions.push({ type: 'send', to: peer.id, message: { type: 'more-claims', blocks } })
-  }
+  actions.push(...claimNotices(peer.id, behind))
   if (slots.length > 0) send({ type: 'list', nonce: 0, slots })
   if (settled.length > 0) send({ type: 'settled', summaries: settled })
   return actions
@@ -252,13 +279,18 @@ function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
   return true
 }
 
+/** Gives repair time before the slot is listed again with this fingerprint. */
+function postponeListing({ listed }: Peer, partition: Partition, fingerprint: string, nowMs: number): void {
+  if (listed.size >= LIMITS.placesPerMember) listed.clear()
+  listed.set(partition, { fingerprint, untilMs: nowMs + LISTED_MS })
+}
+
 /** Completes a listing after its last page. */
 function finishListing(peer: Peer, partition: Partition, listing: Listing, nowMs: number): Settled[] {
   const { missing, behind, fingerprint, offered } = listing
   if (fingerprint === undefined) return []
   if (missing) {
-    if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(partition, { fingerprint, untilMs: nowMs + LISTED_MS })
+    postponeListing(peer, partition, fingerprint, nowMs)
     return []
   }
   peer.listed.delete(partition)

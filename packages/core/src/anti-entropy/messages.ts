@@ -1,4 +1,4 @@
-/** Anti-entropy messages and actions. Wire tags 20 to 29, and 52. */
+/** Anti-entropy messages and actions. Wire tags 20 to 29, 52, and 60 to 62. */
 
 import { type BlockKey, blockKeyCodec, type PeerId, SLOTS } from '../base/block.ts'
 import {
@@ -71,16 +71,17 @@ export type Page = Decoded<typeof page>
 /** 32 bits of a slot's fingerprint, selected by `markOf`. */
 const mark = struct({ slot: u16, replicas: replicasCodec, mark: u32 })
 
+const opening = { round: varint, root: hex(FINGERPRINT_BYTES), known: optional(hex(FINGERPRINT_BYTES)) }
+const pages = { pages: list(page, LIMITS.pagesPerMessage) }
+
 export const COMPARE_MESSAGES = {
   /**
    * Opens a round with the sender's root hash over the shared slots. `known` is the receiver's root when the
    * sender last knew all differences.
    */
-  compare: tagged(20, {
-    round: varint,
-    root: hex(FINGERPRINT_BYTES),
-    known: optional(hex(FINGERPRINT_BYTES))
-  }),
+  compare: tagged(20, opening),
+  /** The same for fingerprints of the `sum` scheme. */
+  'compare-sums': tagged(60, opening),
   /** Reply: the roots are equal. With `still`: they differ, but the sender's root is still `known`. */
   agree: tagged(21, { round: varint, still: bool }),
   /** Reply: the roots differ. Carries the sender's group hashes. */
@@ -113,7 +114,13 @@ export const COMPARE_MESSAGES = {
   /** Requests the keys of these slots. `nonce` selects the key bytes used for marks. */
   list: tagged(24, { nonce: varint, slots: list(slotRequest, LIMITS.slotsListed) }),
   /** One page per slot: the keys after `after`, and a `next` cursor if more remain. */
-  listing: tagged(25, { pages: list(page, LIMITS.pagesPerMessage) }),
+  listing: tagged(25, pages),
+  /** Requests only the keys that changed recently in these places. */
+  'list-recent': tagged(61, {
+    slots: list(struct({ slot: u16, replicas: replicasCodec }), LIMITS.slotsListed)
+  }),
+  /** One page per place. It says nothing about the other keys. */
+  'recent-listing': tagged(62, pages),
   /** Offers surplus replicas, and asks whether the receiver has all of them. */
   offer: tagged(26, { summaries: list(summary, LIMITS.slotsPerMessage) }),
   /** Confirms that the sender has all offered blocks of the places with these fingerprints. */
@@ -126,13 +133,10 @@ export type MessageOf<K extends CompareMessage['type']> = Extract<CompareMessage
 
 export type CompareAction =
   | { type: 'send'; to: PeerId; message: CompareMessage }
-  /** List up to `limit` stored blocks of each slot, after a key. Reply with `listed`. */
-  | {
-      type: 'list-slots'
-      token: number
-      slots: readonly Pick<SlotRequest, 'slot' | 'after'>[]
-      limit: number
-    }
+  /** List up to `limit` stored blocks of each slot. Reply with `listed`. */
+  | { type: 'list-slots'; token: number; slots: readonly SlotQuery[]; limit: number }
+  /** `reconciler.scheme` has changed. Send the summaries of all slots again, in that scheme. */
+  | { type: 'summarize' }
   /** Look up these keys in the store. Reply with `lookup-result`. */
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   /** A claim synchronisation notice. */
@@ -140,6 +144,11 @@ export type CompareAction =
   /** The member's claims on these blocks differ from ours. */
   | { type: 'differing'; from: PeerId; blocks: Claimed[] }
   | { type: 'missing'; from: PeerId; slot: number; replicas: number; entries: Listed[] }
+
+/** The blocks of a slot after a key. With `keys`, which are sorted, only those among them. */
+export interface SlotQuery extends Pick<SlotRequest, 'slot' | 'after'> {
+  keys?: readonly BlockKey[] | undefined
+}
 
 /** A block as another member lists it. */
 export interface Listed {
@@ -167,3 +176,13 @@ export const CLAIM_SYNC_MESSAGES = {
 }
 
 export type ClaimSyncMessage = Tagged<typeof CLAIM_SYNC_MESSAGES>
+
+/** The `more-claims` notices for these blocks. */
+export function claimNotices(to: PeerId, blocks: readonly Claimed[]) {
+  const notices: { type: 'send'; to: PeerId; message: ClaimSyncMessage }[] = []
+  for (let i = 0; i < blocks.length; i += LIMITS.claimedTold) {
+    const some = blocks.slice(i, i + LIMITS.claimedTold)
+    notices.push({ type: 'send', to, message: { type: 'more-claims', blocks: some } })
+  }
+  return notices
+}

@@ -1,8 +1,11 @@
 /**
- * The places that changed here recently. Holders summarise a write at different moments, so a difference in
- * such a place is no evidence of a missing replica. `../safety/recount.ts` reads the stores to decide.
+ * The places that changed here recently, and for large ones the keys that changed. Holders summarise a write
+ * at different moments, so a difference in such a place is no evidence of a missing replica.
+ * `../safety/recount.ts` reads the stores to decide.
  */
-import type { Partition } from '../placement/partition.ts'
+import type { BlockKey, PeerId } from '../base/block.ts'
+import { type SlotSummary, TRACKED_KEYS_MAX, TRACKED_SLOT_KEYS_MAX } from '../claims/fingerprint.ts'
+import { type Partition, partitionOf } from '../placement/partition.ts'
 import { REST_MS_PER_PARTITION } from './scheduler.ts'
 import type { Reconciler } from './state.ts'
 
@@ -33,5 +36,60 @@ export function expireChanges(state: Reconciler, nowMs: number): void {
   for (const [partition, atMs] of state.recent) {
     if (nowMs < atMs + windowMs(state)) return // ordered oldest first
     state.recent.delete(partition)
+    dropRecentKeys(state, partition)
   }
+}
+
+/**
+ * Records the keys that changed in a place, together with earlier ones that a peer has not confirmed. Call it
+ * before the peers are marked with the change.
+ */
+export function recordRecentKeys(
+  state: Reconciler,
+  before: SlotSummary,
+  changedKeys: readonly BlockKey[] | undefined
+): void {
+  const partition = partitionOf(before)
+  const earlier = state.recentKeys.get(partition)
+  dropRecentKeys(state, partition)
+  if (changedKeys === undefined) return
+  const peers = [...state.peers.values()]
+  const isUnconfirmed = peers.some(({ changed }) => changed.has(partition))
+  const isPending = isUnconfirmed || peers.some(({ differing }) => differing.has(partition))
+  const { keys, base } = (isPending && earlier) || {
+    keys: [],
+    base: isUnconfirmed ? undefined : before.fingerprint
+  }
+  const all = [...new Set([...keys, ...changedKeys])].sort()
+  if (all.length > TRACKED_SLOT_KEYS_MAX) return
+  state.recentKeys.set(partition, { keys: all, base })
+  state.recentKeyCount += all.length
+}
+
+/** Drops the oldest keys beyond the limit. */
+export function limitRecentKeys(state: Reconciler): void {
+  for (const partition of state.recentKeys.keys()) {
+    if (state.recentKeyCount <= TRACKED_KEYS_MAX) return
+    dropRecentKeys(state, partition)
+  }
+}
+
+function dropRecentKeys(state: Reconciler, partition: Partition): void {
+  state.recentKeyCount -= state.recentKeys.get(partition)?.keys.length ?? 0
+  state.recentKeys.delete(partition)
+}
+
+/** The only keys of a place that these holders may lack. Undefined if they may lack any. */
+export function unconfirmedKeys(
+  state: Reconciler,
+  partition: Partition,
+  holders: readonly PeerId[]
+): readonly BlockKey[] | undefined {
+  const recent = state.recentKeys.get(partition)
+  if (recent?.base === undefined) return undefined
+  const hasBase = (id: PeerId): boolean => {
+    const differing = state.peers.get(id)?.differing
+    return differing?.has(partition) === false || differing?.get(partition)?.fingerprint === recent.base
+  }
+  return holders.every((id) => id === state.self || hasBase(id)) ? recent.keys : undefined
 }

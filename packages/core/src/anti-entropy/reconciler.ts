@@ -9,7 +9,7 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import type { SlotSummary } from '../claims/fingerprint.ts'
+import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, onlineMembers } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
@@ -17,7 +17,7 @@ import { digestsWith } from './hash-tree.ts'
 import { serveList } from './list-server.ts'
 import { createListings, forgetListings, listingDeadline, onListing, requestListings } from './listing.ts'
 import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
-import { expireChanges, recordChange } from './recent-writes.ts'
+import { expireChanges, limitRecentKeys, recordChange, recordRecentKeys } from './recent-writes.ts'
 import {
   expireShrunk,
   finishSweep,
@@ -31,6 +31,7 @@ import {
   recordShrunk
 } from './round.ts'
 import { dueFor, nextPeer, nextRoundAt } from './scheduler.ts'
+import { convertSummary } from './scheme.ts'
 import { createLocalSummaries, type Peer, peerOf, type Reconciler, setSummary } from './state.ts'
 
 export function createReconciler(
@@ -44,7 +45,8 @@ export function createReconciler(
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createLocalSummaries(), listings: createListings() }
   const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
-  return { self, config, sha256, ...lists, ...maps, ...lately, ...counters, ...schedule }
+  const scheme = { scheme: 'sorted' as const, sortedOnly: new Set([self]), unconverted: new Set<Partition>() }
+  return { self, config, sha256, ...scheme, ...lists, ...maps, ...lately, ...counters, ...schedule }
 }
 
 /** Applies the store's summaries of changed slots. */
@@ -52,17 +54,25 @@ export function onSummaries(
   state: Reconciler,
   holders: Holders,
   summaries: readonly SlotSummary[],
-  nowMs: number
+  nowMs: number,
+  scheme: FingerprintScheme = state.scheme
 ): void {
   if (summaries.length === 0) return
   bumpVersion(state)
   expireChanges(state, nowMs)
   expireShrunk(state, nowMs)
-  for (const value of summaries) {
+  for (const { changedKeys, ...value } of summaries) {
     const partition = partitionOf(value)
     const group = groupOf(value.slot)
     const before = state.mine.get(partition)
     for (const peer of state.peers.values()) peer.outdated.add(group)
+    if (scheme === state.scheme || value.blocks === 0) state.unconverted.delete(partition)
+    else state.unconverted.add(partition)
+    if (changedKeys?.length === 0 && before?.blocks === value.blocks) {
+      convertSummary(state, value)
+      continue
+    }
+    if (before !== undefined) recordRecentKeys(state, before, changedKeys)
     if ((before?.blocks ?? 0) > value.blocks) {
       invalidateCoverage(state, partition)
       recordShrunk(state, partition, nowMs)
@@ -78,6 +88,7 @@ export function onSummaries(
       for (const peer of state.peers.values()) recordChanged(state, peer, partition, value.fingerprint)
     }
   }
+  limitRecentKeys(state)
 }
 
 /** Marks a changed place as unconfirmed for a peer, unless the peer reported exactly this fingerprint. */
@@ -202,7 +213,7 @@ export function reconcileTick(
   state.lastRoundMs = nowMs
   state.partitionsRead = 0
   const partners = partnersOf(state, holders)
-  const peer = nextPeer(state, partners, nowMs)
+  const peer = state.unconverted.size > 0 ? undefined : nextPeer(state, partners, nowMs)
   if (peer !== undefined) actions.push(...beginRound(state, holders, peer, nowMs))
   let dueMs = nowMs + state.config.compareIdleMs
   for (const partner of partners) dueMs = Math.min(dueMs, dueFor(state, partner))
@@ -228,12 +239,16 @@ function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: numb
   peer.round = { id, version, awaits: 'groups', wanted, complete: false, touched: new Set(), untilMs }
   const { root } = digestsWith(state, holders, peer)
   if (peer.known !== undefined && nowMs >= peer.known.untilMs) peer.known = undefined
-  const compare = { type: 'compare', round: id, root, known: peer.known?.root } as const
+  const compare = { type: openingType(state), round: id, root, known: peer.known?.root } as const
   const actions: CompareAction[] = [{ type: 'send', to: peer.id, message: compare }]
   const offer = nowMs < peer.offerDueMs ? [] : offerTo(state, holders, peer, nowMs)
   if (offer.length > 0)
     actions.push({ type: 'send', to: peer.id, message: { type: 'offer', summaries: offer } })
   return actions
+}
+
+function openingType({ scheme }: Reconciler) {
+  return scheme === 'sum' ? 'compare-sums' : 'compare'
 }
 
 /** Handles one anti-entropy message. */
@@ -248,7 +263,10 @@ export function onCompareMessage(
   const send = (answer: CompareMessage): CompareAction[] => [{ type: 'send', to: from, message: answer }]
   onView(state, holders)
   switch (message.type) {
-    case 'compare': {
+    case 'compare':
+    case 'compare-sums': {
+      peer.hasOtherScheme = message.type !== openingType(state) || state.unconverted.size > 0
+      if (peer.hasOtherScheme) return []
       const { round } = message
       const { root, digests } = digestsWith(state, holders, peer)
       if (root === message.root) {
@@ -279,10 +297,13 @@ export function onCompareMessage(
       return [...actions, ...requestListings(state, peer, { canRepair, nowMs })]
     }
     case 'list':
+    case 'list-recent':
       return serveList(state.listings, state, from, message)
     case 'listing':
+    case 'recent-listing':
       return onListing(state.listings, peer, message, nowMs)
     case 'offer':
+      if (peer.hasOtherScheme) return []
       return onOffer(state, holders, peer, { summaries: message.summaries, canRepair, nowMs })
     case 'settled':
       onSettled(state, peer, message.summaries, nowMs)
@@ -294,7 +315,7 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
   peer.fruitless = 0
   peer.agreedVersion = version
   for (const [partition, at] of peer.changed) if (at <= version) peer.changed.delete(partition)
-  if (version === state.version) peer.differing.clear()
+  if (version === state.version) for (const map of [peer.differing, peer.recentListings]) map.clear()
   endRound(state, peer)
 }
 

@@ -4,7 +4,7 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import type { Tokens } from '../base/store-requests.ts'
-import type { SlotSummary } from '../claims/fingerprint.ts'
+import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
 import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
@@ -14,6 +14,16 @@ export interface LocalSummaries {
   readonly byGroup: readonly SlotSummary[][]
   /** Places read since the last round began. */
   partitionsRead: number
+  /** The recent changes of large places, oldest first, and the number of keys in all of them. */
+  readonly recentKeys: Map<Partition, RecentKeys>
+  recentKeyCount: number
+}
+
+export interface RecentKeys {
+  /** Sorted. */
+  keys: readonly BlockKey[]
+  /** The fingerprint before these changes. Undefined if a peer may also lack earlier ones. */
+  base: string | undefined
 }
 
 export interface Peer {
@@ -60,6 +70,12 @@ export interface Peer {
   readonly covered: Map<Partition, string>
   /** Places whose missing blocks are being fetched, and until when they are not listed again. */
   readonly listed: Map<Partition, { fingerprint: string; untilMs: number }>
+  /**
+   * How often only recent keys were listed since a place began to differ, and the peer's last fingerprint.
+   */
+  readonly recentListings: Map<Partition, { fingerprint: string; count: number }>
+  /** The peer's last round had the other fingerprint scheme. */
+  hasOtherScheme: boolean
   /** Blocks whose claims differ at the peer: its claims digest, and whether we merged them. */
   readonly claims: Map<BlockKey, { digest: string; taken: boolean }>
 }
@@ -84,6 +100,8 @@ export interface Listing {
   offered: boolean
   /** The block count that the peer reported. */
   blocks: number
+  /** Set if only recent keys are listed: the fewest that can explain the difference in block counts. */
+  recentKeysMin: number | undefined
   missing: boolean
   /** The peer lacks claims that we have. */
   behind: boolean
@@ -97,7 +115,8 @@ export interface Listing {
 }
 
 export function createLocalSummaries(): LocalSummaries {
-  return { mine: new Map(), byGroup: Array.from({ length: GROUPS }, () => []), partitionsRead: 0 }
+  const byGroup = Array.from({ length: GROUPS }, () => [])
+  return { mine: new Map(), byGroup, partitionsRead: 0, recentKeys: new Map(), recentKeyCount: 0 }
 }
 
 /** Updates the local summary of a place. */
@@ -133,13 +152,13 @@ export function createPeer(id: PeerId): Peer {
     id,
     shares: false,
     ...maps,
-    ...{ covered: new Map(), listed: new Map(), claims: new Map() },
+    ...{ covered: new Map(), listed: new Map(), recentListings: new Map(), claims: new Map() },
     digests: new Uint8Array(GROUPS * GROUP_DIGEST_BYTES),
     ...{ outdated: new Set(), digested: false },
     ...rounds,
     ...sweeps,
     comparedMs: Number.NEGATIVE_INFINITY,
-    ...{ isLastHope: false, foundSome: false, fruitless: 0 },
+    ...{ isLastHope: false, hasOtherScheme: false, foundSome: false, fruitless: 0 },
     ...offers
   }
 }
@@ -150,6 +169,11 @@ export interface Reconciler extends LocalSummaries {
   readonly sha256: Crypto['sha256']
   readonly peers: Map<PeerId, Peer>
   readonly listings: Listings
+  scheme: FingerprintScheme
+  /** The online members, this one included, that cannot compare sums. */
+  readonly sortedOnly: Set<PeerId>
+  /** Places whose local fingerprint is still of the other scheme. No round runs while there are any. */
+  readonly unconverted: Set<Partition>
   /** Places with surplus replicas here. */
   readonly surplusPartitions: Map<Partition, SurplusPartition>
   /** Places that changed recently under the current placement, and when, oldest first. */
@@ -175,12 +199,12 @@ export function peerOf(state: Reconciler, id: PeerId): Peer {
   return peer
 }
 
+/** A peer's request for a page, and the slot's fingerprint when it arrived. */
+export type PageRequest = SlotRequest & { fingerprint: string }
+
 export interface Listings {
   /** Pages that the store is reading for other members. */
-  readonly served: Map<
-    number,
-    { to: PeerId; nonce: number; requests: (SlotRequest & { fingerprint: string })[] }
-  >
+  readonly served: Map<number, { to: PeerId; nonce: number; isRecent: boolean; requests: PageRequest[] }>
   /** Slots whose local keys the store is reading for a delta request. */
   readonly own: Map<number, { to: PeerId; slots: SlotRequest[] }>
   /** Pages of other members whose keys the store is looking up. */
@@ -190,6 +214,7 @@ export interface Listings {
 
 /** Local summaries and per-peer state. */
 export interface ListContext extends LocalSummaries {
+  readonly scheme: FingerprintScheme
   readonly listings: Listings
   readonly peers: ReadonlyMap<PeerId, Peer>
 }

@@ -1,7 +1,7 @@
 /**
  * Slot fingerprints, the leaves of Merkle anti-entropy. Two members have the same fingerprint exactly when
- * they hold the same blocks under the same claims. It is a hash of the sorted list rather than a sum of
- * hashes, because a client chooses the digests it uploads and could make sums collide.
+ * they hold the same blocks under the same claims. A client chooses the digests that it uploads and could
+ * make plain sums of hashes collide, so a sum is keyed with a secret that only members know.
  */
 import { type BlockKey, multihashOf } from '../base/block.ts'
 import { concat, toHex, toUtf8 } from '../base/bytes.ts'
@@ -13,6 +13,18 @@ export const FINGERPRINT_BYTES = 16
 /** The wire fingerprint of an empty slot. */
 export const NO_FINGERPRINT = '00'.repeat(FINGERPRINT_BYTES)
 
+/**
+ * `sum`: the sum of a keyed hash of each block, which a change updates in constant time. `sorted`: a hash of
+ * the sorted blocks, which needs them all. Public networks have no secret, and 0.2.0 knows only `sorted`.
+ */
+export type FingerprintScheme = 'sum' | 'sorted'
+
+/** Changed keys are tracked only in slots of at least this many blocks. Smaller ones are listed in full. */
+export const TRACKED_BLOCKS_MIN = 8
+/** Limits on tracked keys: per slot, and in total, which is about 20 MB. */
+export const TRACKED_SLOT_KEYS_MAX = 32
+export const TRACKED_KEYS_MAX = 131_072
+
 /** Summary of the claimed blocks with one slot and replication factor: the unit of anti-entropy. */
 export interface SlotSummary {
   slot: number
@@ -21,6 +33,11 @@ export interface SlotSummary {
   bytes: number
   /** 32 hexadecimal digits, '' when `blocks` is 0. */
   fingerprint: string
+  /**
+   * All keys of the slot that changed since its last summary, if they were tracked. Empty if only the scheme
+   * changed.
+   */
+  changedKeys?: readonly BlockKey[]
 }
 
 export interface FingerprintItem {
@@ -36,10 +53,39 @@ export function claimsDigest(claims: FingerprintItem['claims'], sha256: Crypto['
   return toHex(sha256(toUtf8(lines.join(''))).subarray(0, 8))
 }
 
-/** @param items the blocks of one slot and replication factor, sorted by key */
+/** The `sorted` fingerprint. @param items the blocks of one slot and replication factor, sorted by key */
 export function fingerprintOf(items: readonly FingerprintItem[], sha256: Crypto['sha256']): string {
   if (items.length === 0) return ''
   const parts: Uint8Array[] = []
   for (const { key, claims } of items) parts.push(multihashOf(key), toUtf8(claimsDigest(claims, sha256)))
   return toHex(sha256(concat(parts)).subarray(0, FINGERPRINT_BYTES))
+}
+
+/** The text whose SHA-256 is a block's term in a sum. Its claims must be sorted by claimant. */
+export function summandText(secret: string, { key, claims }: FingerprintItem): string {
+  let text = `${secret} ${key}`
+  for (const { claimant, sequence, live } of comparedClaims(claims)) {
+    text += ` ${claimant} ${sequence} ${live ? 1 : 0}`
+  }
+  return text
+}
+
+/**
+ * Adds a term to a sum or subtracts it, modulo 2^128. The empty sum is ''.
+ * @param digest in hex; its first 128 bits are the term
+ */
+export function addToSum(sum: string, digest: string, sign: 1 | -1): string {
+  const digits = 2 * FINGERPRINT_BYTES
+  const [total, term] = [BigInt(`0x0${sum}`), BigInt(`0x${digest.slice(0, digits)}`)]
+  const result = BigInt.asUintN(8 * FINGERPRINT_BYTES, sign > 0 ? total + term : total - term)
+  return result === 0n ? '' : result.toString(16).padStart(digits, '0')
+}
+
+/** The `sum` fingerprint of the blocks of one slot and replication factor. */
+export function fingerprintSumOf(
+  items: readonly FingerprintItem[],
+  secret: string,
+  sha256: Crypto['sha256']
+): string {
+  return items.reduce((sum, item) => addToSum(sum, toHex(sha256(toUtf8(summandText(secret, item)))), 1), '')
 }

@@ -19,13 +19,15 @@ const BASELINE = {
 const FEATURES = {
   ...BASELINE,
   'voter-marks': 'v',
+  'fingerprint-sums': 'f',
   'lost-objects': 'l'
 } as const
 export type Feature = keyof typeof FEATURES
 
-/** The version that a node of this release gossips. */
-export function withFeatures(release: string): string {
-  return `${release}+${Object.values(FEATURES).join('')}`
+/** The version that a node of this release gossips. @param withheld a feature that is not ready yet */
+export function withFeatures(release: string, withheld?: Feature): string {
+  const letters = Object.entries(FEATURES).map(([feature, letter]) => (feature === withheld ? '' : letter))
+  return `${release}+${letters.join('')}`
 }
 
 /** A gossiped version as it is shown to users. */

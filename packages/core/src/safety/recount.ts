@@ -4,7 +4,7 @@
  * holders for the keys. A block is under-replicated if it is still claimed after they have answered without
  * it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot extend it.
  */
-import type { Listed } from '../anti-entropy/messages.ts'
+import type { Listed, Lists, SlotQuery } from '../anti-entropy/messages.ts'
 import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -12,9 +12,8 @@ import type { Tokens } from '../base/store-requests.ts'
 import { writeOrder } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Writes } from '../transfer/write.ts'
-import type { PartitionReport } from './place-reports.ts'
 import { type Sample, type SampledBlock, type Tally, type TallyContext, tally } from './replica-count.ts'
-import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, selectSuspects } from './sampling.ts'
+import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, type Suspect, selectSuspects } from './sampling.ts'
 
 /** Time for a write to reach all its holders, ms. Under load 99 % took 0.2 s, and the slowest 3.6 s. */
 export const DELIVERY_MS = 5_000
@@ -24,8 +23,6 @@ const PASS_TIMEOUT_MS = 1_000
 const PAUSE_MS = 125
 /** Limit on a recount, ms. If the store has not been listed by then, the estimate is the answer. */
 export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
-
-type Lists = readonly (readonly (Listed & { replicas: number })[])[]
 
 export interface RecountContext extends TallyContext {
   writes: Writes
@@ -40,12 +37,12 @@ interface Request {
 
 type RecountAction =
   | { type: 'send'; to: PeerId; message: { type: 'inquiry'; token: number; keys: BlockKey[] } }
-  | { type: 'list-slots'; token: number; slots: { slot: number; after: undefined }[]; limit: number }
+  | { type: 'list-slots'; token: number; slots: (SlotQuery & { after: undefined })[]; limit: number }
   | { type: 'recounted'; to: PeerId; token: number; tally: Tally }
 
 interface Block extends SampledBlock {
   readonly key: BlockKey
-  readonly suspect: PartitionReport
+  readonly suspect: Suspect
   /** The latest time at which it can have been written. */
   readonly writtenMs: number
   /** The nodes that may have it, and those of them that have not answered. */
@@ -62,7 +59,7 @@ interface Recount {
   blocks: Block[] | undefined
   readonly inquiries: Map<number, { to: PeerId; blocks: readonly Block[] }>
   step:
-    | { type: 'listing'; token: number; suspects: readonly PartitionReport[]; lists?: Lists }
+    | { type: 'listing'; token: number; suspects: readonly Suspect[]; lists?: Lists }
     | { type: 'inquiring'; tokens: readonly number[]; untilMs: number }
     | { type: 'pausing' }
   /** When the last pass began to inquire. */
@@ -164,10 +161,10 @@ function start(state: Recounts, context: RecountContext, nowMs: number): Recount
   return conclude(state, recount, context, nowMs)
 }
 
-function list({ tokens }: Recounts, recount: Recount, suspects: readonly PartitionReport[]): RecountAction[] {
+function list({ tokens }: Recounts, recount: Recount, suspects: readonly Suspect[]): RecountAction[] {
   const token = tokens.next++
   recount.step = { type: 'listing', token, suspects }
-  const slots = suspects.map(({ value: { slot } }) => ({ slot, after: undefined }))
+  const slots = suspects.map(({ value: { slot }, keys }) => ({ slot, after: undefined, keys }))
   return [{ type: 'list-slots', token, slots, limit: SAMPLE_BLOCKS_MAX }]
 }
 
@@ -175,12 +172,13 @@ function list({ tokens }: Recounts, recount: Recount, suspects: readonly Partiti
 function blocksOf(
   { short }: Recounts,
   { reconciler: { self }, holders, writes }: RecountContext,
-  { suspect, listed }: { suspect: PartitionReport; listed: readonly Listed[] },
+  { suspect, listed }: { suspect: Suspect; listed: readonly Listed[] },
   nowMs: number
 ): Block[] {
   const { value, acting } = suspect
   const bytes = listed.reduce((sum, { size }) => sum + size, 0)
-  const changedMs = listed.length === value.blocks && bytes === value.bytes ? suspect.changedMs : nowMs
+  const isSummarized = suspect.keys !== undefined || (listed.length === value.blocks && bytes === value.bytes)
+  const changedMs = isSummarized ? suspect.changedMs : nowMs
   // A fallback's replica counts until there has been time to hand it off.
   const fallbacks = changedMs === undefined ? [] : writeOrder(holders, value.slot, value.replicas)
   const targets = [...new Set([...acting, ...fallbacks.slice(0, 2 * value.replicas)])].filter(

@@ -1,4 +1,6 @@
 /** Choice of the suspect places that a recount reads, and the conclusion for those that it does not read. */
+import { unconfirmedKeys } from '../anti-entropy/recent-writes.ts'
+import type { BlockKey } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type PartitionReport, reportedPartitions } from './place-reports.ts'
 import type { TallyContext } from './replica-count.ts'
@@ -6,8 +8,13 @@ import type { TallyContext } from './replica-count.ts'
 /** Blocks per recount: four inquiries to each holder. */
 export const SAMPLE_BLOCKS_MAX = 4 * LIMITS.inquiryKeys
 
+export interface Suspect extends PartitionReport {
+  /** The only keys that need to be read. Undefined for all. */
+  keys: readonly BlockKey[] | undefined
+}
+
 export interface Selection {
-  suspects: PartitionReport[]
+  suspects: Suspect[]
   /** More unread places differ than the recent writes can explain, as during a repair. */
   isUnexplained: boolean
 }
@@ -18,16 +25,23 @@ export interface Selection {
  */
 export function selectSuspects(context: TallyContext, nowMs: number): Selection {
   const scatter = ({ partition }: PartitionReport): number => Math.imul(partition ^ nowMs, 0x9e3779b1) >>> 0
-  const all = [...reportedPartitions(context, new Set(), nowMs)].filter(({ isSuspect }) => isSuspect)
+  const all = [...reportedPartitions(context, new Set(), nowMs)].flatMap((report): Suspect[] => {
+    const { partition, acting, changedMs, isSuspect } = report
+    if (!isSuspect) return []
+    const isShared = changedMs !== undefined && acting.includes(context.reconciler.self)
+    const keys = isShared ? unconfirmedKeys(context.reconciler, partition, acting) : undefined
+    return [Object.assign(report, { keys })]
+  })
   all.sort((a, b) => scatter(a) - scatter(b))
   const old = all.filter(({ changedMs }) => changedMs === undefined).sort((a, b) => a.copies - b.copies)
-  const chosen = new Set<PartitionReport>()
+  const chosen = new Set<Suspect>()
   let blocks = 0
-  const choose = (suspects: readonly PartitionReport[], blocksMax: number): void => {
+  const choose = (suspects: readonly Suspect[], blocksMax: number): void => {
     for (const one of suspects) {
-      if (chosen.has(one) || blocks + one.value.blocks > blocksMax) continue
+      const cost = one.keys?.length ?? one.value.blocks
+      if (chosen.has(one) || blocks + cost > blocksMax) continue
       chosen.add(one)
-      blocks += one.value.blocks
+      blocks += cost
     }
   }
   choose(old, SAMPLE_BLOCKS_MAX / 2)

@@ -30,7 +30,8 @@ const entry = (i: number, slot = 9) => ({ key: keyIn(slot, i), size: 1, claims: 
 
 /** A node's state with these listings. */
 function contextOf(listings = createListings(), others: readonly Peer[] = []) {
-  return { ...createLocalSummaries(), listings, peers: new Map(others.map((other) => [other.id, other])) }
+  const peers = new Map(others.map((other) => [other.id, other]))
+  return { ...createLocalSummaries(), scheme: 'sorted' as const, listings, peers }
 }
 
 function page(statement: Partial<Page> = {}): Page {
@@ -114,6 +115,11 @@ listing('ignores a page that is unsorted, unsolicited or has an invalid cursor',
     page({ after: keyIn(9, 0) })
   ]
   for (const [i, statement] of bad.entries()) assert.equal(asking().receive(statement), [], `page ${i}`)
+})
+
+listing('a page of recent keys does not answer a request for the complete slot', () => {
+  const { listings, other } = asking(true)
+  assert.equal(onListing(listings, other, { type: 'recent-listing', pages: [page()] }, 0), [])
 })
 
 listing('stops a listing at the page limit', () => {
@@ -237,9 +243,7 @@ listing('a page lists only the requested N, but its cursor covers every N', () =
     ...entry(i),
     replicas: 2 + (i % 2)
   }))
-  const [[sent] = []] = pagesOf(
-    onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [entries] })
-  )
+  const [[sent] = []] = pagesOf(onListed({ ...contextOf(listings), ...held }, { token: 1, lists: [entries] }))
   assert.is(sent?.entries.length, DATA_LIMITS.pageKeys / 2)
   assert.is(sent?.next, entries.at(-1)?.key)
   assert.is(sent?.fingerprint, PRINT, 'the fingerprint is from before the read, which may miss later blocks')
@@ -271,9 +275,9 @@ listing('sends no page if the store lists nothing for a non-empty slot', () => {
   const held = createLocalSummaries()
   held.mine.set(OFFSET, { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 1, bytes: 1 })
   serveList(listings, held, peer(1), ask(9))
-  assert.equal(onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [[]] }), [])
+  assert.equal(onListed({ ...contextOf(listings), ...held }, { token: 1, lists: [[]] }), [])
   assert.equal(
-    onListed({ ...held, listings, peers: new Map() }, { token: 1, lists: [[]] }),
+    onListed({ ...contextOf(listings), ...held }, { token: 1, lists: [[]] }),
     [],
     'an unknown token is ignored'
   )

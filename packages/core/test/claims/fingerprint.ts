@@ -1,10 +1,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  addToSum,
   claimsDigest,
   FINGERPRINT_BYTES,
   type FingerprintItem,
-  fingerprintOf
+  fingerprintOf,
+  fingerprintSumOf
 } from '../../src/claims/fingerprint.ts'
 import { keyIn, sha256 } from '../support/data.ts'
 
@@ -20,7 +22,7 @@ fingerprint('an empty slot has an empty fingerprint', () => {
   assert.is(fingerprintOf([], sha256), '')
 })
 
-fingerprint('depends on the blocks and on their claims', () => {
+fingerprint('depends on the blocks, on their claims, and for a sum on the secret', () => {
   const all = [
     [item(1)],
     [item(2)],
@@ -32,9 +34,21 @@ fingerprint('depends on the blocks and on their claims', () => {
     [item(1, claim('a'), claim('b'))],
     [item(1, claim('a')), item(2)],
     [item(1), item(2, claim('a'))]
-  ].map((items) => fingerprintOf(items, sha256))
+  ].flatMap((items) => [
+    fingerprintOf(items, sha256),
+    ...['one', 'two'].map((secret) => fingerprintSumOf(items, secret, sha256))
+  ])
   assert.is(new Set(all).size, all.length)
   for (const one of all) assert.is(one.length, 2 * FINGERPRINT_BYTES)
+})
+
+fingerprint('a sum wraps around, and subtracting a term undoes adding it', () => {
+  const [high, two] = ['ff'.repeat(16), `${'00'.repeat(15)}02`]
+  const wrapped = addToSum(high, two, 1)
+  assert.equal(
+    [wrapped, addToSum(wrapped, two, -1), addToSum(two, two, -1)],
+    [`${'00'.repeat(15)}01`, high, '']
+  )
 })
 
 fingerprint('does not depend on the order of claims', () => {

@@ -2,7 +2,7 @@
  * Store queries for anti-entropy: the keys of slots, and the presence of a peer's keys. All slots of a
  * request are read in one pass over the index, because reading them one by one dominated repair.
  */
-import { type BlockKey, type CoreAction, claimsDigest, isUnclaimed } from '@cairn/core'
+import { type BlockKey, type CoreAction, claimsDigest, isUnclaimed, type SlotQuery } from '@cairn/core'
 import type { BlockHead } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -13,13 +13,16 @@ type ListSlots = CoreAction & { type: 'list-slots' }
 type LookupAction = CoreAction & { type: 'look-up' }
 
 export async function listSlots(shell: AntiEntropyDeps, action: ListSlots): Promise<void> {
-  const { token, slots, limit } = action
+  const { token, limit } = action
+  const slots: readonly SlotQuery[] = action.slots
   const lists = await attempt(shell, 'cannot list the blocks on this disk', async () => {
-    const first = slots.filter(({ after }) => after === undefined).map(({ slot }) => slot)
-    const lists = await shell.store.lists(first, limit)
+    const first = slots.flatMap(({ slot, after, keys }) => (after || keys ? [] : [slot]))
+    const [lists, selected] = [await shell.store.lists(first, limit), await selectedHeads(shell, slots)]
     const listed: ReturnType<typeof entriesOf>[] = []
-    for (const { slot, after } of slots) {
-      const heads = after === undefined ? lists.get(slot) : await shell.store.list(slot, { after, limit })
+    for (const { slot, after, keys } of slots) {
+      const heads =
+        keys?.flatMap((key) => selected.get(key) ?? []) ??
+        (after === undefined ? lists.get(slot) : await shell.store.list(slot, { after, limit }))
       listed.push(entriesOf(shell, heads ?? []))
     }
     return listed
@@ -27,6 +30,16 @@ export async function listSlots(shell: AntiEntropyDeps, action: ListSlots): Prom
   // An empty page after a failure would tell the peer that we have what it offered, and a leaving node would
   // exit.
   shell.dispatch(lists === undefined ? { type: 'list-failed', token } : { type: 'listed', token, lists })
+}
+
+/** The heads of the keys that the queries name. As in a listing, blocks held only for mirrors are omitted. */
+async function selectedHeads({ store }: AntiEntropyDeps, slots: readonly SlotQuery[]) {
+  const selected = new Map<BlockKey, BlockHead>()
+  const keys = slots.flatMap((query) => query.keys ?? [])
+  for (const head of keys.length === 0 ? [] : await store.heads(keys)) {
+    if (head !== undefined && (head.claims.length > 0 || !head.mirrored)) selected.set(head.key, head)
+  }
+  return selected
 }
 
 function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {

@@ -1,7 +1,7 @@
 /** Debounced reports to core of changed slots and of free space, in bounded pieces. */
 import type { Usage } from '@cairn/blocks'
 import { type CoreEvent, isError, type PeerId, SLOTS, type SlotSummary } from '@cairn/core'
-import type { Store } from '@cairn/store'
+import type { Store, SummaryOptions } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
 /** Quiet time before changed slots are summarized, ms. A put changes many slots. A guess. */
@@ -9,7 +9,7 @@ const GATHER_MS = 400
 /**
  * Quiet time after a summary of several pieces, which indicates a long put. Under load such a put pauses for
  * a second. Summarizing in each pause would make anti-entropy find transient differences, which lengthens the
- * pauses, and would re-read much of a large index.
+ * pauses.
  */
 const GATHER_MS_MANY = 2_000
 /** Maximum delay of a summary under continuous writes. */
@@ -23,16 +23,16 @@ const ALONG_MS = 2_000
 /** Limit on peers whose last root hash is cached. Beyond it the cache is cleared. */
 const ROOTS_MAX = 4_096
 /** Slots in one event. */
-const PIECE = 1_024
+export const PIECE = 1_024
 /**
- * A changed slot is read in full, so in a large store a fast put would cause continuous reading. While writes
- * continue and no caller waits, a piece with this many blocks is followed by a pause of this many times its
- * duration. Summaries then take a tenth of the time, whatever the size of the store.
+ * A `sorted` fingerprint needs its whole slot, so in a large store a fast put would cause continuous reading.
+ * While writes continue and no caller waits, a piece with this many blocks is followed by a pause of this
+ * many times its duration. Summaries then take a tenth of the time, whatever the size of the store.
  */
 const THROTTLED_BLOCKS_MIN = 8 * PIECE
 const PAUSE_FACTOR = 9
 const PAUSE_MS_MAX = 10_000
-/** Pieces after which a paced read ends, so that the anti-entropy requests waiting for it are served. */
+/** Pieces after which a throttled read ends, so that the anti-entropy requests waiting for it are served. */
 const THROTTLED_PIECES_MAX = SLOTS / PIECE
 /** Polling interval, ms: blocks may have been deleted, or a read may have failed. */
 const RECHECK_MS = 5_000
@@ -86,7 +86,7 @@ export function startSummaries(
   store: Store,
   dispatch: (event: CoreEvent) => void,
   log: Shell['log'],
-  nowMs: () => number = () => performance.now()
+  { options, nowMs = () => performance.now() }: { options?: () => SummaryOptions; nowMs?: () => number } = {}
 ): Summaries {
   let timer: NodeJS.Timeout | undefined
   /** Time of the oldest unreported change. */
@@ -138,11 +138,13 @@ export function startSummaries(
     wereMany = false
     for (let throttled = 0; !stopped; ) {
       const startedMs = nowMs()
-      const summaries = await store.changes(PIECE)
-      if (summaries.length > 0) dispatch({ type: 'summaries', summaries })
+      const current = options?.()
+      const scheme = current?.scheme ?? 'sorted'
+      const summaries = await store.changes(PIECE, current)
+      if (summaries.length > 0) dispatch({ type: 'summaries', summaries, scheme })
       if (summaries.length < PIECE) break
       wereMany = true
-      if (!dirty || flushing > 0 || blocksIn(summaries) < THROTTLED_BLOCKS_MIN) continue
+      if (scheme === 'sum' || !dirty || flushing > 0 || blocksIn(summaries) < THROTTLED_BLOCKS_MIN) continue
       if (++throttled > THROTTLED_PIECES_MAX) break // `dirty` schedules the rest
       await pause(PAUSE_FACTOR * (nowMs() - startedMs))
     }

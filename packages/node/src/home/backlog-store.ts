@@ -63,7 +63,7 @@ export function withBacklog(store: Store, backlog: BlockBacklog): Store {
     unmirror: (entries) => flushed(keysOf(entries), () => store.unmirror(entries)),
     list: (slot, options) => allFlushed(() => store.list(slot, options)),
     lists: (slots, limit) => allFlushed(() => store.lists(slots, limit)),
-    changes: (limit) => allFlushed(() => store.changes(limit)),
+    changes: (limit, options) => allFlushed(() => store.changes(limit, options)),
     ended: (options) => store.ended(options),
     endedTotal: () => store.endedTotal(),
     mirroredSizes: (keys, claimant) => store.mirroredSizes(keys, claimant),

@@ -8,6 +8,7 @@ import type { Transport } from '../net/transport-types.ts'
 /** Besides gossip, the messages that a timer sends however little has changed. */
 const PERIODIC: ReadonlySet<Message['type']> = new Set([
   'compare',
+  'compare-sums',
   'agree',
   'ref-compare',
   'ref-mark',

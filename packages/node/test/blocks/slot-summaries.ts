@@ -50,7 +50,7 @@ summaries('pending changes are summarized before anti-entropy, once per peer roo
     store,
     (event) => reported.push(event),
     () => undefined,
-    () => nowMs
+    { nowMs: () => nowMs }
   )
   const slots = (): number => reported.filter(({ type }) => type === 'summaries').length
   const by = '12D3KooWA' as PeerId
@@ -83,7 +83,7 @@ summaries('a pause in a long put does not trigger a summary, unless status is re
     store,
     () => undefined,
     () => undefined,
-    () => 0
+    { nowMs: () => 0 }
   )
   const reading = (): Promise<void> | undefined => started.compared(by, `${++requested}`)
   try {
@@ -126,12 +126,9 @@ summaries('a large store pauses its summaries under writes, until a caller waits
     return ++reads <= 3 ? piece : []
   }
   const ignore = (): void => undefined
-  const started = startSummaries(
-    { ...memoryStore({ capacity: 1_000 }), changes },
-    ignore,
-    ignore,
-    () => nowMs
-  )
+  const started = startSummaries({ ...memoryStore({ capacity: 1_000 }), changes }, ignore, ignore, {
+    nowMs: () => nowMs
+  })
   try {
     started.changed()
     nowMs = 3_000

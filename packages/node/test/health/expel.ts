@@ -7,6 +7,7 @@ import { CairnError, DIRECTORY_NAME, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
+import { sumSecret } from '../../src/blocks/fingerprint-scheme.ts'
 import { type Invite, inviteText, parseInvite } from '../../src/home/network.ts'
 import {
   blocksOf,
@@ -15,6 +16,7 @@ import {
   type Nodes,
   openNodes,
   sameBytes,
+  shellOf,
   uploadOn
 } from '../support/nodes.ts'
 
@@ -140,6 +142,8 @@ expel(
       const fresh = await nodes.add({ join: via(restarted, restarted.invite()) })
       await only(a, restarted, back, fresh)
       assert.is(fresh.network.owner, a.network.owner)
+      assert.is(shellOf(fresh).core.reconciler.scheme, 'sum')
+      assert.is(sumSecret(shellOf(fresh).network), sumSecret(shellOf(a).network))
       assert.is(await rootOf(fresh, 'photos'), String(block.cid))
       assert.ok(sameBytes(await fresh.get(block.cid), block.bytes))
       assert.equal([...fresh.unseal(encryptedBefore), ...fresh.unseal(encryptedAfter)], [1, 2])

@@ -20,6 +20,7 @@ import {
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
+  type SlotQuery,
   toUtf8,
   withFeatures
 } from '@cairn/core'
@@ -62,7 +63,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
       if (directory !== undefined) metadata.version = withFeatures('0.2.0')
-      else if (role === undefined) metadata.version += '+v'
+      else if (role === undefined) metadata.version += options.seats === undefined ? '+vf' : '+v'
       metadata.version = options.version?.(node) ?? metadata.version
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
@@ -265,10 +266,14 @@ const ACTS: Acts = {
   'list-slots': (cluster, node, { token, slots, limit }) =>
     later(cluster, node, SYNC_MS, () => {
       const disk = diskOf(cluster, node)
-      const lists = slots.map(({ slot, after }) => listSlot(disk, slot, after, limit))
+      const lists = slots.map(({ slot, after, keys }: SlotQuery) => {
+        const listed = listSlot(disk, slot, after, keys === undefined ? limit : Number.POSITIVE_INFINITY)
+        return listed.filter(({ key }) => keys?.includes(key) ?? true)
+      })
       if (cluster.unreadable.has(node)) feed(cluster, node, { type: 'list-failed', token })
       else feed(cluster, node, { type: 'listed', token, lists })
     }),
+  summarize: reportChanges,
   'look-up': (cluster, node, { token, keys }) =>
     later(cluster, node, SYNC_MS, () => {
       const known = knownOf(diskOf(cluster, node), cluster.unreadable.has(node) ? [] : keys)

@@ -9,7 +9,9 @@ import {
   type Copy,
   type Crypto,
   claimsDigest,
+  type FingerprintScheme,
   fingerprintOf,
+  fingerprintSumOf,
   type HeldClaim,
   isMirrored,
   isMirrorsOnly,
@@ -21,7 +23,8 @@ import {
   SLOTS,
   type SlotSummary,
   sharedClaims,
-  slotOf
+  slotOf,
+  TRACKED_BLOCKS_MIN
 } from '@cairn/core'
 
 export interface SimulatedBlock {
@@ -45,6 +48,9 @@ export interface SimulatedDisk {
   readonly blocks: Map<BlockKey, SimulatedBlock>
   readonly slots: Map<number, Set<BlockKey>>
   readonly changed: Set<number>
+  /** The keys that changed in each slot since its last summary, and the scheme of the last summaries. */
+  readonly changedKeys: Map<number, Set<BlockKey>>
+  scheme: FingerprintScheme
   /** The partitions reported as non-empty, so that an emptied slot is reported once. */
   readonly reported: Set<number>
   readonly written: Written[]
@@ -76,6 +82,8 @@ export function createDisk(sha256: Crypto['sha256']): SimulatedDisk {
     blocks: new Map(),
     slots: new Map(),
     changed: new Set(),
+    changedKeys: new Map(),
+    scheme: 'sorted',
     reported: new Set(),
     written: [],
     logged: new Map(),
@@ -166,7 +174,13 @@ export function store(disk: SimulatedDisk, key: BlockKey, size: number, claims: 
   const slot = slotOf(key)
   const keys = disk.slots.get(slot) ?? new Set()
   disk.slots.set(slot, keys.add(key))
-  disk.changed.add(slot)
+  markChanged(disk, key)
+}
+
+export function markChanged({ changed, changedKeys }: SimulatedDisk, key: BlockKey): void {
+  const slot = slotOf(key)
+  changed.add(slot)
+  changedKeys.set(slot, (changedKeys.get(slot) ?? new Set()).add(key))
 }
 
 /** Adds claims to a block that is held. */
@@ -175,7 +189,7 @@ export function addClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly H
   if (block === undefined) return
   block.claims = mergeClaims(block.claims, claims)
   disk.version++
-  disk.changed.add(slotOf(key))
+  markChanged(disk, key)
 }
 
 export function hasCapacity({ blocks, written, limit }: SimulatedDisk): boolean {
@@ -187,7 +201,7 @@ export function erase(disk: SimulatedDisk, key: BlockKey): void {
   disk.blocks.delete(key)
   disk.rotten.delete(key)
   disk.slots.get(slotOf(key))?.delete(key)
-  disk.changed.add(slotOf(key))
+  markChanged(disk, key)
 }
 
 /** Implements `list-copies`: the replicas of these partitions. */
@@ -247,10 +261,16 @@ export function listSlot(
   })
 }
 
-/** Summaries of the slots that changed since the last call. */
-export function summaries(disk: SimulatedDisk): SlotSummary[] {
+/** Summaries of the slots that changed since the last call. After a change of scheme, that is all. */
+export function summaries(disk: SimulatedDisk, scheme = disk.scheme): SlotSummary[] {
   const found: SlotSummary[] = []
-  for (const slot of disk.changed) {
+  const slots = scheme === disk.scheme ? disk.changed : new Set([...disk.changed, ...disk.slots.keys()])
+  disk.scheme = scheme
+  for (const slot of slots) {
+    const changedKeys = [...(disk.changedKeys.get(slot) ?? [])]
+    const isLarge = (disk.slots.get(slot)?.size ?? 0) >= TRACKED_BLOCKS_MIN
+    const isTracked = changedKeys.length > 0 ? isLarge : !disk.changed.has(slot)
+    disk.changedKeys.delete(slot)
     const byReplicas = new Map<number, BlockKey[]>()
     for (const key of [...(disk.slots.get(slot) ?? [])].sort()) {
       const all = disk.blocks.get(key)?.claims ?? []
@@ -264,7 +284,7 @@ export function summaries(disk: SimulatedDisk): SlotSummary[] {
       const partition = replicas * SLOTS + slot
       if (keys === undefined && !disk.reported.delete(partition)) continue
       if (keys !== undefined) disk.reported.add(partition)
-      found.push(summarise(disk, slot, replicas, keys ?? []))
+      found.push({ ...summarise(disk, slot, replicas, keys ?? []), ...(isTracked && { changedKeys }) })
     }
   }
   disk.changed.clear()
@@ -274,5 +294,8 @@ export function summaries(disk: SimulatedDisk): SlotSummary[] {
 function summarise(disk: SimulatedDisk, slot: number, replicas: number, keys: BlockKey[]): SlotSummary {
   const items = keys.map((key) => ({ key, claims: sharedClaims(disk.blocks.get(key)?.claims ?? []) }))
   const bytes = keys.reduce((sum, key) => sum + (disk.blocks.get(key)?.size ?? 0), 0)
-  return { slot, replicas, blocks: keys.length, bytes, fingerprint: fingerprintOf(items, disk.sha256) }
+  const { scheme, sha256 } = disk
+  const fingerprint =
+    scheme === 'sum' ? fingerprintSumOf(items, 'secret', sha256) : fingerprintOf(items, sha256)
+  return { slot, replicas, blocks: keys.length, bytes, fingerprint }
 }

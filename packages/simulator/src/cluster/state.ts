@@ -155,11 +155,12 @@ export function joinOthers(cluster: Cluster, node: number, outside: ReadonlySet<
 /** Reports disk changes to the core after a delay. */
 export function reportChanges(cluster: Cluster, node: number): void {
   later(cluster, node, SUMMARY_MS, () => {
-    const changed = summaries(diskOf(cluster, node))
-    if (changed.length > 0) feed(cluster, node, { type: 'summaries', summaries: changed })
+    const disk = diskOf(cluster, node)
+    const changed = summaries(disk, cluster.cores[node]?.reconciler.scheme)
+    if (changed.length > 0)
+      feed(cluster, node, { type: 'summaries', summaries: changed, scheme: disk.scheme })
     const isFull = cluster.cores[node]?.holders.standing.get(peerOf(node))?.full
-    if (isFull && hasCapacity(diskOf(cluster, node)))
-      feed(cluster, node, { type: 'describe', metadata: { full: false } })
+    if (isFull && hasCapacity(disk)) feed(cluster, node, { type: 'describe', metadata: { full: false } })
   })
 }
 

@@ -10,10 +10,9 @@ import {
   type Register,
   replicasOf,
   sharedClaims,
-  slotOf,
   type TombstonedCopy
 } from '@cairn/core'
-import type { SimulatedDisk } from './disk.ts'
+import { markChanged, type SimulatedDisk } from './disk.ts'
 
 /** Records the creation time of these tombstones, keeping any earlier record. */
 export function stampTombstones(
@@ -64,6 +63,6 @@ export function forgetClaims(disk: SimulatedDisk, copies: readonly Copy[]): void
     if (block === undefined || going === undefined || !isUnchanged(going, claims)) continue
     block.claims = block.claims.filter((one) => isMirrorClaim(one) || !going.includes(one))
     disk.version++
-    disk.changed.add(slotOf(key))
+    markChanged(disk, key)
   }
 }

@@ -247,8 +247,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'fingerprints omit claims',
     seed: 14,
     file: 'core/src/claims/fingerprint.ts',
-    find: 'parts.push(multihashOf(key), toUtf8(claimsDigest(claims, sha256)))',
-    put: 'parts.push(multihashOf(key), toUtf8(claimsDigest(claims.slice(0, 0), sha256)))'
+    find: 'live } of comparedClaims(claims)) {',
+    put: 'live } of comparedClaims(claims).slice(0, 0)) {'
   },
   {
     name: 'a refusal counts as a receipt',

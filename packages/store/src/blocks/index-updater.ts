@@ -2,7 +2,7 @@
  * Index updater: applies batches of durable groups to the index in order, and marks the slots that they
  * change. An index write that the disk rejects is retried until it succeeds.
  */
-import { type BlockKey, type CairnError, slotOf } from '@cairn/core'
+import type { BlockKey, CairnError } from '@cairn/core'
 import type { Catalog, CatalogBatch, CatalogState, SegmentRow } from '../catalog/catalog.ts'
 import { type Row, rowStat } from '../catalog/row.ts'
 import type { SlotChanges } from '../catalog/slot-changes.ts'
@@ -99,11 +99,29 @@ export class IndexUpdater {
     if (!changes.hasUnsaved || this.#closing) return
     this.#applying = this.#applying.then(async () => {
       if (this.#refusal.fence !== undefined || this.#refusal.readOnly || freeSpace.diskFull) return
-      const mustSync = this.#syncIndex // it is meant for the next batch of rows
-      // No call waits for this batch. If it is lost, the next open reads the slots' rows.
-      await this.#persist({ rows: [], segments: [], summaries: changes.takeUnsaved() }, () => undefined)
-      this.#syncIndex ||= mustSync
+      // If this batch is lost, the next open reads the slots' rows.
+      await this.#persistDerived({ summaries: changes.takeUnsaved() })
     })
+  }
+
+  /**
+   * Converts the next run of slots between two batches. Returns false if the store accepts no more writes.
+   */
+  convertSlots(secret: string): Promise<boolean> {
+    const done = this.#applying.then(async () => {
+      if (this.#refusal.fence !== undefined || this.#closing) return false
+      return await this.#persistDerived({ conversion: await this.#context.catalog.conversionStep(secret) })
+    })
+    this.#applying = done.then(ignore, ignore) // the caller handles the failure
+    return done
+  }
+
+  /** Writes a batch without rows, for which no call waits. */
+  async #persistDerived(update: Pick<CatalogBatch, 'summaries' | 'conversion'>): Promise<boolean> {
+    const mustSync = this.#syncIndex // that is for the next batch of rows
+    const isWritten = await this.#persist({ rows: [], segments: [], ...update }, ignore)
+    this.#syncIndex ||= mustSync
+    return isWritten
   }
 
   /** Stops retrying: a batch that fails from now on is replayed at the next open. */
@@ -121,14 +139,13 @@ export class IndexUpdater {
     if (this.#refusal.fence !== undefined) return refused(this.#refusal.fence)
     const { segments, totals, changes } = this.#context
     const rows = new Map<BlockKey, Row | undefined>()
-    const changedSlots: number[] = []
+    const previous = new Map<BlockKey, Row | undefined>()
     const touched = this.#unsaved
     this.#unsaved = new Set()
     for (const { effects, at, end } of batch) {
       for (const effect of effects) {
+        if (!rows.has(effect.key)) previous.set(effect.key, effect.before)
         rows.set(effect.key, effect.after)
-        if (!effect.quiet && (effect.before?.block || effect.after?.block))
-          changedSlots.push(slotOf(effect.key))
         weigh(effect, at, (segment, weight) => {
           touched.add(segment)
           const row = segments.get(segment)
@@ -146,7 +163,7 @@ export class IndexUpdater {
     const applied = [...touched].map((segment) => [segment, segments.get(segment)] as const)
     const state = { ...this.#state, applied: last.end, ...totals }
     this.#state = state
-    if (!(await this.#persist({ rows, segments: applied, state, changedSlots }, refused))) return
+    if (!(await this.#persist({ rows, previous, segments: applied, state }, refused))) return
     for (const { effects } of batch) for (const effect of effects) mark(effect, changes)
     done()
   }
@@ -186,3 +203,5 @@ export class IndexUpdater {
 function mark({ key, before, after, quiet }: Effect, changes: SlotChanges): void {
   if (!quiet) changes.changed(key, rowStat(key, before), rowStat(key, after))
 }
+
+function ignore(): void {}

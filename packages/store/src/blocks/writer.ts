@@ -150,9 +150,9 @@ export class Writer {
     return this.#indexing.setSegment(segment, change)
   }
 
-  /** Saves the slot summaries computed so far, in the background. */
-  saveSummaries(): void {
-    this.#indexing.saveSummaries()
+  /** The index updates that write no segment. */
+  get derived(): Pick<IndexUpdater, 'saveSummaries' | 'convertSlots'> {
+    return this.#indexing
   }
 
   async close(): Promise<void> {

@@ -40,6 +40,8 @@ export class Replay {
   readonly #segments: Map<number, SegmentRow>
   readonly #totals: Totals
   readonly #rows = new Map<BlockKey, Row | undefined>()
+  /** The same keys as they are in the index. */
+  readonly #previous = new Map<BlockKey, Row | undefined>()
   readonly #nowS: number
   #applied: Position
   /** Some rows may have claims but no block: the block comes later, or is lost. */
@@ -61,6 +63,7 @@ export class Replay {
     const found = await this.#catalog.rows(unknown)
     unknown.forEach((key, i) => {
       this.#rows.set(key, found[i])
+      this.#previous.set(key, found[i])
     })
     const claims = claimsWithPositions(record, section, this.#nowS)
     const changed = changedRows({ record, claims }, isIntact, (key) => this.#rows.get(key))
@@ -91,8 +94,12 @@ export class Replay {
 
   async flush(sync: boolean): Promise<void> {
     const state = { nonce: this.#nonce, applied: this.#applied, ...this.#totals }
-    await this.#catalog.apply({ rows: this.#rows, segments: this.#segments, state }, sync)
+    await this.#catalog.apply(
+      { rows: this.#rows, previous: this.#previous, segments: this.#segments, state },
+      sync
+    )
     this.#rows.clear()
+    this.#previous.clear()
   }
 }
 

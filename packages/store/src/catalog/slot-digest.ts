@@ -1,29 +1,84 @@
 /**
  * Slot summaries for anti-entropy: per replication factor (N), the block count, the bytes, and a fingerprint
- * of keys and claims. A put touches many slots with a block or two each, so the pending state is kept small.
+ * of keys and claims in either scheme (core's `claims/fingerprint.ts`).
  */
 import { createHash, type Hash, hash } from 'node:crypto'
-import { type BlockKey, FINGERPRINT_BYTES, isUnchanged, isUnclaimed } from '@cairn/core'
-import { type Aged, claimsDigest, type Register } from '../contract/claims.ts'
-import type { SlotSummary, UnclaimedTotal } from '../contract/store.ts'
+import {
+  addToSum,
+  type BlockKey,
+  FINGERPRINT_BYTES,
+  isUnchanged,
+  isUnclaimed,
+  slotOf,
+  summandText
+} from '@cairn/core'
+import { claimsDigest, type Register } from '../contract/claims.ts'
+import type { SlotSummary, SummaryOptions } from '../contract/store.ts'
 
 /** The parts of a block that a fingerprint covers. */
 export interface Fingerprinted {
   key: BlockKey
   size: number
   replicas: number
-  claims: readonly (Register & Aged)[]
+  claims: readonly Register[]
   /** A local mirror retains the block, regardless of other claims. */
   mirrored?: boolean
 }
 
-/** A block's contribution to a summary. */
-export interface Summed {
-  /** Its multihash and the digest of its claims, in hex. */
-  part: string
-  size: number
-  /** 0 if the block is unclaimed. */
-  replicas: number
+/** In place of N, for the entry that counts a slot's unclaimed blocks. It has no fingerprint. */
+export const UNCLAIMED_N = 0
+
+/** The bit for a replication factor, as an unsigned number. */
+export function bit(replicas: number): number {
+  return (1 << (replicas - 1)) >>> 0
+}
+
+/** The N under which a block is counted. Undefined if it is absent, or only a mirror retains it. */
+export function countedUnder(block: Fingerprinted | undefined): number | undefined {
+  if (block === undefined || !isUnclaimed(block.claims)) return block?.replicas
+  return block.mirrored === true ? undefined : UNCLAIMED_N
+}
+
+/** A slot's sums after a block was added (1) or removed (-1), ascending by N and without empty ones. */
+export function withBlock(
+  sums: readonly SlotSummary[],
+  block: Fingerprinted | undefined,
+  sign: 1 | -1,
+  secret: string
+): readonly SlotSummary[] {
+  const replicas = countedUnder(block)
+  if (block === undefined || replicas === undefined) return sums
+  const { blocks = 0, bytes = 0, fingerprint = '' } = sums.find((one) => one.replicas === replicas) ?? {}
+  const others = sums.filter((one) => one.replicas !== replicas)
+  if (blocks + sign === 0) return others
+  const sum =
+    replicas === UNCLAIMED_N ? '' : addToSum(fingerprint, hash('sha256', summandText(secret, block)), sign)
+  const changed = {
+    slot: slotOf(block.key),
+    replicas,
+    blocks: blocks + sign,
+    bytes: bytes + sign * block.size,
+    fingerprint: sum
+  }
+  return others.length === 0 ? [changed] : [...others, changed].sort((a, b) => a.replicas - b.replicas)
+}
+
+/** Computes a slot's summaries from all its blocks, which are added in key order. */
+export interface SlotDigest {
+  add(block: Fingerprinted): void
+  /** The summaries of every N that has blocks, in ascending order. Call it once. */
+  summaries(): readonly SlotSummary[]
+}
+
+export function slotDigest(slot: number, options: SummaryOptions | undefined): SlotDigest {
+  if (options?.scheme !== 'sum') return new SortedDigest(slot)
+  let sums: readonly SlotSummary[] = []
+  return {
+    add(block) {
+      sums = withBlock(sums, block, 1, options.secret)
+    },
+    summaries: () => sums.filter(({ replicas }) => replicas !== UNCLAIMED_N)
+  }
 }
 
 /** Blocks hashed per update. */
@@ -38,70 +93,30 @@ interface Group {
   digest: Hash | undefined
 }
 
-/** The bit for a replication factor, as an unsigned number. */
-export function bit(replicas: number): number {
-  return (1 << (replicas - 1)) >>> 0
-}
+class SortedDigest implements SlotDigest {
+  readonly #slot: number
+  readonly #groups = new Map<number, Group>()
 
-export class Sum {
-  readonly slot: number
-  /** Bit set of the replication factors to report. */
-  readonly bits: number
-  /** The slot changed while it was being summarized. */
-  isStale = false
-  /** Number of blocks that were added, claimed or not. */
-  added = 0
-  /** Totals of the blocks that have only tombstones. */
-  readonly unclaimed: UnclaimedTotal = { blocks: 0, bytes: 0 }
-  #groups: Map<number, Group> | undefined
-
-  constructor(slot: number, bits: number) {
-    this.slot = slot
-    this.bits = bits
+  constructor(slot: number) {
+    this.#slot = slot
   }
 
-  add(block: Fingerprinted): void {
-    const { key, size, replicas, claims, mirrored } = block
-    this.added++
-    if (isUnclaimed(claims)) {
-      if (mirrored === true) return
-      this.unclaimed.blocks++
-      this.unclaimed.bytes += size
-      return
-    }
-    this.#count(size, replicas, key + digestOf(claims))
-  }
-
-  /** Like `add`, for a block from the slot cache. */
-  addSummed({ part, size, replicas }: Summed): void {
-    this.added++
-    if (replicas === 0) {
-      this.unclaimed.blocks++
-      this.unclaimed.bytes += size
-    } else this.#count(size, replicas, part)
-  }
-
-  #count(size: number, replicas: number, part: string): void {
-    this.#groups ??= new Map()
-    let group = this.#groups.get(replicas)
-    if (group === undefined) {
-      group = { blocks: 0, bytes: 0, parts: '', digest: undefined }
-      this.#groups.set(replicas, group)
-    }
+  add({ key, size, replicas, claims }: Fingerprinted): void {
+    if (isUnclaimed(claims)) return
+    const group = this.#groups.get(replicas) ?? { blocks: 0, bytes: 0, parts: '', digest: undefined }
+    this.#groups.set(replicas, group)
     group.bytes += size
-    group.parts += part
+    group.parts += key + digestOf(claims)
     if (++group.blocks % PARTS_MAX !== 0) return
     group.digest = (group.digest ?? createHash('sha256')).update(group.parts, 'hex')
     group.parts = ''
   }
 
-  /** The summaries of every replication factor that has blocks, in ascending order. Call it once. */
   summaries(): SlotSummary[] {
-    const summaries: SlotSummary[] = []
-    for (const [replicas, group] of this.#groups ?? []) {
+    const summaries = [...this.#groups].map(([replicas, group]) => {
       const { blocks, bytes } = group
-      summaries.push({ slot: this.slot, replicas, blocks, bytes, fingerprint: fingerprintOf(group) })
-    }
+      return { slot: this.#slot, replicas, blocks, bytes, fingerprint: fingerprintOf(group) }
+    })
     return summaries.sort((a, b) => a.replicas - b.replicas)
   }
 }
@@ -120,7 +135,7 @@ const MEMO_CLAIMS_MAX = 4
 const memo = new Map<string, { claims: readonly Register[]; digest: string }>()
 
 /** Digest of a claim set, in hex. Memoized by its last claimant: the blocks of an upload share it. */
-export function digestOf(claims: readonly Register[]): string {
+function digestOf(claims: readonly Register[]): string {
   const name = claims.length > MEMO_CLAIMS_MAX ? '' : (claims.at(-1)?.claimant ?? '')
   const known = memo.get(name)
   if (known !== undefined && isUnchanged(known.claims, claims)) return known.digest

@@ -1,37 +1,31 @@
-/** Adapter that reads slot contents from the index for slot summaries. */
-import { SLOTS } from '@cairn/core'
+/** The index as the source of slot summaries: its sums where they apply, otherwise the slots' rows. */
+import type { SlotSummary } from '../contract/store.ts'
 import type { Catalog } from './catalog.ts'
-import { type RowStat, rowStat } from './row.ts'
-import type { Run, SlotSource } from './slot-changes.ts'
-
-/** Slots per step of a sweep over saved summaries. */
-const SAVED_RUN_SLOTS = 1_024
+import { rowStat } from './row.ts'
+import type { SlotSource } from './slot-changes.ts'
+import { type SlotDigest, slotDigest } from './slot-digest.ts'
 
 export function slotSource(catalog: Catalog): SlotSource {
+  const { slotIndex } = catalog
   return {
-    slots: (slots, take) =>
-      catalog.slots(slots, (slot, key, row) => {
-        const stat = rowStat(key, row)
-        if (stat !== undefined) take(slot, stat)
+    blocksIn: (slot) => slotIndex.blocksIn(slot),
+    saved: (slots) => catalog.summaries(slots),
+    async summarize(slots, options) {
+      const summaries = new Map<number, readonly SlotSummary[]>()
+      const digests = new Map<number, SlotDigest>()
+      for (const slot of slots) {
+        if (slotIndex.blocksIn(slot) === 0) continue
+        const sums = options?.scheme === 'sum' ? slotIndex.summaries(slot, options.secret) : undefined
+        if (sums === undefined) digests.set(slot, slotDigest(slot, options))
+        else summaries.set(slot, sums)
+      }
+      await catalog.slots([...digests.keys()], (slot, key, row) => {
+        const block = rowStat(key, row)
+        if (block !== undefined) digests.get(slot)?.add(block)
         return true
-      }),
-    run: async (slot) => (catalog.hasSummaries ? unreadRun(slot) : runOf(catalog, slot)),
-    saved: (slots) => catalog.summaries(slots)
+      })
+      for (const [slot, digest] of digests) summaries.set(slot, digest.summaries())
+      return summaries
+    }
   }
-}
-
-/** Reads nothing ahead, since most of these slots need no rows. */
-function unreadRun(slot: number): Run {
-  const end = Math.min(SLOTS, slot + SAVED_RUN_SLOTS)
-  return { slots: new Map(Array.from({ length: end - slot }, (_, i) => [slot + i, undefined])), end }
-}
-
-async function runOf(catalog: Catalog, slot: number): Promise<Run> {
-  const { slots, end } = await catalog.run(slot)
-  const held = new Map<number, RowStat[] | undefined>()
-  for (const [number, rows] of slots) {
-    const stats = rows?.map(([key, row]) => rowStat(key, row)).filter((stat) => stat !== undefined)
-    if (stats?.length !== 0) held.set(number, stats)
-  }
-  return { slots: held, end }
 }

@@ -1,14 +1,12 @@
 /**
- * Listing of garbage collection candidates and tombstones, from the index alone. Held blocks are found
- * through per-slot counts. Collected blocks are found by a paged scan, which also finds live blocks with many
- * expired tombstones.
+ * Listing of garbage collection candidates and tombstones. It reads only the rows that have a secondary key
+ * (`slot-index.ts`): unclaimed blocks, collected blocks, and live blocks with many tombstones.
  */
 import { type BlockKey, isMirrorClaim, isMirrorsOnly, isUnclaimed, SLOTS, sharedClaims } from '@cairn/core'
 import { type Aged, replicasOf } from '../contract/claims.ts'
 import { SPENT_LEAST, SPENT_PAGE, type UnclaimedOptions, type UnclaimedPage } from '../contract/store.ts'
 import type { Catalog } from './catalog.ts'
 import type { Row, RowClaim } from './row.ts'
-import type { UnclaimedSlotPage } from './slot-changes.ts'
 
 export interface TombstoneSource {
   catalog: Catalog
@@ -16,19 +14,18 @@ export interface TombstoneSource {
   tombstoneAgeMs: (claim: Aged) => number
 }
 
-/** The unclaimed blocks held in these slots, in one index scan. */
+/** The unclaimed blocks that are held, slot by slot until the page is full. */
 export async function unclaimedPage(
   where: TombstoneSource,
-  { slots, read, unread, next, version }: UnclaimedSlotPage
+  options: UnclaimedOptions
 ): Promise<UnclaimedPage> {
-  const blocks: UnclaimedPage['blocks'] = read.map(({ key, replicas, size, claims }) => {
-    return { key, replicas, size, claims, forMs: ageOf(where, claims) }
-  })
-  await where.catalog.slots(unread, (_slot, key, row) => {
-    if (row.block !== undefined) blocks.push(...tombstonedCopy(where, key, row))
-    return true
-  })
-  return { blocks, spent: [], next, slots, version }
+  const { unclaimed } = where.catalog.slotIndex
+  const page = unclaimed.slots(options)
+  const rows = await where.catalog.unclaimedRows(page.slots.filter((slot) => unclaimed.blocksIn(slot) > 0))
+  const blocks = rows.flatMap(([key, row]) =>
+    row.block === undefined ? [] : tombstonedCopy(where, key, row)
+  )
+  return { blocks, spent: [], ...page }
 }
 
 /** Collected blocks, and expired tombstones of live blocks, slot by slot until the page is full. */
@@ -37,17 +34,17 @@ export async function collectedPage(
   options: UnclaimedOptions
 ): Promise<UnclaimedPage> {
   const { fromSlot, limit, spentAfterMs = Number.POSITIVE_INFINITY } = options
-  const { slots, end } = await where.catalog.run(fromSlot)
+  const { slots, end } = await where.catalog.tombstonedRun(fromSlot)
   const page: UnclaimedPage = { blocks: [], spent: [], next: undefined }
-  const take = (key: BlockKey, row: Row): void => {
+  const add = (key: BlockKey, row: Row): void => {
     if (row.block === undefined) page.blocks.push(...tombstonedCopy(where, key, row))
     page.spent.push(...spentCopy(where, key, row, spentAfterMs))
   }
   for (const [slot, rows] of slots) {
     if (page.blocks.length >= limit || page.spent.length >= SPENT_PAGE) return { ...page, next: slot }
-    if (rows !== undefined) for (const [key, row] of rows) take(key, row)
+    if (rows !== undefined) for (const [key, row] of rows) add(key, row)
     // a slot with too many rows to read ahead
-    else for await (const [key, row] of where.catalog.slot(slot)) take(key, row)
+    else for await (const [key, row] of where.catalog.slot(slot)) add(key, row)
   }
   return { ...page, next: end < SLOTS ? end : undefined }
 }

@@ -1,4 +1,4 @@
-/** Per-slot counts of unclaimed blocks as of the last summary, versioned for incremental listing. */
+/** Per-slot counts of unclaimed blocks that are held, versioned for incremental listing. */
 import { SLOTS } from '@cairn/core'
 import type { UnclaimedTotal } from '../contract/store.ts'
 
@@ -23,7 +23,7 @@ const [BLOCKS, BYTES, VERSION, FIELDS] = [0, 1, 2, 3]
 export class Unclaimed {
   readonly #pages = new Array<Float64Array | undefined>(SLOTS / PAGE_SLOTS).fill(undefined)
   readonly #total: UnclaimedTotal = { blocks: 0, bytes: 0 }
-  /** Incremented whenever a slot that has or had unclaimed blocks is summarized. */
+  /** Incremented whenever a slot that has or had unclaimed blocks must be listed again. */
   #version = 0
 
   get total(): UnclaimedTotal {
@@ -34,20 +34,13 @@ export class Unclaimed {
     return this.#read(slot, BLOCKS)
   }
 
-  /** Records the totals from a slot's summary. */
-  record(slot: number, { blocks, bytes }: UnclaimedTotal): void {
-    if (blocks === 0 && this.#read(slot, VERSION) === 0) return
-    this.#count(slot, blocks - this.#read(slot, BLOCKS), bytes - this.#read(slot, BYTES))
-    this.#write(slot, VERSION, ++this.#version)
-  }
-
-  /** Records a deletion. The version stays, since the collector already knows. */
-  collected(slot: number, size: number): void {
-    this.#count(slot, -1, -size)
+  /** Makes the next incremental listing include the slot, if it has or had unclaimed blocks. */
+  relist(slot: number): void {
+    if (this.blocksIn(slot) > 0 || this.#read(slot, VERSION) > 0) this.#write(slot, VERSION, ++this.#version)
   }
 
   /**
-   * The next slots that have or had unclaimed blocks and were summarized after version `since`. Stops once
+   * The next slots that have or had unclaimed blocks and changed after version `since`. Stops once
    * they hold `limit` blocks.
    */
   slots({ fromSlot, limit, since = 0 }: UnclaimedSlotsOptions): UnclaimedSlots {
@@ -63,7 +56,7 @@ export class Unclaimed {
     return page
   }
 
-  #count(slot: number, blocks: number, bytes: number): void {
+  add(slot: number, blocks: number, bytes: number): void {
     this.#write(slot, BLOCKS, this.#read(slot, BLOCKS) + blocks)
     this.#write(slot, BYTES, this.#read(slot, BYTES) + bytes)
     this.#total.blocks += blocks

@@ -3,7 +3,14 @@
  * its conformance suite. An ended claim is a tombstone; a block that has only tombstones is unclaimed.
  */
 import type { Usage } from '@cairn/blocks'
-import { type BlockKey, type HeldClaim, PART_BYTES_MAX, type Register, type SlotSummary } from '@cairn/core'
+import {
+  type BlockKey,
+  type FingerprintScheme,
+  type HeldClaim,
+  PART_BYTES_MAX,
+  type Register,
+  type SlotSummary
+} from '@cairn/core'
 
 /** A claimant is a kind and a hash of owner and id (core's `claimantOf`). */
 export const CLAIMANT_BYTES_MAX = 33
@@ -66,6 +73,12 @@ export interface KnownBlock extends Omit<BlockStat, 'size'> {
 export type KnownHead = Omit<KnownBlock, 'claims'> & Pick<BlockHead, 'claims'>
 
 export type { SlotSummary } from '@cairn/core'
+
+export interface SummaryOptions {
+  scheme: FingerprintScheme
+  /** Keys the `sum` fingerprints. A disk store maintains them for the last secret, in either scheme. */
+  secret: string
+}
 
 export interface ListOptions {
   /** Only keys after this one. */
@@ -174,10 +187,10 @@ export interface Store {
   lists(slots: readonly number[], limit: number): Promise<Map<number, BlockHead[]>>
   /**
    * Unclaimed blocks, either held or `collected`, slot by slot until there are `limit`. `next` is the slot to
-   * continue from; undefined at the end. Held blocks are listed as of the last `changes`.
+   * continue from; undefined at the end.
    */
   ended(options: UnclaimedOptions): Promise<UnclaimedPage>
-  /** How many unclaimed blocks are held, as of the last `changes`. */
+  /** How many unclaimed blocks are held. */
   endedTotal(): UnclaimedTotal
   /** Deletes blocks with their claims, durably. Ignores keys that are not held. */
   delete(keys: readonly BlockKey[]): Promise<void>
@@ -201,9 +214,10 @@ export interface Store {
   /**
    * At most `limit` summaries of slots that changed since they were last returned; after opening, that is
    * every non-empty slot. A slot that lost its last block of a replication factor is returned once, with
-   * `blocks` 0.
+   * `blocks` 0. A change of scheme returns every slot again. Without options, the scheme is `sorted` and no
+   * summary has `changedKeys`.
    */
-  changes(limit: number): Promise<SlotSummary[]>
+  changes(limit: number, options?: SummaryOptions): Promise<SlotSummary[]>
   usage(): Usage
   close(): Promise<void>
 }

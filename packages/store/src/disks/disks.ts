@@ -60,6 +60,12 @@ export class Disks {
     return this.#stores().length > 0 && this.#stores().every(({ created }) => created)
   }
 
+  /** See `Volume.upgrading`. */
+  get upgrading(): Promise<unknown> | undefined {
+    const running = this.#stores().flatMap(({ upgrading }) => upgrading ?? [])
+    return running.length > 0 ? Promise.all(running) : undefined
+  }
+
   list(): DiskStatus[] {
     return this.#context.set.disks.map((disk) => this.#statusOf(disk))
   }

@@ -8,6 +8,7 @@ import type {
   MirroredOptions,
   MirroredPage,
   SlotSummary,
+  SummaryOptions,
   UnclaimedOptions,
   UnclaimedPage
 } from '../contract/store.ts'
@@ -30,7 +31,11 @@ export class Listings {
   }
 
   /** Adds summaries to `taken` up to the limit, so that a retry loses none. */
-  async changes(limit: number, taken: SlotSummary[]): Promise<SlotSummary[]> {
+  async changes(
+    limit: number,
+    options: SummaryOptions | undefined,
+    taken: SlotSummary[]
+  ): Promise<SlotSummary[]> {
     const set = this.#set
     const online = set.online()
     if (online.length === 0) this.#emptied(limit, taken)
@@ -38,7 +43,7 @@ export class Listings {
       for (let more = true; more && taken.length < limit; ) {
         const wanted = limit - taken.length
         const { owners, unsettled } = set.layout
-        const summaries = await set.call(disk, (store) => store.changes(wanted))
+        const summaries = await set.call(disk, (store) => store.changes(wanted, options))
         const isQuiet = !unsettled && !set.layout.unsettled && owners === set.layout.owners
         for (const summary of summaries) {
           if (set.ownerOf(summary.slot) === disk) this.#take(summary, taken)

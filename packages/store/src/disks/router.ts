@@ -13,6 +13,7 @@ import type {
   MirroredOptions,
   SlotSummary,
   Store,
+  SummaryOptions,
   UnclaimedOptions,
   UnclaimedTotal
 } from '../contract/store.ts'
@@ -121,9 +122,9 @@ export class Router implements Store {
     })
   }
 
-  changes(limit: number) {
+  changes(limit: number, options?: SummaryOptions) {
     const taken: SlotSummary[] = []
-    return this.#call(() => this.#listings.changes(limit, taken))
+    return this.#call(() => this.#listings.changes(limit, options, taken))
   }
 
   ended(options: UnclaimedOptions) {

@@ -27,6 +27,11 @@ export interface RowSize {
 export interface Volume extends Store {
   readonly identity: Readonly<Identity>
   readonly created: boolean
+  /**
+   * Set while a store of 0.2.0 is converted, and only its `sorted` summaries are available without reading
+   * every row. Resolves at the end.
+   */
+  readonly upgrading: Promise<void> | undefined
   releaseBallast(): Promise<void>
   purge(): Promise<void>
   scrubStatus(): ScrubStatus

@@ -81,7 +81,7 @@ export function inUseMark(directory: string): string {
 }
 
 export async function recover(recovery: Recovery): Promise<Recovered> {
-  const { files, writeBufferBytes } = recovery
+  const { files } = recovery
   const [mark, inUse] = [rebuildMark(files.directory), inUseMark(files.directory)]
   const [marked, crashed] = await Promise.all([exists(mark), exists(inUse)])
   const directory = recovery.index ?? indexDirectory(files.directory)
@@ -90,16 +90,14 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
     await Catalog.destroy(directory)
   }
   await writeFile(inUse, '')
-  let catalog = await openCatalog(directory, writeBufferBytes)
-  catalog.counters = files.counters
+  let catalog = await openCatalog(directory, recovery)
   try {
     const sizes = await usableSegments(recovery)
     const recovered = await catchUp(recovery, catalog, sizes)
     if (recovered !== undefined) return recovered
     await catalog.close()
     await Catalog.destroy(directory)
-    catalog = await Catalog.open(directory, writeBufferBytes)
-    catalog.counters = files.counters
+    catalog = await openCatalog(directory, recovery)
     const anew = await replayAllSegments(recovery, catalog, sizes)
     if (marked) await rm(mark)
     return anew
@@ -135,13 +133,13 @@ function exists(path: string): Promise<boolean> {
   )
 }
 
-async function openCatalog(directory: string, writeBufferBytes: number): Promise<Catalog> {
+async function openCatalog(directory: string, { files, writeBufferBytes }: Recovery): Promise<Catalog> {
   try {
-    return await Catalog.open(directory, writeBufferBytes)
+    return await Catalog.open(directory, writeBufferBytes, files.counters)
   } catch (cause) {
     if (!CairnError.is(cause, 'STORE_DAMAGED')) throw cause
     await Catalog.destroy(directory)
-    return await Catalog.open(directory, writeBufferBytes)
+    return await Catalog.open(directory, writeBufferBytes, files.counters)
   }
 }
 

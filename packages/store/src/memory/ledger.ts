@@ -10,11 +10,12 @@ import {
   isMirrored,
   isMirrorsOnly,
   isUnclaimed,
-  SLOTS,
   sharedClaims,
   slotOf
 } from '@cairn/core'
 import { SlotChanges } from '../catalog/slot-changes.ts'
+import { countedUnder, type Fingerprinted, slotDigest, UNCLAIMED_N } from '../catalog/slot-digest.ts'
+import { Unclaimed } from '../catalog/unclaimed-counts.ts'
 import { checkClaims, claimsCodec, mergeClaims, newClaims, replicasOf } from '../contract/claims.ts'
 import {
   type BlockStat,
@@ -23,6 +24,7 @@ import {
   type ListOptions,
   type SlotSummary,
   SPENT_LEAST,
+  type SummaryOptions,
   type UnclaimedOptions,
   type UnclaimedPage,
   type UnclaimedTotal
@@ -50,7 +52,11 @@ export class Ledger {
   readonly #collected = new Map<BlockKey, readonly HeldClaim[]>()
   /** When each tombstone was first seen. */
   readonly #tombstonedMs = new Map<BlockKey, ReadonlyMap<string, number>>()
-  readonly #changes = new SlotChanges({ sweep: false })
+  readonly #changes = new SlotChanges({
+    blocksIn: (slot) => this.#slots.get(slot)?.size ?? 0,
+    summarize: async (slots, options) => new Map(slots.map((slot) => [slot, this.#summarize(slot, options)]))
+  })
+  readonly #unclaimed = new Unclaimed()
   readonly #nowMs: () => number
   blocks = 0
   bytes = 0
@@ -160,7 +166,7 @@ export class Ledger {
       }
       return { blocks, spent, next: undefined }
     }
-    const { slots, next, version } = this.#changes.unclaimedSlots(options)
+    const { slots, next, version } = this.#unclaimed.slots(options)
     for (const slot of slots) {
       const all = this.list(slot, { limit: Number.POSITIVE_INFINITY })
       for (const copy of all.filter(({ key }) => isUnclaimed(this.claims(key)))) {
@@ -170,9 +176,9 @@ export class Ledger {
     return { blocks, spent, slots, next, version }
   }
 
-  /** Totals of the unclaimed blocks that are held, as of the last `changes`. */
+  /** Totals of the unclaimed blocks that are held. */
   get unclaimedTotal(): UnclaimedTotal {
-    return this.#changes.unclaimedTotal
+    return this.#unclaimed.total
   }
 
   set(key: BlockKey, size: number, claims: readonly HeldClaim[], tombstoneAgeMs = 0): void {
@@ -183,7 +189,7 @@ export class Ledger {
     const slot = slotOf(key)
     const keys = this.#slots.get(slot) ?? new Map<BlockKey, Held>()
     this.#slots.set(slot, keys.set(key, { size, claims }))
-    this.#changes.mark(slot, replicasOf(sharedClaims(claims)))
+    this.#count(key, 1)
     this.blocks++
     this.bytes += size
   }
@@ -193,8 +199,8 @@ export class Ledger {
     this.#tombstonedMs.delete(key)
     const held = this.stat(key)
     if (held === undefined) return
+    this.#count(key, -1)
     this.#slots.get(slotOf(key))?.delete(key)
-    this.#changes.mark(slotOf(key), held.replicas)
     this.blocks--
     this.bytes -= held.size
   }
@@ -210,18 +216,30 @@ export class Ledger {
     return this.claims(key).some(({ claimant, live }) => live && claimant === mirror)
   }
 
-  async changes(limit: number): Promise<SlotSummary[]> {
-    return this.#changes.take(limit, {
-      slots: async (slots, take) => {
-        const limit = Number.POSITIVE_INFINITY
-        for (const slot of slots) {
-          for (const stat of this.list(slot, { limit })) {
-            take(slot, { ...stat, mirrored: isMirrored(this.claims(stat.key)) })
-          }
-        }
-      },
-      run: async () => ({ slots: new Map(), end: SLOTS })
-    })
+  changes(limit: number, options: SummaryOptions | undefined): Promise<SlotSummary[]> {
+    return this.#changes.take(limit, options)
+  }
+
+  /** Reports a held block that was just added (1), or is about to be removed (-1). */
+  #count(key: BlockKey, sign: 1 | -1): void {
+    if (isMirrorsOnly(this.claims(key))) return
+    const block = this.#fingerprinted(key)
+    this.#changes.changed(key, sign > 0 ? undefined : block, sign > 0 ? block : undefined)
+    if (countedUnder(block) !== UNCLAIMED_N) return
+    this.#unclaimed.add(slotOf(key), sign, sign * block.size)
+    this.#unclaimed.relist(slotOf(key))
+  }
+
+  #fingerprinted(key: BlockKey): Fingerprinted {
+    return { ...(this.stat(key) as BlockStat), mirrored: isMirrored(this.claims(key)) }
+  }
+
+  /** A memory store is small, so it computes summaries from scratch. */
+  #summarize(slot: number, options: SummaryOptions | undefined): readonly SlotSummary[] {
+    const digest = slotDigest(slot, options)
+    for (const { key } of this.list(slot, { limit: Number.POSITIVE_INFINITY }))
+      digest.add(this.#fingerprinted(key))
+    return digest.summaries()
   }
 }
 

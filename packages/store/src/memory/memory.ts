@@ -91,7 +91,7 @@ export function memoryStore({ capacity, onLost, nowMs = () => performance.now() 
       return { keys: usable().ledger.mirrored(claimant, fromSlot), next: undefined }
     },
     unmirror: async (entries) => each(entries, (_, entry) => unmirror(memory, entry, capacity)),
-    changes: async (limit) => usable().ledger.changes(limit),
+    changes: async (limit, options) => usable().ledger.changes(limit, options),
     usage() {
       const { ledger, used, full } = memory
       return { blocks: ledger.blocks, bytes: ledger.bytes, diskBytes: used, capacity, full, readOnly: false }

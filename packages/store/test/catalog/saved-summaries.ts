@@ -2,14 +2,14 @@ import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { mock } from 'node:test'
 import { SLOTS, slotOf } from '@cairn/core'
-import { ClassicLevel } from 'classic-level'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
-import { SAVED_BLOCKS_MIN, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
+import { SAVED_BLOCKS_MIN } from '../../src/catalog/slot-changes.ts'
 import type { Entry, SlotSummary } from '../../src/contract/store.ts'
 import { sameSlot, sampleClaim } from '../conformance/samples.ts'
 import { entry, inScratch, withStore } from '../scratch.ts'
+import { editIndex } from '../slots.ts'
 
 const saved = suite('saved summaries')
 
@@ -35,16 +35,6 @@ async function reopened(directory: string, rebuild = false) {
   } finally {
     slots.mock.restore()
     run.mock.restore()
-  }
-}
-
-async function editIndex(directory: string, edit: (level: ClassicLevel<Buffer, Buffer>) => Promise<void>) {
-  const binary = { keyEncoding: 'buffer', valueEncoding: 'buffer' }
-  const level = new ClassicLevel<Buffer, Buffer>(join(directory, 'index'), binary)
-  try {
-    await edit(level)
-  } finally {
-    await level.close()
   }
 }
 
@@ -102,7 +92,7 @@ saved('a corrupt summary is computed again', () =>
   })
 )
 
-saved('unclaimed blocks are found after a restart, and their slot is saved once they are collected', () =>
+saved('unclaimed blocks are found after a restart, and the summary stays saved', () =>
   inScratch(async (directory) => {
     const summaries = await fill(directory)
     const tombstoned = [sampleClaim('01', { live: false })]
@@ -119,38 +109,5 @@ saved('unclaimed blocks are found after a restart, and their slot is saved once 
     assert.equal(await reopened(directory), { summaries, wasRead: false })
   })
 )
-
-/** Every slot has enough blocks to be saved. `during` runs before a read returns. */
-function fullSlots(during: () => void): SlotSource {
-  return {
-    run: async () => ({ slots: new Map(), end: SLOTS }),
-    saved: async () => new Map(),
-    async slots(slots, take) {
-      for (const slot of slots)
-        for (const { key } of BLOCKS) take(slot, { key, size: 1, replicas: 3, claims })
-      during()
-    }
-  }
-}
-
-saved('a slot that changes during or after its summary is not saved', async () => {
-  const changes = new SlotChanges({ sweep: false })
-  for (const slot of [1, 2, 3]) changes.mark(slot, 3)
-  await changes.take(
-    3,
-    fullSlots(() => changes.mark(1, 3))
-  )
-  changes.mark(2, 3)
-  assert.equal([...changes.takeUnsaved().keys()], [3])
-})
-
-saved('a slot that changes constantly does not starve higher ones', async () => {
-  const changes = new SlotChanges({ sweep: false })
-  for (const slot of [1, 2, 3]) changes.mark(slot, 3)
-  const source = fullSlots(() => changes.mark(1, 3))
-  const order: unknown[] = []
-  for (let i = 0; i < 4; i++) order.push((await changes.take(1, source))[0]?.slot)
-  assert.equal(order, [1, 2, 3, 1])
-})
 
 saved.run()

@@ -1,42 +1,53 @@
-import { SLOTS, slotOf } from '@cairn/core'
+import { SLOTS, slotOf, TRACKED_BLOCKS_MIN, TRACKED_SLOT_KEYS_MAX } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Fingerprinted, SlotChanges, type SlotSource } from '../../src/catalog/slot-changes.ts'
-import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
+import { SAVED_BLOCKS_MIN, SlotChanges } from '../../src/catalog/slot-changes.ts'
+import type { Fingerprinted } from '../../src/catalog/slot-digest.ts'
+import { keyIn } from '../slots.ts'
 
-const changes = suite('Changes')
+const SUM = { scheme: 'sum', secret: 'a' } as const
 
-/** Blocks by slot. Here a key may be listed under any slot. */
-function sourceOf(slots: Map<number, Fingerprinted[]>): SlotSource {
-  return {
-    async slots(wanted, take) {
-      for (const slot of wanted) for (const one of slots.get(slot) ?? []) take(slot, one)
-    },
-    run: async (from) => {
-      const end = Math.min(SLOTS, from + 20_000)
-      const inRun = [...slots].filter(([slot]) => slot >= from && slot < end)
-      return { slots: new Map(inRun.sort(([a], [b]) => a - b)), end }
+function block(slot: number, index = 0, replicas = 3): Fingerprinted {
+  return { key: keyIn(slot, index), size: 1, replicas, claims: [] }
+}
+
+/** A tracker over these blocks. `rig.during` runs before each read returns. */
+function tracking(blocks: Fingerprinted[]) {
+  const inSlot = (slot: number) => blocks.filter(({ key }) => slotOf(key) === slot)
+  const summariesOf = (slot: number) =>
+    [...new Set(inSlot(slot).map(({ replicas }) => replicas))].map((replicas) => {
+      const count = inSlot(slot).filter((one) => one.replicas === replicas).length
+      return { slot, replicas, blocks: count, bytes: count, fingerprint: 'ab' }
+    })
+  const occupied = new Set(blocks.map(({ key }) => slotOf(key)))
+  const changes = new SlotChanges({
+    blocksIn: (slot) => (occupied.has(slot) ? inSlot(slot).length : 0),
+    saved: async () => new Map(),
+    async summarize(slots) {
+      const summaries = new Map(slots.map((slot) => [slot, summariesOf(slot)]))
+      rig.during()
+      return summaries
     }
+  })
+  const add = (one: Fingerprinted): void => {
+    blocks.push(one)
+    changes.changed(one.key, undefined, one)
   }
+  const rig = { changes, add, during: (): void => undefined }
+  return rig
 }
 
-function block(seed: number, replicas = 3): Fingerprinted {
-  return { key: sampleBlock(seed).key, size: 100, replicas, claims: [sampleClaim('01')] }
-}
+const many = (slot: number, length: number) => Array.from({ length }, (_, i) => block(slot, i))
 
-changes('a sweep returns each slot once', async () => {
-  const source = sourceOf(
-    new Map([
-      [9, [block(1), block(2, 32)]],
-      [0, [block(3, 1)]],
-      [SLOTS - 1, [block(4)]]
-    ])
-  )
-  const all = new SlotChanges({ sweep: true })
+const test = suite('SlotChanges')
+
+test('each slot is returned once at first', async () => {
+  const { changes } = tracking([block(9), block(9, 1, 32), block(0, 0, 1), block(SLOTS - 1)])
   const seen: [number, number][] = []
-  for (let some = await all.take(1, source); some.length > 0; some = await all.take(1, source)) {
+  for (let some = await changes.take(1); some.length > 0; some = await changes.take(1)) {
     seen.push(...some.map(({ slot, replicas }): [number, number] => [slot, replicas]))
   }
+  seen.sort(([a], [b]) => a - b)
   assert.equal(seen, [
     [0, 1],
     [9, 3],
@@ -45,113 +56,56 @@ changes('a sweep returns each slot once', async () => {
   ])
 })
 
-changes('a slot that changes during a read is returned again', async () => {
-  const slots = new Map([[5, [block(1)]]])
-  const all = new SlotChanges({ sweep: false })
-  const source = sourceOf(slots)
-  const racing: SlotSource = {
-    ...source,
-    async slots(wanted, take) {
-      await source.slots(wanted, take)
-      slots.set(5, [block(1), block(2)])
-      all.mark(5, 3)
-    }
-  }
-  all.mark(5, 3)
-  assert.is((await all.take(10, racing))[0]?.blocks, 1)
-  assert.is((await all.take(10, source))[0]?.blocks, 2)
+test('a slot that changes during a read is returned again', async () => {
+  const rig = tracking([block(5)])
+  rig.during = () => rig.add(block(5, 1))
+  assert.is((await rig.changes.take(1))[0]?.blocks, 1)
+  assert.is((await rig.changes.take(1))[0]?.blocks, 2)
 })
 
-changes('read-ahead does not hide a later change', async () => {
-  const slots = new Map([
-    [5, [block(1)]],
-    [7, [block(2)]]
-  ])
-  const all = new SlotChanges({ sweep: true })
-  const source = sourceOf(slots)
-  const racing: SlotSource = {
-    ...source,
-    run: async (from) => {
-      const run = await source.run(from)
-      if (from === 0) {
-        slots.set(5, [block(1), block(3)])
-        all.mark(5, 3)
-      }
-      return run
-    }
+test('a failed read loses no change', async () => {
+  const rig = tracking([block(5, 0, 32)])
+  const failure = new Error('the disk')
+  rig.during = () => {
+    throw failure
   }
-  assert.equal(
-    (await all.take(1, racing)).map(({ slot, blocks }) => [slot, blocks]),
-    [[5, 2]]
-  )
-  slots.set(7, [])
-  all.mark(7, 3)
-  assert.equal(await all.take(10, racing), [])
+  assert.is(await rig.changes.take(10).catch((cause) => cause), failure)
+  rig.during = () => undefined
+  assert.is((await rig.changes.take(10)).length, 1)
 })
 
-changes('a failed read loses no change', async () => {
-  const all = new SlotChanges({ sweep: false })
-  all.mark(5, 32)
-  const broken: SlotSource = {
-    run: async () => ({ slots: new Map(), end: SLOTS }),
-    async slots() {
-      throw new Error('the disk')
-    }
-  }
-  let failed = false
-  await all.take(10, broken).catch(() => {
-    failed = true
-  })
-  assert.ok(failed)
-  assert.is((await all.take(10, sourceOf(new Map([[5, [block(1, 32)]]])))).length, 1)
+test('a slot that changes during or after its summary is not saved', async () => {
+  const rig = tracking([1, 2, 3].flatMap((slot) => many(slot, SAVED_BLOCKS_MIN)))
+  rig.during = () => rig.add(block(1, 9))
+  await rig.changes.take(3)
+  rig.add(block(2, 9))
+  assert.equal([...rig.changes.takeUnsaved().keys()], [3])
 })
 
-changes(
-  'tombstones with one date are listed from memory; with thousands of dates, some slots must be read',
-  async () => {
-    for (const isTogether of [true, false]) {
-      const all = new SlotChanges({ sweep: true })
-      const empty = sourceOf(new Map())
-      await all.take(10, empty)
-      const tombstoned = Array.from({ length: 10_000 }, (_, i): Fingerprinted => {
-        const claim = { ...sampleClaim('01', { live: false }), tombstonedAtS: isTogether ? 1 : i }
-        return { ...block(i), claims: [claim] }
-      })
-      for (const one of tombstoned) all.changed(one.key, undefined, one)
-      await all.take(SLOTS, empty)
-      const { read, unread } = all.unclaimedSlots({ fromSlot: 0, limit: 20_000 })
-      assert.is(unread.length === 0, isTogether)
-      const toRead = new Set(unread)
-      const others = tombstoned.filter(({ key }) => !toRead.has(slotOf(key)))
-      assert.ok(others.length > 500)
-      assert.equal(
-        read,
-        others.sort((a, b) => (a.key < b.key ? -1 : 1))
-      )
-    }
-  }
-)
-
-changes('blocks collected while other slots are read need no new summary', async () => {
-  const claims = [sampleClaim('01', { live: false })]
-  const tombstoned = (seed: number): Fingerprinted => ({ ...block(seed), claims })
-  const [one, two, three] = [tombstoned(1), tombstoned(2), tombstoned(3)]
-  const all = new SlotChanges({ sweep: false })
-  const source = sourceOf(new Map([one, two, three].map((each) => [slotOf(each.key), [each]])))
-  for (const { key } of [one, two]) all.mark(slotOf(key), 3)
-  await all.take(10, source)
-  const racing: SlotSource = {
-    ...source,
-    async slots(wanted, take) {
-      await source.slots(wanted, take)
-      all.changed(one.key, one, undefined)
-    }
-  }
-  for (const { key } of [two, three]) all.mark(slotOf(key), 3)
-  await all.take(10, racing)
-  assert.is(all.unclaimedTotal.blocks, 2)
-  const unasked: SlotSource = { ...source, slots: async () => assert.unreachable('a slot is read') }
-  assert.equal(await all.take(10, unasked), [])
+test('a slot that changes constantly does not starve higher ones', async () => {
+  const rig = tracking([block(1), block(2), block(3)])
+  rig.during = () => rig.add(block(1, 9))
+  const order: unknown[] = []
+  for (let i = 0; i < 4; i++) order.push((await rig.changes.take(1))[0]?.slot)
+  assert.equal(order, [1, 2, 3, 1])
 })
 
-changes.run()
+test('a large slot is returned with all keys that changed, or with none', async () => {
+  const { changes, add } = tracking([block(1), ...[2, 3].flatMap((slot) => many(slot, TRACKED_BLOCKS_MIN))])
+  const changedKeys = async () => (await changes.take(10, SUM)).map((summary) => summary.changedKeys)
+  assert.equal(await changedKeys(), [undefined, undefined, undefined])
+  for (const one of [block(1, 100), block(2, 100), block(2, 101)]) add(one)
+  for (let i = 0; i < TRACKED_SLOT_KEYS_MAX + 2; i++) add(block(3, 100 + i))
+  assert.equal(await changedKeys(), [undefined, [keyIn(2, 100), keyIn(2, 101)], undefined])
+})
+
+test('a change of scheme returns every slot, and the unchanged ones say so', async () => {
+  const { changes, add } = tracking([block(1), block(1, 1, 5), block(2)])
+  await changes.take(10)
+  add(block(2, 1))
+  const all = [...(await changes.take(1, SUM)), ...(await changes.take(10, SUM))]
+  const changedKeys = all.sort((a, b) => a.slot - b.slot).map((summary) => summary.changedKeys)
+  assert.equal(changedKeys, [[], [], undefined])
+})
+
+test.run()

@@ -2,14 +2,14 @@ import { hash } from 'node:crypto'
 import { FINGERPRINT_BYTES, multihashOf, toHex } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Fingerprinted, Sum } from '../../src/catalog/slot-digest.ts'
+import { type Fingerprinted, slotDigest } from '../../src/catalog/slot-digest.ts'
 import { claimsDigest } from '../../src/contract/claims.ts'
 import { ONE, sampleBlock, TOMBSTONE, TWO } from '../conformance/samples.ts'
 
-const sum = suite('Sum')
+const sum = suite('sorted fingerprints')
 
-function summed(blocks: readonly Fingerprinted[], replicas: number): ReturnType<Sum['summaries']> {
-  const all = new Sum(7, 1 << (replicas - 1))
+function summed(blocks: readonly Fingerprinted[]) {
+  const all = slotDigest(7, undefined)
   for (const block of blocks) all.add(block)
   return all.summaries()
 }
@@ -23,7 +23,7 @@ for (const count of [1, 255, 256, 600]) {
     const parts = blocks.flatMap(({ key, claims }) => [multihashOf(key), claimsDigest(claims)])
     const digest = hash('sha256', Buffer.concat(parts), 'buffer').subarray(0, FINGERPRINT_BYTES)
     const expected = { slot: 7, replicas: 3, blocks: count, bytes: 10 * count, fingerprint: toHex(digest) }
-    assert.equal(summed(blocks, 3), [expected])
+    assert.equal(summed(blocks), [expected])
   })
 }
 
@@ -33,14 +33,8 @@ sum('unclaimed blocks and other replication factors are not in a fingerprint', (
     { key, size: 10, replicas: 3, claims: [TOMBSTONE] },
     { key, size: 10, replicas: 5, claims: [ONE] }
   ]
-  assert.equal(summed(others, 3), summed(others.slice(1), 5))
-  assert.is(summed(others, 3)[0]?.replicas, 5)
-})
-
-sum('unclaimed blocks are counted', () => {
-  const one = new Sum(7, 1)
-  for (const i of [1, 2]) one.add({ key: sampleBlock(i).key, size: 10, replicas: 3, claims: [TOMBSTONE] })
-  assert.equal(one.unclaimed, { blocks: 2, bytes: 20 })
+  assert.equal(summed(others), summed(others.slice(1)))
+  assert.is(summed(others)[0]?.replicas, 5)
 })
 
 sum.run()

@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { SPENT_LEAST } from '../../src/contract/store.ts'
 import { rebuildStore } from '../../src/open.ts'
+import { createStoreCounters } from '../../src/segments/counters.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import { CAPACITY_BYTES, inScratch, withStore } from '../scratch.ts'
 
@@ -125,13 +126,15 @@ tombstoned('garbage collection writes little, and rewrites no claim', () =>
     const claims = [{ ...TOMBSTONE, proof: new Uint8Array(700).fill(1) }]
     const blocks = MANY.slice(0, 200)
     const [gone, returned] = [blocks.slice(1), blocks.slice(0, 1)]
-    await withStore({ directory }, async (store) => {
+    const counters = createStoreCounters()
+    await withStore({ directory, counters }, async (store) => {
       await store.put(blocks.map((block) => ({ ...block, claims: [sampleClaim('01')] })))
       await store.put(blocks.map(({ key }) => ({ key, claims })))
-      const before = store.usage().diskBytes
+      const [before, appended] = [store.usage().diskBytes, counters.bytesAppended]
       await store.collect(blocks.map(({ key }) => ({ key, claims })))
       const written = store.usage().diskBytes - before
-      assert.ok(written < 200 * blocks.length, `${written} bytes`)
+      assert.ok(counters.bytesAppended - appended < 100 * blocks.length)
+      assert.ok(written < 300 * blocks.length, `${written} bytes with the index`)
       // Its bytes lie behind its claims now, so these have to be written again.
       await store.put(returned.map((block) => ({ ...block, claims })))
       await store.collect(returned.map(({ key }) => ({ key, claims })))

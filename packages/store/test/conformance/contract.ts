@@ -12,7 +12,7 @@ import { type ContractOptions, type Opened, ROOMY_BYTES } from './samples.ts'
 import { changeChecks, listChecks } from './slot-checks.ts'
 import { collectChecks, forgetChecks } from './tombstone-checks.ts'
 
-export { type ContractOptions, type Opened, sampleBlock, sampleClaim } from './samples.ts'
+export { type ContractOptions, type Opened, sameSlot, sampleBlock, sampleClaim } from './samples.ts'
 
 export type Fact = readonly [description: string, check: () => Promise<void>]
 type OpenStore = (options: ContractOptions) => Promise<Opened>

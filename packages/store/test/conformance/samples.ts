@@ -55,19 +55,25 @@ function sha256Key(bytes: Uint8Array): BlockKey {
   return blockKey(Uint8Array.of(0x12, 32, ...hash('sha256', bytes, 'buffer')))
 }
 
-/** `count` blocks of the same slot. Memoized, because only one block in 2^16 qualifies. */
+/** The seeds of 8-byte blocks in the slot of `sampleBlock(1)`. Finding them takes seven million hashes. */
+const SAME_SLOT_SEEDS = [
+  129618, 219130, 240087, 257515, 264750, 336867, 478440, 513791, 525388, 715687, 717082, 781151, 808622,
+  845995, 940613, 1006466, 1007799, 1019321, 1106692, 1154571, 1255564, 1277808, 1462814, 1520666, 1520819,
+  1544727, 1617437, 1710018, 1716995, 1763085, 1805379, 1821661, 1986736, 1987522, 2074585, 2098268, 2169700,
+  2251773, 2271547, 2497771, 2508103, 2553854, 2560502, 2956120, 2982264, 3247582, 3251975, 3322275, 3374610,
+  3395929, 3568340, 3646357, 3698957, 3723937, 3781624, 3844284, 3876316, 3901110, 3974250, 4020501, 4243818,
+  4428273, 4568510, 4661312, 4709835, 4779551, 4816955, 4816983, 4921028, 4933288, 4962481, 5035036, 5397871,
+  5416654, 5418894, 5485379, 5525646, 5532726, 5591388, 5646537, 5750047, 5821755, 5882306, 5892154, 5969568,
+  6052967, 6084541, 6164617, 6198139, 6230722, 6240719, 6315565, 6450738, 6518776, 6554555, 6726149, 6767513,
+  6916902, 7003156, 7140065, 7157071, 7228845, 7243396, 7285581, 7368127, 7370355, 7394994, 7410596, 7459448,
+  7461117
+]
+
+/** `count` blocks of the same slot. */
 export function sameSlot(count: number): Sample[] {
-  const [high, low] = fromHex(sampleBlock(1).key.slice(4, 8))
-  for (; found.length < count; nextSeed++) {
-    const probe = Buffer.alloc(8)
-    probe.writeUInt32BE(nextSeed)
-    const digest = hash('sha256', probe, 'buffer')
-    if (digest[0] === high && digest[1] === low) found.push(sampleBlock(nextSeed, 8))
-  }
-  return found.slice(0, count)
+  assert.ok(count <= SAME_SLOT_SEEDS.length)
+  return SAME_SLOT_SEEDS.slice(0, count).map((seed) => sampleBlock(seed, 8))
 }
-const found: Sample[] = []
-let nextSeed = 2
 
 /** Yields the store, then the reopened store. */
 export async function* nowAndReopened(store: Store, reopen?: () => Promise<Store>): AsyncGenerator<Store> {

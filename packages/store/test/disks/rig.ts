@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type BlockKey, slotOf } from '@cairn/core'
 import * as assert from 'uvu/assert'
-import type { SlotSummary, Store } from '../../src/contract/store.ts'
+import type { SlotSummary, Store, SummaryOptions } from '../../src/contract/store.ts'
 import type { Disks } from '../../src/disks/disks.ts'
 import { type StartupOptions, startDisks } from '../../src/disks/startup.ts'
 import type { Volume } from '../../src/disks/volume.ts'
@@ -113,14 +113,16 @@ export async function contentOf(store: Store, keys: readonly BlockKey[]) {
 }
 
 /** Applies the store's changes to the summaries so far, as the core does. */
-export async function follow(store: Store, view = new Map<string, SlotSummary>()) {
+export async function follow(store: Store, view = new Map<string, SlotSummary>(), options?: SummaryOptions) {
+  // Sums are also followed in unconverted stores, where every slot is read.
+  const limit = options === undefined ? 7 : 1_024
   for (let more = true; more; ) {
-    const summaries = await store.changes(7)
-    for (const one of summaries) {
+    const summaries = await store.changes(limit, options)
+    for (const { changedKeys: _, ...one } of summaries) {
       if (one.blocks === 0) view.delete(`${one.slot} ${one.replicas}`)
       else view.set(`${one.slot} ${one.replicas}`, one)
     }
-    more = summaries.length === 7
+    more = summaries.length === limit
   }
   return view
 }
