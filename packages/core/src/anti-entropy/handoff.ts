@@ -12,7 +12,7 @@ import type { CompareAction } from './messages.ts'
 import { areActingHolders, wantsList } from './round.ts'
 import type { Peer, Reconciler } from './state.ts'
 
-/** Records surplus replicas at a place. Returns false if nothing changed. */
+/** Records surplus replicas at a partition. Returns false if nothing changed. */
 export function recordSurplus(
   { surplusPartitions }: Reconciler,
   partition: Partition,
@@ -33,12 +33,12 @@ export function resetHandoff({ surplusPartitions }: Reconciler, id: PeerId): voi
   for (const { settled } of surplusPartitions.values()) settled.delete(id)
 }
 
-/** A confirmed place is offered again after this, ms, in case the member has lost it. An estimate. */
+/** A confirmed partition is offered again after this, ms, in case the member has lost it. An estimate. */
 const SETTLED_MS = 300_000
 
 /**
- * The surplus places to offer to one of their holders. Offers sweep over all places, so that those it cannot
- * accept do not block the rest, and back off while it accepts nothing.
+ * The surplus partitions to offer to one of their holders. Offers sweep over all partitions, so that those it
+ * cannot accept do not block the rest, and back off while it accepts nothing.
  */
 export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = state.config
@@ -66,7 +66,7 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   return offer
 }
 
-/** Handles an offer of surplus replicas: lists the places that we must hold and lack. */
+/** Handles an offer of surplus replicas: lists the partitions that we must hold and lack. */
 export function onOffer(
   state: Reconciler,
   holders: Holders,

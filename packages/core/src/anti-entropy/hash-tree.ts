@@ -22,7 +22,7 @@ import {
 } from './messages.ts'
 import type { LocalSummaries, Peer, Reconciler } from './state.ts'
 
-/** The places in a group that are shared with a peer, in slot order. */
+/** The partitions in a group that are shared with a peer, in slot order. */
 export function sharedIn(
   local: LocalSummaries,
   holders: Holders,
@@ -57,7 +57,7 @@ function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
   for (const [group, { length }] of byGroup.entries()) if (length > 0) peer.outdated.add(group)
 }
 
-/** Recomputes a group's hash for all peers that need it, reading each place once. */
+/** Recomputes a group's hash for all peers that need it, reading each partition once. */
 function rehashGroup(state: DigestState, holders: Holders, group: number): void {
   const partitions = state.byGroup[group] as SlotSummary[]
   state.partitionsRead += partitions.length
@@ -131,7 +131,7 @@ export function markOf(fingerprint: string, round: number): number {
 }
 
 const EMPTY_GROUP = new Uint8Array(GROUP_DIGEST_BYTES)
-/** Bytes that a place adds to its group's hash: slot, N and fingerprint. */
+/** Bytes that a partition adds to its group's hash: slot, N and fingerprint. */
 const PARTITION_BYTES = 3 + FINGERPRINT_BYTES
 
 function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): Uint8Array {

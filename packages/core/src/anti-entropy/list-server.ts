@@ -72,7 +72,9 @@ export function sendPages(context: ListContext, listed: { token: number; lists: 
   })
 }
 
-/** A block that has left its place, as after a delete, is on no page. The requester fetches its claims. */
+/**
+ * A block that has left its partition, as after a delete, is on no page. The requester fetches its claims.
+ */
 function sendRecent({ to, requests }: { to: PeerId; requests: readonly PageRequest[] }, lists: Lists) {
   const departed: Listed[] = []
   const pages = requests.map((request, i): Page => {

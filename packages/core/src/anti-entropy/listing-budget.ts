@@ -16,7 +16,7 @@ import type { ListContext, Peer } from './state.ts'
 const DIVIDED_BLOCKS_MIN = 8
 const DIVIDED_BLOCK_BYTES_MAX = 16 * 1024
 
-/** Listings of recent keys after which a place that never stopped differing is listed in full. */
+/** Listings of recent keys after which a partition that never stopped differing is listed in full. */
 const RECENT_LISTINGS_MAX = 8
 
 /** The keys expected on one page of a slot with this many blocks. */
@@ -33,9 +33,9 @@ export function keysInFlight({ listing }: Peer): number {
 }
 
 /**
- * Decides whether to list only the peer's recent keys of a place, which explain most differences at a cost
- * that does not grow with the place. That is tried once per fingerprint of the peer.
- * @returns the fewest keys that can explain the difference, or undefined to list the place in full
+ * Decides whether to list only the peer's recent keys of a partition, which explain most differences at a
+ * cost that does not grow with the partition. That is tried once per fingerprint of the peer.
+ * @returns the fewest keys that can explain the difference, or undefined to list the partition in full
  */
 export function recentKeysNeeded(context: ListContext, peer: Peer, partition: Partition): number | undefined {
   const [own, theirs] = [context.mine.get(partition)?.blocks ?? 0, peer.differing.get(partition)]
@@ -48,7 +48,7 @@ export function recentKeysNeeded(context: ListContext, peer: Peer, partition: Pa
   return needed > TRACKED_SLOT_KEYS_MAX ? undefined : needed
 }
 
-/** Records that a place is listed: only its recent keys, or in full, which starts the count again. */
+/** Records that a partition is listed: only its recent keys, or in full, which starts the count again. */
 export function recordListing(
   { differing, recentListings }: Peer,
   partition: Partition,

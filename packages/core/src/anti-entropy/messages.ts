@@ -100,8 +100,8 @@ export const COMPARE_MESSAGES = {
     all: bool
   }),
   /**
-   * The sender's summaries of the only places in these spans that differ. A summary without blocks means an
-   * empty place. `answer` requests the receiver's summaries. `complete`: all differences have now been
+   * The sender's summaries of the only partitions in these spans that differ. A summary without blocks means
+   * an empty partition. `answer` requests the receiver's summaries. `complete`: all differences have now been
    * reported.
    */
   slots: tagged(23, {
@@ -115,15 +115,15 @@ export const COMPARE_MESSAGES = {
   list: tagged(24, { nonce: varint, slots: list(slotRequest, LIMITS.slotsListed) }),
   /** One page per slot: the keys after `after`, and a `next` cursor if more remain. */
   listing: tagged(25, pages),
-  /** Requests only the keys that changed recently in these places. */
+  /** Requests only the keys that changed recently in these partitions. */
   'list-recent': tagged(61, {
     slots: list(struct({ slot: u16, replicas: replicasCodec }), LIMITS.slotsListed)
   }),
-  /** One page per place. It says nothing about the other keys. */
+  /** One page per partition. It says nothing about the other keys. */
   'recent-listing': tagged(62, pages),
   /** Offers surplus replicas, and asks whether the receiver has all of them. */
   offer: tagged(26, { summaries: list(summary, LIMITS.slotsPerMessage) }),
-  /** Confirms that the sender has all offered blocks of the places with these fingerprints. */
+  /** Confirms that the sender has all offered blocks of the partitions with these fingerprints. */
   settled: tagged(27, { summaries: list(summary, LIMITS.slotsPerMessage) })
 }
 

@@ -1,6 +1,6 @@
 /**
- * The places that changed here recently, and for large ones the keys that changed. Holders summarise a write
- * at different moments, so a difference in such a place is no evidence of a missing replica.
+ * The partitions that changed here recently, and for large ones the keys that changed. Holders summarise a
+ * write at different moments, so a difference in such a partition is no evidence of a missing replica.
  * `../safety/recount.ts` reads the stores to decide.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
@@ -12,8 +12,8 @@ import type { Reconciler } from './state.ts'
 /** Time until anti-entropy has compared a change under load, ms. Summaries alone may be 8 s late. */
 const RECENT_MS = 30_000
 /**
- * Additional time per place, ms. When all of them change, a full pass takes eight rounds with each of about
- * five peers, with a pause after each round.
+ * Additional time per partition, ms. When all of them change, a full pass takes eight rounds with each of
+ * about five peers, with a pause after each round.
  */
 const PASS_MS_PER_PARTITION = 8 * 5 * REST_MS_PER_PARTITION
 
@@ -21,7 +21,9 @@ function windowMs({ mine }: Reconciler): number {
   return RECENT_MS + PASS_MS_PER_PARTITION * mine.size
 }
 
-/** When the place last changed. Undefined if that was long ago, or before the last change of placement. */
+/**
+ * When the partition last changed. Undefined if that was long ago, or before the last change of placement.
+ */
 export function recentChangeMs(state: Reconciler, partition: Partition, nowMs: number): number | undefined {
   const atMs = state.recent.get(partition)
   return atMs !== undefined && nowMs < atMs + windowMs(state) ? atMs : undefined
@@ -41,8 +43,8 @@ export function expireChanges(state: Reconciler, nowMs: number): void {
 }
 
 /**
- * Records the keys that changed in a place, together with earlier ones that a peer has not confirmed. Call it
- * before the peers are marked with the change.
+ * Records the keys that changed in a partition, together with earlier ones that a peer has not confirmed.
+ * Call it before the peers are marked with the change.
  */
 export function recordRecentKeys(
   state: Reconciler,
@@ -79,7 +81,7 @@ function dropRecentKeys(state: Reconciler, partition: Partition): void {
   state.recentKeys.delete(partition)
 }
 
-/** The only keys of a place that these holders may lack. Undefined if they may lack any. */
+/** The only keys of a partition that these holders may lack. Undefined if they may lack any. */
 export function unconfirmedKeys(
   state: Reconciler,
   partition: Partition,

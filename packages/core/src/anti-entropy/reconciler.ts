@@ -91,7 +91,7 @@ export function onSummaries(
   limitRecentKeys(state)
 }
 
-/** Marks a changed place as unconfirmed for a peer, unless the peer reported exactly this fingerprint. */
+/** Marks a changed partition as unconfirmed for a peer, unless the peer reported exactly this fingerprint. */
 function recordChanged(state: Reconciler, peer: Peer, partition: Partition, fingerprint: string): void {
   peer.round?.touched.add(partition)
   peer.answering?.touched.add(partition)
@@ -104,7 +104,9 @@ function recordChanged(state: Reconciler, peer: Peer, partition: Partition, fing
   if (state.knownActing.get(partition)?.includes(peer.id)) peer.changed.set(partition, state.version)
 }
 
-/** After the loss of a replica, discards the record that we hold everything that peers have of the place. */
+/**
+ * After the loss of a replica, discards the record that we hold everything that peers have of the partition.
+ */
 export function invalidateCoverage(state: Reconciler, partition: Partition): void {
   for (const peer of state.peers.values()) {
     peer.covered.delete(partition)
@@ -124,7 +126,7 @@ function bumpVersion(state: Reconciler): void {
   state.nextRoundMs = Math.min(state.nextRoundMs, state.lastRoundMs + state.config.compareIntervalMs)
 }
 
-/** Updates whether this member is a holder of a place, and which peers share it. */
+/** Updates whether this member is a holder of a partition, and which peers share it. */
 function updateOwnership(
   state: Reconciler,
   holders: Holders,
@@ -143,7 +145,7 @@ function updateOwnership(
   const others = acting.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   const added = others.filter(({ id }) => !before?.includes(id))
   for (const peer of added) markDiffering(peer, partition, undefined) // unknown until it is compared
-  // A place that is new here is probably new to the other holders too, and still being written to them.
+  // A partition that is new here is probably new to the other holders too, and still being written to them.
   if (before === undefined || others.some(({ differing }) => !differing.has(partition))) return
   for (const peer of added) peer.isLastHope = true
 }
@@ -221,7 +223,9 @@ export function reconcileTick(
   return actions
 }
 
-/** The anti-entropy partners: all members in a small network, otherwise those that share places with us. */
+/**
+ * The anti-entropy partners: all members in a small network, otherwise those that share partitions with us.
+ */
 function partnersOf(state: Reconciler, holders: Holders): Peer[] {
   const online = onlineMembers(holders)
   if (online.length <= LIMITS.compareAll) {

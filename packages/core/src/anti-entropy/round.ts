@@ -148,7 +148,7 @@ export function onMarks(context: RoundContext, message: MessageOf<'marks'>): Com
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
-/** Our summaries of the places whose marks differ. An empty place gets a summary without blocks. */
+/** Our summaries of the partitions whose marks differ. An empty partition gets a summary without blocks. */
 function differingIn(context: RoundContext, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
   const { state, holders, peer } = context
   const isIn = inSpans(spans)
@@ -289,7 +289,7 @@ function inSpans(spans: readonly Span[]): (slot: number) => boolean {
   return (slot) => byGroup.get(groupOf(slot))?.some(({ from, to }) => slot >= from && slot <= to) === true
 }
 
-/** Removes the places found equal, except those that changed locally during the round. */
+/** Removes the partitions found equal, except those that changed locally during the round. */
 function dropEqualPartitions(
   { differing, changed }: Peer,
   isSame: (partition: Partition) => boolean,

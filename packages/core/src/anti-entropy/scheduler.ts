@@ -21,9 +21,9 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
 }
 
 /**
- * Pause per place read, ms. Reading one costs a hundredth of that, and handling a difference on both sides
- * ten times as much as reading. So a member with 100,000 constantly changing blocks leaves most of its time
- * to writers, and one with a thousand is unaffected.
+ * Pause per partition read, ms. Reading one costs a hundredth of that, and handling a difference on both
+ * sides ten times as much as reading. So a member with 100,000 constantly changing blocks leaves most of its
+ * time to writers, and one with a thousand is unaffected.
  */
 export const REST_MS_PER_PARTITION = 0.1
 

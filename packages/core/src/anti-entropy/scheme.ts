@@ -17,7 +17,7 @@ export function setSortedOnly(state: Reconciler, id: PeerId, isSortedOnly: boole
   const scheme = state.sortedOnly.size === 0 ? 'sum' : 'sorted'
   if (scheme === state.scheme) return []
   state.scheme = scheme
-  // Places that the last switch had not reached yet have the right scheme again.
+  // Partitions that the last switch had not reached yet have the right scheme again.
   const { unconverted } = state
   for (const partition of state.mine.keys()) if (!unconverted.delete(partition)) unconverted.add(partition)
   for (const peer of state.peers.values()) {
@@ -30,7 +30,7 @@ export function setSortedOnly(state: Reconciler, id: PeerId, isSortedOnly: boole
   return [{ type: 'summarize' }]
 }
 
-/** Replaces the fingerprint of an unchanged place with that of the other scheme. */
+/** Replaces the fingerprint of an unchanged partition with that of the other scheme. */
 export function convertSummary(state: Reconciler, value: SlotSummary): void {
   setSummary(state, value)
   const surplus = state.surplusPartitions.get(partitionOf(value))

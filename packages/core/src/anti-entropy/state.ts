@@ -8,13 +8,13 @@ import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
 import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
-/** Local slot summaries, by place and by group in slot order. */
+/** Local slot summaries, by partition and by group in slot order. */
 export interface LocalSummaries {
   readonly mine: Map<Partition, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
-  /** Places read since the last round began. */
+  /** Partitions read since the last round began. */
   partitionsRead: number
-  /** The recent changes of large places, oldest first, and the number of keys in all of them. */
+  /** The recent changes of large partitions, oldest first, and the number of keys in all of them. */
   readonly recentKeys: Map<Partition, RecentKeys>
   recentKeyCount: number
 }
@@ -30,9 +30,12 @@ export interface Peer {
   readonly id: PeerId
   /** Whether the peer shares any slot with us, in its view or ours. */
   shares: boolean
-  /** Differing shared places, with the peer's summary; undefined if the place is empty there or unknown. */
+  /**
+   * Differing shared partitions, with the peer's summary; undefined if the partition is empty there or
+   * unknown.
+   */
   readonly differing: Map<Partition, SlotSummary | undefined>
-  /** Places changed locally since the last comparison with this peer, with our version at the change. */
+  /** Partitions changed locally since the last comparison with this peer, with our version at the change. */
   readonly changed: Map<Partition, number>
   readonly digests: Uint8Array
   /** Groups whose digest is stale. While `digested` is false, all groups are stale. */
@@ -41,7 +44,9 @@ export interface Peer {
   root: string | undefined
   /** The round that we initiated. */
   round: Round | undefined
-  /** The round that the peer initiated: its root, the expected message, and places changed locally since. */
+  /**
+   * The round that the peer initiated: its root, the expected message, and partitions changed locally since.
+   */
   answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Partition> } | undefined
   /** The peer's root when it last reported all differences, and when that knowledge expires. */
   known: { root: string; untilMs: number } | undefined
@@ -58,7 +63,8 @@ export interface Peer {
   foundSome: boolean
   fruitless: number
   /**
-   * Places offered in this sweep, the time of the next offer, and the count of consecutive ignored offers.
+   * Partitions offered in this sweep, the time of the next offer, and the count of consecutive ignored
+   * offers.
    */
   readonly offered: Set<Partition>
   offerDueMs: number
@@ -66,12 +72,13 @@ export interface Peer {
   /** Queued and running listings, oldest first. */
   readonly toList: Map<Partition, { offered: boolean; blocks: number }>
   readonly listing: Map<Partition, Listing>
-  /** Places where we hold everything that the peer had, with its fingerprint at that time. */
+  /** Partitions where we hold everything that the peer had, with its fingerprint at that time. */
   readonly covered: Map<Partition, string>
-  /** Places whose missing blocks are being fetched, and until when they are not listed again. */
+  /** Partitions whose missing blocks are being fetched, and until when they are not listed again. */
   readonly listed: Map<Partition, { fingerprint: string; untilMs: number }>
   /**
-   * How often only recent keys were listed since a place began to differ, and the peer's last fingerprint.
+   * How often only recent keys were listed since a partition began to differ, and the peer's last
+   * fingerprint.
    */
   readonly recentListings: Map<Partition, { fingerprint: string; count: number }>
   /** The peer's last round had the other fingerprint scheme. */
@@ -90,13 +97,13 @@ export interface Round {
   wanted: { spans: Span[]; round: boolean }
   /** Whether all differences will have been reported when it ends. */
   complete: boolean
-  /** Places changed locally since it began, for which its results are stale. */
+  /** Partitions changed locally since it began, for which its results are stale. */
   touched: Set<Partition>
   untilMs: number
 }
 
 export interface Listing {
-  /** The peer offered this place and expects a confirmation once we have all of it. */
+  /** The peer offered this partition and expects a confirmation once we have all of it. */
   offered: boolean
   /** The block count that the peer reported. */
   blocks: number
@@ -119,7 +126,7 @@ export function createLocalSummaries(): LocalSummaries {
   return { mine: new Map(), byGroup, partitionsRead: 0, recentKeys: new Map(), recentKeyCount: 0 }
 }
 
-/** Updates the local summary of a place. */
+/** Updates the local summary of a partition. */
 export function setSummary({ mine, byGroup }: LocalSummaries, value: SlotSummary): void {
   const partition = partitionOf(value)
   const group = byGroup[groupOf(value.slot)] as SlotSummary[]
@@ -131,7 +138,7 @@ export function setSummary({ mine, byGroup }: LocalSummaries, value: SlotSummary
   } else if (mine.delete(partition)) group.splice(at, 1)
 }
 
-/** Binary search for the index or insertion point of a place in its group. */
+/** Binary search for the index or insertion point of a partition in its group. */
 function positionOf(group: readonly SlotSummary[], { slot, replicas }: SlotSummary): number {
   let [from, to] = [0, group.length]
   while (from < to) {
@@ -172,15 +179,15 @@ export interface Reconciler extends LocalSummaries {
   scheme: FingerprintScheme
   /** The online members, this one included, that cannot compare sums. */
   readonly sortedOnly: Set<PeerId>
-  /** Places whose local fingerprint is still of the other scheme. No round runs while there are any. */
+  /** Partitions whose local fingerprint is still of the other scheme. No round runs while there are any. */
   readonly unconverted: Set<Partition>
-  /** Places with surplus replicas here. */
+  /** Partitions with surplus replicas here. */
   readonly surplusPartitions: Map<Partition, SurplusPartition>
-  /** Places that changed recently under the current placement, and when, oldest first. */
+  /** Partitions that changed recently under the current placement, and when, oldest first. */
   readonly recent: Map<Partition, number>
-  /** Places whose local block count recently fell, and when. */
+  /** Partitions whose local block count recently fell, and when. */
   readonly shrunk: Map<Partition, number>
-  /** The last known acting holders of each local place, used to detect new holders. */
+  /** The last known acting holders of each local partition, used to detect new holders. */
   readonly knownActing: Map<Partition, readonly PeerId[]>
   /** Incremented on each change of local blocks or of placement. */
   version: number

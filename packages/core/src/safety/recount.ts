@@ -1,8 +1,9 @@
 /**
- * Recount of suspect places from the stores. Under load the holders' summaries are seconds apart, so a
- * difference between them does not show a missing replica. Each pass lists the places here and asks the other
- * holders for the keys. A block is under-replicated if it is still claimed after they have answered without
- * it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot extend it.
+ * Recount of suspect partitions from the stores. Under load the holders' summaries are seconds apart, so a
+ * difference between them does not show a missing replica. Each pass lists the partitions here and asks the
+ * other holders for the keys. A block is under-replicated if it is still claimed after they have answered
+ * without it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot
+ * extend it.
  */
 import type { Listed, Lists, SlotQuery } from '../anti-entropy/messages.ts'
 import { bitAt } from '../base/bitset.ts'

@@ -1,4 +1,6 @@
-/** Choice of the suspect places that a recount reads, and the conclusion for those that it does not read. */
+/**
+ * Choice of the suspect partitions that a recount reads, and the conclusion for those that it does not read.
+ */
 import { unconfirmedKeys } from '../anti-entropy/recent-writes.ts'
 import type { BlockKey } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -15,13 +17,14 @@ export interface Suspect extends PartitionReport {
 
 export interface Selection {
   suspects: Suspect[]
-  /** More unread places differ than the recent writes can explain, as during a repair. */
+  /** More unread partitions differ than the recent writes can explain, as during a repair. */
   isUnexplained: boolean
 }
 
 /**
- * Half of the sample goes to the places that did not change recently, fewest replicas first. A real shortage
- * is among them once its writes have aged, however many new writes there are. The rest is spread evenly.
+ * Half of the sample goes to the partitions that did not change recently, fewest replicas first. A real
+ * shortage is among them once its writes have aged, however many new writes there are. The rest is spread
+ * evenly.
  */
 export function selectSuspects(context: TallyContext, nowMs: number): Selection {
   const scatter = ({ partition }: PartitionReport): number => Math.imul(partition ^ nowMs, 0x9e3779b1) >>> 0
@@ -46,14 +49,14 @@ export function selectSuspects(context: TallyContext, nowMs: number): Selection 
   }
   choose(old, SAMPLE_BLOCKS_MAX / 2)
   choose(all, SAMPLE_BLOCKS_MAX)
-  // A place also differs while a peer has summarised a change and this node has not.
+  // A partition also differs while a peer has summarised a change and this node has not.
   const unread = old.filter((one) => !chosen.has(one)).length
   return { suspects: [...chosen], isUnexplained: unread > context.reconciler.recent.size }
 }
 
 /**
  * The fewest replicas to assume for the suspects that were not read.
- * @param shortages for each place of the sample that lacks replicas, the lowest count
+ * @param shortages for each partition of the sample that lacks replicas, the lowest count
  */
 export function copiesAssumed({ suspects, isUnexplained }: Selection, shortages: readonly number[]): number {
   if (2 * shortages.length > suspects.length) return Math.min(...shortages)
