@@ -159,7 +159,7 @@ safety(
     await net.at(2).unpin(kept.cid)
     // A removal returns once a quorum has the tombstone, and status may ask the remaining holder.
     const isRemoved = async () =>
-      (await net.at(1).statusOf(kept.cid)).reason.includes('it was removed, and will be collected')
+      (await net.at(1).statusOf(kept.cid)).reason.includes('it was removed, and will be garbage-collected')
     await eventually(isRemoved, 'status reports the removal')
 
     await net.at(2).stop()
