@@ -7,6 +7,7 @@ import { NOTHING } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
 import { getHere } from './mirror-walk.ts'
+import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
 
 export type RefClaimsDeps = Pick<
@@ -16,8 +17,8 @@ export type RefClaimsDeps = Pick<
 
 /** Claims per batch. */
 const CLAIM_BLOCKS = 2_048
-/** Limit of the set of already claimed blocks. Shared blocks beyond it are claimed again. */
-const SHARED_MAX = 1_000_000
+/** Limit of the blocks of damaged trees that are remembered. Any others must be readable. */
+const INHERITED_MAX = 1_000_000
 /** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
 const SEND_BLOCKS = 8
 
@@ -27,8 +28,8 @@ type FindBlock = (cid: CID) => Promise<Uint8Array | undefined>
 type Putter = (batch: readonly Pending[]) => Promise<unknown>
 
 /**
- * Makes the claims of `holding`. The excluded trees are walked first, so that shared blocks are skipped at
- * once. Returns the number of unreadable blocks that were left out.
+ * Makes the claims of `holding`. Its trees are compared with the excluded ones first, so that shared subtrees
+ * are skipped. Returns the number of unreadable blocks that were left out.
  */
 export async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<number> {
   const { alone, incomplete } = holding
@@ -49,8 +50,8 @@ export async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promis
 
   const [first, ...rest] = holding.roots as [Uint8Array, ...Uint8Array[]]
   const claimed = holding.except.filter((root) => !isIncomplete(root))
-  const shared = await blocksIn(shell, claimed, findAny, (cid) => !missing.has(cid))
-  const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny, () => true)
+  const shared = await claimedBlocks(shell, holding.roots, claimed, findAny)
+  const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny)
   const find = finder(getAnywhere, (cid) => inherited?.has(cid) ?? true)
   await claimBelow(shell, CID.decode(first), { shared, find, put: putter(shell, holding, {}, find) })
   const put: Putter = alone
@@ -138,19 +139,35 @@ async function claimBelow(
   shared.add(root) // a later root that contains this one does not claim it again
 }
 
-/** The blocks below these roots that pass the filter, as far as they can be found. */
+/** The blocks of the claimed trees at which a walk of `roots` can stop. */
+async function claimedBlocks(
+  shell: RefClaimsDeps,
+  roots: readonly Uint8Array[],
+  claimed: readonly Uint8Array[],
+  find: FindBlock
+): Promise<CidSet> {
+  const cids = (list: readonly Uint8Array[]) => list.map((bytes) => CID.decode(bytes))
+  try {
+    return await sharedBlocks(async (cid) => (await find(cid)) ?? NOTHING, cids(roots), cids(claimed))
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    shell.log('warn', `could not compare ${cids(roots)[0]} with its predecessor: ${error.message}`)
+    return cidSet({ apart: true })
+  }
+}
+
+/** The blocks below these roots, as far as they can be found. */
 async function blocksIn(
   shell: RefClaimsDeps,
   roots: readonly Uint8Array[],
-  find: FindBlock,
-  filter: (cid: CID) => boolean
+  find: FindBlock
 ): Promise<CidSet> {
   const found = cidSet({ apart: true })
   for (const root of roots.map((bytes) => CID.decode(bytes))) {
     try {
       for await (const cid of blocksBelow(shell, root, found, async (one) => (await find(one)) ?? NOTHING)) {
-        if (found.size >= SHARED_MAX) return found
-        if (filter(cid)) found.add(cid)
+        if (found.size >= INHERITED_MAX) return found
+        found.add(cid)
       }
     } catch (error) {
       if (!CairnError.is(error)) throw error
