@@ -4,26 +4,21 @@
  */
 
 import {
-  type Block,
   type ByteSource,
-  CHUNK_BYTES,
   createDigester,
-  type Digested,
   type Digester,
   type DigestName,
   type Digests,
-  encodeDigested,
-  fileBlocks,
   type HashName,
   inOrder,
-  RECORD_HEADER,
   type Root,
   type TreeEntry,
   treeBlocks
 } from '@cairn/blocks'
-import { pieceBytes, toUtf8 } from '@cairn/core'
+import { pieceBytes } from '@cairn/core'
 import { leavesOf } from '#aside'
-import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
+import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { createRecordWriter } from './digest-record.ts'
 import type { Expectation } from './expect.ts'
 
 export interface DigestedOptions {
@@ -57,7 +52,7 @@ export async function* digestedBlocks(
     return loose ? { ...root, loose } : root
   }
   const digester = createDigester(computed)
-  const record = names.length === 0 ? undefined : openRecord(named)
+  const record = names.length === 0 ? undefined : createRecordWriter(named)
   let pending: Promise<Digests> = Promise.resolve({})
   let lastReport: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
@@ -68,10 +63,10 @@ export async function* digestedBlocks(
     const { cid, size } = file
     const named = { path: path.length === 0 ? rootName : path.join('/'), cid, size }
     expected?.see({ ...named, digests })
-    const kept = Object.fromEntries(
+    const stored = Object.fromEntries(
       Object.entries(digests).filter(([name]) => names.includes(name as DigestName))
     )
-    record?.add({ ...named, digests: kept })
+    record?.add({ ...named, digests: stored })
   }
   const blocks = treeBlocks(
     withDigesting(tree, digester, (promised) => {
@@ -90,14 +85,15 @@ export async function* digestedBlocks(
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       yield next.value
-      if (record !== undefined) yield* record.ready()
+      for (const block of record?.drain() ?? []) yield block
     }
     await lastReport
     expected?.end(root)
-    const kept = record === undefined ? undefined : yield* record.end()
+    const digests = record?.end()
+    yield* record?.drain() ?? []
     return {
       ...next.value,
-      ...(kept === undefined ? {} : { digests: kept.cid }),
+      ...(digests === undefined ? {} : { digests }),
       ...(loose ? { loose } : {})
     }
   } finally {
@@ -165,71 +161,4 @@ async function* digestedPieces(
     throw cause
   }
   onEnd(digester.end())
-}
-
-interface GrowingRecord {
-  add(file: Digested): void
-  /** Yields the blocks that are complete so far. */
-  ready(): AsyncGenerator<UploadBlock, void>
-  /** Yields the remaining blocks. Returns undefined if there was no file. */
-  end(): AsyncGenerator<UploadBlock, Root | undefined>
-}
-
-function openRecord(options: { hash?: HashName }): GrowingRecord {
-  let lines: string[] = []
-  let length = 0
-  let files = 0
-  /** Pending pieces. All but the last are at least one chunk long, so each yields a block. */
-  const pieces: Uint8Array[] = []
-  let isDone = false
-  let wake = (): void => {}
-  async function* source(): AsyncGenerator<Uint8Array> {
-    for (;;) {
-      const piece = pieces.shift()
-      if (piece !== undefined) yield piece
-      else if (isDone) return
-      else await new Promise<void>((resolve) => (wake = resolve))
-    }
-  }
-  const cut = (): void => {
-    pieces.push(toUtf8(lines.join('')))
-    lines = []
-    length = 0
-  }
-  const write = (text: string): void => {
-    lines.push(text)
-    length += text.length
-    if (length >= CHUNK_BYTES) cut()
-  }
-  const blocks = fileBlocks(source(), options)
-  let next: ReturnType<typeof blocks.next> | undefined
-  const beside = (block: Block): UploadBlock => ({ ...block, beside: true })
-  write(RECORD_HEADER)
-  return {
-    add(file) {
-      files++
-      write(encodeDigested(file))
-    },
-    async *ready() {
-      while (pieces.length > 0) {
-        next ??= blocks.next()
-        wake()
-        const { value, done } = await next // a full chunk is pending, so this cannot block
-        next = undefined
-        if (done !== true) yield beside(value)
-      }
-    },
-    async *end() {
-      if (files === 0) return undefined
-      cut()
-      isDone = true
-      wake()
-      for (;;) {
-        const { value, done } = await (next ?? blocks.next())
-        next = undefined
-        if (done === true) return value
-        yield beside(value)
-      }
-    }
-  }
 }
