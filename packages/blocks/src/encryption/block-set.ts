@@ -1,6 +1,6 @@
 /**
  * The block set of an encrypted tree: a plain directory that lists its ciphertext blocks by hash, so that
- * nodes replicate them like any DAG. It reveals only their number and sizes. It is sharded by hash digits, so
+ * nodes replicate them like any DAG. It reveals only their number and sizes. It is sharded by hash bits, so
  * a small change alters few directories.
  */
 import { CairnError, toHex } from '@cairn/core'
@@ -10,8 +10,10 @@ import { encodeDirectory } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { HASH_BYTES } from './block.ts'
 
-/** Maximum entries per directory. Larger sets are sharded by the next hex digit. */
-const ENTRIES_MAX = 1_024
+/** Mean entries per directory, at most. A changed block rewrites its directory and those above it. */
+const ENTRIES_MAX = 64
+/** Bits of the hash that select a subdirectory. The top level takes what remains. */
+const LEVEL_BITS = 6
 /** Maximum blocks per tree, at 36 bytes of memory each. */
 const BLOCKS_MAX = 10_000_000
 const RECORD_BYTES = HASH_BYTES + 4
@@ -67,11 +69,22 @@ export function bytesIn(entry: Uint8Array): number {
   return new DataView(entry.buffer, entry.byteOffset).getUint32(HASH_BYTES)
 }
 
-/** Yields the directory's blocks, its root last. @param depth the length of the names' common prefix */
-export function* setBlocks(entries: readonly Uint8Array[], depth = 0): Generator<Block, Root> {
+/** Yields the directory's blocks, its root last. @param entries sorted */
+export function setBlocks(entries: readonly Uint8Array[]): Generator<Block, Root> {
+  let bits = 0
+  while (entries.length > ENTRIES_MAX * 2 ** bits) bits++
+  return directoryBlocks(entries, 0, bits)
+}
+
+/** The entries have the same first `shared` bits. Those with the same first `bits` share a directory. */
+function* directoryBlocks(
+  entries: readonly Uint8Array[],
+  shared: number,
+  bits: number
+): Generator<Block, Root> {
   const links: Link[] = []
   let size = 0
-  if (entries.length <= ENTRIES_MAX) {
+  if (shared === bits) {
     for (const entry of entries) {
       const hash = hashIn(entry)
       const cid = cidOfDigest(hash, CODECS.raw)
@@ -79,14 +92,14 @@ export function* setBlocks(entries: readonly Uint8Array[], depth = 0): Generator
       size += bytesIn(entry)
     }
   } else {
-    for (let from = 0; from < entries.length; ) {
-      const digit = digitOf(entries[from] as Uint8Array, depth)
-      let to = from
-      while (to < entries.length && digitOf(entries[to] as Uint8Array, depth) === digit) to++
-      const below = yield* setBlocks(entries.slice(from, to), depth + 1)
-      links.push({ name: digit.toString(16), cid: below.cid.bytes, size: below.dagSize })
+    const step = (bits - shared) % LEVEL_BITS || LEVEL_BITS
+    const indexOf = (entry: Uint8Array): number => prefixOf(entry, shared + step) % 2 ** step
+    for (let from = 0, to = 0; from < entries.length; from = to) {
+      const index = indexOf(entries[from] as Uint8Array)
+      while (to < entries.length && indexOf(entries[to] as Uint8Array) === index) to++
+      const below = yield* directoryBlocks(entries.slice(from, to), shared + step, bits)
+      links.push({ name: toHex(Uint8Array.of(index)), cid: below.cid.bytes, size: below.dagSize })
       size += below.size
-      from = to
     }
   }
   const bytes = encodeDirectory(links)
@@ -95,7 +108,6 @@ export function* setBlocks(entries: readonly Uint8Array[], depth = 0): Generator
   return { cid: block.cid, size, dagSize: links.reduce((sum, link) => sum + link.size, bytes.length) }
 }
 
-function digitOf(entry: Uint8Array, depth: number): number {
-  const byte = entry[depth >> 1] as number
-  return depth % 2 === 0 ? byte >> 4 : byte & 15
+function prefixOf(entry: Uint8Array, bits: number): number {
+  return new DataView(entry.buffer, entry.byteOffset).getUint32(0) >>> (32 - bits)
 }
