@@ -12,6 +12,7 @@ import type { Refs } from './names/refs.ts'
 import type { Meant } from './names/resolve.ts'
 import type { Kept } from './names/retained-blocks.ts'
 import type { S3Keys } from './names/s3.ts'
+import type { TreeCache } from './names/tree-cache.ts'
 import type { WhatIfOptions } from './names/what-if.ts'
 import type { Origins, Tokens } from './nodes/access.ts'
 import type { AdminCalls } from './nodes/admin-calls.ts'
@@ -213,7 +214,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
   /** The directories and files that a ref already retains. Undefined if the ref does not exist. */
-  kept(name: string, options?: Signalled): Promise<Kept | undefined>
+  kept(name: string, options?: Signalled & { cache?: TreeCache | undefined }): Promise<Kept | undefined>
   /** The state that a put under this name would replace. Undefined if there is none. */
   nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
   /** True if the root is encrypted, whether or not this client has its key. */

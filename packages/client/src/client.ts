@@ -33,6 +33,7 @@ import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-v
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
 import { keptBelow } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
+import { withCache } from './names/tree-cache.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
 import { adminCalls } from './nodes/admin-calls.ts'
 import { admissionCalls } from './nodes/admission.ts'
@@ -202,7 +203,8 @@ export function clientOver(
     bucket: (name) => withCheckedBucket(createBucket({ ...means, refs: readable }, name)),
     trash: lazyTrash({ ...means, refs: readable }),
     mirrors: lazyMirrors(nodes, refs, { key, shown }),
-    kept: (name, { signal } = {}) => keptBelow(refs, fetchBlock, name, { signal, files: reading.files }),
+    kept: (name, { signal, cache } = {}) =>
+      keptBelow(refs, withCache(fetchBlock, cache), name, { signal, secrets: encryption.secrets }),
     s3Keys: createS3Keys(nodes),
     tokens: createTokens(nodes),
     origins: createOrigins(nodes),

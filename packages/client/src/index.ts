@@ -43,6 +43,7 @@ export type {
 export type { Meant } from './names/resolve.ts'
 export { type Kept, rootsKept } from './names/retained-blocks.ts'
 export type { S3Key, S3Keys } from './names/s3.ts'
+export type { TreeCache } from './names/tree-cache.ts'
 export type { WhatIfOptions } from './names/what-if.ts'
 export type { Origins, Token, Tokens } from './nodes/access.ts'
 export type { Expulsion, InviteLimits, Revocation, RevocationOptions } from './nodes/admission.ts'

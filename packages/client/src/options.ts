@@ -45,6 +45,7 @@ const PUT: Known<PutOptions> = {
   digests: true,
   expect: true,
   kept: true,
+  cache: true,
   onFile: true,
   encrypt: true
 }
@@ -141,7 +142,7 @@ const CALLS: Calls<Client> = {
     list: [0, SIGNAL],
     rm: [1, SIGNAL]
   },
-  kept: [1, SIGNAL],
+  kept: [1, { ...SIGNAL, cache: true }],
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },

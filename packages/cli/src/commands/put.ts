@@ -9,6 +9,7 @@ import { EXCLUDED_MARK, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
+import { openTreeCache } from '../local/tree-cache.ts'
 import { measure } from '../local/tree-size.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
@@ -111,7 +112,7 @@ export async function putPath(
   const startedMs = performance.now()
   const taken = selectFiles(flags, path)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
-  const { name, upload, total, cache } = await begin({
+  const { name, upload, total, cache, trees } = await begin({
     client,
     session,
     flags,
@@ -128,6 +129,7 @@ export async function putPath(
   await receipts?.close()
   await following
   await cache?.save()
+  await trees?.save()
   out.live.clear()
   taken.report(out)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
@@ -154,6 +156,7 @@ interface Begun {
   total: Promise<number | undefined>
   /** Only for an update of a name. */
   cache?: StatCache | undefined
+  trees?: { save(): Promise<void> } | undefined
 }
 
 async function begin({ client, session, flags, path, taken, receipts, encrypt }: Begin): Promise<Begun> {
@@ -182,7 +185,9 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
   const cache = await cacheFor(session, flags, path)
-  const kept = refName === undefined || noCache ? undefined : await client.kept(refName, { signal })
+  const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName)
+  const kept =
+    refName === undefined || noCache ? undefined : await client.kept(refName, { signal, cache: trees })
   const files = kept?.encrypted
   const known = options.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
   const walk = walkPath(path, {
@@ -196,13 +201,13 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
   const tree = wantsMetadata(flags) ? withMetadata(walk, path, flags, session.out.warn) : walk
-  const update = omitUndefined({ onFile: cache?.onFile, kept })
+  const update = omitUndefined({ onFile: cache?.onFile, kept, cache: trees })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.
   const total = session.out.live.isSeen
     ? measure(path, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
     : Promise.resolve(undefined)
-  return { name, upload: client.putDir(tree, { ...options, ...update, name }), total, cache }
+  return { name, upload: client.putDir(tree, { ...options, ...update, name }), total, cache, trees }
 }
 
 /**

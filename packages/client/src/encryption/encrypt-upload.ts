@@ -17,7 +17,7 @@ export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unrea
       const { cid, bytes, beside } = next.value
       if (unread !== undefined && cid.code !== CODECS.raw) yield* unreadBelow(bytes, sealer, unread)
       const isOfFile = beside !== true && cid.code === CODECS.raw
-      yield* counted(sealer.seal(next.value), isOfFile ? bytes.length : 0)
+      yield* counted(sealer.seal(next.value), isOfFile ? bytes.length : 0, cid.code !== CODECS.raw)
     }
     const { size, digests } = next.value
     const root = yield* counted(sealer.end(next.value, digests), 0)
@@ -42,9 +42,13 @@ export async function* unreadBelow(
 }
 
 /** Attributes the file bytes to the first block, for progress reporting. */
-async function* counted<T>(blocks: AsyncGenerator<Block, T>, bytes: number): AsyncGenerator<UploadBlock, T> {
+async function* counted<T>(
+  blocks: AsyncGenerator<Block, T>,
+  bytes: number,
+  isInterior = false
+): AsyncGenerator<UploadBlock, T> {
   let next = await blocks.next()
   for (let fileBytes = bytes; next.done !== true; next = await blocks.next(), fileBytes = 0)
-    yield { ...next.value, fileBytes }
+    yield { ...next.value, fileBytes, isInterior }
   return next.value
 }

@@ -1,13 +1,13 @@
 /**
  * Blocks that a ref already retains, which an update need not send or claim again. Tracks directories,
- * symlinks and file roots, not leaves: a file whose root is retained is retained whole.
+ * symlinks, file roots and the digest record. The leaves of a file are retained with its root.
  */
 import { recordCids } from '@cairn/blocks'
 import { CairnError, DAMAGED_MARK, keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { walkFrom } from '../download/get.ts'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import { createReading } from '../encryption/decrypting-reader.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
@@ -40,7 +40,7 @@ export async function keptBelow(
   refs: Pick<Refs, 'get' | 'owners'>,
   fetchBlock: FetchBlock,
   name: string,
-  { signal, files }: { signal: AbortSignal | undefined; files: Reading['files'] }
+  { signal, secrets }: { signal: AbortSignal | undefined; secrets: readonly Uint8Array[] }
 ): Promise<Kept | undefined> {
   try {
     const now = await currentRef(refs, name, signal)
@@ -51,7 +51,13 @@ export async function keptBelow(
       kept.add(`${cid}`)
       if (kept.size > ENTRIES_MAX) return undefined
     }
-    return { sequence, has: (cid) => kept.has(`${cid}`), encrypted: await files(root, signal) }
+    for (const record of recordsKept(now).slice(0, 1)) {
+      const { dagBlocks } = await import('../download/walks.ts')
+      const blocks = dagBlocks(record, (cid) => fetchBlock(cid, { signal }), { unread: true })
+      for await (const { cid } of blocks) kept.add(`${cid}`)
+    }
+    const encrypted = await createReading(fetchBlock, secrets).files(root, signal)
+    return { sequence, has: (cid) => kept.has(`${cid}`), encrypted }
   } catch (error) {
     if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
     throw error
@@ -68,8 +74,8 @@ const EXPECTED: readonly CairnError['code'][] = [
 ]
 
 /**
- * Filters out the blocks that the ref already retains. If none is left, yields the root, to learn its replica
- * count.
+ * Filters out the blocks that the ref already retains. If none is left, yields the last one, to learn its
+ * replica count.
  */
 export async function* withoutKept(blocks: UploadBlocks, kept: Kept): UploadBlocks {
   try {
@@ -78,7 +84,7 @@ export async function* withoutKept(blocks: UploadBlocks, kept: Kept): UploadBloc
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       last = next.value
-      if (last.beside !== true && kept.has(last.cid)) continue
+      if (kept.has(last.cid)) continue
       isNew = true
       yield last
     }

@@ -4,9 +4,9 @@ import type { CID } from 'multiformats/cid'
 
 /**
  * A block of an upload. `beside`: auxiliary data, such as the digest record. `fileBytes`: its share of file
- * content, if not the whole leaf.
+ * content, if not the whole leaf. `isInterior`: a raw block that is an encrypted interior node.
  */
-export type UploadBlock = Block & { beside?: true; fileBytes?: number }
+export type UploadBlock = Block & { beside?: true; fileBytes?: number; isInterior?: boolean }
 
 /** The root of an upload. `digests`: the digest record. `loose`: some blocks belong to neither. */
 export type UploadRoot = Root & { digests?: CID; loose?: boolean; encrypted?: EncryptedTreeInfo }

@@ -1,10 +1,11 @@
 /** Importers for files, trees and CARs. Each yields blocks to upload and returns the root to retain. */
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import { createReading, type Reading } from '../encryption/decrypting-reader.ts'
 import type { Unread } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, withoutKept } from '../names/retained-blocks.ts'
+import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expect } from './expect.ts'
 import { type DigestedOptions, digestedBlocks } from './file-digests.ts'
@@ -26,6 +27,8 @@ export interface PutOptions extends UploadOptions {
   expect?: Expect
   /** Content that the target ref already retains. It is neither sent nor claimed again. */
   kept?: Kept
+  /** For a directory: receives its interior blocks, so that the next `client.kept` need not fetch them. */
+  cache?: TreeCache
   /** Called for each file after its last block. */
   onFile?: DigestedOptions['onFile']
   /** Encrypt on the client with its first key, so that no node can read the data. */
@@ -52,12 +55,13 @@ export function putFile(
 export function putTree(
   means: PutDependencies,
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
-  { hash, digests, expect, total, kept, onFile, encrypt, ...options }: PutOptions & { total?: number }
+  { hash, digests, expect, total, kept, cache, onFile, encrypt, ...options }: PutOptions & { total?: number }
 ): Put {
   const secretOf = secretForPut(means, encrypt, options)
   const { signal } = options
-  const unread = kept?.encrypted && { files: kept.encrypted, reading: means.reading, signal }
-  const blocks = blocksOf(treeOf(entries), {
+  const reading = createReading(withCache(means.fetchBlock, cache), means.encryption.secrets)
+  const unread = kept?.encrypted && { files: kept.encrypted, reading, signal }
+  const imported = blocksOf(treeOf(entries), {
     hash,
     digests,
     expect,
@@ -66,6 +70,7 @@ export function putTree(
     secretOf,
     unread
   })
+  const blocks = cache === undefined ? imported : fillingCache(imported, cache)
   return startPut(means, { blocks: kept === undefined ? blocks : withoutKept(blocks, kept), total }, options)
 }
 
