@@ -15,9 +15,11 @@ import {
   PutObjectCommand
 } from '@aws-sdk/client-s3'
 import type { S3Key } from '@cairn/client'
+import { hasOnlyGroupClaims } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
+import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, type Node, type World, withNodes } from './support/nodes.ts'
 import { contentOf, type Release, startRelease } from './support/released.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
@@ -148,6 +150,12 @@ released(
     assert.ok(key && privateKey)
     mustBeListed(release, key)
     assert.is(contents.size, 8)
+    await eventually('the backup state has joined its claim group', HEAL_MS, async () => {
+      const refs = await clientOf([nodes[0]]).refs.list({ all: true, pins: true })
+      return refs.find(
+        ({ metadata }) => metadata.title?.startsWith('photos@') && hasOnlyGroupClaims(metadata)
+      )
+    })
     await exercise(world, release, privateKey, [...BUCKETS, 'versions'])
 
     const s3 = await s3ClientOf(nodes[1] as Node, key)

@@ -31,6 +31,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/gatekeeper.ts',
     'node/home/genesis.ts',
     'node/names/pins.ts',
+    'node/names/state-pins.ts',
     'node/routes/buckets.ts'
   ],
   'the age of a file that can be built again': ['node/names/reference-indexes.ts'],

@@ -173,6 +173,12 @@ export {
   writtenByNodesOnly
 } from './refs/rules/bucket-guard.ts'
 export {
+  BACKUP_STATE_LABEL,
+  claimGroupName,
+  claimGroupOf,
+  groupEntryStatus
+} from './refs/rules/claim-groups.ts'
+export {
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   digestRoots,
@@ -209,7 +215,10 @@ export {
   adoptedUploads,
   changeByPut,
   claimsAnew,
+  claimsInGroup,
   claimsWith,
+  groupOfPin,
+  hasOnlyGroupClaims,
   hasPastClaims,
   PIN_CLAIM_KEYS,
   type PinNow,
@@ -233,6 +242,7 @@ export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention
 export {
   DIRECTORY_NAME,
   INVITE_NAME_PREFIX,
+  isClaimGroupName,
   isTrashName,
   KEYS_BUCKET,
   TRASH_NAME_PREFIX

@@ -6,6 +6,7 @@ import {
   CairnError,
   checkMetadata,
   checkRefName,
+  isClaimGroupName,
   leaseHereMs,
   members,
   type PeerId,
@@ -255,7 +256,7 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
       return await refs.draft(wantOf(owner, checkRefName(name), request))
     },
     propose: refs.propose,
-    list: refs.list,
+    list: async (owner) => (await refs.list(owner)).filter(({ name }) => !isClaimGroupName(name)),
     carried: () => shell.core.refs.table.stored.size
   }
 }

@@ -15,7 +15,7 @@ import { backUp, flagsOf, RETAINED_DEFAULT } from './backup-run.ts'
 import { publish, schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
 
-/** The most states per retention rule. Each is one row in `cairn ls` and a claim on every block. */
+/** The most states per retention rule. Each is one row in `cairn ls`. */
 const RETAINED_MAX = 1_000
 const EVERY_MIN_MS = 1_000
 /** The interval between checks for a due backup, ms. A machine that slept catches up within this time. */

@@ -4,7 +4,15 @@
  */
 import { stat } from '@cairn/blocks'
 import { type Client, type Damage, type Ref, rootsKept } from '@cairn/client'
-import { CairnError, DIRECTORY_NAME, fromRefName, isTrashName, isUnreadable, KEYS_BUCKET } from '@cairn/core'
+import {
+  CairnError,
+  DIRECTORY_NAME,
+  fromRefName,
+  isClaimGroupName,
+  isTrashName,
+  isUnreadable,
+  KEYS_BUCKET
+} from '@cairn/core'
 import type { Command } from 'commander'
 import { damageText, dataLost, hasLosses, lostTopText } from '../output/damage.ts'
 import { plural, quoted, safe } from '../output/format.ts'
@@ -114,8 +122,10 @@ const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: Readonly
   electorate.filter(({ peer }) => !online.has(peer))
 
 const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
-const titleOf = ({ name, label }: Row): string =>
-  label ?? LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
+function titleOf({ name, label }: Row): string {
+  if (isClaimGroupName(name)) return '(the states of a backup)'
+  return label ?? LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
+}
 const labelOf = (row: Row): string => safe(titleOf(row))
 
 function rowOf({ rows, online }: Recovery, ref: Ref): Row {

@@ -1,17 +1,15 @@
 /** Backup states: pins titled `NAME@2026-01-31T120000`. Times are UTC, so titles sort chronologically. */
 import type { Client, Pin } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { BACKUP_STATE_LABEL, CairnError } from '@cairn/core'
 import { isInFuture } from '../local/retention.ts'
 import { operand } from '../output/format.ts'
 import { parseNameAtTime } from './time-suffix.ts'
-
-const TITLE = /^(.+)@(\d{4}-\d\d-\d\d)T(\d\d)(\d\d)(\d\d)$/s
 
 export type BackupState = Pin & { name: string; atMs: number; hiddenAs?: string }
 
 /** Undefined for a title that is not a backup state's. */
 export function parseTitle(title: string | undefined): { name: string; atMs: number } | undefined {
-  const [, name, day, hour, minute, second] = TITLE.exec(title ?? '') ?? []
+  const [, name, day, hour, minute, second] = BACKUP_STATE_LABEL.exec(title ?? '') ?? []
   const atMs = Date.parse(`${day}T${hour}:${minute}:${second}Z`)
   return name === undefined || Number.isNaN(atMs) ? undefined : { name, atMs }
 }

@@ -1,3 +1,4 @@
+import { text } from 'node:stream/consumers'
 import { cidOf, type Digested, encodeDigested, RECORD_HEADER, readFile } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,8 +24,7 @@ test('a record of any length reads as one file, and has no other blocks', async 
       unread.delete(`${one}`)
       return blocks.get(`${one}`) as Uint8Array
     })
-    const text = Buffer.concat(await Array.fromAsync(pieces)).toString()
-    assert.ok(text === RECORD_HEADER + files.map(encodeDigested).join(''))
+    assert.ok((await text(pieces)) === RECORD_HEADER + files.map(encodeDigested).join(''))
     assert.is(unread.size, 0)
   }
 })

@@ -6,8 +6,9 @@
 import type { PeerId } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { claimantOf, isRefClaim, type Register } from '../claims/claim.ts'
+import { claimGroupOf } from '../refs/rules/claim-groups.ts'
 import { adoptedUploads } from '../refs/rules/pin-claims.ts'
-import type { RefRecord } from '../refs/rules/record.ts'
+import { type RefRecord, refId } from '../refs/rules/record.ts'
 import { claimSequence } from '../refs/rules/retention.ts'
 
 /** The tree in which a name reaches a block: its current root, an earlier root, or the root of a fork. */
@@ -46,8 +47,12 @@ export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto
   const { uploads, past, holds } = adoptedUploads(record, owner)
   const own = claimantOf({ kind: 'ref', owner, id: record.id }, sha256)
   const ofUploads = (ids: string[]) => ids.map((id) => claimantOf({ kind: 'upload', owner, id }, sha256))
+  // The claims of a claim group protect its members, but belong to the group's own name.
+  const ofGroups = uploads
+    .flatMap((id) => claimGroupOf(id) ?? [])
+    .map((name) => claimantOf({ kind: 'ref', owner, id: refId({ owner, name }, sha256) }, sha256))
   return {
-    protecting: [...(holds ? [own] : []), ...ofUploads(uploads)],
+    protecting: [...(holds ? [own] : []), ...ofUploads(uploads), ...ofGroups],
     all: [own, ...ofUploads([...uploads, ...past])],
     sequence: tombstoneSequence(record)
   }

@@ -19,6 +19,7 @@ const BASELINE = {
 const FEATURES = {
   ...BASELINE,
   'voter-marks': 'v',
+  'claim-groups': 'b',
   'fingerprint-sums': 'f',
   'lost-objects': 'l'
 } as const

@@ -16,7 +16,7 @@ import {
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import { CairnError, createLru, fromRefName, toRefName } from '@cairn/core'
+import { CairnError, createLru, fromRefName, isClaimGroupName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -213,8 +213,8 @@ async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> 
   })
 }
 
-/** Pins have the same owner, but are not buckets. */
+/** Pins and claim groups have the same owner, but are not buckets. */
 function bucketOf(ref: RefRecordView): Bucket | undefined {
-  if (ref.root === undefined || pinOf(ref) !== undefined) return undefined
+  if (ref.root === undefined || pinOf(ref) !== undefined || isClaimGroupName(ref.name)) return undefined
   return { name: fromRefName(ref.name), createdMs: timesOf(ref.metadata).createdMs }
 }

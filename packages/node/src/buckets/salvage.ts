@@ -32,6 +32,7 @@ import {
   DAMAGED_MARK,
   DEDUP_KEY,
   fromRefName,
+  groupOfPin,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
@@ -46,7 +47,7 @@ import { claimedNodes } from '../blocks/claimed-nodes.ts'
 import { createFiles, type FilesDeps } from '../files/files.ts'
 import { createLossScan, type LossScan } from '../names/loss-scan.ts'
 import { pinOf } from '../names/pin-record.ts'
-import { setPinRef } from '../names/pins.ts'
+import { setPinRef } from '../names/pin-updates.ts'
 import { rootsOfView } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
@@ -74,8 +75,10 @@ export async function salvage(
 ): Promise<Damage> {
   const { owner = shell.claimer.id } = options
   const job: Job = { ...options, shell, refs, scan: createLossScan(shell, options), rebuilt: 0, isNew: false }
+  let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Losses> => {
     if (ref?.root === undefined) return noLosses()
+    group = owner === shell.claimer.id && pinOf(ref) ? groupOfPin(ref) : undefined
     await job.scan.add(rootsOfView(ref))
     return await salvageRef(job, { ...ref, root: ref.root })
   }
@@ -89,6 +92,11 @@ export async function salvage(
     const message = `the losses of ${fromRefName(name)} were not recorded: other updates kept intervening`
     throw new CairnError('BUSY', message, { hint: 'pause its writers, and repeat the command', cause })
   })
+  // The claims of a backup state are its group's, which no listing shows, so the group is marked with it.
+  if (group !== undefined) {
+    const isMarked = (await shell.refs.get({ owner, name: group }))?.metadata[DAMAGED_MARK] !== undefined
+    if (isMarked !== job.scan.count() > 0) await salvage(shell, refs, group, options)
+  }
   // The scan does not count the files below a node that was lost and has been rebuilt.
   const blocks = Math.max(0, job.scan.count() - job.rebuilt) || losses.objectCount
   return { ...losses, blocks, isNew: job.isNew && blocks > 0 }

@@ -7,6 +7,7 @@ import { HIDDEN_PREFIX } from '@cairn/blocks'
 import {
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
+  isClaimGroupName,
   isTrashName,
   list,
   PIN_MARK,
@@ -74,6 +75,7 @@ function localNames({ core, claimer }: DamagedNamesDeps): string[] {
   for (const { entry } of core.refs.table.stored.values()) {
     const record = entry.best?.record
     if (record?.root === undefined || record.owner !== claimer.id || isTrashName(record.name)) continue
+    if (isClaimGroupName(record.name)) continue // its damaged states are reported
     if (isReported(record.metadata.find(({ key }) => key === DAMAGED_MARK)?.value)) names.push(record.name)
   }
   return names.slice(0, PROBLEMS_MAX)

@@ -5,7 +5,15 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
-import { CairnError, counted, type Departure, handOverVotes, mayLeave, members } from '@cairn/core'
+import {
+  CairnError,
+  counted,
+  type Departure,
+  handOverVotes,
+  isClaimGroupName,
+  mayLeave,
+  members
+} from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -156,7 +164,7 @@ function copiesText(copies: number): string {
 /** Names and pins whose replication factor exceeds `copies`. */
 async function namesAbove(shell: DecommissionDeps, copies: number): Promise<string> {
   const refs = await shell.refs.list()
-  const short = refs.filter(({ root, replicas }) => root !== undefined && replicas > copies)
+  const short = refs.filter(({ name, replicas }) => !isClaimGroupName(name) && replicas > copies)
   if (short.length === 0) return ''
   const named = short.slice(0, NAMES_SHOWN_MAX).map(({ name, metadata }) => metadata.title ?? name)
   const more = short.length > named.length ? ` and ${short.length - named.length} more` : ''

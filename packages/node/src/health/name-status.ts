@@ -13,6 +13,7 @@ import {
   DATA_LIMITS,
   DIRECTORY_NAME,
   fromRefName,
+  isClaimGroupName,
   isConfirmedProblem,
   isStoredBy,
   isTrashName,
@@ -135,6 +136,7 @@ export function titleOf(name: string): string {
   if (name === KEYS_BUCKET) return 'the S3 keys'
   if (name === DIRECTORY_NAME) return 'the directory of names'
   if (isTrashName(name)) return 'a trash entry'
+  if (isClaimGroupName(name)) return 'the states of a backup'
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 

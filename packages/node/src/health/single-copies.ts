@@ -1,5 +1,5 @@
 /** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
-import { isTrashName } from '@cairn/core'
+import { isClaimGroupName, isTrashName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
@@ -20,7 +20,9 @@ export function lossCheckOf(
       const [refs, pinned] = await Promise.all([shell.refs.list(owner), pins.list()])
       return [
         ...refs.flatMap(({ name, root }) =>
-          root === undefined || isTrashName(name) ? [] : [{ title: titleOf(name), root }]
+          root === undefined || isTrashName(name) || isClaimGroupName(name)
+            ? []
+            : [{ title: titleOf(name), root }]
         ),
         ...pinned.map(({ name, root }) => ({ title: name ?? `${root}`, root }))
       ]

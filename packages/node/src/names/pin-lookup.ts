@@ -3,7 +3,7 @@
  * until it is removed. The first pin is named by the CID, the others by the CID and their label's hash. The
  * first records whether there are others, so one lookup is usually enough.
  */
-import { CairnError, toHex, toUtf8 } from '@cairn/core'
+import { CairnError, groupOfPin, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -16,6 +16,8 @@ const NO_BYTES = new Uint8Array()
 export interface LocatedPin {
   name: string
   pin: Pin
+  /** The claim group on which it relies. */
+  group: string | undefined
 }
 
 /** The ref of an existing or future pin. */
@@ -51,8 +53,7 @@ export function pinLocations({
     return `${root.toV1()}~${toHex(hash)}`
   }
   const all = async (root: CID): Promise<LocatedPin[]> => {
-    const pins = (await refs.list(owner)).map((ref) => ({ name: ref.name, pin: pinOf(ref) }))
-    return pins.flatMap(({ name, pin }) => (pin?.root.toV1().equals(root.toV1()) ? [{ name, pin }] : []))
+    return (await refs.list(owner)).flatMap(located).filter(({ pin }) => pin.root.toV1().equals(root.toV1()))
   }
   return {
     async at(root, label) {
@@ -69,11 +70,15 @@ export function pinLocations({
     async of(root) {
       const first = await get(`${root.toV1()}`)
       if (first?.metadata[MORE] === '1') return await all(root)
-      const pin = first && pinOf(first)
-      return first === undefined || pin === undefined ? [] : [{ name: first.name, pin }]
+      return first === undefined ? [] : located(first)
     },
     all
   }
+}
+
+function located(ref: RefRecordView): LocatedPin[] {
+  const pin = pinOf(ref)
+  return pin === undefined ? [] : [{ name: ref.name, pin, group: groupOfPin(ref) }]
 }
 
 /** The default pin when no label is given: the unlabelled one, or else the only one. */

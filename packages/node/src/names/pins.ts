@@ -11,33 +11,36 @@ import {
   claimsAnew,
   claimsWith,
   DAMAGED_MARK,
-  hasPastClaims,
+  groupOfPin,
   isReplacedVersion,
-  omitUndefined,
   refId,
   sameClaims
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
-import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { cidSet } from '../base/cid-set.ts'
-import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import type { Shell } from '../shell/shell.ts'
+import { createClaimGroups } from './claim-groups.ts'
 import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
-import { DIGESTS_MAX, digestsOf, MORE, metadataOf, pinOf, short } from './pin-record.ts'
+import { digestsOf, pinOf, short } from './pin-record.ts'
+import {
+  background,
+  change,
+  leaveGroup,
+  type Next,
+  type PinsDeps,
+  type PinsState,
+  requestOf,
+  setPinRef
+} from './pin-updates.ts'
+import { createStateSweeper, joinGroup } from './state-pins.ts'
 import { blocksBelow } from './trees.ts'
 
-type PinsDeps = Pick<
-  Shell,
-  'network' | 'crypto' | 'claimer' | 'core' | 'store' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
->
-
-/** Attempts at a compare-and-swap. */
-const TRIES_MAX = 5
 /** Interval between scans for finished uploads, ms. */
 const SCAN_MS = 20_000
+/** Backup states are swept less often, because that lists all pins. */
+const SCANS_PER_SWEEP = 30
 
 export interface Pins {
   /** All pins that the online nodes know. */
@@ -53,29 +56,19 @@ export interface Pins {
    * @throws NOT_FOUND, BAD_REQUEST if that is ambiguous
    */
   remove(root: CID, which?: PinSelector, onProgress?: OnWork): Promise<void>
-  /** Starts the periodic task that ends the claims of finished uploads. */
+  /** Starts the periodic tasks that end the claims of finished uploads, and convert backup states. */
   start(): void
   stop(): void
 }
 
-/** State shared by the functions below. */
-interface State {
-  shell: PinsDeps
-  locations: ReturnType<typeof pinLocations>
-  /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
-  serial: ReturnType<typeof serialQueueByKey>
-}
-
-/** A pin's next state, with the metadata that identifies its claims. */
-interface Next {
-  pin: Pin
-  digests: string | undefined
-  claims: Record<string, string>
-}
-
 export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
-  const state: State = { shell, locations: pinLocations(shell), serial: serialQueueByKey() }
-  const ofSiblings = (): State[] =>
+  const state: PinsState = {
+    shell,
+    locations: pinLocations(shell),
+    groups: createClaimGroups(shell),
+    serial: serialQueueByKey()
+  }
+  const ofSiblings = (): PinsState[] =>
     siblings().map((claimer) => {
       const signing = { ...shell, claimer }
       return { ...state, shell: signing, locations: pinLocations(signing) }
@@ -97,15 +90,15 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
-      timer = setInterval(() => background(shell, endUploads(shell)), everyMs)
+      const sweepStates = createStateSweeper(state, SCANS_PER_SWEEP * everyMs)
+      timer = setInterval(() => {
+        background(shell, endUploads(shell))
+        background(shell, sweepStates())
+      }, everyMs)
       timer.unref()
     },
     stop: () => clearInterval(timer)
   }
-}
-
-function background(shell: PinsDeps, work: Promise<unknown>): void {
-  void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
 /** Ends the claims of finished and abandoned uploads. */
@@ -116,72 +109,6 @@ async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void
     log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
   }
   await uploads.sweep()
-}
-
-/** Applies `next` to a pin's current state by compare-and-swap, and retries after a conflict. */
-async function change(
-  { shell, locations }: State,
-  { root, name: label }: Pick<Pin, 'root' | 'name'>,
-  next: (now: RefRecordView | undefined) => Promise<Next | Pin>
-): Promise<Pin> {
-  for (let tries = 1; ; tries++) {
-    const { name, now, first } = await locations.at(root, label)
-    const made = await next(now)
-    if ('root' in made) return made
-    try {
-      if (first !== undefined) await markSiblings(shell, first)
-      await set(shell, name, { next: made, now })
-      if (hasPastClaims(made.claims)) {
-        background(shell, shell.refs.tidyPast({ owner: shell.claimer.id, name }))
-      }
-      return made.pin
-    } catch (error) {
-      if (!CairnError.is(error, 'REF_STALE') || tries >= TRIES_MAX) throw error
-    }
-  }
-}
-
-/** Marks the first pin as having siblings, before one is created. */
-async function markSiblings(shell: PinsDeps, first: RefRecordView): Promise<void> {
-  const { name, root, replicas, lifetimeMs, sequence } = first
-  const metadata = { ...first.metadata, [MORE]: '1' }
-  const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
-  await setPinRef(shell, name, { ...options, metadata, ifSequence: sequence })
-}
-
-async function set(
-  shell: PinsDeps,
-  name: string,
-  { next, now }: { next: Next; now: RefRecordView | undefined }
-): Promise<void> {
-  await setPinRef(shell, name, { ...requestOf(next, now), anew: true })
-}
-
-function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
-  const { root, replicas, lifetimeMs } = pin
-  const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
-  const damage = omitUndefined({ [DAMAGED_MARK]: now?.root && now.metadata[DAMAGED_MARK] })
-  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage }
-  return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
-}
-
-/** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
-export async function setPinRef(
-  shell: Pick<PinsDeps, 'refs' | 'claimer'>,
-  name: string,
-  { ifSequence, ...options }: RefRequest,
-  onProgress?: OnWork
-): Promise<void> {
-  const { refs, claimer } = shell
-  const details = { ...options, settle: true }
-  try {
-    await refs.set(name, ifSequence === undefined ? details : { ...details, ifSequence }, claimer, {
-      onProgress
-    })
-  } catch (error) {
-    if (!CairnError.is(error, 'TOO_FEW_REPLICAS') && !CairnError.is(error, 'REF_CONFLICT')) throw error
-    await refs.set(name, { ...details, recover: true }, claimer, { onProgress })
-  }
 }
 
 /** Whether this node knows no pin of the root, which is the usual case. */
@@ -202,7 +129,7 @@ async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolea
 }
 
 /** Pins the content of an upload. */
-async function add(state: State, pin: Pin): Promise<Pin> {
+async function add(state: PinsState, pin: Pin): Promise<Pin> {
   const { shell } = state
   const { uploads } = shell
   let adopted: Promise<string | undefined> | undefined
@@ -212,7 +139,7 @@ async function add(state: State, pin: Pin): Promise<Pin> {
     const next = { pin, digests: digestsOf(pin, undefined), claims: claimsWith(undefined, begun) }
     if (await addFirst(shell, next)) return pin
   }
-  const done = await change(state, pin, async (now) => {
+  const done = await change<Pin>(state, pin, async (now) => {
     const before = now && pinOf(now)
     const digests = digestsOf(pin, before && now)
     const replicas = Math.max(pin.replicas, before?.replicas ?? 1)
@@ -237,35 +164,39 @@ async function add(state: State, pin: Pin): Promise<Pin> {
 }
 
 /** The label of the default pin when none is given. Automatic temporary pins are never the default. */
-async function labelOf({ locations }: State, root: CID): Promise<string | undefined> {
+async function labelOf({ locations }: PinsState, root: CID): Promise<string | undefined> {
   const pins = (await locations.of(root)).filter(({ pin }) => !isReplacedVersion(pin))
   return defaultPinOf(pins)?.pin.name
 }
 
 /** Pins content that is already stored, or changes its pin. */
 async function pinStored(
-  state: State,
+  state: PinsState,
   root: CID,
   { request, onProgress }: { request: PinRequest; onProgress: OnWork | undefined }
 ): Promise<Pin> {
   const name = request.name ?? (await labelOf(state, root))
-  return await change(state, { root, name }, async (now) => {
+  const joined = name === undefined ? undefined : await joinGroup(state, root, { ...request, name })
+  if (joined !== undefined) return joined
+  return await change<Pin>(state, { root, name }, async (now) => {
     const known = now && pinOf(now)
     const before = known ?? { ...(await newPin(state.shell, root, onProgress)), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
     const lasts = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
-    const claims = lasts ? sameClaims(now) : claimsAnew(now)
+    // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
+    const isDamagedMember = groupOfPin(now) !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
+    const claims = lasts && !isDamagedMember ? sameClaims(now) : claimsAnew(now)
     return { pin, digests: known && now?.metadata.digests, claims }
   })
 }
 
 /** The first of these owners that has the pin with this label or, without one, a default pin. */
 async function stateWithPin(
-  states: readonly State[],
+  states: readonly PinsState[],
   root: CID,
   label: string | undefined
-): Promise<State | undefined> {
+): Promise<PinsState | undefined> {
   for (const state of states) {
     const name = short(label ?? (await labelOf(state, root)))
     if ((await state.locations.of(root)).some(({ pin }) => pin.name === name)) return state
@@ -275,7 +206,7 @@ async function stateWithPin(
 
 /** @param states this node's, then its siblings'. A pin that several of them have is removed from all. */
 async function remove(
-  states: readonly [State, ...State[]],
+  states: readonly [PinsState, ...PinsState[]],
   root: CID,
   { which, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
 ): Promise<void> {
@@ -289,6 +220,7 @@ async function remove(
   const resolved = known.length > 0 ? known : await find('all')
   if (resolved.length === 0) throw noPin(root, states[0].shell.claimer.shared)
   for (const { name, shell } of resolved) await setPinRef(shell, name, { root: undefined }, onProgress)
+  for (const group of new Set(resolved.map(({ group }) => group))) await leaveGroup(states[0], group)
 }
 
 /** @throws CairnError BAD_REQUEST if there are several labels and none is given */

@@ -155,6 +155,7 @@ function isAll({ roots, except }: Holding, added: Added): boolean {
   const { before } = added
   const known = new Set([...except, ...treesOf(added)].map(toHex))
   return (
+    added.isPartial !== true &&
     (before === undefined || except.some((one) => toHex(one) === toHex(before.bytes))) &&
     roots.every((one) => known.has(toHex(one)))
   )

@@ -8,6 +8,7 @@ import {
   equalBytes,
   fromRefName,
   type InlineBlock,
+  isClaimGroupName,
   isInline,
   newRefWriter,
   onRefWriter,
@@ -40,7 +41,7 @@ interface Change {
 
 export async function setRef(state: State, name: string, { request, by, means }: Change): Promise<RefUpdate> {
   const shell = state.shell()
-  if (name === DIRECTORY_NAME && request.root !== 'same') {
+  if (isReserved(name, request, means)) {
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
   const want = wantOf(by.id, checkRefName(name), request)
@@ -49,6 +50,17 @@ export async function setRef(state: State, name: string, { request, by, means }:
   if (result.type !== 'too-few') throw refFailure(name, result, rootText)
   const silent = result.silent.map((peer) => shell.nameOf(peer as PeerId))
   throw refFailure(name, { ...result, silent }, rootText, votersOnline(shell, want))
+}
+
+/** Users may recover the network's own refs, but may not change what they retain. */
+function isReserved(
+  name: string,
+  request: RefRequest,
+  { claimGroup, restricted }: RefUpdateOptions
+): boolean {
+  const { root, replicas, lifetimeMs } = request
+  if (!isClaimGroupName(name) || claimGroup === true) return name === DIRECTORY_NAME && root !== 'same'
+  return root !== 'same' || replicas !== undefined || lifetimeMs !== undefined || restricted === true
 }
 
 export async function proposeRef(

@@ -3,7 +3,7 @@
  * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
  */
 import { linksOf, trashEntryOf } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, isClaimGroupName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -25,7 +25,7 @@ export async function usageOf(
   shell: UsageDeps,
   { onProgress, signal }: WorkOptions = {}
 ): Promise<UsageReport> {
-  const refs = (await shell.refs.list()).filter((ref) => !isEscrow(ref))
+  const refs = (await shell.refs.list()).filter((ref) => !isEscrow(ref) && !isClaimGroupName(ref.name))
   const names = refs.map((ref) => newUsage(ref))
   const blocks = cidSet()
   /** Indexed by block number. */

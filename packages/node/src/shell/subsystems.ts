@@ -100,6 +100,8 @@ export interface Added extends WriteMode {
   readonly trees?: readonly CID[]
   /** Blocks that are not stored yet include their bytes. */
   readonly blocks: readonly Pending[]
+  /** The root also adds blocks that are stored already and are not listed. */
+  readonly isPartial?: boolean
   /** The acknowledgements required before the vote. A majority by default. */
   readonly ack?: Ack | undefined
   /** Called with the outcome once the blocks are stored. */
@@ -112,6 +114,8 @@ export interface RefUpdateOptions {
   added?: Added | undefined
   /** The update obeys the bucket's own rules, so it may move or remove a bucket with versions or locks. */
   bucket?: boolean
+  /** The update maintains a claim group, whose root nobody else may change. */
+  claimGroup?: boolean
   /** The update comes from a restricted token. */
   restricted?: boolean | undefined
   /** Reports the progress of removing a name. */

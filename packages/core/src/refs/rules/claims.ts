@@ -6,6 +6,7 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
+import { claimGroupOf } from './claim-groups.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { standsAlone } from './promotion.ts'
 import type { RefRecord } from './record.ts'
@@ -194,9 +195,13 @@ export function toLetGo(
   return holds ? [...adopted, { ...endOf(record), roots, except }] : adopted
 }
 
-/** Claims that a pin took over from uploads, and has since replaced by claims of its own. */
+/** Claims that a pin has replaced: those of earlier uploads and, if it has joined a claim group, its own. */
 export function toReplace(by: NameClaimer, record: RefRecord): TreeClaims[] {
-  return endsOfUploads(adoptedUploads(record, by.id).past, record, keptTrees(record, by))
+  const { uploads, past, holds } = adoptedUploads(record, by.id)
+  const roots = keptTrees(record, by)
+  const isInGroup = uploads.some((id) => claimGroupOf(id) !== undefined)
+  const own = holds && isInGroup ? [{ ...endOf(record), roots, except: [] }] : []
+  return [...endsOfUploads(past, record, roots), ...own]
 }
 
 function endOf(record: RefRecord) {
@@ -209,7 +214,8 @@ function endsOfUploads(
   { replicas }: RefRecord,
   roots: readonly Uint8Array[]
 ): TreeClaims[] {
-  return ids.map((id) => {
+  const uploads = ids.filter((id) => claimGroupOf(id) === undefined) // a group ends its own claims
+  return uploads.map((id) => {
     return {
       kind: 'upload',
       id,

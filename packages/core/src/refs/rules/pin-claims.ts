@@ -1,8 +1,9 @@
 /**
  * Adoption of an upload's claims by its pin, so that a put claims each block only once. The pin's metadata
- * lists the uploads whose claims protect it, and those whose claims are to end.
+ * lists the uploads (or the claim group) whose claims protect it, and those whose claims are to end.
  */
 import type { PeerId } from '../../base/block.ts'
+import { claimGroupId, claimGroupOf } from './claim-groups.ts'
 import type { RefRecord } from './record.ts'
 
 /** The sequences of an upload's claims. */
@@ -95,4 +96,27 @@ export function claimsAnew(now: PinNow): Record<string, string> {
 /** Whether the pin has claims that were replaced and are still to end. */
 export function hasPastClaims(claims: Readonly<Record<string, string>>): boolean {
   return (claims[ADOPTED] ?? '') !== ''
+}
+
+/** The name of the claim group on which a pin relies. Undefined if there is none, or the pin was removed. */
+export function groupOfPin(now: PinNow): string | undefined {
+  if (now?.root === undefined) return undefined
+  return idsIn(now.metadata[ADOPTS]).flatMap((id) => claimGroupOf(id) ?? [])[0]
+}
+
+/** Metadata that makes a pin rely on a claim group, and marks all its other claims to end. */
+export function claimsInGroup(now: PinNow, group: string): Record<string, string> {
+  const { [ADOPTS]: uploads = '', [ADOPTED]: past, [HOLDS]: holds } = now?.metadata ?? {}
+  const replaced = [...idsIn(uploads), ...idsIn(past)].filter((id) => claimGroupOf(id) === undefined)
+  return {
+    [ADOPTS]: claimGroupId(group),
+    ...(replaced.length === 0 ? {} : { [ADOPTED]: replaced.slice(0, UPLOADS_MAX).join(' ') }),
+    ...(holds === '1' || (now !== undefined && uploads === '') ? { [HOLDS]: '1' } : {})
+  }
+}
+
+/** Whether a group's claims are the only ones that a pin has. */
+export function hasOnlyGroupClaims(metadata: Readonly<Record<string, string>>): boolean {
+  const [id = '', ...others] = idsIn(metadata[ADOPTS])
+  return claimGroupOf(id) !== undefined && others.length === 0 && !(ADOPTED in metadata || HOLDS in metadata)
 }

@@ -13,3 +13,10 @@ export const TRASH_NAME_PREFIX = '.cairn-trash-'
 export function isTrashName(name: string): boolean {
   return name.startsWith(TRASH_NAME_PREFIX)
 }
+
+/** The prefix of the refs that claim blocks for the states of a backup. The API does not list them. */
+export const CLAIM_GROUP_NAME_PREFIX = '.cairn-claims-'
+
+export function isClaimGroupName(name: string): boolean {
+  return name.startsWith(CLAIM_GROUP_NAME_PREFIX)
+}

@@ -1,7 +1,13 @@
+import { hash } from 'node:crypto'
 import {
+  claimantOf,
+  claimantsOfName,
+  claimGroupName,
+  claimsInGroup,
   type PeerId,
   type RefBody,
   type RefRecord,
+  refId,
   type TreeClaims,
   toGiveUp,
   toHex,
@@ -88,6 +94,27 @@ claims('a pin keeps the claims of its uploads until it is removed or replaces th
   assert.ok(toHold(another, pin, undefined, []), 'another key than the owner’s may not hand claims over')
   const anew = after(pin, 1, metadata({ past: FIRST, holds: '1' }))
   assert.is(hex(toHold(by, anew, pin, [])?.except ?? [root(9)]), '', 'what the upload claimed ends')
+})
+
+claims('a pin that joins a claim group ends all its other claims, and never those of the group', () => {
+  const sha256 = (bytes: Uint8Array) => hash('sha256', bytes, 'buffer')
+  const group = claimGroupName('photos', 3, sha256)
+  const joined = (before: Record<string, string> | undefined) => {
+    const now = before && { root: root(1), metadata: before, replicas: 3, lifetimeMs: 0 }
+    return after(first, 1, metadata(claimsInGroup(now, group)))
+  }
+  assert.equal(options(toReplace(by, joined({ uploads: FIRST }))), ['upload 01 but '])
+  assert.equal(options(toReplace(by, joined({ holds: '1' }))), ['ref 01 but '])
+  const member = joined(undefined)
+  assert.is(toHold(by, member, undefined, []), undefined)
+  assert.equal(toReplace(by, member), [])
+  assert.equal(toLetGo(by, after(member, undefined, { metadata: member.metadata }), false), [])
+  const { protecting } = claimantsOfName(member, OWNER, sha256)
+  const id = refId({ owner: OWNER, name: group }, sha256)
+  assert.ok(protecting.includes(claimantOf({ kind: 'ref', owner: OWNER, id }, sha256)), 'as fsck sees it')
+  const left = after(member, 1, metadata({ past: member.metadata[0]?.value ?? '', holds: '1' }))
+  assert.equal(toHold(by, left, member, [])?.except, [], 'a former member claims every block')
+  assert.equal(toReplace(by, left), [])
 })
 
 claims.run()

@@ -1,0 +1,190 @@
+/** Updates of claim groups (`refs/rules/claim-groups.ts` in the core). Each is one compare-and-swap. */
+import { retryConflicts } from '@cairn/blocks'
+import {
+  CairnError,
+  DAMAGED_MARK,
+  groupEntryStatus,
+  groupOfPin,
+  omitUndefined,
+  RESOLVED_FORKS,
+  resolvingForks
+} from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { RefRecordView, RefView } from '../api/refs.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
+import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
+import type { Shell } from '../shell/shell.ts'
+import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-group-index.ts'
+import { type TreeSize, treeSize } from './tree-diff.ts'
+import { rootsOfView } from './trees.ts'
+
+export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'claimer' | 'refs'>
+
+/** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
+const JOINING_MS_MAX = 3_600_000
+
+/** A pin that is about to join. */
+export interface Joiner extends Pick<GroupEntry, 'pin' | 'after'> {
+  /** The root first. */
+  readonly trees: readonly CID[]
+  readonly replicas: number
+}
+
+export interface ClaimGroups {
+  /**
+   * Claims a pin's trees, and returns the size of its root. Undefined if they are no UnixFS trees.
+   * @throws NO_PROVIDER, TOO_FEW_REPLICAS, TOO_LARGE
+   */
+  add(group: string, joiner: Joiner): Promise<TreeSize | undefined>
+  /** Drops the entries that no pin needs, and restores those that a recovery has lost. */
+  reconcile(group: string): Promise<void>
+}
+
+interface State {
+  readonly shell: ClaimGroupsDeps
+  /** Per group: when this node first saw each entry that is still joining, by the monotonic clock. */
+  readonly joiningSinceMs: Map<string, Map<string, number>>
+}
+
+export function createClaimGroups(shell: ClaimGroupsDeps): ClaimGroups {
+  const state: State = { shell, joiningSinceMs: new Map() }
+  const serial = serialQueueByKey()
+  const run = (group: string, joiner?: Joiner) =>
+    serial(group, () =>
+      retryConflicts(
+        () => latest(shell, group),
+        (ref) => update(state, group, ref, joiner)
+      )
+    )
+  return {
+    add: async (group, joiner) => (await run(group, joiner)).size,
+    reconcile: async (group) => void (await run(group))
+  }
+}
+
+const latest = ({ refs, claimer }: ClaimGroupsDeps, name: string) =>
+  refs.get({ owner: claimer.id, name }, { latest: true })
+
+/** Every update restores lost entries first, so that it never releases a block that a member shares. */
+async function update(
+  state: State,
+  group: string,
+  ref: RefView | undefined,
+  joiner: Joiner | undefined
+): Promise<{ size?: TreeSize | undefined }> {
+  const { shell } = state
+  const stored = await storedEntries(shell, ref?.root)
+  const members = (await shell.refs.list(shell.claimer.id)).filter((pin) => groupOfPin(pin) === group)
+  const entries = await neededEntries(state, group, stored, members)
+  const joiners = [...(await withoutEntry(shell, members, entries)), ...(joiner ? [joiner] : [])]
+  for (const one of joiners) if (!(await append(shell, entries, one))) return {}
+  if (entries.length > ENTRIES_MAX) {
+    throw new CairnError('TOO_LARGE', `at most ${ENTRIES_MAX} states of a backup can share their claims`, {
+      hint: 'retain fewer states'
+    })
+  }
+  const index = encodeIndex(entries)
+  // A fork adds nothing to the entries once every node has listed its pins.
+  const forks = otherNodes(shell).offline.length === 0 ? (ref?.forks ?? []) : []
+  if (joiners.length === 0 && `${index?.root}` === `${ref?.root}` && forks.length === 0) return {}
+  const inherited = omitUndefined({
+    [DAMAGED_MARK]: ref?.root && ref.metadata[DAMAGED_MARK],
+    [RESOLVED_FORKS]: ref?.metadata[RESOLVED_FORKS]
+  })
+  const request = {
+    ...{ root: index?.root, replicas: joiners[0]?.replicas, keep: 0, lifetimeMs: 0 },
+    ...{ ifSequence: ref?.sequence ?? 0, settle: true },
+    metadata: forks.length === 0 ? inherited : resolvingForks(inherited, forks)
+  }
+  // An update that only drops entries frees space, so it may use the reserve of a full cluster.
+  const isPartial = joiners.length > 0
+  const added = index && { ...index, ...(ref?.root && { before: ref.root }), isPartial, reserve: !isPartial }
+  await shell.refs.set(group, request, shell.claimer, { added, claimGroup: true })
+  return { size: entries.at(-1)?.size }
+}
+
+/** An index that is lost for good counts as empty, and is rebuilt from the pins. */
+async function storedEntries(shell: ClaimGroupsDeps, root: CID | undefined): Promise<GroupEntry[]> {
+  let reading = root
+  const get = (cid: CID) => {
+    reading = cid
+    return shell.reads.get(cid)
+  }
+  try {
+    return root === undefined ? [] : await readIndex(root, get)
+  } catch (error) {
+    if (reading !== undefined && (await isLost(shell, reading, error))) return []
+    throw error
+  }
+}
+
+async function neededEntries(
+  { shell, joiningSinceMs }: State,
+  group: string,
+  entries: readonly GroupEntry[],
+  members: readonly RefRecordView[]
+): Promise<GroupEntry[]> {
+  const listed = new Set(members.map(({ name }) => name))
+  const limitMs = Math.min(JOINING_MS_MAX, shell.core.config.uploadIdleMs)
+  const joining = new Map<string, number>()
+  const isNeeded = async ({ pin: name, after }: GroupEntry): Promise<boolean> => {
+    const pin = await latestPin(shell, name)
+    if (pin === 'unknown') return true
+    const status = groupEntryStatus({ group, after }, pin && { ...pin, group: groupOfPin(pin) })
+    if (status !== 'joining') return status === 'member'
+    const key = `${name} ${after}`
+    const sinceMs = joiningSinceMs.get(group)?.get(key) ?? performance.now()
+    joining.set(key, sinceMs)
+    // An offline node may have the pin, or be about to create it.
+    return performance.now() - sinceMs < limitMs || otherNodes(shell).offline.length > 0
+  }
+  const needed: GroupEntry[] = []
+  for (const entry of entries) if (listed.has(entry.pin) || (await isNeeded(entry))) needed.push(entry)
+  if (joining.size === 0) joiningSinceMs.delete(group)
+  else joiningSinceMs.set(group, joining)
+  return needed
+}
+
+async function latestPin(shell: ClaimGroupsDeps, name: string): Promise<RefView | undefined | 'unknown'> {
+  try {
+    return await latest(shell, name)
+  } catch (error) {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return 'unknown'
+    throw error
+  }
+}
+
+/** The members that have no entry. A listing may be outdated, so each is read again. */
+async function withoutEntry(
+  shell: ClaimGroupsDeps,
+  members: readonly RefRecordView[],
+  entries: readonly GroupEntry[]
+): Promise<Joiner[]> {
+  const present = new Set(entries.map(({ pin }) => pin))
+  const joiners: Joiner[] = []
+  for (const member of members.filter(({ name }) => !present.has(name))) {
+    const { name, sequence, replicas } = member
+    const pin = await latestPin(shell, name)
+    if (typeof pin === 'object' && groupOfPin(pin) !== groupOfPin(member)) continue
+    joiners.push({ pin: name, after: sequence - 1, trees: rootsOfView(member), replicas })
+  }
+  return joiners
+}
+
+/** Adds the entries of a pin, that of its root last. Returns false if a tree is no UnixFS tree. */
+async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
+  const { pin, after, trees } = joiner
+  const get = (cid: CID) => shell.reads.get(cid)
+  const newest = entries.at(-1)
+  for (const tree of trees.toReversed()) {
+    const base = tree === trees[0] ? newest : undefined
+    // The newest tree may have lost blocks that the new one does not need.
+    const size = await treeSize(get, tree, base).catch((error: unknown) => {
+      if (base === undefined || !CairnError.is(error, 'NO_PROVIDER')) throw error
+      return treeSize(get, tree)
+    })
+    if (size === undefined) return false
+    entries.push({ pin, after, tree, size })
+  }
+  return true
+}

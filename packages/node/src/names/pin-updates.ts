@@ -1,0 +1,113 @@
+/** Updates of a pin's ref, by compare-and-swap. */
+import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined } from '@cairn/core'
+import type { OnWork, Pin } from '../api/node.ts'
+import type { RefRecordView, RefRequest } from '../api/refs.ts'
+import { asCairnError } from '../base/errors.ts'
+import type { serialQueueByKey } from '../base/serial-queue.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { ClaimGroups, ClaimGroupsDeps } from './claim-groups.ts'
+import type { PinLocations } from './pin-lookup.ts'
+import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
+
+export type PinsDeps = ClaimGroupsDeps & Pick<Shell, 'uploads' | 'during' | 'secrets' | 'usable'>
+
+/** Attempts at a compare-and-swap. */
+const TRIES_MAX = 5
+
+export interface PinsState {
+  shell: PinsDeps
+  locations: PinLocations
+  groups: ClaimGroups
+  /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
+  serial: ReturnType<typeof serialQueueByKey>
+}
+
+/** A pin's next state, with the metadata that identifies its claims. */
+export interface Next {
+  pin: Pin
+  digests: string | undefined
+  claims: Record<string, string>
+  /** The pin joins a claim group, which is safe only by compare-and-swap. Its caller ends replaced claims. */
+  isJoining?: boolean
+}
+
+export function background(shell: PinsDeps, work: Promise<unknown>): void {
+  void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
+}
+
+/**
+ * Applies `next` to a pin's current state by compare-and-swap, and retries after a conflict.
+ * @param next returns the pin, or undefined, to leave it unchanged
+ */
+export async function change<Unchanged extends Pin | undefined>(
+  state: PinsState,
+  { root, name: label }: Pick<Pin, 'root' | 'name'>,
+  next: (now: RefRecordView | undefined, name: string) => Promise<Next | Unchanged>
+): Promise<Pin | Unchanged> {
+  const { shell, locations } = state
+  for (let tries = 1; ; tries++) {
+    const { name, now, first } = await locations.at(root, label)
+    const result = await next(now, name)
+    if (!isNext(result)) return result
+    const request = { ...requestOf(result, now), anew: true }
+    try {
+      if (first !== undefined) await markSiblings(shell, first)
+      if (result.isJoining) await shell.refs.set(name, { ...request, settle: true }, shell.claimer)
+      else await setPinRef(shell, name, request)
+    } catch (error) {
+      if (CairnError.is(error, 'REF_STALE') && tries < TRIES_MAX) continue
+      throw error
+    }
+    if (!result.isJoining && hasPastClaims(result.claims)) {
+      background(shell, shell.refs.tidyPast({ owner: shell.claimer.id, name }))
+    }
+    const before = groupOfPin(now)
+    if (before !== groupOfPin({ ...result.pin, metadata: result.claims })) await leaveGroup(state, before)
+    return result.pin
+  }
+}
+
+const isNext = (result: Next | Pin | undefined): result is Next => result !== undefined && 'pin' in result
+
+/** Drops the entries of a former member. If that fails, the next sweep does it. */
+export async function leaveGroup({ shell, groups }: PinsState, group: string | undefined): Promise<void> {
+  if (group === undefined) return
+  await groups.reconcile(group).catch((error: unknown) => {
+    shell.log('warn', `the space of a backup state is freed later: ${asCairnError(error).message}`)
+  })
+}
+
+/** Marks the first pin as having siblings, before one is created. */
+async function markSiblings(shell: PinsDeps, first: RefRecordView): Promise<void> {
+  const { name, root, replicas, lifetimeMs, sequence } = first
+  const metadata = { ...first.metadata, [MORE]: '1' }
+  const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
+  await setPinRef(shell, name, { ...options, metadata, ifSequence: sequence })
+}
+
+export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
+  const { root, replicas, lifetimeMs } = pin
+  const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
+  const damage = omitUndefined({ [DAMAGED_MARK]: now?.root && now.metadata[DAMAGED_MARK] })
+  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage }
+  return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
+}
+
+/** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
+export async function setPinRef(
+  shell: Pick<PinsDeps, 'refs' | 'claimer'>,
+  name: string,
+  { ifSequence, ...options }: RefRequest,
+  onProgress?: OnWork
+): Promise<void> {
+  const { refs, claimer } = shell
+  const details = { ...options, settle: true }
+  try {
+    await refs.set(name, ifSequence === undefined ? details : { ...details, ifSequence }, claimer, {
+      onProgress
+    })
+  } catch (error) {
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS') && !CairnError.is(error, 'REF_CONFLICT')) throw error
+    await refs.set(name, { ...details, recover: true }, claimer, { onProgress })
+  }
+}

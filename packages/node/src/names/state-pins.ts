@@ -1,0 +1,164 @@
+/**
+ * Backup states as members of claim groups. A new state joins its backup's group at once. A periodic sweep
+ * converts the states that have claims of their own: those of older releases, and those saved without a
+ * quorum. Each step is safe to interrupt: the group claims, then the pin joins, then its own claims end.
+ */
+import { HIDDEN_PREFIX, hideName, openLabel } from '@cairn/blocks'
+import {
+  allNodesSupport,
+  BACKUP_STATE_LABEL,
+  CairnError,
+  claimGroupName,
+  claimsInGroup,
+  DAMAGED_MARK,
+  groupOfPin,
+  hasOnlyGroupClaims,
+  isClaimGroupName,
+  toRefName
+} from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { Pin, PinRequest } from '../api/node.ts'
+import type { RefRecordView } from '../api/refs.ts'
+import { asCairnError } from '../base/errors.ts'
+import { otherNodes } from '../blocks/lost-blocks.ts'
+import { pinOf } from './pin-record.ts'
+import { background, change, type PinsDeps, type PinsState } from './pin-updates.ts'
+import { rootsOfView } from './trees.ts'
+
+const isEnabled = ({ claimer, core }: PinsDeps): boolean =>
+  claimer.shared && allNodesSupport(core, 'claim-groups')
+
+/** Creates or changes a pin as a member of a group. Undefined if it must have claims of its own instead. */
+export async function joinGroup(
+  state: PinsState,
+  root: CID,
+  request: PinRequest & { name: string }
+): Promise<Pin | undefined> {
+  const { shell } = state
+  if (!isEnabled(shell) || (request.lifetimeMs ?? 0) > 0) return undefined
+  try {
+    const backup = await backupOf(shell, { root, name: request.name }, () => shell.refs.list())
+    const joined = backup === undefined ? undefined : await join(state, root, { ...request, backup })
+    if (joined !== undefined) background(shell, endReplacedClaims(shell, joined.name))
+    return joined?.pin
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    shell.log('warn', `the backup state ${root} claims all its blocks for now: ${error.message}`)
+    return undefined
+  }
+}
+
+/**
+ * The backup whose state a pin is, as its ref is named. If this node cannot decrypt the label, it is the
+ * encrypted name that has, or recently had, the same root. A wrong answer only makes claims less shared.
+ */
+async function backupOf(
+  shell: PinsDeps,
+  { root, name: label = '' }: Pick<Pin, 'root' | 'name'>,
+  list: () => Promise<readonly RefRecordView[]>
+): Promise<string | undefined> {
+  if (!label.startsWith(HIDDEN_PREFIX)) return BACKUP_STATE_LABEL.exec(label)?.[1]
+  for (const secret of await shell.secrets()) {
+    const opened = await openLabel(secret, root, label)
+    if (opened === label) continue
+    const name = BACKUP_STATE_LABEL.exec(opened)?.[1]
+    return name && (await hideName(secret, toRefName(name)))
+  }
+  const names = (await list()).filter(({ name }) => name.startsWith(HIDDEN_PREFIX))
+  return names.find((ref) => [ref, ...ref.history].some((one) => root.equals(one.root)))?.name
+}
+
+interface Joining extends PinRequest {
+  backup: string
+  /** A pin that has been removed meanwhile is not created again. */
+  mustExist?: boolean
+}
+
+/** Returns the pin and the name of its ref, unless it cannot be a member. */
+async function join(
+  state: PinsState,
+  root: CID,
+  { backup, mustExist = false, ...request }: Joining
+): Promise<{ pin: Pin; name: string } | undefined> {
+  const { shell, groups } = state
+  let refName = ''
+  const joined = await change<undefined>(state, { root, name: request.name }, async (now, name) => {
+    refName = name
+    const known = now && pinOf(now)
+    const live = known && now
+    const { replicas = known?.replicas ?? shell.network.replicas, lifetimeMs = known?.lifetimeMs ?? 0 } =
+      request
+    if (lifetimeMs > 0 || (live === undefined ? mustExist : DAMAGED_MARK in live.metadata)) return undefined
+    const group = claimGroupName(backup, replicas, shell.crypto.sha256)
+    const claims = claimsInGroup(now, group)
+    // The entries of a member cover its trees, unless an upload has added a digest record.
+    const isCovered = known !== undefined && live?.metadata.uploads === claims.uploads
+    const trees = live === undefined ? [root] : rootsOfView(live)
+    const size = isCovered
+      ? known
+      : await groups.add(group, { pin: name, after: now?.sequence ?? 0, trees, replicas })
+    if (size === undefined) return undefined
+    const { blocks, bytes } = size
+    const created = { root, upload: '', name: request.name, blocks, bytes, createdMs: Date.now() }
+    const pin = { ...(known ?? created), replicas, lifetimeMs }
+    return { pin, digests: live?.metadata.digests, claims, isJoining: true }
+  })
+  return joined && { pin: joined, name: refName }
+}
+
+/** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
+async function endReplacedClaims({ refs, claimer }: PinsDeps, name: string): Promise<void> {
+  const id = { owner: claimer.id, name }
+  const ref = refs.local(id) // the record that `tidyPast` acts on
+  const group = groupOfPin(ref)
+  if (ref === undefined || group === undefined || hasOnlyGroupClaims(ref.metadata)) return
+  await refs.tidyPast(id)
+  const { past: _, holds: __, ...metadata } = ref.metadata
+  await refs.set(
+    name,
+    { root: 'same', metadata, ifSequence: ref.sequence, settle: true, anew: true },
+    claimer
+  )
+}
+
+/** Returns a task that sweeps at most once per interval, and only on the first online node. */
+export function createStateSweeper(state: PinsState, intervalMs: number): () => Promise<void> {
+  const { shell } = state
+  let nextMs = 0
+  return async () => {
+    if (performance.now() < nextMs || !isEnabled(shell)) return
+    if (otherNodes(shell).online.some((peer) => peer < shell.id)) return
+    nextMs = Number.POSITIVE_INFINITY
+    try {
+      await sweep(state)
+    } finally {
+      nextMs = performance.now() + intervalMs
+    }
+  }
+}
+
+async function sweep(state: PinsState): Promise<void> {
+  const { shell } = state
+  const all = await shell.refs.list()
+  const refs = all.filter(({ owner }) => owner === shell.claimer.id)
+  const attempt = (what: string, work: Promise<void>) =>
+    work.catch((error: unknown) => {
+      shell.usable()
+      shell.log('warn', `${what}, and will be tried again: ${asCairnError(error).message}`)
+    })
+  const groups = refs.flatMap((ref) => (isClaimGroupName(ref.name) ? ref.name : (groupOfPin(ref) ?? [])))
+  for (const group of new Set(groups))
+    await attempt('the states of a backup were not checked', state.groups.reconcile(group))
+  const convert = async ({ root, name }: Pin): Promise<void> => {
+    const backup = await backupOf(shell, { root, name }, async () => all)
+    if (backup === undefined || name === undefined) return
+    const joined = await state.serial(`${root}`, () => join(state, root, { name, backup, mustExist: true }))
+    if (joined !== undefined) await endReplacedClaims(shell, joined.name)
+  }
+  const pins = refs.flatMap((ref) => (hasOnlyGroupClaims(ref.metadata) ? [] : (pinOf(ref) ?? [])))
+  // Oldest first, so that each is compared with its predecessor.
+  for (const pin of pins
+    .filter(({ lifetimeMs }) => lifetimeMs === 0)
+    .sort((a, b) => a.createdMs - b.createdMs))
+    await attempt(`the backup state ${pin.root} was not converted`, convert(pin))
+}
