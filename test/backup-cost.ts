@@ -1,0 +1,90 @@
+/** A backup after a small change, and the removal of a state, cost the same for ten times the files. */
+// limit: 600 s
+// beside others
+import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { serveNode } from '@cairn/gateway'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { jsonLines } from '../packages/cli/test/support/run.ts'
+import { inProcess } from '../packages/cli/test/support/scope.ts'
+import { type Cost, costOf, excessCost } from '../packages/node/test/support/cost.ts'
+import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
+
+const test = suite('cost of backups')
+const [FEW, MANY] = [200, 2_000]
+const FILES_PER_FOLDER = 20
+/** Files that changed more recently are read again by the next backup. */
+const RACY_MS = 2_600
+/** Work that depends on timing: rounds of anti-entropy, padded group commits, and a periodic sweep. */
+const SLACK = {
+  ...{ blocksRead: 30, indexRowsRead: 200, indexRowsWritten: 30, bytesAppended: 80_000 },
+  ...{ messagesSent: 80, messageBytesSent: 40_000, signaturesMade: 10, signaturesVerified: 20 }
+}
+/**
+ * The blocks that a change adds to and removes from an encrypted tree fall into some 16 random directories of
+ * its block set. The smaller tree has only 8 directories, so it is cheaper than any large one.
+ */
+const ENCRYPTED_SLACK = { ...SLACK, blocksRead: 200, indexRowsRead: 600, indexRowsWritten: 200 }
+
+const pathOf = (tree: string, i: number) =>
+  join(tree, `${i % 15}`, `${Math.floor(i / 15 / FILES_PER_FOLDER)}`, `${i}`)
+
+async function writeTree(tree: string, files: number): Promise<void> {
+  for (let i = 0; i < files; i++) {
+    await mkdir(dirname(pathOf(tree, i)), { recursive: true })
+    await writeFile(pathOf(tree, i), `${i}`.padEnd(200))
+  }
+  const settledMs = Date.now() + RACY_MS
+  await eventually(async () => Date.now() > settledMs, 'the files have settled')
+}
+
+async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' | 'removal', Cost>> {
+  const net = await openNodes(2, { create: { open: false, replicas: 2 } })
+  const server = await serveNode(net.at(0), { onStop: () => {} })
+  const cairn = async (...args: string[]) => {
+    const where = ['--home', net.home(0), '--node', server.url]
+    const { exit, stdout, stderr } = await inProcess(['--json', ...args, ...where], net.at(0).token)
+    assert.is(exit, 0, stderr)
+    return jsonLines(stdout)
+  }
+  let runs = 0
+  const backUp = async () => {
+    await writeFile(pathOf(tree, 7), `run ${++runs}`.padEnd(1_000))
+    await cairn('backup', tree, '--name', 'b', ...flags)
+  }
+  try {
+    await backUp()
+    await backUp() // the first collection of a name counts its references, once
+    const backup = await costOf(net.nodes, backUp)
+    const [, , oldest] = await cairn('backup', 'ls', 'b')
+    return { backup, removal: await costOf(net.nodes, () => cairn('rm', `${oldest?.name}`)) }
+  } finally {
+    await server.close()
+    await net[Symbol.asyncDispose]()
+  }
+}
+
+test('plain and encrypted', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'cairn-backup-cost-'))
+  try {
+    await Promise.all([writeTree(join(folder, 'few'), FEW), writeTree(join(folder, 'many'), MANY)])
+    for (const flags of [[], ['--encrypt']]) {
+      const [few, many] = [
+        await costsOf(join(folder, 'few'), flags),
+        await costsOf(join(folder, 'many'), flags)
+      ]
+      assert.equal(
+        excessCost(few.backup, many.backup, flags.length > 0 ? ENCRYPTED_SLACK : SLACK),
+        [],
+        `backup ${flags}`
+      )
+      assert.equal(excessCost(few.removal, many.removal, SLACK), [], `removal ${flags}`)
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+})
+
+test.run()
