@@ -19,7 +19,9 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
       const forked = forks.map(({ record }) => record)
       if (owed.has(id)) await release(state, best.record, { expired: false })
       await claims.check(best.record, forked)
-      owed.delete(id)
+      // Otherwise a removed name would be released again by every call, until its scheduled collection.
+      if (owed.delete(id) && shell().core.refs.gc.seen.get(id)?.busy === false)
+        shell().dispatch({ type: 'ref-collected', id, hash: best.record.hash, expired: false, failed: false })
     } catch (error) {
       shell().usable()
       shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
