@@ -4,7 +4,7 @@
  */
 // limit: 400 s
 // beside others
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeltaBlock } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
@@ -12,7 +12,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkOut } from './support/earlier.ts'
 import { eventually } from './support/eventually.ts'
-import { cairn, clientOf, kill, type Node, type World, withNodes } from './support/nodes.ts'
+import { cairn, clientOf, kill, type Node, stop, type World, withNodes } from './support/nodes.ts'
 
 const WAIT_MS = 90_000
 const BUCKET = 'busy'
@@ -49,6 +49,19 @@ async function refusedByHandshake(world: World, earlier: Earlier): Promise<Node>
   await joinFails(world, await clientOf([current]).invite(), OLD_HINT, earlier)
   await logged(current, ADVICE)
   return current
+}
+
+/** A node that skips 0.2.0 in a running network dials its old peer while it starts. */
+async function refusedAtStart(world: World, earlier: Earlier): Promise<void> {
+  const [old, other] = (await world.network(2, earlier)) as [Node, Node]
+  await eventually('the peer is remembered', WAIT_MS, async () => {
+    const members = await readFile(join(other.home, 'members.json'), 'utf8').catch(() => '')
+    return members.includes(old.id) ? true : undefined
+  })
+  await stop([other])
+  const upgraded = await world.restart(other, {})
+  await logged(upgraded, ADVICE)
+  await kill([old, upgraded])
 }
 
 /** In an open or public network only the gossip does. */
@@ -133,6 +146,7 @@ upgrade(
     const earlier = checkOut('892b72d2', join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
     await refusedByGossip(world, earlier, PUBLIC)
+    await refusedAtStart(world, earlier)
     const current = await refusedByHandshake(world, earlier)
 
     const main = join(world.folder, 'earlier/packages/client/src/program.ts')

@@ -27,6 +27,7 @@ const SILENT_MS = 10_000
 export function transportEvents(to: {
   dispatch(event: CoreEvent): void
   log: Shell['log']
+  retain: Shell['events']['retain']
   found: DiscoveredPeers
   crypto: Pick<Crypto, 'verify'>
   /** The running node. Undefined while it starts. */
@@ -63,6 +64,7 @@ export function transportEvents(to: {
       const warnOfTwin = (): void =>
         log('warn', `${peer} accepts connections but sends nothing: ${TWIN_HINT}`)
       if (!received) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()
+      to.retain(peer, undefined)
       dispatch({ type: 'connected', peer })
     },
     unreached: (peer) => dispatch({ type: 'unreached', peer }),
@@ -71,7 +73,12 @@ export function transportEvents(to: {
       if (to.shell() === undefined) found.add(peer, addresses)
       dispatch({ type: 'found', members: [{ id: peer, addresses }] })
     },
-    rejected: (who, { message }) => warn(message.includes(who) ? message : `${who}: ${message}`)
+    rejected(who, { code, message }) {
+      const text = message.includes(who) ? message : `${who}: ${message}`
+      warn(text)
+      // Remembered peers are dialled before anybody reads the log, and a refused one not again for minutes.
+      if (code === 'WRONG_VERSION') to.retain(who, { type: 'log', level: 'warn', text, atMs: Date.now() })
+    }
   }
 }
 

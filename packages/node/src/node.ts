@@ -166,7 +166,14 @@ async function start(
   const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
   const crypto = cryptoFor(home.identity)
   const privateAdmission = await openPrivateAdmission(credentials, { home, log, there })
-  const on = transportEvents({ dispatch: early.dispatch, log, found, crypto, shell: () => shell })
+  const on = transportEvents({
+    dispatch: early.dispatch,
+    log,
+    retain: events.retain,
+    found,
+    crypto,
+    shell: () => shell
+  })
   let privateNetwork: PrivateNetwork | undefined
   const transport = await openTransport({
     privateKey: home.identity.privateKey,

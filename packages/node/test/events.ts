@@ -11,6 +11,7 @@ events('a peer that was refused is named once in the warning', () => {
   const { rejected } = transportEvents({
     dispatch: () => assert.unreachable(),
     log: (_level, text) => void output.push(text),
+    retain: () => assert.unreachable(),
     found: createDiscoveredPeers(),
     crypto: { verify: () => true },
     shell: () => undefined

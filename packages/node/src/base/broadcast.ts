@@ -2,12 +2,16 @@
  * Event fan-out with a bounded queue per listener. A slow listener loses the oldest events and receives their
  * count instead.
  */
+import { evictOldest } from '@cairn/core'
 
 /** Queue limit per listener. */
 export const WAITING_MAX = 1_000
+const RETAINED_MAX = 20
 
 export interface Broadcast<T> {
   emit(event: T): void
+  /** Sets the event under this key that each later listener gets first. Undefined withdraws it. */
+  retain(key: string, event: T | undefined): void
   /** Yields events from now until the signal aborts or `end` is called. */
   listen(signal?: AbortSignal): AsyncIterableIterator<T>
   end(): void
@@ -23,6 +27,7 @@ interface Listener<T> {
 
 export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
   const listeners = new Set<Listener<T>>()
+  const retained = new Map<string, T>()
   let isDone = false
 
   async function* read(listener: Listener<T>, close: () => void): AsyncGenerator<T, undefined> {
@@ -53,9 +58,19 @@ export function broadcast<T>(lost: (count: number) => T): Broadcast<T> {
         listener.wake()
       }
     },
+    retain(key, event) {
+      if (event === undefined) retained.delete(key)
+      else retained.set(key, event)
+      evictOldest(retained, RETAINED_MAX)
+    },
     listen(signal) {
       const isClosed = signal?.aborted === true
-      const listener: Listener<T> = { waiting: [], lost: 0, isClosed, wake: () => undefined }
+      const listener: Listener<T> = {
+        waiting: [...retained.values()],
+        lost: 0,
+        isClosed,
+        wake: () => undefined
+      }
       const close = (): void => {
         signal?.removeEventListener('abort', close)
         listeners.delete(listener)
