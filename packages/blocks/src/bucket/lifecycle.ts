@@ -114,6 +114,25 @@ export function expiryChange(
   return { key, versionId, ifUnchanged: fingerprintOf(version), ifSole: true }
 }
 
+/**
+ * A lower bound on the time at which `expiryChange` deletes a version, whatever other versions its key has.
+ * @param isCurrent false for a noncurrent version or a delete marker
+ */
+export function earliestExpiry(
+  rules: readonly LifecycleRule[],
+  version: LifecycleObject,
+  { isCurrent, sinceMs }: { isCurrent: boolean; sinceMs: number }
+): number {
+  const { deleteMarker = false, modifiedMs } = version
+  const times = isCurrent || deleteMarker ? [expiryOf(rules, version, sinceMs)?.atMs ?? []] : []
+  for (const rule of isCurrent ? [] : rules.filter((one) => selects(one, version))) {
+    const { noncurrentDays: days, noncurrentKept: count } = rule
+    if ((days ?? count) !== undefined) times.push(daysAfter(Math.max(modifiedMs, sinceMs), days ?? 0))
+    if (deleteMarker && rule.expireDeleteMarkers === true) times.push(0)
+  }
+  return Math.min(...times.flat())
+}
+
 /** The longest prefix of all keys that can expire. Undefined if none can. */
 export function expiringPrefix(rules: readonly LifecycleRule[]): string | undefined {
   const deletes = (rule: LifecycleRule): boolean =>

@@ -9,6 +9,7 @@ import type {
   BucketUsage,
   Condition,
   Damage,
+  ExpiryQuery,
   Page,
   PageOptions as PageAsked,
   StoredObject,
@@ -69,6 +70,11 @@ export interface OpenBucket {
   settings(): Promise<BucketSettings>
   get(key: string): Promise<StoredObject | undefined>
   page(options: PageOptions): Promise<Page>
+  /**
+   * Moves a lifecycle sweep's exclusive lower bound past keys that have no version due. Undefined if no
+   * further key has one.
+   */
+  skipUnexpired?(query: ExpiryQuery): Promise<string | undefined>
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   applyChanges,
   type Block,
   countersChange,
+  createExpirySearch,
   decodeSettings,
   EMPTY_FILE,
   emptyBucket,
@@ -81,6 +82,7 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
     onOverlay: flattener.due,
     nowMs: async () => (await majorityMs()) ?? Date.now()
   })
+  const searchExpiry = createExpirySearch()
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
   const write = withLargeChanges(
     shell,
@@ -163,7 +165,8 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
           return settings
         },
         get: (key) => withLossChecks(shell, ref, tree).get(key),
-        page: async ({ signal, ...options }) => (await read(ref, signal)).page(options)
+        page: async ({ signal, ...options }) => (await read(ref, signal)).page(options),
+        ...(tree.isOverBase ? {} : { skipUnexpired: (query) => searchExpiry(tree.root, tree.getBlock, query) })
       }
     },
     salvage: (name, options = {}) => salvage(shell, bucketRefs, name, options),

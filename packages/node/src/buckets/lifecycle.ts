@@ -139,11 +139,10 @@ async function* expiredAfter(
 ): AsyncGenerator<readonly ExpiryChange[], string | undefined> {
   const { lifecycle: rules = [] } = await snapshot.settings()
   const prefix = expiringPrefix(rules)
-  if (prefix === undefined) return undefined
-  const versions = listVersions(snapshot, {
-    prefix,
-    ...(after === undefined ? {} : { after: { key: after } })
-  })
+  const { sinceMs = 0, skipUnexpired = async () => after ?? '' } = snapshot
+  const start = await skipUnexpired({ rules, sinceMs, nowMs, after })
+  if (prefix === undefined || start === undefined) return undefined
+  const versions = listVersions(snapshot, { prefix, after: { key: start } })
   const read = async () => (await versions.next()).value as ObjectVersion | undefined
   const batch: ExpiryChange[] = []
   let position: { replacedMs: number | undefined; newer: number } = { replacedMs: undefined, newer: 0 }
@@ -153,7 +152,7 @@ async function* expiredAfter(
     const change = expiryChange(
       rules,
       version,
-      { ...position, hasOlder, sinceMs: snapshot.sinceMs ?? 0 },
+      { ...position, hasOlder, sinceMs },
       nowMs
     )
     if (change !== undefined) batch.push(change)

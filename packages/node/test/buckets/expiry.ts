@@ -170,6 +170,32 @@ expiry(
 )
 
 expiry(
+  'a sweep lists no keys while none is due, and only those near one that is',
+  withNode(async (node) => {
+    const { judge, put } = await bucketOn(node, rules({ tags: { tmp: '' }, expireDays: 3 }))
+    await put('z', 0, { tags: { tmp: '' } })
+    const { tags: _, ...object } = (await node.buckets.get('b', 'z'))!
+    await node.buckets.change(
+      'b',
+      Array.from({ length: 500 }, (_, i) => ({ key: `m${i}`, object }))
+    )
+    let listed = 0
+    const snapshot: LifecycleDeps['buckets']['snapshot'] = async (name) => {
+      const bucket = await node.buckets.snapshot(name)
+      const page: typeof bucket.page = async (options) => {
+        const found = await bucket.page(options)
+        listed += found.entries.length
+        return found
+      }
+      return { ...bucket, page }
+    }
+    const counting = { buckets: { ...node.buckets, snapshot } }
+    assert.equal([await judge(DAY_MS, counting), listed], [0, 0])
+    assert.equal([await judge(5 * DAY_MS, counting), listed], [1, 1])
+  })
+)
+
+expiry(
   'the files of a directory age from the time it was stored, whatever their mtime',
   withNode(async (node) => {
     const attributes = { mtime: { seconds: Date.parse('2020-01-01') / 1_000, nanoseconds: 0 } }
