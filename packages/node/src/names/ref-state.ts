@@ -17,6 +17,7 @@ export type RefsDeps = Pick<
   | 'secrets'
   | 'core'
   | 'store'
+  | 'counters'
   | 'transport'
   | 'uploads'
   | 'reads'

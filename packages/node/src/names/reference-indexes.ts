@@ -23,7 +23,7 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import { decodeRow, encodeRow, INDEX_VERSION } from './index-rows.ts'
 
-type IndexesDeps = Pick<Shell, 'usable' | 'log'>
+type IndexesDeps = Pick<Shell, 'counters' | 'usable' | 'log'>
 
 const INDEX_LIMITS = {
   /** Size of the largest index that stays in memory. A block takes two entries, of about 80 bytes each. */
@@ -135,6 +135,7 @@ async function useIndex(state: Indexes, id: string, work: (index: ReferenceIndex
 
 /** Starts in `memory`, if there is one, and moves to the name's table once it has outgrown that. */
 function spillingIndex(state: Indexes, id: string, initial: MemoryIndex | undefined): ReferenceIndex {
+  const { counters } = state.shell()
   let memory = initial
   const writeTable = (rows: ReadonlyMap<string, IndexRow | undefined>) =>
     useTable(state, id, (table) => {
@@ -144,11 +145,13 @@ function spillingIndex(state: Indexes, id: string, initial: MemoryIndex | undefi
     })
   return {
     *read(keys) {
+      counters.indexRowsRead += keys.length
       if (memory !== undefined) return yield* memory.read(keys)
       const read = (table: CheckedTable) => withDiskReserve(state.directory, () => table.read(keys))
       return (yield* promiseTask(useTable(state, id, read))).map((bytes) => bytes && decodeRow(bytes))
     },
     *write(rows) {
+      counters.indexRowsWritten += rows.size
       if (memory === undefined) return yield* promiseTask(writeTable(rows))
       yield* memory.write(rows)
       if (memory.size() <= state.limits.smallEntries) return

@@ -7,6 +7,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { forgetReserve, registerReserve } from '../../src/base/disk-reserve.ts'
 import { openReferenceIndexes } from '../../src/names/reference-indexes.ts'
+import { createCounters } from '../../src/shell/counters.ts'
 import { temporary } from '../support/home.ts'
 import { scoped, type Use } from '../support/scope.ts'
 
@@ -33,7 +34,7 @@ async function openHome(use: Use) {
   const { path } = use(await temporary())
   const warnings: string[] = []
   const disk = { isFull: false }
-  const shell = { usable() {}, log: (_: string, text: string) => void warnings.push(text) }
+  const shell = { counters: createCounters(), usable() {}, log: (_: string, text: string) => void warnings.push(text) }
   const openTable: typeof openCheckedTable = (...where) => {
     const table = openCheckedTable(...where)
     const full = new CairnError('FULL', 'no space left on device')

@@ -13,6 +13,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openReferenceIndexes } from '../../src/names/reference-indexes.ts'
 import { createTombstoneWriter } from '../../src/names/tombstones.ts'
+import { createCounters } from '../../src/shell/counters.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { fileOf } from '../support/file.ts'
 import { temporary } from '../support/home.ts'
@@ -41,6 +42,7 @@ function shellOf(
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
   return {
     ...{ id: ME, claimer: { id: ME, shared: true }, crypto: { sha256 }, core: { holders, refs } },
+    counters: createCounters(),
     reads: {
       async get(cid: CID) {
         const found = blocks.find((one) => one.cid.equals(cid))

@@ -1,0 +1,87 @@
+// limit: 400 s
+/** Freeing costs what the trees differ by, on a real node whose reference counts are on disk. */
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { cidOf, type TreeEntry } from '@cairn/blocks'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Change } from '../../src/api/buckets.ts'
+import { type Cost, costOf, quiet } from '../support/cost.ts'
+import { eventually, type Nodes, openNodes } from '../support/nodes.ts'
+import { scoped } from '../support/scope.ts'
+
+const cost = suite('cost of collection')
+const OPTIONS = { create: { open: false, replicas: 1 } }
+const LOAD_OBJECTS = 1_250
+
+const keyAt = (i: number): string => `${i}`.padStart(5, '0')
+
+function put(i: number): Change {
+  const bytes = Buffer.from(keyAt(i))
+  const object = { cid: cidOf(bytes), size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
+  return { key: keyAt(i), bytes, object }
+}
+
+/** Runs an operation that must free exactly this many blocks. */
+async function costOfFreeing(net: Nodes, blocks: number, operation: () => Promise<unknown>): Promise<Cost> {
+  await quiet(net.nodes)
+  const before = net.at(0).stored().blocks
+  const work = await costOf(net.nodes, operation)
+  assert.is(before - net.at(0).stored().blocks, blocks)
+  return work
+}
+
+function assertSimilar(small: Cost, large: Cost): void {
+  for (const name of ['blocksRead', 'indexRowsWritten'] as const) {
+    assert.ok(small[name] > 0 && large[name] <= 1.5 * small[name], `${name}: ${small[name]}, ${large[name]}`)
+  }
+}
+
+cost(
+  'a DELETE costs the same in a bucket of ten times the size, also after a restart',
+  scoped(async (use) => {
+    const net = use(await openNodes(1, OPTIONS))
+    await net.at(0).buckets.create('b')
+    let objects = 0
+    const costAt = async (count: number, deleted: number): Promise<Cost> => {
+      for (; objects < count; objects += LOAD_OBJECTS) {
+        const changes = Array.from({ length: LOAD_OBJECTS }, (_, i) => put(objects + i))
+        await net.at(0).buckets.change('b', changes)
+      }
+      await quiet(net.nodes)
+      await net.at(0).stop()
+      await net.restart(0)
+      return await costOfFreeing(net, 1, () => net.at(0).buckets.change('b', [{ key: keyAt(deleted) }]))
+    }
+    const [small, large] = [await costAt(2_500, 5), await costAt(25_000, 6)]
+    assertSimilar(small, large)
+  })
+)
+
+cost(
+  'dropping a root costs the same under ten times the files, and removing the name deletes its counts',
+  scoped(async (use) => {
+    const net = use(await openNodes(1, OPTIONS))
+    const { client } = net.at(0)
+    const costAt = async (name: string, directories: number): Promise<Cost> => {
+      for (const version of [1, 2, 3]) {
+        const files = Array.from({ length: 100 * directories }, (_, i): TreeEntry => {
+          const content = [Buffer.from(`${name} ${i === 0 ? `version ${version}` : i}`)]
+          return { type: 'file', path: [keyAt(Math.floor(i / 100)), keyAt(i)], content }
+        })
+        await client.putDir(files, { ref: { name, keep: 1 }, digests: [] })
+      }
+      const { owner } = net.at(0).network
+      // A file, its directory and the root.
+      return await costOfFreeing(net, 3, () => net.at(0).refs.set(name, { root: 'same', keep: 0 }, owner))
+    }
+    const [small, large] = [await costAt('small', 3), await costAt('large', 30)]
+    assertSimilar(small, large)
+    const tables = () => readdir(join(net.home(0), 'references'))
+    assert.is((await tables()).length, 1, 'the small name has none')
+    await net.at(0).refs.set('large', { root: undefined }, net.at(0).network.owner)
+    await eventually(async () => (await tables()).length === 0, 'no table is left')
+  })
+)
+
+cost.run()
