@@ -23,8 +23,10 @@ import { prefetchNodes } from './node-prefetch.ts'
 export const TREE_ENTRIES_MAX = 10_000_000
 /** Depth limit: nested directories with their shards, and a file at the end. */
 const DAG_DEPTH_MAX = 4 * NESTING_MAX + FILE_DEPTH_MAX
-/** Leaves remembered for deduplication, at about 90 bytes each. Further ones may be yielded twice. */
-const LEAVES_REMEMBERED_MAX = 500_000
+/** Blocks remembered for deduplication, at about 90 bytes each. */
+const REMEMBERED_MAX = 500_000
+/** Beyond that, a node with at most this many links, all to leaves, is cheap enough to walk again. */
+const FORGOTTEN_LINKS_MAX = 64
 /** Objects of a bucket whose root nodes are read at once, so that each does not cost a round trip. */
 const PREFETCH_OBJECTS = 32
 
@@ -257,32 +259,34 @@ export interface DagOptions {
   skip?: (cid: CID) => boolean
   /** Leaves are not read. */
   unread?: boolean
+  /** The number of blocks after which small subtrees are no longer deduplicated. */
+  rememberedMax?: number
 }
 
 /**
  * Every block of the DAG below `cid`, depth first in link order, the root first. Blocks are deduplicated,
- * leaves only up to half a million. Omits the subtrees that `skip` selects, and links with unsupported
- * hashes. With `unread`, leaves are yielded without their bytes.
+ * but after half a million, leaves and small files or directories may repeat. Omits the subtrees that `skip`
+ * selects, and links with unsupported hashes. With `unread`, leaves are yielded without their bytes.
  * @throws CairnError BAD_DAG for a block that does not match its codec
  */
 export async function* dagBlocks(
   cid: CID,
   getBlock: GetBlock,
-  { readAhead, skip, unread }: DagOptions = {}
+  { readAhead, skip, unread, rememberedMax = REMEMBERED_MAX }: DagOptions = {}
 ): AsyncGenerator<Block, void> {
   keyOf(cid)
   const seen = new Set<string>()
-  let leaves = 0
   const steps = depthFirst<DagItem, Uint8Array | undefined>(
     { cid, depth: 0 },
     {
       fetch: (item) => getBlock(item.cid),
       isBare: ({ cid: { code } }) => unread === true && code === CODECS.raw,
       expand(item, bytes = NO_BYTES) {
-        const leaf = item.cid.code === CODECS.raw
-        if (leaf) leaves++
-        if (!leaf || leaves <= LEAVES_REMEMBERED_MAX) seen.add(seenKey(item.cid))
-        return childLinks(item, bytes)
+        const children = childLinks(item, bytes)
+        const isSmall =
+          children.length <= FORGOTTEN_LINKS_MAX && children.every((child) => child.cid.code === CODECS.raw)
+        if (!isSmall || seen.size < rememberedMax) seen.add(seenKey(item.cid))
+        return children
       },
       skip: (item) => seen.has(seenKey(item.cid)) || skip?.(item.cid) === true,
       readAhead

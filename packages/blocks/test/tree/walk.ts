@@ -142,6 +142,19 @@ walks('every block of a DAG is yielded once, in pre-order', async () => {
   assert.is((await listed(reader.blocks())).length, blocks.all.size)
 })
 
+walks('beyond its limit a walk forgets small subtrees, but none that could multiply', async () => {
+  const blocks = new Blocks()
+  const directory = (...children: Block['cid'][]) =>
+    blocks.add(node(encodeDirectory(children.map(({ bytes }, i) => ({ name: `${i}`, cid: bytes, size: 1 })))))
+  const small = directory(cidOf(noise(1)))
+  const wide = directory(...Array.from({ length: 100 }, (_, i) => cidOf(noise(5, i))))
+  const parent = directory(small)
+  const root = directory(directory(parent, wide), parent, wide, small)
+  const found = await listed(dagBlocks(root, blocks.get, { unread: true, rememberedMax: 1 }))
+  const times = (one: Block['cid']) => found.filter(({ cid }) => cid.equals(one)).length
+  assert.equal([small, wide, parent].map(times), [2, 1, 1])
+})
+
 walks('unread leaves are yielded without fetching, and nodes are fetched in batches', async () => {
   const files = Array.from({ length: 2_000 }, (_, i) => ({
     type: 'file' as const,
