@@ -33,7 +33,8 @@ export interface ClaimLog {
   names(): Promise<string[]>
 }
 
-export function openClaimLog(directory: string): ClaimLog {
+/** @param onDropped called for the oldest roots of a full log, whose claims then leak */
+export function openClaimLog(directory: string, onDropped: (id: string, count: number) => void): ClaimLog {
   const pathOf = (id: string) => join(directory, `${id}.claimed`)
   const unwritten = new Map<string, readonly LoggedRoot[]>()
   /** The number of roots appended to a name's file since it was last written whole. */
@@ -68,6 +69,8 @@ export function openClaimLog(directory: string): ClaimLog {
       const count = (appended.get(id) ?? 0) + claimed.length
       if (!isThere || count > LOGGED_ROOTS_MAX) {
         const before = isThere ? await readTexts(pathOf(id)) : []
+        const excess = before.length + claimed.length - LOGGED_ROOTS_MAX
+        if (excess > 0) onDropped(id, excess)
         return await write(id, [...before, ...claimed].slice(-LOGGED_ROOTS_MAX))
       }
       const line = `\n${JSON.stringify({ claimed })}`

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path'
 import {
+  counted,
   type Holding,
   type LoggedRoot,
   type RefRecord,
@@ -60,7 +61,13 @@ export function createRefClaims(
   home: string,
   end: TombstoneWriter['end']
 ): RefClaims {
-  const claimLog = openClaimLog(join(home, 'refs'))
+  const claimLog = openClaimLog(join(home, 'refs'), (id, count) => {
+    const states = counted(count, 'old state')
+    shell().log(
+      'warn',
+      `garbage collection fell behind and skipped ${states} of ref ${id}: run cairn fsck --repair`
+    )
+  })
   const due = new Set<string>()
   /** How often the latest record of each due ref has been checked. */
   const checks = new Map<string, { hash: string; count: number }>()
