@@ -34,7 +34,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/names/state-pins.ts',
     'node/routes/buckets.ts'
   ],
-  'the age of a file that can be built again': ['node/names/reference-indexes.ts'],
   'times and ages that are shown to people': [
     'cli/commands/backup-list.ts',
     'cli/commands/ls-roots.ts',
@@ -84,6 +83,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',
     'node/buckets/peer-clocks.ts',
+    'node/names/reference-indexes.ts',
     'node/health/clock-skew.ts'
   ]
 }

@@ -44,7 +44,8 @@ export function createExpirySearch(): ExpirySearch {
     const spaces: [Range, Range] = [{ prefix }, { prefix: versionsBelow(prefix) }]
     const expiryOfEntry = (entry: NodeEntry): number => {
       const { key } = entry
-      if (isRemoved(entry) || spaces.every((space) => isBefore(key, space) || isPast(key, space))) return NEVER
+      if (isRemoved(entry) || spaces.every((space) => isBefore(key, space) || isPast(key, space)))
+        return NEVER
       const isCurrent = !key.startsWith(VERSIONS_PREFIX)
       return earliestExpiry(rules, { ...objectOf(entry), key: userKey(key) }, { isCurrent, sinceMs })
     }
@@ -107,5 +108,7 @@ function keyJustBefore(key: string): string {
   const chars = [...key]
   const last = chars.pop()?.codePointAt(0) ?? 0
   // No code point lies between the surrogates.
-  return chars.join('') + (last === 0 ? '' : String.fromCodePoint(last === 0xe000 ? 0xd7ff : last - 1, 0x10ffff))
+  return (
+    chars.join('') + (last === 0 ? '' : String.fromCodePoint(last === 0xe000 ? 0xd7ff : last - 1, 0x10ffff))
+  )
 }

@@ -45,7 +45,12 @@ function dueKeys(versions: readonly ObjectVersion[], rules: readonly LifecycleRu
     .filter(([, all]) =>
       all.some((version, i) => {
         const newer = all.slice(1, i).filter(({ deleteMarker }) => !deleteMarker).length
-        const position = { replacedMs: all[i - 1]?.modifiedMs, newer, hasOlder: i + 1 < all.length, sinceMs: 0 }
+        const position = {
+          replacedMs: all[i - 1]?.modifiedMs,
+          newer,
+          hasOlder: i + 1 < all.length,
+          sinceMs: 0
+        }
         return expiryChange(rules, version, position, nowMs) !== undefined
       })
     )

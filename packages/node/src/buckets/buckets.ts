@@ -166,7 +166,9 @@ export function createBuckets(shell: BucketsDeps): NodeBuckets {
         },
         get: (key) => withLossChecks(shell, ref, tree).get(key),
         page: async ({ signal, ...options }) => (await read(ref, signal)).page(options),
-        ...(tree.isOverBase ? {} : { skipUnexpired: (query) => searchExpiry(tree.root, tree.getBlock, query) })
+        ...(tree.isOverBase
+          ? {}
+          : { skipUnexpired: (query) => searchExpiry(tree.root, tree.getBlock, query) })
       }
     },
     salvage: (name, options = {}) => salvage(shell, bucketRefs, name, options),

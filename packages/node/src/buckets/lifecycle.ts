@@ -149,12 +149,7 @@ async function* expiredAfter(
   for (let version = await read(), examined = 1; version !== undefined; examined++) {
     const next = await read()
     const hasOlder = next?.key === version.key
-    const change = expiryChange(
-      rules,
-      version,
-      { ...position, hasOlder, sinceMs },
-      nowMs
-    )
+    const change = expiryChange(rules, version, { ...position, hasOlder, sinceMs }, nowMs)
     if (change !== undefined) batch.push(change)
     const isEnd = next === undefined || (!hasOlder && examined >= VERSIONS_PER_SNAPSHOT)
     if (isEnd || batch.length >= DELETES_MAX) yield batch.splice(0)

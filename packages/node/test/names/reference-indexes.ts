@@ -34,7 +34,11 @@ async function openHome(use: Use) {
   const { path } = use(await temporary())
   const warnings: string[] = []
   const disk = { isFull: false }
-  const shell = { counters: createCounters(), usable() {}, log: (_: string, text: string) => void warnings.push(text) }
+  const shell = {
+    counters: createCounters(),
+    usable() {},
+    log: (_: string, text: string) => void warnings.push(text)
+  }
   const openTable: typeof openCheckedTable = (...where) => {
     const table = openCheckedTable(...where)
     const full = new CairnError('FULL', 'no space left on device')
