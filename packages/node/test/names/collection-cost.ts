@@ -1,11 +1,13 @@
 // limit: 400 s
 /** Freeing costs what the trees differ by, on a real node whose reference counts are on disk. */
+import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf, type TreeEntry } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
+import type { CairnNode } from '../../src/api/node.ts'
 import { type Cost, costOf, quiet } from '../support/cost.ts'
 import { eventually, type Nodes, openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
@@ -81,6 +83,43 @@ cost(
     assert.is((await tables()).length, 1, 'the small name has none')
     await net.at(0).refs.set('large', { root: undefined }, net.at(0).network.owner)
     await eventually(async () => (await tables()).length === 0, 'no table is left')
+  })
+)
+
+cost(
+  'a collector that returns after another has stood in continues from its outdated counts',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    await net.at(0).buckets.create('b')
+    const changes = Array.from({ length: 2 * LOAD_OBJECTS }, (_, i) => put(i))
+    // The object `twin` shares the block of the first object.
+    await net.at(0).buckets.change('b', [...changes, { ...put(0), key: 'twin' }])
+    await quiet(net.nodes)
+    const collector = net.nodes.findIndex((_, i) => existsSync(join(net.home(i), 'references')))
+    assert.ok(collector >= 0, 'a node has counts')
+    const others = net.nodes.filter((_, i) => i !== collector)
+    const [writer] = others as [CairnNode]
+    const remove = (i: number) => writer.buckets.change('b', [{ key: keyAt(i) }])
+    const isStored = async (i: number) =>
+      (await writer.sizes([cidOf(Buffer.from(keyAt(i)))]))[0] !== undefined
+    const freed = (i: number) =>
+      eventually(async () => {
+        await Promise.all(others.map((node) => node.gc({ now: true })))
+        return !(await isStored(i))
+      }, `object ${i} is freed`)
+
+    await net.at(collector).stop()
+    for (const i of [0, 1]) await remove(i)
+    await freed(1)
+    await net.restart(collector)
+    await net.gathered()
+    await quiet(net.nodes)
+    const before = net.at(collector).counters().indexRowsWritten
+    await remove(2)
+    await quiet(net.nodes)
+    const rows = net.at(collector).counters().indexRowsWritten - before
+    assert.ok(rows < LOAD_OBJECTS, `${rows} rows`)
+    assert.equal(await Promise.all([0, 1, 2, 3].map(isStored)), [true, false, false, true])
   })
 )
 
