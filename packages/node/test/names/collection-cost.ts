@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import { type Cost, costOf, quiet } from '../support/cost.ts'
+import { assertConsistent } from '../support/fsck.ts'
 import { eventually, type Nodes, openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -57,6 +58,7 @@ cost(
     }
     const [small, large] = [await costAt(2_500, 5), await costAt(25_000, 6)]
     assertSimilar(small, large)
+    await assertConsistent(net.at(0))
   })
 )
 
@@ -79,6 +81,7 @@ cost(
     }
     const [small, large] = [await costAt('small', 3), await costAt('large', 30)]
     assertSimilar(small, large)
+    await assertConsistent(net.at(0))
     const tables = () => readdir(join(net.home(0), 'references'))
     assert.is((await tables()).length, 1, 'the small name has none')
     await net.at(0).refs.set('large', { root: undefined }, net.at(0).network.owner)
@@ -120,6 +123,7 @@ cost(
     const rows = net.at(collector).counters().indexRowsWritten - before
     assert.ok(rows < LOAD_OBJECTS, `${rows} rows`)
     assert.equal(await Promise.all([0, 1, 2, 3].map(isStored)), [true, false, false, true])
+    await assertConsistent(writer)
   })
 )
 
