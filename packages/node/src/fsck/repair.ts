@@ -38,7 +38,7 @@ export async function restoreClaims(
     const others = Object.entries(view.metadata).filter(([key]) => !PIN_CLAIM_KEYS.includes(key))
     const metadata = { ...Object.fromEntries(others), ...claimsAnew(view) }
     await refs.set(record.name, { root: 'same', metadata, ifSequence: record.sequence }, claimer)
-    await refs.tidyPast(record)
+    await refs.endReplacedClaims(record)
     return true
   }
   const { id, replicas } = record

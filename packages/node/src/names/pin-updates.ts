@@ -59,7 +59,7 @@ export async function change<Unchanged extends Pin | undefined>(
       throw error
     }
     if (!result.isJoining && hasPastClaims(result.claims)) {
-      background(shell, shell.refs.tidyPast({ owner: shell.claimer.id, name }))
+      background(shell, shell.refs.endReplacedClaims({ owner: shell.claimer.id, name }))
     }
     const before = groupOfPin(now)
     if (before !== groupOfPin({ ...result.pin, metadata: result.claims })) await leaveGroup(state, before)

@@ -137,8 +137,8 @@ export function createRefClaims(
       if (roots.length > 0) await end({ ...ends, roots })
       await serial(id, async () => {
         const now = await claimLog.of(id)
-        const over = new Set(logged.filter((one) => !left.includes(one)).map(logKeyOf))
-        const rest = now.filter((one) => !over.has(logKeyOf(one)))
+        const finished = new Set(logged.filter((one) => !left.includes(one)).map(logKeyOf))
+        const rest = now.filter((one) => !finished.has(logKeyOf(one)))
         if (isOver && now.length === logged.length) for (const ids of [due, checks]) ids.delete(id)
         if (rest.length < now.length) await claimLog.persist(id, rest)
       })

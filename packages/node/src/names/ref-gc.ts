@@ -28,7 +28,10 @@ async function finalRecord(state: State, record: RefRecord): Promise<RefRecord |
   }
 }
 
-export async function tidy(state: State, { id, record, expired }: ActionOf<'collect-ref'>): Promise<void> {
+export async function collectRef(
+  state: State,
+  { id, record, expired }: ActionOf<'collect-ref'>
+): Promise<void> {
   const { shell } = state
   const event = { type: 'ref-collected', id, hash: record.hash, expired } as const
   try {

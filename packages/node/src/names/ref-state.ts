@@ -48,7 +48,7 @@ interface Waiting {
 export interface State {
   shell(): RefsDeps
   files: RefFiles
-  ending: TombstoneWriter
+  tombstones: TombstoneWriter
   indexes: ReferenceIndexes
   claims: RefClaims
   /** Pending requests to the core, by id. */

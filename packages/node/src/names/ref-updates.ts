@@ -169,7 +169,7 @@ export function renewRef(state: State, { owner, name }: RefName): Promise<RefRes
 
 /** Writes tombstones for what a committed record and its forks do not retain. */
 export async function release(
-  { shell, ending, claims }: State,
+  { shell, tombstones, claims }: State,
   record: RefRecord,
   { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
 ): Promise<void> {
@@ -177,7 +177,7 @@ export async function release(
     .core.refs.table.stored.get(record.id)
     ?.entry.forks.map((fork) => fork.record)
   for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
-    if (record.root === undefined || expired) await ending.end(one, onProgress)
+    if (record.root === undefined || expired) await tombstones.end(one, onProgress)
     else await claims.check(record, forks ?? [], { past: one.roots })
   }
 }

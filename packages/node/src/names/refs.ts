@@ -12,7 +12,7 @@ import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, claimForks, claimKnownForks, finalEntry, pruneIndexes, tidy } from './ref-gc.ts'
+import { checkClaims, claimForks, claimKnownForks, collectRef, finalEntry, pruneIndexes } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type RefsDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
@@ -33,12 +33,12 @@ const BEHIND_TEXT =
 
 export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
   const indexes = openReferenceIndexes(shell, home)
-  const ending = createTombstoneWriter(shell, indexes)
-  const claims = createRefClaims(shell, home, ending.end)
+  const tombstones = createTombstoneWriter(shell, indexes)
+  const claims = createRefClaims(shell, home, tombstones.end)
   const state: State = {
     shell,
     files,
-    ending,
+    tombstones,
     indexes,
     claims,
     waiting: new Map(),
@@ -91,9 +91,10 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       if (action.type === 'renew-ref') background(state, renew(action))
       else perform(state, action)
     },
-    async tidyPast(ref) {
+    async endReplacedClaims(ref) {
       const best = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
-      for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best)) await ending.end(one)
+      for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best))
+        await tombstones.end(one)
     },
     claims,
     releaseNow: (scope) => releaseNow(state, scope),
@@ -137,7 +138,7 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
       background(state, confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
       return
     case 'collect-ref':
-      background(state, tidy(state, action))
+      background(state, collectRef(state, action))
       return
     case 'claim-forks':
       background(state, claimForks(state, action))

@@ -109,10 +109,10 @@ async function join(
 /** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
 async function endReplacedClaims({ refs, claimer }: PinsDeps, name: string): Promise<void> {
   const id = { owner: claimer.id, name }
-  const ref = refs.local(id) // the record that `tidyPast` acts on
+  const ref = refs.local(id) // the record that `endReplacedClaims` acts on
   const group = groupOfPin(ref)
   if (ref === undefined || group === undefined || hasOnlyGroupClaims(ref.metadata)) return
-  await refs.tidyPast(id)
+  await refs.endReplacedClaims(id)
   const { past: _, holds: __, ...metadata } = ref.metadata
   await refs.set(
     name,

@@ -149,7 +149,7 @@ export interface NodeRefs {
   reconfigure(ref: RefName): Promise<unknown>
   perform(action: Exclude<RefAction, { type: 'send' }>): void
   /** Ends claims that a pin had taken over and no longer needs. */
-  tidyPast(ref: { owner: PeerId; name: string }): Promise<void>
+  endReplacedClaims(ref: { owner: PeerId; name: string }): Promise<void>
   readonly claims: {
     renew(record: RefRecord): Promise<void>
     claimed(): Promise<string[]>

@@ -84,14 +84,14 @@ function failing(node: CairnNode, fails: (name: string) => boolean): Shell {
   const check = async (name: string) => {
     if (fails(name)) throw new CairnError('TOO_FEW_REPLICAS', 'interrupted')
   }
-  const { set, tidyPast } = shell.refs
+  const { set, endReplacedClaims } = shell.refs
   return {
     ...shell,
     log() {},
     refs: {
       ...shell.refs,
       set: (name, ...rest) => check(name).then(() => set(name, ...rest)),
-      tidyPast: (ref) => check(ref.name).then(() => tidyPast(ref))
+      endReplacedClaims: (ref) => check(ref.name).then(() => endReplacedClaims(ref))
     }
   }
 }

@@ -3,7 +3,7 @@ import { hash } from 'node:crypto'
 import { CairnError, type RefAction, type RefEntry, type RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { checkClaims, tidy } from '../../src/names/ref-gc.ts'
+import { checkClaims, collectRef } from '../../src/names/ref-gc.ts'
 import type { State } from '../../src/names/ref-state.ts'
 
 const ID = 'photos'
@@ -38,9 +38,12 @@ function nodeWith(local: RefEntry, latest: RefEntry | undefined) {
       else request?.resolve({ entry, quorum: true, begun: [] } as unknown as RefAction)
     }
   }
-  const ending = { end: async (claims: unknown) => void seen.released.push(claims) }
+  const tombstones = { end: async (claims: unknown) => void seen.released.push(claims) }
   const claims = { due: async () => [ID], check: async (by: RefRecord) => void seen.released.push(by.hash) }
-  return { seen, state: { shell: () => shell, ending, claims, waiting, nextRequest: 1 } as unknown as State }
+  return {
+    seen,
+    state: { shell: () => shell, tombstones, claims, waiting, nextRequest: 1 } as unknown as State
+  }
 }
 
 const gc = suite('garbage collection of a name')
@@ -55,7 +58,12 @@ gc('a unanimous record releases blocks without a quorum read', async () => {
 gc('a record that is not final releases nothing without a quorum, and is retried', async () => {
   const { state, seen } = nodeWith(open, undefined)
   await checkClaims(state)
-  await tidy(state, { type: 'collect-ref', id: ID, record: open.best?.record as RefRecord, expired: false })
+  await collectRef(state, {
+    type: 'collect-ref',
+    id: ID,
+    record: open.best?.record as RefRecord,
+    expired: false
+  })
   assert.equal(seen, { released: [], failed: [true] })
 })
 
@@ -67,7 +75,12 @@ gc('the record that superseded it decides what is released', async () => {
 
 gc('its expiry does not apply to the record that superseded it', async () => {
   const { state, seen } = nodeWith(open, entryOf('later', VOTERS))
-  await tidy(state, { type: 'collect-ref', id: ID, record: open.best?.record as RefRecord, expired: true })
+  await collectRef(state, {
+    type: 'collect-ref',
+    id: ID,
+    record: open.best?.record as RefRecord,
+    expired: true
+  })
   assert.equal(seen, { released: [], failed: [true] })
 })
 

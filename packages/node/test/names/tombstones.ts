@@ -18,7 +18,7 @@ import type { Shell } from '../../src/shell/shell.ts'
 import { fileOf } from '../support/file.ts'
 import { temporary } from '../support/home.ts'
 
-const ending = suite('tombstones')
+const tombstones = suite('tombstones')
 
 const ME = 'me' as PeerId
 const NEVER_STORED = cidOf(Uint8Array.of(1), { codec: 'dag-pb' })
@@ -69,7 +69,7 @@ function writerOf(shell: Shell, home: string) {
   )
 }
 
-ending('collection resumes after offline holders interrupted its first batch', async () => {
+tombstones('collection resumes after offline holders interrupted its first batch', async () => {
   const home = await temporary()
   try {
     const { root, blocks } = await fileOf([], 2)
@@ -92,7 +92,7 @@ ending('collection resumes after offline holders interrupted its first batch', a
   }
 })
 
-ending('children end before their parents, and directories of files end in slot order', async () => {
+tombstones('children end before their parents, and directories of files end in slot order', async () => {
   const home = await temporary()
   try {
     const paths = Array.from({ length: 1_500 }, (_, i) => `${i % 3}/${i}/file`).sort()
@@ -124,7 +124,7 @@ ending('children end before their parents, and directories of files end in slot 
   }
 })
 
-ending('many small trees share their batches, and an unreadable one holds none of them up', async () => {
+tombstones('many small trees share their batches, and an unreadable one holds none of them up', async () => {
   const home = await temporary()
   try {
     const trees: Block[][] = []
@@ -153,4 +153,4 @@ ending('many small trees share their batches, and an unreadable one holds none o
   }
 })
 
-ending.run()
+tombstones.run()
