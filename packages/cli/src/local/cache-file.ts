@@ -24,6 +24,7 @@ export function openCacheFile(home: string, key: string, extension: string): Cac
       return headerOf(body).equals(bytes.subarray(0, start)) ? body : Buffer.alloc(0)
     },
     async write(body) {
+      if (body.length === 0) return await rm(path, { force: true }) // version 0.2.0 cannot read an empty body
       await mkdir(directory, { recursive: true, mode: 0o700 })
       const temporary = `${path}.${process.pid}`
       await writeFile(temporary, [headerOf(body), body], { mode: 0o600 })

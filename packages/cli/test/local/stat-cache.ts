@@ -84,6 +84,8 @@ caches('a damaged cache is ignored, and deleted files are dropped', () =>
     const last = await openStatCache(home, home, HOW)
     assert.ok(last.known(['a'], was))
     assert.is(last.known(['b'], was), undefined)
+    await last.save()
+    assert.equal(await readdir(join(home, 'cache')), [], 'version 0.2.0 fails on an empty last line')
   })
 )
 
