@@ -223,7 +223,7 @@ function mirrorMetrics(mirrors: readonly Mirror[]): Metric[] {
     ),
     gauge(
       'cairn_mirror_updates_behind',
-      'Updates since the last complete version; absent before the first.',
+      'Updates since the last complete state; absent before the first.',
       by(({ lag }) => lag.updates)
     ),
     gauge(
