@@ -15,20 +15,6 @@ import type { Network } from './home/network.ts'
 import { reportLostBlock, reportSalvaged } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
-type DiskDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'core'
-  | 'damage'
-  | 'events'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'changed'
-  | 'expediteSummaries'
-  | 'usable'
->
-
 /** Startup note for a data directory that has a network but no store. */
 const NEW_STORE =
   'the store is empty although this node has run before; its blocks will be fetched from the other nodes'
@@ -50,9 +36,9 @@ interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters'> {
   notes: string[]
   ending: Shutdown
   /** The running node, or undefined while it starts. */
-  shell(): DiskDeps | undefined
+  shell(): Shell | undefined
   /** The running node. @throws CairnError BUSY while it starts */
-  there(): DiskDeps
+  there(): Shell
 }
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
@@ -136,7 +122,7 @@ export async function openDisk(parts: DiskParts) {
     scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
-    opened(running: DiskDeps): void {
+    opened(running: Shell): void {
       for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) reportSalvaged(running, one)
       changed()

@@ -23,29 +23,10 @@ import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { storeWrittenEntries } from './storing.ts'
 
-type BlockServerDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'egress'
-  | 'network'
-  | 'crypto'
-  | 'core'
-  | 'store'
-  | 'damage'
-  | 'trusted'
-  | 'dispatch'
-  | 'recordForeground'
-  | 'changed'
-  | 'during'
-  | 'nameOf'
-  | 'log'
->
-
 /** Blocks that are read at a time. The callers limit their bytes. */
 const READ_MAX = 256
 
-export function bulkServer(shell: () => BlockServerDeps): BulkServer {
+export function bulkServer(shell: () => Shell): BulkServer {
   let rotation = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
@@ -102,7 +83,7 @@ function proofsOf({ claims }: Pick<HeldBlock, 'claims'>, rotation: number): Uint
 }
 
 async function receive(
-  shell: BlockServerDeps,
+  shell: Shell,
   quotas: Quotas,
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {
@@ -144,6 +125,6 @@ async function receive(
   return { items, receipt: receiptFor(shell, named) }
 }
 
-function claimOf({ network, crypto, trusted }: BlockServerDeps, key: BlockKey, proof: Uint8Array): HeldClaim {
+function claimOf({ network, crypto, trusted }: Shell, key: BlockKey, proof: Uint8Array): HeldClaim {
   return readClaim(proof, { network: network.id, key }, crypto, trusted)
 }

@@ -6,33 +6,12 @@ import type { Outcome, PutOptions } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 import { replicasOf } from './uploads.ts'
 
-type ClaimExistingDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'privateNetwork'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'uploads'
-  | 'clocks'
-  | 'dispatch'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
-
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
  * uploads are new, and claiming all their blocks first would be wasted work on every holder.
  */
 export async function claimExistingBlocks(
-  shell: ClaimExistingDeps,
+  shell: Shell,
   upload: string,
   { cids, options = {} }: { cids: readonly CID[]; options?: PutOptions | undefined }
 ): Promise<Outcome> {

@@ -6,9 +6,9 @@ import { cidOfKey, isBucketNode } from '@cairn/blocks'
 import { type BlockKey, blockKeyCodec, decode, encode, list, SLOTS, struct, text, varint } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
-import { type LostBlocksDeps, otherNodes } from './lost-blocks.ts'
+import { otherNodes } from './lost-blocks.ts'
 
-type ClaimedNodesDeps = LostBlocksDeps & Pick<Shell, 'rpcHandlers'>
+type ClaimedNodesDeps = Shell & Pick<Shell, 'rpcHandlers'>
 
 const SUBJECT = 'claimed-nodes'
 /** Keys in one answer, which must fit an RPC message. */

@@ -8,11 +8,6 @@ import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 import { checkedClaims } from './known-claims.ts'
 
-export type LostBlocksDeps = Pick<
-  Shell,
-  'id' | 'network' | 'crypto' | 'core' | 'store' | 'transport' | 'reads' | 'trusted' | 'nameOf' | 'log'
->
-
 /** Concurrent reads that confirm a loss. Each block has at most 2 MiB. */
 const READS_AT_ONCE = 32
 
@@ -22,7 +17,7 @@ const READS_AT_ONCE = 32
  * @throws CairnError UNREACHABLE if an offline node may have one; the error of a node that does not answer
  */
 export async function lostAmong(
-  shell: LostBlocksDeps,
+  shell: Shell,
   cids: readonly CID[],
   gone: readonly PeerId[] = []
 ): Promise<CID[]> {
@@ -58,7 +53,7 @@ export async function lostAmong(
 
 /** Whether a read failed because its block is lost. @throws as `lostAmong` does */
 export async function isLost(
-  shell: LostBlocksDeps,
+  shell: Shell,
   cid: CID,
   error: unknown,
   gone?: readonly PeerId[]
@@ -66,10 +61,7 @@ export async function isLost(
   return isUnreadable(error) && (await lostAmong(shell, [cid], gone)).length > 0
 }
 
-export function otherNodes({
-  id,
-  core: { refs, holders }
-}: LostBlocksDeps): Record<'online' | 'offline', PeerId[]> {
+export function otherNodes({ id, core: { refs, holders } }: Shell): Record<'online' | 'offline', PeerId[]> {
   if (refs.roster === undefined) return { online: [], offline: [] }
   const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   // A node that is leaving is off the roster, but still has blocks.

@@ -19,25 +19,6 @@ import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
 import { storeEntries } from './storing.ts'
 
-type ReadsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'damage'
-  | 'events'
-  | 'trusted'
-  | 'dispatch'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
-
 interface Waiting {
   cid: CID
   resolve(bytes: Uint8Array): void
@@ -61,7 +42,7 @@ type Fetch = CoreAction & { type: 'fetch-blocks' }
 
 /** State of the reads and transfers in progress. */
 interface State {
-  shell(): ReadsDeps
+  shell(): Shell
   /** Readers of blocks that are not on this disk. */
   waiting: Map<BlockKey, Set<Waiting>>
   /** Transfers under way, by the core's number. */
@@ -81,7 +62,7 @@ interface Wanted {
   ref: string | undefined
 }
 
-export function createReads(shell: () => ReadsDeps): Reads {
+export function createReads(shell: () => Shell): Reads {
   const waiting: State['waiting'] = new Map()
   const store = (entries: readonly Entry[]) => shell().during(storeFetched(shell(), entries))
   const readLocal = (asTheyAre: boolean) =>
@@ -132,7 +113,7 @@ export function createReads(shell: () => ReadsDeps): Reads {
   }
 }
 
-function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
+function wantAll(shell: Shell, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
   for (const [ref, some] of Map.groupBy(blocks, (one) => one.ref)) {
     const event = { type: 'want', keys: some.map(({ key }) => key), replicas } as const
@@ -271,7 +252,7 @@ async function takeBlock(state: State, action: Fetch, got: FetchedBlock): Promis
 }
 
 /** Stores all that came in one turn with one call, which shares a signature check, a record and a sync. */
-async function storeFetched(shell: ReadsDeps, entries: readonly Entry[]): Promise<Answer['items']> {
+async function storeFetched(shell: Shell, entries: readonly Entry[]): Promise<Answer['items']> {
   const byKey = new Map(entries.map((entry) => [entry.key, entry]))
   const { items } = await storeEntries(shell, [...byKey.values()])
   shell.changed()
@@ -280,7 +261,7 @@ async function storeFetched(shell: ReadsDeps, entries: readonly Entry[]): Promis
 }
 
 async function lastAttempt(
-  shell: ReadsDeps,
+  shell: Shell,
   key: BlockKey,
   { readers, tried }: { readers: ReadonlySet<Waiting>; tried: readonly Tried[] }
 ): Promise<void> {
@@ -300,7 +281,7 @@ async function lastAttempt(
 }
 
 /** Counts repaired blocks, and emits an event at most once a second. */
-function repairs(shell: () => ReadsDeps) {
+function repairs(shell: () => Shell) {
   const all = { blocks: 0, bytes: 0 }
   let progress = { ...all }
   let timer: NodeJS.Timeout | undefined
@@ -338,12 +319,12 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
   return tried.some(isDamaged) && tried.every((one) => isDamaged(one) || one.outcome === 'absent')
 }
 
-function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
+function describeAttempts(shell: Shell, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
-function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
+function noProvider(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const hindered = tried.filter(({ reason }) => reason !== ABSENT)
   const reasons = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {

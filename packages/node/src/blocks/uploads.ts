@@ -34,26 +34,6 @@ import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { storeWrittenEntries } from './storing.ts'
 
-type UploadsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'privateNetwork'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'clocks'
-  | 'dispatch'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
-
 /** A block in flight, in the form that both the store and a frame accept. All holders share the object. */
 interface Sent extends Entry, OutEntry {
   /** Absent if the caller knows the block by its key alone. */
@@ -91,13 +71,13 @@ const UPLOAD_ID = /^[0-9a-f]{32}$/
 
 /** State of the uploads and puts in progress. */
 interface State {
-  shell(): UploadsDeps
+  shell(): Shell
   journal: ReturnType<typeof openUploadJournal>
   puts: Map<number, Put>
   nextPut: number
 }
 
-export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
+export function createUploads(shell: () => Shell, home: string): Uploads {
   const journal = openUploadJournal(home)
   const puts: State['puts'] = new Map()
   const state: State = { shell, journal, puts, nextPut: 1 }
@@ -163,7 +143,7 @@ interface UploadRequest {
 
 /** The replication factor of a put. @throws CairnError BAD_REQUEST */
 export function replicasOf(
-  shell: UploadsDeps,
+  shell: Shell,
   { upload, keys }: Pick<UploadRequest, 'upload' | 'keys'>,
   options: Options
 ): number {
@@ -235,7 +215,7 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
 }
 
 /** Sends blocks to a holder, and reports the result to core. */
-function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
+function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
   const { transfer, to, keys } = action
   put.users++
   const entries = keys.map((key) => put.entries.get(key) as Sent)
@@ -298,7 +278,7 @@ function bytesOf(entries: ReadonlyMap<BlockKey, Entry>): number {
 
 /** The blocks of a put, each with the claim on it. */
 function claimed(
-  { network }: UploadsDeps,
+  { network }: Shell,
   { blocks, keys }: { blocks: readonly Pending[]; keys: readonly BlockKey[] },
   { replicas, claim: { by, ...register } }: { replicas: number; claim: Claimant }
 ): Map<BlockKey, Sent> {
@@ -313,7 +293,7 @@ function claimed(
 }
 
 /** Stores blocks of which this node is a holder. */
-async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: Put): Promise<Answer> {
+async function storeLocally(shell: Shell, entries: readonly Entry[], put: Put): Promise<Answer> {
   const answer = await storeWrittenEntries(shell, entries)
   shell.changed()
   if (put.receipts === undefined) return answer // the put's own node needs no receipt of itself
@@ -323,7 +303,7 @@ async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: 
 }
 
 /** The blocks that an answer says are held, as a receipt names them. */
-function heldItems(shell: UploadsDeps, answer: Answer, put: Put): ReceiptItem[] {
+function heldItems(shell: Shell, answer: Answer, put: Put): ReceiptItem[] {
   return answer.items
     .filter(({ outcome }) => outcome === 'held')
     .map(({ key }) => {
@@ -334,7 +314,7 @@ function heldItems(shell: UploadsDeps, answer: Answer, put: Put): ReceiptItem[] 
 }
 
 async function sendTo(
-  shell: UploadsDeps,
+  shell: Shell,
   { transfer, to }: CoreAction & { type: 'send-blocks' },
   entries: readonly OutEntry[],
   put: Put
@@ -347,7 +327,7 @@ async function sendTo(
 }
 
 /** Checks a holder's answer. "Held" without a valid receipt counts as a failure. */
-function checkAnswer(shell: UploadsDeps, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
+function checkAnswer(shell: Shell, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
   if (put.ends) return answer.items
   const items = heldItems(shell, answer, put)
   if (items.length === 0) return answer.items

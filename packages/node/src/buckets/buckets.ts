@@ -42,32 +42,10 @@ import { startTrashSweeps } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
-type BucketsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'trusted'
-  | 'secrets'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'uploads'
-  | 'reads'
-  | 'refs'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
-
 /** Roots whose settings are cached. */
 const SETTINGS_ROOTS_MAX = 256
 
-export function createBuckets(shell: BucketsDeps): NodeBuckets {
+export function createBuckets(shell: Shell): NodeBuckets {
   const { refs, claimer } = shell
   const trees = createBucketTrees(shell, () => mayWriteDeltas(shell))
   const bucketRefs = createBucketRefs(shell)
@@ -210,7 +188,7 @@ async function newPlainBucket(): Promise<NewBucket> {
 }
 
 /** @throws CairnError WRONG_SECRET */
-async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> {
+async function newEncryptedBucket({ secrets }: Shell): Promise<NewBucket> {
   const [secret] = await secrets()
   if (secret !== undefined) return await emptyEncryptedBucket(secret)
   throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {

@@ -5,14 +5,14 @@
 import { randomBytes } from 'node:crypto'
 import { cidOf, REQUEST_TRAITS } from '@cairn/blocks'
 import { BATCH_BYTES_MAX } from '@cairn/core'
-import { endUpload, type FilesDeps, UPLOAD_ID_BYTES } from '../files/files.ts'
+import { endUpload, UPLOAD_ID_BYTES } from '../files/files.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkChanges } from './codec.ts'
 import type { Committer } from './committer.ts'
 
 type Change = Committer['change']
 
-export function withLargeChanges(shell: FilesDeps & Pick<Shell, 'claimer'>, change: Change): Change {
+export function withLargeChanges(shell: Shell & Pick<Shell, 'claimer'>, change: Change): Change {
   if (!shell.claimer.shared) return change // each node leads its own buckets
   return async (name, changes) => {
     if (REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX) return await change(name, changes)

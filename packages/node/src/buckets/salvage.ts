@@ -44,7 +44,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { SalvageOptions } from '../api/buckets.ts'
 import { claimedNodes } from '../blocks/claimed-nodes.ts'
-import { createFiles, type FilesDeps } from '../files/files.ts'
+import { createFiles } from '../files/files.ts'
 import { createLossScan, type LossScan } from '../names/loss-scan.ts'
 import { pinOf } from '../names/pin-record.ts'
 import { setPinRef } from '../names/pin-updates.ts'
@@ -54,7 +54,7 @@ import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import type { BucketRef } from './trees.ts'
 
-type SalvageDeps = FilesDeps & Pick<Shell, 'claimer' | 'crypto' | 'refs' | 'trusted' | 'nameOf' | 'usable'>
+type SalvageDeps = Shell & Pick<Shell, 'claimer' | 'crypto' | 'refs' | 'trusted' | 'nameOf' | 'usable'>
 
 interface Job extends SalvageOptions {
   readonly shell: SalvageDeps

@@ -32,28 +32,12 @@ import { inlinedFile, readIfInlinable } from './inline.ts'
 import { acquireMemoryShare, type MemoryShare } from './memory-share.ts'
 import { grouped, type StoreBlocks } from './small-files.ts'
 
-export type FilesDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'network'
-  | 'secrets'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'uploads'
-  | 'reads'
-  | 'during'
-  | 'log'
->
-
 export const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
 
 /** Ends an upload. Its claims are released in the background. */
-export async function endUpload(shell: FilesDeps, id: string): Promise<void> {
+export async function endUpload(shell: Shell, id: string): Promise<void> {
   await shell.uploads.finish(id)
   const swept = shell.during(shell.uploads.sweep())
   void swept.catch((error: unknown) => shell.log('warn', asCairnError(error).message))
@@ -64,7 +48,7 @@ interface StoreFileOptions extends PutFileOptions {
 }
 
 /** @param secret encrypts every file, for use in an encrypted bucket */
-export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
+export function createFiles(shell: Shell, secret?: Uint8Array): Files {
   /** Starts an upload, which claims its blocks until it is released. */
   const openUpload = () => {
     const id = randomBytes(UPLOAD_ID_BYTES).toString('hex')

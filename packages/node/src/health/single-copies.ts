@@ -7,10 +7,10 @@ import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
 import { titleOf } from './name-status.ts'
-import { countLost, type StatusDeps } from './status.ts'
+import { countLost } from './status.ts'
 
 export function lossCheckOf(
-  shell: StatusDeps & Pick<Shell, 'refs'>,
+  shell: Shell,
   pins: { list(): Promise<{ name?: string | undefined; root: CID }[]> }
 ): LossCheck {
   return createLossCheck({

@@ -17,23 +17,6 @@ import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { offlineNodes } from './forget.ts'
 
-type StatusTextDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'trusted'
-  | 'dispatch'
-  | 'nameOf'
-  | 'log'
->
-
 export interface ReasonInput {
   verdict: Verdict
   wanted: number
@@ -44,10 +27,7 @@ export interface ReasonInput {
   silent: readonly PeerId[]
 }
 
-export function reasonOf(
-  shell: StatusTextDeps,
-  { verdict, wanted, fewer, short, silent }: ReasonInput
-): string {
+export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }: ReasonInput): string {
   const eligible = membersInPlacement(shell)
   const caveat = silentText(shell, silent)
   const blocks = counted(short, 'block')
@@ -97,7 +77,7 @@ interface DagCounts extends Pick<ReasonInput, 'wanted' | 'silent'> {
 
 /** The reason for a DAG that has blocks without a copy, or that nobody claims. Undefined for others. */
 export async function unpinnedReason(
-  shell: StatusTextDeps,
+  shell: Shell,
   root: CID,
   { blocks, byCopies, wanted, silent }: DagCounts
 ): Promise<string | undefined> {
@@ -123,7 +103,7 @@ export async function unpinnedReason(
  * `short` has the numbers of under-replicated blocks, indexed by the copies that would be left.
  */
 export function whatIfReason(
-  shell: StatusTextDeps,
+  shell: Shell,
   lost: readonly PeerId[],
   { short, wanted, fewer, silent }: Omit<ReasonInput, 'verdict' | 'short'> & { short: readonly number[] }
 ): string {
@@ -142,7 +122,7 @@ export function whatIfReason(
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
-function offlineText(shell: StatusTextDeps): string {
+function offlineText(shell: Shell): string {
   const offline = offlineNodes(shell)
   if (offline.length === 0) return ''
   const text = `; offline: ${namesOf(shell, offline)}`
@@ -152,7 +132,7 @@ function offlineText(shell: StatusTextDeps): string {
 }
 
 /** A peer that is connected but counts as offline is talking to another process with this node's identity. */
-function isolationHint({ transport }: StatusTextDeps, offline: readonly PeerId[]): string {
+function isolationHint({ transport }: Shell, offline: readonly PeerId[]): string {
   const connected = new Set(transport.connectedPeers())
   return offline.some((id) => connected.has(id)) ? DUPLICATE_IDENTITY_HINT : ADDRESS_CHANGE_HINT
 }
@@ -166,7 +146,7 @@ const ADDRESS_CHANGE_HINT =
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
-export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
+export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
   const discovery = shell.transport.usesDiscovery()
     ? ' This node is searching for them on the local network.'
     : ''
@@ -175,13 +155,13 @@ export function aloneText(shell: StatusTextDeps, missed: readonly PeerId[]): str
   return `no answer from ${names} for a minute or longer: are they running?${discovery} ${why}`
 }
 
-function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
+function silentText(shell: Shell, silent: readonly PeerId[]): string {
   if (silent.length === 0) return ''
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
 /** Nodes whose replicas count. In a public network they need a seat. */
-function membersInPlacement({ core: { membership, holders } }: StatusTextDeps): Member[] {
+function membersInPlacement({ core: { membership, holders } }: Shell): Member[] {
   const { standing, newcomers } = holders
   return members(membership).filter(({ id }) => standing.get(id)?.online && !newcomers.has(id))
 }

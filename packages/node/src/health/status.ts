@@ -9,7 +9,7 @@ import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
 import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import { type AnswerTo, INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
+import { type AnswerTo, INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createDamageReporter } from './damaged-names.ts'
 import { offlineNodes } from './forget.ts'
@@ -19,20 +19,6 @@ import { createForecasts } from './repair-forecasts.ts'
 import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 
-export type StatusDeps = QueryDeps &
-  Pick<
-    Shell,
-    | 'home'
-    | 'network'
-    | 'privateNetwork'
-    | 'crypto'
-    | 'store'
-    | 'reads'
-    | 'events'
-    | 'trusted'
-    | 'expediteSummaries'
-  >
-
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
   assess(without?: readonly PeerId[], recordsForecast?: boolean): Promise<Safety>
@@ -40,10 +26,7 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(
-  shell: StatusDeps & Pick<Shell, 'refs'>,
-  losses: LossCheck
-): SafetyReporter {
+export function createSafetyReporter(shell: Shell, losses: LossCheck): SafetyReporter {
   const damagedNames = createDamageReporter(shell, (root) => countLost(shell, root))
   const forecasts = createForecasts(shell, async () => {
     const { tally, silent } = await survey(shell)
@@ -74,7 +57,7 @@ export function createSafetyReporter(
 }
 
 /** With one copy of each block, those of an offline node are in no tally. */
-function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
+function withOfflineCopies(shell: Shell, safety: Safety): Safety {
   const offline = safety.wanted === 1 && !shell.network.open ? offlineNodes(shell) : []
   if (offline.length === 0) return safety
   const reason =
@@ -84,7 +67,7 @@ function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
 }
 
 /** A voter that is catching up counts in no quorum, so one more loss may block names. */
-function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
+function withCatchUp(shell: Shell, safety: Safety): Safety {
   const { refs, holders } = shell.core
   const lagging = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
   if (lagging.length === 0) return safety
@@ -120,7 +103,7 @@ const RESURVEY_MS = 250
  * shortage is therefore repeated for a limited time while there are unconfirmed blocks. Under continuous
  * writes it returns at once.
  */
-function createSettledSurvey(shell: StatusDeps): () => Promise<Surveyed> {
+function createSettledSurvey(shell: Shell): () => Promise<Surveyed> {
   /** End of the assumed continuous write load, ms. */
   let writingUntilMs = 0
   return async () => {
@@ -138,11 +121,11 @@ function createSettledSurvey(shell: StatusDeps): () => Promise<Surveyed> {
   }
 }
 
-function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
+function etaMsOf({ core }: Shell, tally: Tally): number | undefined {
   return safeInMs(core.holders, core.config, tally)
 }
 
-function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
+function safetyFromSurvey(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safety {
   const { tally, silent } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
@@ -215,11 +198,7 @@ export interface DagStatusOptions {
 }
 
 /** Asks every online node which blocks of a DAG it holds. */
-export async function safetyOfDag(
-  shell: StatusDeps,
-  root: CID,
-  request: DagStatusOptions
-): Promise<DagStatus> {
+export async function safetyOfDag(shell: Shell, root: CID, request: DagStatusOptions): Promise<DagStatus> {
   const { wanted, onProgress, signal, without, prefix } = request
   const lostNodes = new Set(without)
   const counted = newCount(wanted)
@@ -257,7 +236,7 @@ export async function safetyOfDag(
 }
 
 /** The number of blocks below a root that no online node has. */
-export async function countLost(shell: StatusDeps, root: CID): Promise<number> {
+export async function countLost(shell: Shell, root: CID): Promise<number> {
   return (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
 }
 
@@ -290,7 +269,7 @@ function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly Pe
 }
 
 async function dagStatus(
-  shell: StatusDeps,
+  shell: Shell,
   root: CID,
   counted: DagCount,
   { wanted, without }: DagStatusOptions
@@ -320,6 +299,6 @@ async function dagStatus(
   }
 }
 
-async function networkEtaMs(shell: StatusDeps): Promise<number | undefined> {
+async function networkEtaMs(shell: Shell): Promise<number | undefined> {
   return etaMsOf(shell, (await survey(shell)).tally)
 }

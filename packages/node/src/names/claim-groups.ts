@@ -12,13 +12,13 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
+import { isLost, otherNodes } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-group-index.ts'
 import { type TreeSize, treeSize } from './tree-diff.ts'
 import { rootsOfView } from './trees.ts'
 
-export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'claimer' | 'refs'>
+export type ClaimGroupsDeps = Shell & Pick<Shell, 'claimer' | 'refs'>
 
 /** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
 const JOINING_MS_MAX = 3_600_000

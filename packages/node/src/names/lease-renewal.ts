@@ -25,11 +25,6 @@ import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
 import type { Siblings } from './siblings.ts'
 
-type RenewalDeps = Pick<
-  Shell,
-  'id' | 'network' | 'crypto' | 'core' | 'refs' | 'secrets' | 'during' | 'usable' | 'nameOf' | 'log'
->
-
 /**
  * The first wait between rounds, ms. It doubles up to the round's length, because a new node knows few peers.
  */
@@ -56,13 +51,13 @@ export interface LeaseRenewer {
 }
 
 interface State {
-  shell: RenewalDeps
+  shell: Shell
   siblings: Siblings
   /** The hashes of the records in the last round, by ref id. */
   listed: Map<string, string>
 }
 
-export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): LeaseRenewer {
+export function createLeaseRenewer(shell: Shell, siblings: Siblings): LeaseRenewer {
   const state: State = { shell, siblings, listed: new Map() }
   const serial = serialQueueByKey()
   const stopped = new AbortController()
@@ -103,11 +98,11 @@ export function createLeaseRenewer(shell: RenewalDeps, siblings: Siblings): Leas
   }
 }
 
-async function awaitSecret({ secrets }: RenewalDeps, pause: (ms: number) => Promise<void>): Promise<void> {
+async function awaitSecret({ secrets }: Shell, pause: (ms: number) => Promise<void>): Promise<void> {
   while ((await secrets()).length === 0) await pause(SECRET_POLL_MS)
 }
 
-function hasPeers({ id, core }: RenewalDeps): boolean {
+function hasPeers({ id, core }: Shell): boolean {
   return [...core.holders.standing].some(([peer, { online }]) => peer !== id && online)
 }
 
@@ -144,7 +139,7 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   return { owners, failed }
 }
 
-function recordOf({ network, crypto }: RenewalDeps, { record }: RefRecordView): RefRecord {
+function recordOf({ network, crypto }: Shell, { record }: RefRecordView): RefRecord {
   return readRef(record, network.id, { ...crypto, verify: () => true }) // listed records are verified
 }
 

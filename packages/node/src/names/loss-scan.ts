@@ -3,7 +3,8 @@ import type { PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
-import { isLost, type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
+import { isLost, lostAmong } from '../blocks/lost-blocks.ts'
+import type { Shell } from '../shell/shell.ts'
 import { createFound, findBelow } from './trees.ts'
 
 /** Leaves that the other nodes are asked about at a time. */
@@ -20,7 +21,7 @@ export interface LossScan {
 }
 
 export function createLossScan(
-  shell: LostBlocksDeps,
+  shell: Shell,
   { gone, signal }: { gone?: readonly PeerId[] | undefined; signal?: AbortSignal | undefined }
 ): LossScan {
   const found = createFound()

@@ -28,25 +28,6 @@ import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirro
 import { promote } from './promotion.ts'
 import { parseCid, rootsOf } from './trees.ts'
 
-type MirrorsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'secrets'
-  | 'core'
-  | 'store'
-  | 'reads'
-  | 'refs'
-  | 'dispatch'
-  | 'eventsProcessed'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'log'
->
-
 /** Minimum lag, ms, which bounds the polling rate. */
 const LAG_MS_MIN = 1_000
 const LAG_MS_MAX = 24 * 3_600_000
@@ -64,7 +45,7 @@ interface Work {
 
 /** State shared by the functions below. */
 interface State {
-  shell(): MirrorsDeps
+  shell(): Shell
   files: MirrorFiles
   works: Map<string, Work>
   /** The highest generation with which each mirror claimed blocks, also of removed ones. */
@@ -73,7 +54,7 @@ interface State {
   dropping: Map<string, Promise<void>>
 }
 
-export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles): NodeMirrors {
+export function createNodeMirrors(shell: () => Shell, files: MirrorFiles): NodeMirrors {
   const generations = new Map(files.found.map(({ id, kept: saved }) => [id, saved.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {

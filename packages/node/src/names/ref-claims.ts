@@ -15,10 +15,11 @@ import {
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { serialQueueByKey } from '../base/serial-queue.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { Added } from '../shell/subsystems.ts'
 import { openClaimLog } from './claim-log.ts'
 import type { TombstoneWriter } from './tombstones.ts'
-import { claimTrees, putter, type RefClaimsDeps } from './tree-claims.ts'
+import { claimTrees, putter } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
 
 /** Checks of one record that wait for another node to collect it: two minutes of scans. */
@@ -56,11 +57,7 @@ export interface RefClaims {
   due(): Promise<string[]>
 }
 
-export function createRefClaims(
-  shell: () => RefClaimsDeps,
-  home: string,
-  end: TombstoneWriter['end']
-): RefClaims {
+export function createRefClaims(shell: () => Shell, home: string, end: TombstoneWriter['end']): RefClaims {
   const claimLog = openClaimLog(join(home, 'refs'), (id, count) => {
     const states = counted(count, 'old state')
     shell().log(

@@ -11,8 +11,9 @@ import {
   refId
 } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { type ActionOf, ask, type RefsDeps, type State, votersOnline } from './ref-state.ts'
+import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
 import { claimAndPropose, renewRef } from './ref-updates.ts'
 import { viewOf } from './ref-views.ts'
 
@@ -65,7 +66,7 @@ export async function readLatest<T extends object | undefined>(
   return view
 }
 
-function unconfirmed(shell: RefsDeps, { name }: RefName, failure: string): CairnError {
+function unconfirmed(shell: Shell, { name }: RefName, failure: string): CairnError {
   const what = `${shell.nameOf(shell.id)} cannot confirm the latest state of ${fromRefName(name)}`
   return new CairnError('TOO_FEW_REPLICAS', `${what}: ${failure}`, {
     hint: 'use another node, and check this one with cairn status'
@@ -82,7 +83,7 @@ function split(name: string): CairnError {
   )
 }
 
-function unreadable(shell: RefsDeps, ref: RefName): CairnError {
+function unreadable(shell: Shell, ref: RefName): CairnError {
   const count = votersOnline(shell, ref)
   return noQuorum(
     ref.name,

@@ -8,30 +8,6 @@ import type { RefClaims } from './ref-claims.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 
-export type RefsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'secrets'
-  | 'core'
-  | 'store'
-  | 'counters'
-  | 'transport'
-  | 'uploads'
-  | 'reads'
-  | 'events'
-  | 'trusted'
-  | 'dispatch'
-  | 'recordForeground'
-  | 'changed'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
-
 export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
 type CoreRequest =
   Extract<RefEvent, { request: number }> extends infer E
@@ -46,7 +22,7 @@ interface Waiting {
 }
 
 export interface State {
-  shell(): RefsDeps
+  shell(): Shell
   files: RefFiles
   tombstones: TombstoneWriter
   indexes: ReferenceIndexes
@@ -73,6 +49,6 @@ export function background({ shell }: State, work: Promise<unknown>): void {
   void shell().during(work).catch(toLog)
 }
 
-export function votersOnline({ core, crypto }: RefsDeps, ref: RefName): ReturnType<typeof quorumCount> {
+export function votersOnline({ core, crypto }: Shell, ref: RefName): ReturnType<typeof quorumCount> {
   return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
 }

@@ -7,6 +7,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName } from '../shell/subsystems.ts'
 import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
@@ -14,7 +15,7 @@ import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
 import { checkClaims, claimForks, claimKnownForks, collectRef, finalEntry, pruneIndexes } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
-import { type ActionOf, ask, background, type RefsDeps, type State } from './ref-state.ts'
+import { type ActionOf, ask, background, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
 import { openReferenceIndexes } from './reference-indexes.ts'
@@ -31,7 +32,7 @@ const BEHIND_TEXT =
   'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
   'them from a majority of the other nodes'
 
-export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
+export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string): NodeRefs {
   const indexes = openReferenceIndexes(shell, home)
   const tombstones = createTombstoneWriter(shell, indexes)
   const claims = createRefClaims(shell, home, tombstones.end)

@@ -1,8 +1,9 @@
 /** Immediate release of the claims that names no longer need, ahead of the collector's schedule. */
 import { type RefRecord, toEnd } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
+import type { Shell } from '../shell/shell.ts'
 import { finalEntry, isCollectorOf } from './ref-gc.ts'
-import type { RefsDeps, State } from './ref-state.ts'
+import type { State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
 
 /** See `NodeRefs.releaseNow`. */
@@ -30,7 +31,7 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
   return [...new Set([...owed, ...(await claims.due())])]
 }
 
-function hasOldRoots({ core }: RefsDeps, record: RefRecord): boolean {
+function hasOldRoots({ core }: Shell, record: RefRecord): boolean {
   const seen = core.refs.gc.seen.get(record.id)
   return (seen?.hash !== record.hash || seen.done === 'no') && toEnd(record, false).roots.length > 0
 }

@@ -23,22 +23,6 @@ import type { Shell } from '../shell/shell.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'uploads'
-  | 'reads'
-  | 'trusted'
-  | 'nameOf'
-  | 'log'
->
-
 export interface TombstoneWriter {
   /**
    * Ends the claims. Reports the number of blocks found, then the number of claims ended.
@@ -47,10 +31,7 @@ export interface TombstoneWriter {
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
 }
 
-export function createTombstoneWriter(
-  shell: () => TombstonesDeps,
-  indexes: ReferenceIndexes
-): TombstoneWriter {
+export function createTombstoneWriter(shell: () => Shell, indexes: ReferenceIndexes): TombstoneWriter {
   return {
     async end(claims, onProgress) {
       const { kind, id, roots, except } = claims
@@ -75,7 +56,7 @@ function blockLinks(cids: readonly CID[]): BlockLink[] {
   return cids.filter(canName).map((cid) => ({ key: keyOf(cid), codec: cid.code }))
 }
 
-function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks {
+function claimedBlocks(shell: Shell, claims: TreeClaims): ClaimedBlocks {
   const { kind, id, sequence, live, replicas } = claims
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
@@ -102,7 +83,7 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
   }
 }
 
-async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockLink[] | CairnError> {
+async function readLinks(shell: Shell, node: BlockLink): Promise<BlockLink[] | CairnError> {
   const cid = cidOfKey(node.key, node.codec)
   try {
     return blockLinks(linksOf(cid, await shell.reads.get(cid)).map((link) => link.cid))
@@ -113,7 +94,7 @@ async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockL
 }
 
 /** False in a network without a roster, where that cannot be known. */
-function isAllOnline({ core: { refs, holders } }: TombstonesDeps): boolean {
+function isAllOnline({ core: { refs, holders } }: Shell): boolean {
   return (
     refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.online)
   )

@@ -10,11 +10,6 @@ import { getHere } from './mirror-walk.ts'
 import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
 
-export type RefClaimsDeps = Pick<
-  Shell,
-  'id' | 'network' | 'crypto' | 'claimer' | 'store' | 'uploads' | 'reads' | 'changed' | 'during' | 'log'
->
-
 /** Claims per batch. */
 const CLAIM_BLOCKS = 2_048
 /** Limit of the blocks of damaged trees that are remembered. Any others must be readable. */
@@ -31,7 +26,7 @@ type Putter = (batch: readonly Pending[]) => Promise<unknown>
  * Makes the claims of `holding`. Its trees are compared with the excluded ones first, so that shared subtrees
  * are skipped. Returns the number of unreadable blocks that were left out.
  */
-export async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promise<number> {
+export async function claimTrees(shell: Shell, holding: Holding): Promise<number> {
   const { alone, incomplete } = holding
   const isIncomplete = (root: Uint8Array) => incomplete.some((one) => equalBytes(one, root))
   const getAnywhere: GetBlock = (cid) => shell.reads.get(cid)
@@ -62,7 +57,7 @@ export async function claimTrees(shell: RefClaimsDeps, holding: Holding): Promis
 }
 
 export function putter(
-  shell: RefClaimsDeps,
+  shell: Shell,
   holding: Holding,
   added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
@@ -99,7 +94,7 @@ export function putter(
  * like any surplus replica. Returns the blocks that are not local.
  */
 async function claimHere(
-  { store, network, claimer, changed, during }: RefClaimsDeps,
+  { store, network, claimer, changed, during }: Shell,
   { kind, id, sequence, live, replicas }: Holding,
   blocks: readonly Pending[]
 ): Promise<Pending[]> {
@@ -124,7 +119,7 @@ async function claimHere(
 }
 
 async function claimBelow(
-  shell: RefClaimsDeps,
+  shell: Shell,
   root: CID,
   { shared, put, find }: { shared: CidSet; put: Putter; find: FindBlock }
 ): Promise<void> {
@@ -141,7 +136,7 @@ async function claimBelow(
 
 /** The blocks of the claimed trees at which a walk of `roots` can stop. */
 async function claimedBlocks(
-  shell: RefClaimsDeps,
+  shell: Shell,
   roots: readonly Uint8Array[],
   claimed: readonly Uint8Array[],
   find: FindBlock
@@ -157,11 +152,7 @@ async function claimedBlocks(
 }
 
 /** The blocks below these roots, as far as they can be found. */
-async function blocksIn(
-  shell: RefClaimsDeps,
-  roots: readonly Uint8Array[],
-  find: FindBlock
-): Promise<CidSet> {
+async function blocksIn(shell: Shell, roots: readonly Uint8Array[], find: FindBlock): Promise<CidSet> {
   const found = cidSet({ apart: true })
   for (const root of roots.map((bytes) => CID.decode(bytes))) {
     try {

@@ -1,6 +1,6 @@
 /**
- * The context of a running node: core, event loop, store, transport and subsystems. Only the wiring code uses
- * all of it; each subsystem declares the members that it needs with `Pick`.
+ * The context of a running node: core, event loop, store, transport and subsystems. Most subsystems take
+ * all of it; a module that needs only a few members declares them with `Pick`.
  */
 import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
 import type { Store } from '@cairn/store'
