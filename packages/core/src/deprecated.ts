@@ -61,12 +61,22 @@ export type {
   PlacementMember as PlacedMember
 } from './placement/rendezvous.ts'
 export {
+  /** @deprecated Use `claimsToAbandon`. */
+  claimsToAbandon as toGiveUp,
+  /** @deprecated Use `claimsToEnd`. */
+  claimsToEnd as toLetGo,
+  /** @deprecated Use `claimsToMake`. */
+  claimsToMake as toHold,
   /** @deprecated Use `LOGGED_ROOTS_MAX`. */
   LOGGED_ROOTS_MAX as NOTED_ROOTS_MAX,
   /** @deprecated Use `LoggedRoot`. */
-  type LoggedRoot as NotedRoot
+  type LoggedRoot as NotedRoot,
+  /** @deprecated Use `retainedTrees`. */
+  retainedTrees as keptTrees
 } from './refs/rules/claims.ts'
 export {
+  /** @deprecated Use `draftProblem`. */
+  draftProblem as doubtOf,
   /** @deprecated Use `hasExpectedVoters`. */
   hasExpectedVoters as isPlaced
 } from './refs/rules/draft-check.ts'
@@ -74,6 +84,10 @@ export {
   /** @deprecated Use `UPLOAD_TOMBSTONE_SEQUENCE`. */
   UPLOAD_TOMBSTONE_SEQUENCE as UPLOAD_ENDED
 } from './refs/rules/pin-claims.ts'
+export {
+  /** @deprecated Use `soleVoterOf`. */
+  soleVoterOf as standsAlone
+} from './refs/rules/promotion.ts'
 export {
   /** @deprecated Use `declinesRetention`. */
   declinesRetention as wantsNothingSpared,

@@ -179,24 +179,24 @@ export {
   groupEntryStatus
 } from './refs/rules/claim-groups.ts'
 export {
+  claimsToAbandon,
+  claimsToEnd,
+  claimsToMake,
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   digestRoots,
+  forkClaimsToMake,
   type Holding,
   isDamaged,
-  keptTrees,
   LOGGED_ROOTS_MAX,
   type LoggedRoot,
   type NameClaimer,
+  retainedTrees,
   type TreeClaims,
-  toGiveUp,
-  toHold,
-  toHoldForks,
-  toLetGo,
   toReplace
 } from './refs/rules/claims.ts'
 export type { Draft, RefWant } from './refs/rules/draft.ts'
-export { doubtOf, hasExpectedVoters } from './refs/rules/draft-check.ts'
+export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export { isFinal } from './refs/rules/finality.ts'
@@ -226,7 +226,7 @@ export {
   UPLOAD_LIVE,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
-export { LINEAGE_PREFIX, promotedBody, standsAlone } from './refs/rules/promotion.ts'
+export { LINEAGE_PREFIX, promotedBody, soleVoterOf } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export * from './refs/rules/record.ts'
 export {

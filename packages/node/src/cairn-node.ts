@@ -44,7 +44,7 @@ import { sealingSecrets } from './home/gatekeeper.ts'
 import { isPeerId } from './home/identity.ts'
 import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
-import { nameBrought } from './names/inline-create.ts'
+import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
 import { adoptOrphans, findOrphans } from './names/orphans.ts'
@@ -211,9 +211,9 @@ function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },
-    async unpin(root, which, { onProgress } = {}) {
+    async unpin(root, selector, { onProgress } = {}) {
       shell.usable()
-      await pins.remove(root, which, onProgress)
+      await pins.remove(root, selector, onProgress)
       shell.events.emit({ type: 'pin', root, removed: true, atMs: Date.now() })
     },
     usage: (options) => usageOf(shell, options)
@@ -244,7 +244,7 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
     async set(name, request, owner = shell.id, { onProgress, brought, restricted } = {}) {
       refuseCid(name, request)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
-      if (brought !== undefined) return await nameBrought(shell, name, { request, by, brought })
+      if (brought !== undefined) return await nameInline(shell, name, { request, by, brought })
       // Any node may update the network's names, so a split vote is resolved automatically.
       return await ownNames.set(name, by === shell ? request : { settle: true, ...request }, by, {
         onProgress,
@@ -328,14 +328,14 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
 
 /** Concurrent callers share one decommissioning. A forced leave does not wait for it. */
 function leaving(shell: Shell, stop: Lifecycle['stop']): CairnNode['leave'] {
-  let under: Promise<void> | undefined
+  let pending: Promise<void> | undefined
   return async (options = {}) => {
     if (options.force === true) await depart(shell, options)
     else {
-      under ??= depart(shell, options).finally(() => {
-        under = undefined
+      pending ??= depart(shell, options).finally(() => {
+        pending = undefined
       })
-      await under
+      await pending
     }
     await stop()
   }

@@ -6,8 +6,8 @@ import { registerReserve } from './base/disk-reserve.ts'
 import type { Shutdown } from './base/shutdown.ts'
 import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
-import { type Scrubbed, scrubOf } from './health/scrub.ts'
-import { keptByOthers } from './health/surplus-replicas.ts'
+import { type ScrubTarget, scrubOf } from './health/scrub.ts'
+import { retainedByOthers } from './health/surplus-replicas.ts'
 import { proverOf } from './home/claim-proofs.ts'
 import { diskCommands, diskSpecs, layoutFile } from './home/disks.ts'
 import type { Settings } from './home/home.ts'
@@ -43,7 +43,7 @@ interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters'> {
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
 export async function openDisk(parts: DiskParts) {
-  const { options, home, settings, known, notes, log, ending, shell, there } = parts
+  const { options, home, settings, known, notes, log, ending, shell, there: getShell } = parts
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
@@ -100,14 +100,14 @@ export async function openDisk(parts: DiskParts) {
   )
   watchdog.start()
   registerReserve(home.path, () => disks.releaseBallast(), watchdog)
-  const besides: SelectSurplus = async (some) => {
+  const selectSurplus: SelectSurplus = async (candidates) => {
     const running = shell()
-    return running === undefined ? new Set() : await keptByOthers(running, some)
+    return running === undefined ? new Set() : await retainedByOthers(running, candidates)
   }
-  const damage = await openDamageLog(home.path, { store, log, besides })
+  const damage = await openDamageLog(home.path, { store, log, besides: selectSurplus })
   ending.add(() => damage.close())
   if (known !== undefined && disks.created && store.usage().blocks === 0) notes.push(NEW_STORE)
-  const scrubbed: Scrubbed = {
+  const scrubbed: ScrubTarget = {
     heads: (keys) => store.heads(keys),
     usage: () => store.usage(),
     scrubNow: (request) => disks.scrubNow(request),
@@ -119,7 +119,7 @@ export async function openDisk(parts: DiskParts) {
     upgrading,
     disks: diskCommands(disks, home.path, watchdog),
     damage,
-    scrub: scrubOf(scrubbed, () => there().usable(), damage.isBesides),
+    scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isBesides),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
     opened(running: Shell): void {

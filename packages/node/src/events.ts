@@ -20,7 +20,7 @@ type TransportEventsDeps = Pick<
   'core' | 'refs' | 'roundTrips' | 'expediteSummaries' | 'beforeCompare' | 'fail'
 >
 
-const TWIN_HINT = 'is another process running with a copy of this data directory?'
+const DUPLICATE_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
 const SILENT_MS = 10_000
 
@@ -35,20 +35,20 @@ export function transportEvents(to: {
 }): TransportEvents {
   const { dispatch, log, found } = to
   const warn = throttleLog((text) => log('warn', text), monotonicMs)
-  const twin = watchForDuplicate(to.crypto)
+  const duplicate = watchForDuplicate(to.crypto)
   let received = false
-  let doubt: NodeJS.Timeout | undefined
+  let duplicateTimer: NodeJS.Timeout | undefined
   return {
     message(from, bytes) {
       received = true
-      clearTimeout(doubt)
+      clearTimeout(duplicateTimer)
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
       if (runsFirstRelease(from, message)) throw outdatedPeer(from)
       const shell = to.shell()
       if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
       shell?.roundTrips.onMessage(from, message, monotonicMs())
-      const error = shell && twin.inspect(message, shell.core.placementRecord, monotonicMs())
+      const error = shell && duplicate.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
         const receive = (): void => dispatch({ type: 'message', from, message })
         if (message.type === 'survey') shell?.expediteSummaries()
@@ -61,9 +61,9 @@ export function transportEvents(to: {
     },
     connected(peer) {
       // Peers send to the first process that used this identity, so a duplicate receives nothing.
-      const warnOfTwin = (): void =>
-        log('warn', `${peer} accepts connections but sends nothing: ${TWIN_HINT}`)
-      if (!received) doubt ??= setTimeout(warnOfTwin, SILENT_MS).unref()
+      const warnOfDuplicate = (): void =>
+        log('warn', `${peer} accepts connections but sends nothing: ${DUPLICATE_HINT}`)
+      if (!received) duplicateTimer ??= setTimeout(warnOfDuplicate, SILENT_MS).unref()
       to.retain(peer, undefined)
       dispatch({ type: 'connected', peer })
     },
@@ -73,11 +73,11 @@ export function transportEvents(to: {
       if (to.shell() === undefined) found.add(peer, addresses)
       dispatch({ type: 'found', members: [{ id: peer, addresses }] })
     },
-    rejected(who, { code, message }) {
-      const text = message.includes(who) ? message : `${who}: ${message}`
+    rejected(peer, { code, message }) {
+      const text = message.includes(peer) ? message : `${peer}: ${message}`
       warn(text)
       // Remembered peers are dialled before anybody reads the log, and a refused one not again for minutes.
-      if (code === 'WRONG_VERSION') to.retain(who, { type: 'log', level: 'warn', text, atMs: Date.now() })
+      if (code === 'WRONG_VERSION') to.retain(peer, { type: 'log', level: 'warn', text, atMs: Date.now() })
     }
   }
 }

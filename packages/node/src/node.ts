@@ -23,7 +23,7 @@ import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
-import { answerOutlook } from './health/reachability.ts'
+import { serveReachability } from './health/reachability.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
@@ -84,7 +84,7 @@ export interface FaultHooks {
 }
 
 /** Starts a node with fault injection. For tests only. */
-export async function createNodeWith(input: NodeOptions, ways: FaultHooks): Promise<CairnNode> {
+export async function createNodeWith(input: NodeOptions, hooks: FaultHooks): Promise<CairnNode> {
   checkArrays()
   const options = checkOptions(input, Object.keys(DEFAULTS))
   checkConfig(options.config)
@@ -93,7 +93,7 @@ export async function createNodeWith(input: NodeOptions, ways: FaultHooks): Prom
   try {
     const home = await openHome(await pathOf(options.home, ending))
     ending.add(() => home.release())
-    return await start(options, home, ending, ways)
+    return await start(options, home, ending, hooks)
   } catch (cause) {
     await ending.end().catch(() => undefined) // the caller must get the first error
     throw cause
@@ -123,7 +123,7 @@ async function start(
   options: NodeOptions,
   home: Home,
   ending: Shutdown,
-  ways: FaultHooks
+  hooks: FaultHooks
 ): Promise<CairnNode> {
   const notices: string[] = home.isPrivate ? [] : [NOT_PRIVATE]
   const known = await home.network()
@@ -140,7 +140,7 @@ async function start(
   const early = earlyEvents()
   const log: Shell['log'] = (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() })
   let shell: Shell | undefined
-  const there = (): Shell => {
+  const getShell = (): Shell => {
     if (shell !== undefined) return shell
     throw new CairnError('BUSY', 'this node is still starting', { hint: 'try again' })
   }
@@ -155,7 +155,7 @@ async function start(
     log,
     ending,
     shell: () => shell,
-    there
+    there: getShell
   })
   const { store, damage, scrub } = disk
   const summaries = known ? [await firstSummaries(store, known, disk.upgrading !== undefined)] : []
@@ -165,7 +165,7 @@ async function start(
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
   const crypto = cryptoFor(home.identity)
-  const privateAdmission = await openPrivateAdmission(credentials, { home, log, there })
+  const privateAdmission = await openPrivateAdmission(credentials, { home, log, there: getShell })
   const on = transportEvents({
     dispatch: early.dispatch,
     log,
@@ -194,8 +194,8 @@ async function start(
       }
     },
     responderOf: (subject) => countingResponder(rpcHandlers.get(subject), counters),
-    bulk: ways.serve?.(bulkServer(there), there) ?? bulkServer(there),
-    ...(ways.wrapChannel === undefined ? {} : { wrapChannel: ways.wrapChannel })
+    bulk: hooks.serve?.(bulkServer(getShell), getShell) ?? bulkServer(getShell),
+    ...(hooks.wrapChannel === undefined ? {} : { wrapChannel: hooks.wrapChannel })
   })
   ending.add(() => withinLimit(transport.close()))
   const gatekeeper = privateAdmission?.gatekeeper
@@ -248,12 +248,12 @@ async function start(
     events,
     log,
     ending,
-    there,
+    there: getShell,
     refFiles,
     mirrorFiles,
-    perform: ways.perform ?? perform
+    perform: hooks.perform ?? perform
   })
-  answerOutlook(shell)
+  serveReachability(shell)
   serveNameStatus(shell)
   serveNodeUsage(shell)
   serveForget(shell)

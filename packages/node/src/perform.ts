@@ -5,19 +5,19 @@ import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
 import { listSlots, lookUp } from './blocks/anti-entropy.ts'
 import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
-import { collect, forgetClaims, listTombstoned, lookUpClaims, takeClaims } from './blocks/gc.ts'
+import { collect, fetchClaims, forgetClaims, listTombstoned, lookUpClaims } from './blocks/gc.ts'
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { updateForgotten } from './health/forget.ts'
-import { aloneText } from './health/status-text.ts'
+import { isolationText } from './health/status-text.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
 
 /** Performs an action. Shutdown waits for asynchronous ones. */
 export function perform(shell: Shell, action: CoreAction): void {
   // The table's type guarantees that the handler matches the action.
-  const act = ACTS[action.type] as (shell: Shell, action: CoreAction) => unknown
-  const work = act(shell, action)
+  const handle = HANDLERS[action.type] as (shell: Shell, action: CoreAction) => unknown
+  const work = handle(shell, action)
   if (work instanceof Promise) void shell.during(work)
 }
 
@@ -25,7 +25,7 @@ const ofRefs = ({ refs }: Shell, action: Parameters<Shell['refs']['perform']>[0]
 const ofMirrors = ({ mirrors }: Shell, action: Parameters<Shell['mirrors']['perform']>[0]) =>
   mirrors.perform(action)
 
-const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { type: T }) => unknown } = {
+const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { type: T }) => unknown } = {
   send({ roundTrips, send: transmit }, { to, message }) {
     roundTrips.sent(to, message, monotonicMs())
     transmit(to, message)
@@ -56,7 +56,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),
   'persist-members': persistMembers,
   discover: ({ transport }, { how }) => transport.discover(how),
-  alone: (shell, { missed }) => shell.log('warn', aloneText(shell, missed)),
+  alone: (shell, { missed }) => shell.log('warn', isolationText(shell, missed)),
   log: ({ log }, { text }) => log('info', text),
   'send-blocks': ({ uploads }, action) => uploads.send(action),
   'put-settled': ({ uploads }, action) => uploads.settled(action),
@@ -89,7 +89,7 @@ const ACTS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { t
   'list-copies': listCopies,
   'verify-copies': verifyCopies,
   trim: trimReplicas,
-  'take-claims': takeClaims,
+  'take-claims': fetchClaims,
   'look-up-claims': lookUpClaims,
   'list-unclaimed': listTombstoned,
   collect,
@@ -137,8 +137,10 @@ async function checkCopy(shell: Shell, action: CoreAction & { type: 'check-copy'
   try {
     // this node found the damage itself, or never had the copy
     if ((await shell.store.stat(key)) === undefined) return
-    const good = (await shell.store.get(key)) !== undefined
-    const found = good ? 'the local copy is intact' : 'the local copy is damaged and will be fetched again'
+    const isIntact = (await shell.store.get(key)) !== undefined
+    const found = isIntact
+      ? 'the local copy is intact'
+      : 'the local copy is damaged and will be fetched again'
     shell.log(
       'warn',
       `${shell.nameOf(from)} received a bad copy of ${cidOfKey(key, 'raw')} (${reason}): ${found}`

@@ -14,13 +14,13 @@ const ANSWER_MS = 1_000
 /** Undefined unless the credentials are those of a private network. */
 export async function openPrivateAdmission(
   credentials: Credentials,
-  { home, log, there }: Pick<Shell, 'home' | 'log'> & { there(): Shell }
+  { home, log, there: getShell }: Pick<Shell, 'home' | 'log'> & { there(): Shell }
 ): Promise<PrivateAdmission | undefined> {
   if (credentials.id === undefined || !isPrivate(credentials)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, credentials.id),
     refusals: new Map(),
-    redeem: async (once, peer) => await redeemInvite(there(), once, peer),
+    redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
     log: (text) => log('warn', text)
   }
 }

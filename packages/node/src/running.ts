@@ -61,7 +61,7 @@ export interface ShellParts
 /** Starts the event loop and the subsystems, and registers their shutdown. */
 export function runningShell({
   ending,
-  there,
+  there: getShell,
   refFiles,
   mirrorFiles,
   perform,
@@ -70,17 +70,17 @@ export function runningShell({
   ...parts
 }: ShellParts): Shell {
   const { core, home, store, transport, counters, log } = parts
-  const uploads = createUploads(there, home.path)
-  const reads = createReads(there)
-  const refs = explainingExclusion(createNodeRefs(there, refFiles, home.path), there)
-  const mirrors = createNodeMirrors(there, mirrorFiles)
+  const uploads = createUploads(getShell, home.path)
+  const reads = createReads(getShell)
+  const refs = explainingExclusion(createNodeRefs(getShell, refFiles, home.path), getShell)
+  const mirrors = createNodeMirrors(getShell, mirrorFiles)
   const coreRequests: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
   const stopped = (): CairnError =>
     new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'use another node, or restart this one' })
   const settled = async (): Promise<void> => void (await Promise.allSettled([...tasks]))
   const loop = startLoop(core, {
-    perform: (action) => perform(there(), action),
+    perform: (action) => perform(getShell(), action),
     failed(error) {
       log('error', `stopped: ${isError(error) ? error.stack : String(error)}`)
       ending.fail(asCairnError(error))
@@ -98,7 +98,7 @@ export function runningShell({
     mirrors.close(stopped())
     for (const { reject } of coreRequests.values()) reject(stopped())
   })
-  const outside = createExternalAddresses(there)
+  const outside = createExternalAddresses(getShell)
   ending.add(outside.close)
   return {
     outside,
@@ -113,26 +113,26 @@ export function runningShell({
       nowMs: monotonicMs
     }),
     roundTrips: roundTrips(),
-    clocks: createClockSkewMonitor({ nameOf: (peer) => there().nameOf(peer), log }),
+    clocks: createClockSkewMonitor({ nameOf: (peer) => getShell().nameOf(peer), log }),
     ...{
       refs,
       mirrors,
       coreRequests: coreRequests,
       drained: settled,
-      scrubs: createNetworkScrubs(there, scrub)
+      scrubs: createNetworkScrubs(getShell, scrub)
     },
     trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
     dispatch: loop.dispatch,
     eventsProcessed: loop.taken,
-    recordForeground: atMostEvery(SERVED_MS, () => loop.dispatch({ type: 'served' })),
+    recordForeground: throttled(SERVED_MS, () => loop.dispatch({ type: 'served' })),
     changed: summaries.changed,
     expediteSummaries: summaries.hasten,
     beforeCompare: summaries.compared,
     summariesDelivered: summaries.flush,
     during(work) {
       tasks.add(work)
-      const over = (): void => void tasks.delete(work)
-      work.then(over, over)
+      const forget = (): void => void tasks.delete(work)
+      work.then(forget, forget)
       return work
     },
     usable() {
@@ -148,7 +148,7 @@ export function runningShell({
   }
 }
 
-function atMostEvery(ms: number, act: () => void): () => void {
+function throttled(ms: number, act: () => void): () => void {
   let lastMs = Number.NEGATIVE_INFINITY
   return () => {
     const nowMs = monotonicMs()

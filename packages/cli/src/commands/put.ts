@@ -110,14 +110,14 @@ export async function putPath(
   const { encrypt, isNewlyEncrypted } = await encryptionFor(session, flags)
   const client = await session.client()
   const startedMs = performance.now()
-  const taken = selectFiles(flags, path)
+  const selected = selectFiles(flags, path)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
   const { name, upload, total, cache, trees } = await begin({
     client,
     session,
     flags,
     path,
-    taken,
+    taken: selected,
     receipts,
     encrypt
   })
@@ -131,12 +131,20 @@ export async function putPath(
   await cache?.save()
   await trees?.save()
   out.live.clear()
-  taken.report(out)
+  selected.report(out)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
-  const tookMs = performance.now() - startedMs
-  const exit = report(out, flags, { path, name, result, tookMs, named: result.ref, cache, taken })
+  const elapsedMs = performance.now() - startedMs
+  const exit = report(out, flags, {
+    path,
+    name,
+    result,
+    tookMs: elapsedMs,
+    named: result.ref,
+    cache,
+    taken: selected
+  })
   if (isNewlyEncrypted && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
-  return { exit, result, selection: taken }
+  return { exit, result, selection: selected }
 }
 
 interface Begin {
@@ -149,7 +157,7 @@ interface Begin {
   receipts: ReceiptFile | undefined
 }
 
-interface Begun {
+interface StartedPut {
   /** The pin's label. A directory's ends with a slash. */
   name: string | undefined
   upload: Put
@@ -159,11 +167,19 @@ interface Begun {
   trees?: { save(): Promise<void> } | undefined
 }
 
-async function begin({ client, session, flags, path, taken, receipts, encrypt }: Begin): Promise<Begun> {
+async function begin({
+  client,
+  session,
+  flags,
+  path,
+  taken: selected,
+  receipts,
+  encrypt
+}: Begin): Promise<StartedPut> {
   const { signal, out } = session
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime } = flags
   const hook = flags.amend
-  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, taken))
+  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selected))
   const noCache = flags.cache === false
   const options = {
     ack,
@@ -186,22 +202,22 @@ async function begin({ client, session, flags, path, taken, receipts, encrypt }:
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
   const cache = await cacheFor(session, flags, path)
   const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName)
-  const kept =
+  const retained =
     refName === undefined || noCache ? undefined : await client.kept(refName, { signal, cache: trees })
-  const files = kept?.encrypted
-  const known = options.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : kept
+  const files = retained?.encrypted
+  const known = options.encrypt ? files && { has: (cid: PutResult['cid']) => files.has(`${cid}`) } : retained
   const walk = walkPath(path, {
-    ...taken.how,
+    ...selected.how,
     reuse: true,
     atOnce: true,
     onRead(...read) {
-      taken.how.onRead?.(...read)
+      selected.how.onRead?.(...read)
       cache?.onRead(...read)
     },
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
   const tree = wantsMetadata(flags) ? withMetadata(walk, path, flags, session.out.warn) : walk
-  const update = omitUndefined({ onFile: cache?.onFile, kept, cache: trees })
+  const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.
   const total = session.out.live.isSeen
@@ -260,7 +276,7 @@ interface Report {
 
 function report(out: Output, flags: PutFlags, options: Report): number {
   const { ack, onlyCid, lifetime, keep } = flags
-  const { path, name, result, tookMs, named, cache, taken } = options
+  const { path, name, result, tookMs: elapsedMs, named, cache, taken: selected } = options
   const cid = result.cid.toString()
   const { replicas, wanted, holders, blocks, size: bytes, short, replaced } = result
   const value = {
@@ -276,8 +292,8 @@ function report(out: Output, flags: PutFlags, options: Report): number {
     ...(named === undefined ? {} : { ref: named }),
     ...(replaced === undefined ? {} : { replaced }),
     ...(cache === undefined ? {} : { unchanged: cache.unchanged }),
-    ...(taken.unread.length === 0 ? {} : { unread: taken.unread }),
-    tookMs: Math.round(tookMs)
+    ...(selected.unread.length === 0 ? {} : { unread: selected.unread }),
+    tookMs: Math.round(elapsedMs)
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
   if (named !== undefined && replaced !== undefined) out.warn(replacedText(named.name, replaced))
@@ -286,8 +302,8 @@ function report(out: Output, flags: PutFlags, options: Report): number {
   if (isShort) out.warn(shortText(result, ack))
   if (onlyCid !== true) {
     const same = cache?.unchanged ?? { files: 0, bytes: 0 }
-    const perSecond = (1_000 * (bytes - same.bytes)) / tookMs
-    const rateText = `${plural(blocks, 'block')} in ${duration(tookMs)}, ${rate(perSecond)}`
+    const perSecond = (1_000 * (bytes - same.bytes)) / elapsedMs
+    const rateText = `${plural(blocks, 'block')} in ${duration(elapsedMs)}, ${rate(perSecond)}`
     if (blocks > 0) out.info(out.prose('dim', rateText))
     if (same.files > 0) out.info(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
     if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
@@ -296,7 +312,7 @@ function report(out: Output, flags: PutFlags, options: Report): number {
     const how = path === '-' ? `cat ${what}` : `get ${what} -o ${quoted(basename(resolve(path)))}`
     out.info(`Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`)
   }
-  if (taken.unread.length > 0) return EXIT.incomplete
+  if (selected.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.
   return isShort && ack === 'all' ? EXIT.underReplicated : EXIT.ok
 }
@@ -317,13 +333,13 @@ function warnOfNames(
 /** `bafy…  photos/  1.2 GB  3/3 replicas (amber-fox, iron-owl, salt-elk)`. */
 function resultLine(out: Output, result: PutResult, name: string | undefined): string {
   const { cid, replicas, wanted, holders } = result
-  const kept = `${replicas}/${wanted} replicas`
+  const retained = `${replicas}/${wanted} replicas`
   const names = holders.map((holder) => safe(holder.name)).join(', ')
   const parts = [
     cid.toString(),
     ...(name === undefined ? [] : [safe(name)]),
     size(result.size),
-    `${out.style(replicas < wanted ? 'yellow' : 'green', kept)}${names === '' ? '' : ` (${names})`}`
+    `${out.style(replicas < wanted ? 'yellow' : 'green', retained)}${names === '' ? '' : ` (${names})`}`
   ]
   return parts.join('  ')
 }

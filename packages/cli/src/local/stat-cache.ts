@@ -37,9 +37,13 @@ export interface StatCache {
   save(): Promise<void>
 }
 
-/** @param how the options that affect a file's blocks and digests */
-export async function openStatCache(home: string, path: string, how: readonly string[]): Promise<StatCache> {
-  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), ...how]), 'stats')
+/** @param settings the options that affect a file's blocks and digests */
+export async function openStatCache(
+  home: string,
+  path: string,
+  settings: readonly string[]
+): Promise<StatCache> {
+  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), ...settings]), 'stats')
   const before = decode(await file.read())
   const now = new Map<string, Line>()
   const readFiles = new Map<string, string>()
@@ -69,10 +73,10 @@ export async function openStatCache(home: string, path: string, how: readonly st
 }
 
 /** Returns a lookup of cached files whose blocks the name still retains. */
-export function knownIn(cache: StatCache, kept: Pick<Kept, 'has'>) {
+export function knownIn(cache: StatCache, retained: Pick<Kept, 'has'>) {
   return (path: readonly string[], stats: BigIntStats): KnownFile | undefined => {
     const known = cache.known(path, stats)
-    if (known === undefined || !kept.has(known.cid)) return undefined
+    if (known === undefined || !retained.has(known.cid)) return undefined
     cache.unchanged.files++
     cache.unchanged.bytes += known.size
     return known

@@ -11,7 +11,7 @@ import {
   isLikePeerId,
   MIRROR_LEASE_MS,
   type PeerId,
-  standsAlone,
+  soleVoterOf,
   toHex,
   toRefName
 } from '@cairn/core'
@@ -230,7 +230,7 @@ function soleMatch<T extends { owner: string; name: string }>(ref: string, found
 function checkedDraft(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
   const body = decodeRefBody(fromHex(String(json.body)))
   const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()
-  if (same && body.sequence === 1 && standsAlone(body) !== undefined) return body
+  if (same && body.sequence === 1 && soleVoterOf(body) !== undefined) return body
   throw new CairnError('BAD_MESSAGE', 'the node drafted a ref that differs from the request')
 }
 

@@ -7,7 +7,7 @@ import {
   compareRefs,
   type Draft,
   decodeRefBody,
-  doubtOf,
+  draftProblem,
   fromHex,
   hasExpectedVoters,
   newRefWriter,
@@ -228,7 +228,7 @@ async function checkDraft(
     new CairnError('BAD_MESSAGE', `refused to sign the draft from ${from.url}: ${why}`, {
       hint: 'the node is faulty or dishonest: use another node'
     })
-  const why = doubtOf(body, { want, chain, network, sha256 })
+  const why = draftProblem(body, { want, chain, network, sha256 })
   if (why !== undefined) throw refused(why)
   const seen = await seenOf(context, want)
   // The node may be honest, and have started while the nodes with later records were offline.

@@ -100,8 +100,8 @@ export function createCollector(self: PeerId, runId: string, config: DataConfig)
   const parts = { sweep: createSweep(), broadcast: createBroadcast(), ...maps }
   const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
-  const hurries = { isHurried: false, hasGained: false }
-  return { self, runId, config, ...parts, ...rounds, ...gathered, ...hurries, nextToken: 1 }
+  const urgency = { isHurried: false, hasGained: false }
+  return { self, runId, config, ...parts, ...rounds, ...gathered, ...urgency, nextToken: 1 }
 }
 
 /** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
@@ -167,16 +167,18 @@ export function collectDeadline(state: Collector): number {
 /** Handles a listing of unclaimed blocks, recording when each was first seen. */
 export function onUnclaimed(
   state: Collector,
-  around: SyncContext,
+  sync: SyncContext,
   listed: UnclaimedListing & CollectedFound,
   nowMs: number
 ): CollectAction[] {
   const { sweep, broadcast, config } = state
   if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs)
   if (listed.token !== broadcast.listing) return []
-  const outlived = recordCollected(broadcast, { ...around, config }, listed)
-  const broadcasts = broadcastNext(state, around.holders, nowMs)
-  return outlived.length === 0 ? broadcasts : [{ type: 'forget-claims', copies: outlived }, ...broadcasts]
+  const expiredCopies = recordCollected(broadcast, { ...sync, config }, listed)
+  const broadcasts = broadcastNext(state, sync.holders, nowMs)
+  return expiredCopies.length === 0
+    ? broadcasts
+    : [{ type: 'forget-claims', copies: expiredCopies }, ...broadcasts]
 }
 
 function sendQueries(
@@ -242,8 +244,8 @@ export function onCollectMessage(
   const agreed = matchingTombstones(state, from, copies, nowMs)
   const query = { from, message, copies, agreed }
   if (agreed.size === copies.length) return replyTo(query)
-  const theirs = [...state.queries.values()].filter((one) => one.from === from).length
-  if (theirs >= LIMITS.releaseChecksPerMember || state.queries.size >= LIMITS.releaseChecks) return []
+  const fromPeer = [...state.queries.values()].filter((one) => one.from === from).length
+  if (fromPeer >= LIMITS.releaseChecksPerMember || state.queries.size >= LIMITS.releaseChecks) return []
   const token = -state.nextToken++ // `claim-sync.ts` uses the positive tokens
   state.queries.set(token, query)
   const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
@@ -264,13 +266,13 @@ function matchingTombstones(
   copies: readonly Copy[],
   nowMs: number
 ): Set<BlockKey> {
-  const alike: UnclaimedBlock[] = []
+  const matching: UnclaimedBlock[] = []
   for (const { key, claims } of copies) {
     const own = unclaimedOf(sweep, key)
-    if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) alike.push(own)
+    if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) matching.push(own)
   }
-  recordAgreement(alike, from, { nowMs, freshMs: config.collectTimeoutMs })
-  return new Set(alike.map(({ key }) => key))
+  recordAgreement(matching, from, { nowMs, freshMs: config.collectTimeoutMs })
+  return new Set(matching.map(({ key }) => key))
 }
 
 /** A broadcast gets no reply. A query always gets one, even if it names no block. */

@@ -166,8 +166,8 @@ export function onRelease(
     const own = state.copies.get(copy.key)
     if (own !== undefined && !own.going && own.queried.includes(from) && yields(copy)) cancel(state, copy.key)
   }
-  const theirs = [...state.checks.values()].filter(({ to }) => to === from).length
-  if (state.checks.size >= LIMITS.releaseChecks || theirs >= LIMITS.releaseChecksPerMember) return []
+  const fromPeer = [...state.checks.values()].filter(({ to }) => to === from).length
+  if (state.checks.size >= LIMITS.releaseChecks || fromPeer >= LIMITS.releaseChecksPerMember) return []
   const keys = message.copies.map(({ key }) => key).filter((key) => !state.copies.has(key))
   if (keys.length === 0) return []
   const token = state.nextToken++

@@ -63,14 +63,14 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
     else if (add(state, round, network, { unclaimed, nowMs })) continue
     passed.push(key)
   }
-  const isHeldUp = passed.length >= LIMITS.collectAsked && state.queried.size < LIMITS.collectPerMember
-  if (isHeldUp) for (const key of passed) moveToEnd(state.sweep, key)
+  const isBlocked = passed.length >= LIMITS.collectAsked && state.queried.size < LIMITS.collectPerMember
+  if (isBlocked) for (const key of passed) moveToEnd(state.sweep, key)
   if (state.queried.size > 0 && !state.isStuck) return round
   for (const unclaimed of later) add(state, round, network, { unclaimed, nowMs })
   return round
 }
 
-const NOBODY: readonly PeerId[] = []
+const NO_PEERS: readonly PeerId[] = []
 
 /** Returns whether the block was added to the round. */
 function add(
@@ -82,7 +82,7 @@ function add(
   const acting = actingHolders(holders, slotOf(key), replicas)
   const own = acting.includes(self) ? 1 : 0
   const needed = Math.floor(Math.min(replicas, members) / 2) + 1 - own
-  const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : NOBODY
+  const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : NO_PEERS
   const counts = (id: PeerId): boolean => id !== self && acting.includes(id)
   const agreed = known.every(counts) ? known : known.filter(counts)
   const going = agreed.length >= needed

@@ -39,7 +39,7 @@ export type RefGcAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
   /** Write tombstones for everything that this record does not retain. Answer with `ref-collected`. */
   | { type: 'collect-ref'; id: string; record: RefRecord; expired: boolean }
-  /** Make the claims of `toHoldForks`. Answer with `forks-claimed`. */
+  /** Make the claims of `forkClaimsToMake`. Answer with `forks-claimed`. */
   | { type: 'claim-forks'; best: RefRecord; forks: RefRecord[] }
 
 interface ForkClaims {

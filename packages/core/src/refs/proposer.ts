@@ -19,7 +19,7 @@ import { isListed } from './rules/directory.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, type RefEntry, recordsOf, writeEntry } from './rules/entry.ts'
 import { withoutVerification } from './rules/inline.ts'
-import { standsAlone } from './rules/promotion.ts'
+import { soleVoterOf } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
 import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
 import { newUpdate, outcomeOf, UPDATES_MAX, type Update, votersOf, votersToSend } from './rules/update.ts'
@@ -255,7 +255,7 @@ function isReconfigurationDue(
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && lifetimeMs > 0) return false
-  if (standsAlone(record) !== undefined) return false
+  if (soleVoterOf(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   const isNeeded =
     roster === undefined || lifetimeMs > 0 || metadata.some(({ key }) => key === PIN_MARK)

@@ -9,7 +9,7 @@ import type { Holders } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
-import { standsAlone } from './rules/promotion.ts'
+import { soleVoterOf } from './rules/promotion.ts'
 import type { RefRecord } from './rules/record.ts'
 import { mayHaveMoreVoters } from './table.ts'
 
@@ -43,7 +43,7 @@ export function needsRenewal({ self, siblings, holders }: SiblingContext, owner:
 export function needsVotersFromSibling({ siblings, holders }: SiblingContext, record: RefRecord): boolean {
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
   // A reconfiguration would restart a lifetime.
-  if (record.lifetimeMs > 0 || standsAlone(record) !== undefined) return false
+  if (record.lifetimeMs > 0 || soleVoterOf(record) !== undefined) return false
   return mayHaveMoreVoters(holders, record, true)
 }
 

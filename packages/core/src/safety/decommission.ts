@@ -9,7 +9,7 @@ import type { PeerId } from '../base/block.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, isUncounted, isWriteTarget } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
-import { isInSync } from './place-reports.ts'
+import { isInSync } from './partition-reports.ts'
 import { add, addShort, type Count, type ShortCount, takersIn } from './replica-count.ts'
 
 export interface Departure {

@@ -14,7 +14,7 @@ import { type Holders, isWriteTarget, onlineMembers, vacantInMs } from '../place
 import type { Partition } from '../placement/partition.ts'
 import type { Fetches } from '../transfer/fetch.ts'
 import { rateOf } from '../transfer/throughput.ts'
-import { countWithout, type PartitionReport, reportedPartitions } from './place-reports.ts'
+import { countWithout, type PartitionReport, reportedPartitions } from './partition-reports.ts'
 import { etaOf } from './repair-eta.ts'
 
 export interface Count {

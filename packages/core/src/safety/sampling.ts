@@ -4,7 +4,7 @@
 import { unconfirmedKeys } from '../anti-entropy/recent-writes.ts'
 import type { BlockKey } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type PartitionReport, reportedPartitions } from './place-reports.ts'
+import { type PartitionReport, reportedPartitions } from './partition-reports.ts'
 import type { TallyContext } from './replica-count.ts'
 
 /** Blocks per recount: four inquiries to each holder. */

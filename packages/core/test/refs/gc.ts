@@ -1,11 +1,11 @@
 import {
+  claimsToAbandon,
+  forkClaimsToMake,
   type Holding,
   outranks,
   type PeerId,
   type RefRecord,
-  refSlot,
-  toGiveUp,
-  toHoldForks
+  refSlot
 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -122,10 +122,10 @@ suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it i
   const best = record([first], { epoch: 1, since: 2 })
   const fork = record([first], { root: Uint8Array.of(9) })
   const by = { self: OWNER, id: OWNER, shared: true, parseCid: () => undefined }
-  const holding = toHoldForks(by, { best, forks: [fork] }, []) as Holding
+  const holding = forkClaimsToMake(by, { best, forks: [fork] }, []) as Holding
   const later = record([best])
   const endsAt = (one: RefRecord, forks: RefRecord[]) =>
-    toGiveUp(by, { best: one, forks }, holding.logged).ends
+    claimsToAbandon(by, { best: one, forks }, holding.logged).ends
   assert.ok(outranks(holding, endsAt(best, [])))
   assert.equal(endsAt(later, [fork]).roots, [])
   assert.equal(endsAt(later, []).roots, [fork.root])

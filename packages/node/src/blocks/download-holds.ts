@@ -67,7 +67,7 @@ export function holdDownload({ store }: Pick<Shell, 'store'>, cid: CID): () => v
 }
 
 export function serveDownloadHolds(shell: DownloadHoldsDeps): void {
-  if (shell.network.genesis === undefined) serveQuery(shell, HOLDS, (keys) => heldHere(shell, keys))
+  if (shell.network.genesis === undefined) serveQuery(shell, HOLDS, (keys) => heldLocally(shell, keys))
 }
 
 /**
@@ -82,17 +82,17 @@ export async function heldByDownloads(
   const peers = shell.network.genesis === undefined ? online.slice(0, QUERIED_MAX).map(([id]) => id) : []
   const held = new Set<BlockKey>()
   for (let at = 0; at < keys.length; at += KEYS_MAX) {
-    const some = keys.slice(at, at + KEYS_MAX)
+    const batch = keys.slice(at, at + KEYS_MAX)
     const [own, { answers }] = await Promise.all([
-      heldHere(shell, some),
-      queryNodes(shell, HOLDS, some, peers)
+      heldLocally(shell, batch),
+      queryNodes(shell, HOLDS, batch, peers)
     ])
     for (const key of [own, ...answers.values()].flat()) held.add(key)
   }
   return held
 }
 
-async function heldHere(shell: DownloadHoldsDeps, keys: readonly BlockKey[]): Promise<BlockKey[]> {
+async function heldLocally(shell: DownloadHoldsDeps, keys: readonly BlockKey[]): Promise<BlockKey[]> {
   const holds = holdsOf.get(shell.store) ?? new Map<string, Hold>()
   for (const [id, { untilMs }] of holds) if (performance.now() >= untilMs) holds.delete(id)
   const all = [...holds.values()]

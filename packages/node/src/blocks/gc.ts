@@ -31,19 +31,19 @@ type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
 
 /** Every request gets an answer, because the core waits for it. */
-export async function takeClaims(shell: GcDeps, action: ActionOf<'take-claims'>): Promise<void> {
+export async function fetchClaims(shell: GcDeps, action: ActionOf<'take-claims'>): Promise<void> {
   const { transfer, from, keys, tombstoneAgeMs } = action
   const results: FetchedBlock[] = []
   const exhausted = new Set<BlockKey>()
   try {
     await shell.transport.fetchBlocks(from, keys, {
       claimsOnly: true,
-      onBlock: (got) => void results.push(got)
+      onBlock: (fetched) => void results.push(fetched)
     })
-    for (const [i, got] of results.entries()) {
-      if (got.proofs.length < PROOFS_MAX) continue
-      results[i] = await withAllProofs(shell, from, got)
-      exhausted.add(got.key)
+    for (const [i, fetched] of results.entries()) {
+      if (fetched.proofs.length < PROOFS_MAX) continue
+      results[i] = await withAllProofs(shell, from, fetched)
+      exhausted.add(fetched.key)
     }
   } catch (error) {
     shell.log('warn', `cannot fetch claims from ${shell.nameOf(from)}: ${asCairnError(error).message}`)
@@ -63,8 +63,8 @@ const CLAIM_WINDOWS_MAX = 512
  */
 async function withAllProofs(shell: GcDeps, from: PeerId, first: FetchedBlock): Promise<FetchedBlock> {
   const proofs = new Map<string, Uint8Array>()
-  const onBlock = (got: FetchedBlock): void => {
-    for (const proof of got.proofs) proofs.set(Buffer.from(proof).toString('latin1'), proof)
+  const onBlock = (fetched: FetchedBlock): void => {
+    for (const proof of fetched.proofs) proofs.set(Buffer.from(proof).toString('latin1'), proof)
   }
   onBlock(first)
   for (let windows = 1, known = 0; proofs.size > known && windows < CLAIM_WINDOWS_MAX; windows++) {
@@ -89,16 +89,16 @@ async function storeClaims(
   const fresh: Entry[] = []
   try {
     const heads = await shell.store.knownHeads(results.map(({ key }) => key))
-    for (const [i, got] of results.entries()) {
-      const { key } = got
-      const claims = checkedClaims(shell, got, from)
+    for (const [i, fetched] of results.entries()) {
+      const { key } = fetched
+      const claims = checkedClaims(shell, fetched, from)
       const known = heads[i]
       const merged = mergeClaims<ClaimHead>(known?.claims ?? [], claims)
-      const kept = known?.held ? claims : claims.filter(({ live }) => !live)
+      const accepted = known?.held ? claims : claims.filter(({ live }) => !live)
       const mayStore = claims.length > 0 && (known?.held === true || isUnclaimed(merged))
-      if (mayStore && kept.length > 0)
-        fresh.push({ key, claims: kept, endedForMs: tombstoneAgeMs.get(key) ?? 0 })
-      const some = got.proofs.length < PROOFS_MAX ? 'taken' : 'partly'
+      if (mayStore && accepted.length > 0)
+        fresh.push({ key, claims: accepted, endedForMs: tombstoneAgeMs.get(key) ?? 0 })
+      const some = fetched.proofs.length < PROOFS_MAX ? 'taken' : 'partly'
       const outcome = mayStore ? some : claims.length === 0 || known === undefined ? 'failed' : 'revived'
       const digest = exhausted.has(key) ? { merged: claimsDigest(claims, shell.crypto.sha256) } : {}
       outcomes.set(key, { outcome, replicas: replicasOf(merged), ...digest })

@@ -44,7 +44,7 @@ async function claimsAt(shell: KnownClaimsDeps, holder: PeerId, key: BlockKey): 
   try {
     await shell.transport.fetchBlocks(holder, [key], {
       claimsOnly: true,
-      onBlock: async (got) => void found.push(...checkedClaims(shell, got, holder))
+      onBlock: async (fetched) => void found.push(...checkedClaims(shell, fetched, holder))
     })
   } catch (error) {
     if (!CairnError.is(error)) throw error
@@ -53,12 +53,12 @@ async function claimsAt(shell: KnownClaimsDeps, holder: PeerId, key: BlockKey): 
 }
 
 /** The claims that came with a block and have a good signature. */
-export function checkedClaims(shell: ClaimCheckDeps, got: FetchedBlock, from: PeerId): HeldClaim[] {
+export function checkedClaims(shell: ClaimCheckDeps, fetched: FetchedBlock, from: PeerId): HeldClaim[] {
   const { network, crypto, trusted } = shell
   const claims: HeldClaim[] = []
-  for (const proof of got.proofs) {
+  for (const proof of fetched.proofs) {
     try {
-      claims.push(readClaim(proof, { network: network.id, key: got.key }, crypto, trusted))
+      claims.push(readClaim(proof, { network: network.id, key: fetched.key }, crypto, trusted))
     } catch (error) {
       shell.log('warn', `${shell.nameOf(from)} sent a bad claim: ${asCairnError(error).message}`)
     }

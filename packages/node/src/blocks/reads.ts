@@ -65,8 +65,8 @@ interface Wanted {
 export function createReads(shell: () => Shell): Reads {
   const waiting: State['waiting'] = new Map()
   const store = (entries: readonly Entry[]) => shell().during(storeFetched(shell(), entries))
-  const readLocal = (asTheyAre: boolean) =>
-    batched((keys: readonly BlockKey[]) => shell().store.getMany(keys, asTheyAre), {
+  const readLocal = (unverified: boolean) =>
+    batched((keys: readonly BlockKey[]) => shell().store.getMany(keys, unverified), {
       max: LOOKUP_BATCH_MAX,
       schedule: setImmediate
     })
@@ -194,9 +194,9 @@ function startTransfer(state: State, action: Fetch): void {
 async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promise<string | undefined> {
   const storing = new Map<Promise<void>, number>()
   let bytes = 0
-  const onBlock = async (got: FetchedBlock): Promise<void> => {
-    const size = got.bytes?.length ?? 0
-    const done: Promise<void> = takeBlock(state, action, got).finally(() => {
+  const onBlock = async (result: FetchedBlock): Promise<void> => {
+    const size = result.bytes?.length ?? 0
+    const done: Promise<void> = acceptBlock(state, action, result).finally(() => {
       bytes -= size
       storing.delete(done)
     })
@@ -218,15 +218,15 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
 }
 
 /** Verifies a block, delivers it to its readers, stores it if it is a repair, and reports to core. */
-async function takeBlock(state: State, action: Fetch, got: FetchedBlock): Promise<void> {
+async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): Promise<void> {
   const shell = state.shell()
   const { transfer, from, purpose } = action
-  const { key, bytes } = got
+  const { key, bytes } = result
   const report = (outcome: 'held' | 'absent' | 'corrupt' | 'failed', reason?: string): void => {
     const fetched = { type: 'fetched', transfer, key, outcome } as const
     shell.dispatch(reason === undefined ? fetched : { ...fetched, reason })
   }
-  if (bytes === undefined) return report('absent', absenceReason(got))
+  if (bytes === undefined) return report('absent', absenceReason(result))
   const size = bytes.length
   try {
     await verifySoon(key, bytes, purpose === 'read')
@@ -240,7 +240,7 @@ async function takeBlock(state: State, action: Fetch, got: FetchedBlock): Promis
     blockBuffers.give(bytes)
     return report('held')
   }
-  const claims = checkedClaims(shell, got, from)
+  const claims = checkedClaims(shell, result, from)
   if (claims.length === 0) return report('failed', 'it came without a claim')
   const item = await state.store({ key, bytes, claims, verified: true })
   blockBuffers.give(bytes)
@@ -326,14 +326,14 @@ function describeAttempts(shell: Shell, tried: readonly Tried[]): string {
 
 function noProvider(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
-  const hindered = tried.filter(({ reason }) => reason !== ABSENT)
-  const reasons = hindered.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
+  const failures = tried.filter(({ reason }) => reason !== ABSENT)
+  const reasons = failures.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {
     return `${shell.nameOf(peer)}: ${reason ?? outcome}`
   })
-  const isDamagedHere = shell.damage.isDamaged(keyOf(cid))
+  const isDamagedLocally = shell.damage.isDamaged(keyOf(cid))
   const isAlone = shell.core.holders.standing.size <= 1
-  const corrupt = isAllDamaged(tried) || (isDamagedHere && isAlone)
-  if (isDamagedHere) reasons.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
+  const corrupt = isAllDamaged(tried) || (isDamagedLocally && isAlone)
+  if (isDamagedLocally) reasons.push(`${shell.nameOf(shell.id)}: the local replica was corrupt`)
   const cause = reasons.length > 0 ? reasons.join('; ') : describeAttempts(shell, tried)
   return new CairnError(corrupt ? 'BLOCK_CORRUPT' : 'NO_PROVIDER', `no node could provide ${cid}: ${cause}`, {
     hint: `cairn status ${cid} lists its holders; retry later`

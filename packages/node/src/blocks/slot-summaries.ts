@@ -97,7 +97,7 @@ export function startSummaries(
   /** Callers that wait for the current summaries. */
   let flushing = 0
   let endPause: (() => void) | undefined
-  let wereMany = false
+  let wasLarge = false
   let failed = false
   let stopped = false
   let state = stateOf(store.usage())
@@ -135,7 +135,7 @@ export function startSummaries(
   }
   const read = async (): Promise<void> => {
     dirty = false
-    wereMany = false
+    wasLarge = false
     for (let throttled = 0; !stopped; ) {
       const startedMs = nowMs()
       const current = options?.()
@@ -143,7 +143,7 @@ export function startSummaries(
       const summaries = await store.changes(PIECE, current)
       if (summaries.length > 0) dispatch({ type: 'summaries', summaries, scheme })
       if (summaries.length < PIECE) break
-      wereMany = true
+      wasLarge = true
       if (scheme === 'sum' || !dirty || flushing > 0 || blocksIn(summaries) < THROTTLED_BLOCKS_MIN) continue
       if (++throttled > THROTTLED_PIECES_MAX) break // `dirty` schedules the rest
       await pause(PAUSE_FACTOR * (nowMs() - startedMs))
@@ -169,7 +169,7 @@ export function startSummaries(
     if (stopped || reading !== undefined) return
     sinceMs ??= nowMs()
     clearTimeout(timer)
-    const quietMs = wereMany ? GATHER_MS_MANY : GATHER_MS
+    const quietMs = wasLarge ? GATHER_MS_MANY : GATHER_MS
     timer = setTimeout(run, Math.min(quietMs, sinceMs + GATHER_MS_MAX - nowMs()))
   }
   const again = setInterval(() => {
@@ -183,16 +183,16 @@ export function startSummaries(
       later()
     },
     hasten() {
-      if (!wereMany) return
-      wereMany = false
+      if (!wasLarge) return
+      wasLarge = false
       if (sinceMs !== undefined) later()
     },
     compared(by, root) {
       if (roots.get(by) === root || stopped) return undefined
       if (roots.size >= ROOTS_MAX) roots.clear()
       roots.set(by, root)
-      const isLate = sinceMs !== undefined && nowMs() >= sinceMs + ALONG_MS
-      return isLate ? run() : reading
+      const isOverdue = sinceMs !== undefined && nowMs() >= sinceMs + ALONG_MS
+      return isOverdue ? run() : reading
     },
     async flush() {
       flushing++

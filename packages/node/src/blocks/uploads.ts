@@ -83,13 +83,14 @@ export function createUploads(shell: () => Shell, home: string): Uploads {
   const state: State = { shell, journal, puts, nextPut: 1 }
   return {
     async adopt(upload) {
-      const begun = await journal.adopt(upload)
-      return begun === undefined ? undefined : idOf(shell(), upload, begun)
+      const startedAt = await journal.adopt(upload)
+      return startedAt === undefined ? undefined : idOf(shell(), upload, startedAt)
     },
     finish: journal.finish,
     abandon: journal.abandon,
     sweep: () => sweep(state),
-    unswept: async () => (await journal.list()).map(({ upload, begun }) => idOf(shell(), upload, begun)),
+    unswept: async () =>
+      (await journal.list()).map(({ upload, begun: startedAt }) => idOf(shell(), upload, startedAt)),
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),
     claim: (upload, keys, options) => putBlocks(state, { upload, blocks: [], keys }, options),
@@ -125,8 +126,8 @@ export function createUploads(shell: () => Shell, home: string): Uploads {
 
 /** Ends the claims of finished uploads. */
 function sweep(state: State): Promise<void> {
-  return state.journal.sweep(async (upload, keys, { begun, replicas }) => {
-    const id = idOf(state.shell(), upload, begun)
+  return state.journal.sweep(async (upload, keys, { begun: startedAt, replicas }) => {
+    const id = idOf(state.shell(), upload, startedAt)
     const claim = { ...claimOf(state.shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
     await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
   })
@@ -189,8 +190,8 @@ async function ownClaim(
   upload: string,
   { keys, replicas }: { keys: readonly BlockKey[]; replicas: number }
 ): Promise<Claimant> {
-  const begun = await journal.record(upload, keys, replicas)
-  return { ...claimOf(shell(), idOf(shell(), upload, begun)), sequence: UPLOAD_LIVE, live: true }
+  const startedAt = await journal.record(upload, keys, replicas)
+  return { ...claimOf(shell(), idOf(shell(), upload, startedAt)), sequence: UPLOAD_LIVE, live: true }
 }
 
 function beginPut(state: State, entries: Put['entries'], { receipts, onReleased, claim, reserve }: Options) {
@@ -258,8 +259,8 @@ function sumOf(puts: Iterable<Put>): number {
  * The id in the claims of an upload. It differs for each node that takes part, and for each time that a node
  * begins it, so that nobody else ends claims that a pin has taken over.
  */
-function idOf({ id }: Pick<Shell, 'id'>, upload: string, begun: number): string {
-  return createHash('sha256').update(`${upload} ${id} ${begun}`).digest('hex')
+function idOf({ id }: Pick<Shell, 'id'>, upload: string, startedAt: number): string {
+  return createHash('sha256').update(`${upload} ${id} ${startedAt}`).digest('hex')
 }
 
 function claimOf({ claimer }: Pick<Shell, 'claimer'>, id: string) {

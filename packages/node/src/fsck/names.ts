@@ -4,11 +4,11 @@ import {
   CairnError,
   claimantsOfName,
   isUnreadable,
-  keptTrees,
   type NameClaimants,
   type Reach,
   type RefEntry,
-  type RefRecord
+  type RefRecord,
+  retainedTrees
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { isLeaf } from '../blocks/dag.ts'
@@ -98,8 +98,8 @@ function treesOf({ record, forks }: CheckedName): [Reach, CID[]][] {
       .map((root) => CID.decode(root))
       .flatMap((cid) => (isInlined(cid) ? linksOf(cid, cid.multihash.digest).map((link) => link.cid) : cid))
   return [
-    ['current', blocksOf(keptTrees({ ...record, keep: 0 }, parser))],
-    ['earlier', blocksOf(keptTrees(record, parser))],
-    ['fork', blocksOf(forks.flatMap((fork) => keptTrees(fork, parser)))]
+    ['current', blocksOf(retainedTrees({ ...record, keep: 0 }, parser))],
+    ['earlier', blocksOf(retainedTrees(record, parser))],
+    ['fork', blocksOf(forks.flatMap((fork) => retainedTrees(fork, parser)))]
   ]
 }

@@ -120,7 +120,7 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
 }
 
 /** Serves dial-back requests, one per peer at a time. */
-export function answerOutlook(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): void {
+export function serveReachability(shell: Pick<Shell, 'rpcHandlers' | 'transport'>): void {
   const dialling = new Set<PeerId>()
   serveQuery(shell, DIAL_BACK, async (ports, from) => {
     const host = shell.transport.hostOf(from)

@@ -11,11 +11,11 @@ const POLL_MS = 200
 /** Blocks checked per poll. A disk may have lost very many. */
 const LOOKUPS_PER_POLL = 64
 
-export type Scrubbed = Pick<DiskStore, 'heads' | 'scrubNow' | 'scrubStatus' | 'usage'>
+export type ScrubTarget = Pick<DiskStore, 'heads' | 'scrubNow' | 'scrubStatus' | 'usage'>
 
 /** @param isSurplus whether a replica was surplus, and so is not fetched again */
 export function scrubOf(
-  disk: Scrubbed,
+  disk: ScrubTarget,
   usable: () => void,
   isSurplus: (key: BlockKey) => boolean
 ): CairnNode['scrub'] {
@@ -41,7 +41,7 @@ async function scrub(
     disk,
     usable,
     isBesides: isSurplus
-  }: { disk: Scrubbed; usable: () => void; isBesides: (key: BlockKey) => boolean },
+  }: { disk: ScrubTarget; usable: () => void; isBesides: (key: BlockKey) => boolean },
   { onProgress, signal }: ScrubOptions
 ): Promise<ScrubResult> {
   const total = disk.usage().bytes
@@ -71,7 +71,7 @@ async function scrub(
 }
 
 /** Looks up the first blocks in `missing`, and removes those that are held again. False if none was. */
-async function dropRepaired(disk: Scrubbed, missing: BlockKey[]): Promise<boolean> {
+async function dropRepaired(disk: ScrubTarget, missing: BlockKey[]): Promise<boolean> {
   const batch = missing.splice(0, LOOKUPS_PER_POLL)
   const heads = await disk.heads(batch)
   const absent = batch.filter((_, i) => heads[i] === undefined)

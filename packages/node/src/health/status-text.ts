@@ -146,7 +146,7 @@ const ADDRESS_CHANGE_HINT =
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
-export function aloneText(shell: Shell, missed: readonly PeerId[]): string {
+export function isolationText(shell: Shell, missed: readonly PeerId[]): string {
   const discovery = shell.transport.usesDiscovery()
     ? ' This node is searching for them on the local network.'
     : ''

@@ -108,7 +108,7 @@ function addTo(count: Count, size: number, blocks: number): void {
 }
 
 /** Selects the lost replicas that were surplus and that N other nodes hold. */
-export async function keptByOthers(
+export async function retainedByOthers(
   shell: SurplusDeps,
   some: readonly { key: BlockKey; replicas: number }[]
 ): Promise<ReadonlySet<BlockKey>> {

@@ -64,11 +64,11 @@ export function openClaimLog(directory: string, onDropped: (id: string, count: n
       const recent = [...(unwritten.get(id) ?? []), ...logged]
       unwritten.set(id, recent)
       if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
-      const isThere = (await written()).has(id)
+      const exists = (await written()).has(id)
       const claimed = recent.map(asText)
       const count = (appended.get(id) ?? 0) + claimed.length
-      if (!isThere || count > LOGGED_ROOTS_MAX) {
-        const before = isThere ? await readTexts(pathOf(id)) : []
+      if (!exists || count > LOGGED_ROOTS_MAX) {
+        const before = exists ? await readTexts(pathOf(id)) : []
         const excess = before.length + claimed.length - LOGGED_ROOTS_MAX
         if (excess > 0) onDropped(id, excess)
         return await write(id, [...before, ...claimed].slice(-LOGGED_ROOTS_MAX))

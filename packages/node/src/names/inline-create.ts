@@ -15,7 +15,7 @@ import { rootsOf } from './trees.ts'
 type InlineCreateDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs'>
 
 /** @throws CairnError REF_STALE if the name exists, BAD_REQUEST for an incomplete tree */
-export async function nameBrought(
+export async function nameInline(
   shell: InlineCreateDeps,
   name: string,
   {

@@ -233,7 +233,7 @@ export async function freeRest(
 }
 
 /** Reads a block from the local disk only. @throws NO_PROVIDER */
-export async function getHere({ store }: Shell, cid: CID): Promise<Uint8Array> {
+export async function getLocal({ store }: Shell, cid: CID): Promise<Uint8Array> {
   const bytes = await store.get(keyOf(cid))
   if (bytes !== undefined) return bytes
   throw new CairnError('NO_PROVIDER', `${cidOfKey(keyOf(cid), 'raw')} is not on this disk`)

@@ -39,10 +39,11 @@ export async function findOrphans(shell: OrphansDeps, known: readonly PeerId[]):
   if (secret === undefined) return []
   const all = await shell.refs.list()
   const isKnown = ({ owner }: RefRecordView) => owner === shell.id || known.includes(owner)
-  const had = new Set(all.filter(isKnown).map(keyOf))
+  const ofKnownPins = new Set(all.filter(isKnown).map(keyOf))
   const orphans: RefRecordView[] = []
   for (const ref of all) {
-    if (!isKnown(ref) && !had.has(keyOf(ref)) && (await isEncryptedWith(secret, ref))) orphans.push(ref)
+    if (!isKnown(ref) && !ofKnownPins.has(keyOf(ref)) && (await isEncryptedWith(secret, ref)))
+      orphans.push(ref)
   }
   const byOwner = [...Map.groupBy(orphans, ({ owner }) => owner)].slice(0, OWNERS_MAX)
   return byOwner.map(([owner, refs]) => summaryOf(shell, owner, refs))

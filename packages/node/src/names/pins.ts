@@ -55,7 +55,7 @@ export interface Pins {
    * Removes a pin. Without a label, removes the unlabelled pin, or else the only one.
    * @throws NOT_FOUND, BAD_REQUEST if that is ambiguous
    */
-  remove(root: CID, which?: PinSelector, onProgress?: OnWork): Promise<void>
+  remove(root: CID, selector?: PinSelector, onProgress?: OnWork): Promise<void>
   /** Starts the periodic tasks that end the claims of finished uploads, and convert backup states. */
   start(): void
   stop(): void
@@ -86,7 +86,8 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
         const holder = await stateWithPin(ofSiblings(), root, options.name)
         return await pinStored(holder ?? state, root, { request: options, onProgress })
       }),
-    remove: (root, which = {}, onProgress) => remove([state, ...ofSiblings()], root, { which, onProgress }),
+    remove: (root, selector = {}, onProgress) =>
+      remove([state, ...ofSiblings()], root, { which: selector, onProgress }),
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
@@ -112,7 +113,7 @@ async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void
 }
 
 /** Whether this node knows no pin of the root, which is the usual case. */
-function isNewHere({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
+function isUnknownLocally({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
 
@@ -133,7 +134,7 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
   const { shell } = state
   const { uploads } = shell
   let adopted: Promise<string | undefined> | undefined
-  const begun = isNewHere(shell, pin.root) ? await uploads.adopt(pin.upload) : undefined
+  const begun = isUnknownLocally(shell, pin.root) ? await uploads.adopt(pin.upload) : undefined
   if (begun !== undefined) {
     adopted = Promise.resolve(begun)
     const next = { pin, digests: digestsOf(pin, undefined), claims: claimsWith(undefined, begun) }
@@ -147,13 +148,13 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     // The claims of lost blocks were lost with them.
     const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
-    const how = isDamaged ? 'anew' : changeByPut(now, { replicas, digests })
-    if (adopted === undefined && how === 'same') {
+    const change = isDamaged ? 'anew' : changeByPut(now, { replicas, digests })
+    if (adopted === undefined && change === 'same') {
       // Content that is already claimed does not need the upload's claims.
       if (before?.name === short(pin.name)) return merged
       return { pin: merged, digests, claims: sameClaims(now) }
     }
-    if (how === 'adopt') adopted ??= uploads.adopt(pin.upload)
+    if (change === 'adopt') adopted ??= uploads.adopt(pin.upload)
     const id = await adopted
     const claims = id === undefined ? claimsAnew(now) : claimsWith(now, id)
     return { pin: merged, digests, claims }
@@ -183,10 +184,10 @@ async function pinStored(
     const before = known ?? { ...(await newPin(state.shell, root, onProgress)), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
-    const lasts = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
+    const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
     // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
     const isDamagedMember = groupOfPin(now) !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
-    const claims = lasts && !isDamagedMember ? sameClaims(now) : claimsAnew(now)
+    const claims = isPermanent && !isDamagedMember ? sameClaims(now) : claimsAnew(now)
     return { pin, digests: known && now?.metadata.digests, claims }
   })
 }
@@ -208,13 +209,13 @@ async function stateWithPin(
 async function remove(
   states: readonly [PinsState, ...PinsState[]],
   root: CID,
-  { which, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
+  { which: selector, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
 ): Promise<void> {
-  const find = async (how: 'of' | 'all') => {
+  const find = async (change: 'of' | 'all') => {
     const lists = states.map(async ({ shell, locations }) =>
-      (await locations[how](root)).map((located) => ({ ...located, shell }))
+      (await locations[change](root)).map((located) => ({ ...located, shell }))
     )
-    return selectPin(root, (await Promise.all(lists)).flat(), which)
+    return selectPin(root, (await Promise.all(lists)).flat(), selector)
   }
   const known = await find('of')
   const resolved = known.length > 0 ? known : await find('all')

@@ -4,14 +4,14 @@
  */
 import { join } from 'node:path'
 import {
+  claimsToAbandon,
+  claimsToMake,
   counted,
+  forkClaimsToMake,
   type Holding,
   type LoggedRoot,
   type RefRecord,
-  toGiveUp,
-  toHex,
-  toHold,
-  toHoldForks
+  toHex
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { serialQueueByKey } from '../base/serial-queue.ts'
@@ -19,7 +19,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { Added } from '../shell/subsystems.ts'
 import { openClaimLog } from './claim-log.ts'
 import type { TombstoneWriter } from './tombstones.ts'
-import { claimTrees, putter } from './tree-claims.ts'
+import { batchWriter, claimTrees } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
 
 /** Checks of one record that wait for another node to collect it: two minutes of scans. */
@@ -79,7 +79,7 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
         // would never end.
         const added = root && input?.root.equals(CID.decode(root)) ? input : undefined
         const by = nameClaimer(shell())
-        const brief = added && toHold(by, record, last, [])
+        const brief = added && claimsToMake(by, record, last, [])
         if (added !== undefined && brief !== undefined && isAll(brief, added)) {
           const own = treesOf(added).map(toHex)
           await claimLog.add(
@@ -88,21 +88,21 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
           )
           due.add(id)
           if (inline?.(brief) === true) return
-          await putter(shell(), brief, added)(added.blocks)
+          await batchWriter(shell(), brief, added)(added.blocks)
           return
         }
-        const holding = toHold(by, record, last, await claimLog.of(id))
+        const holding = claimsToMake(by, record, last, await claimLog.of(id))
         if (holding === undefined) return
         await claimLog.persist(id, holding.logged)
         due.add(id)
         // No other node has these blocks yet, and the walk of the tree needs them.
-        if (added !== undefined) await putter(shell(), holding, added)(added.blocks)
+        if (added !== undefined) await batchWriter(shell(), holding, added)(added.blocks)
         await claimTrees(shell(), holding)
       }),
     renew: (record) =>
       serial(record.id, async () => {
         const logged = await claimLog.of(record.id)
-        const holding = toHold(nameClaimer(shell()), record, undefined, logged)
+        const holding = claimsToMake(nameClaimer(shell()), record, undefined, logged)
         const known = new Set(logged.map(({ root }) => toHex(root)))
         if (holding === undefined || holding.roots.every((root) => known.has(toHex(root)))) return
         await claimTrees(shell(), holding)
@@ -112,7 +112,7 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
       }),
     async holdForks(best, forks) {
       const holding = await serial(best.id, async () => {
-        const planned = toHoldForks(nameClaimer(shell()), { best, forks }, await claimLog.of(best.id))
+        const planned = forkClaimsToMake(nameClaimer(shell()), { best, forks }, await claimLog.of(best.id))
         if (planned !== undefined) await claimLog.persist(best.id, planned.logged)
         due.add(best.id)
         return planned
@@ -128,7 +128,7 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
       checks.set(id, { hash, count })
       const delegates = !isCollector && count <= DELEGATED_CHECKS
       const logged = await serial(id, () => claimLog.of(id))
-      const { ends, left, isOver } = toGiveUp(nameClaimer(shell()), { best, forks }, logged, delegates)
+      const { ends, left, isOver } = claimsToAbandon(nameClaimer(shell()), { best, forks }, logged, delegates)
       const roots = [...ends.roots, ...past.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
       if (roots.length > 0) await end({ ...ends, roots })

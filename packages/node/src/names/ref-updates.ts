@@ -4,6 +4,7 @@ import {
   bestRef,
   CairnError,
   checkRefName,
+  claimsToEnd,
   DIRECTORY_NAME,
   equalBytes,
   fromRefName,
@@ -20,8 +21,7 @@ import {
   readRef,
   reconfigurationOf,
   refFailure,
-  signRef,
-  toLetGo
+  signRef
 } from '@cairn/core'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -39,13 +39,17 @@ interface Change {
   means: RefUpdateOptions
 }
 
-export async function setRef(state: State, name: string, { request, by, means }: Change): Promise<RefUpdate> {
+export async function setRef(
+  state: State,
+  name: string,
+  { request, by, means: updateOptions }: Change
+): Promise<RefUpdate> {
   const shell = state.shell()
-  if (isReserved(name, request, means)) {
+  if (isReserved(name, request, updateOptions)) {
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
   const want = wantOf(by.id, checkRefName(name), request)
-  const result = await update(state, want, { crypto: by.crypto, ...means })
+  const result = await update(state, want, { crypto: by.crypto, ...updateOptions })
   if (result.type === 'acknowledged') return updateOf(shell, result)
   if (result.type !== 'too-few') throw refFailure(name, result, rootText)
   const silent = result.silent.map((peer) => shell.nameOf(peer as PeerId))
@@ -66,7 +70,7 @@ function isReserved(
 export async function proposeRef(
   state: State,
   bytes: Uint8Array,
-  { name, means }: { name: string | undefined; means: RefUpdateOptions }
+  { name, means: updateOptions }: { name: string | undefined; means: RefUpdateOptions }
 ): Promise<RefOutcome> {
   const shell = state.shell()
   const record = readRef(bytes, shell.network.id, shell.crypto)
@@ -82,26 +86,26 @@ export async function proposeRef(
       `the record is for the name ${fromRefName(record.name)}, not for ${fromRefName(name)}`
     )
   }
-  return outcomeView(shell, await vote(state, record, means))
+  return outcomeView(shell, await vote(state, record, updateOptions))
 }
 
 /** Drives the core's writer through draft, sign and propose until it ends. */
 async function update(
   state: State,
   want: RefWant,
-  { crypto, ...means }: Pick<Claimer, 'crypto'> & RefUpdateOptions
+  { crypto, ...updateOptions }: Pick<Claimer, 'crypto'> & RefUpdateOptions
 ): Promise<RefResult> {
   const { writer, step } = newRefWriter(want, Math.random)
   let next: RefStep = step
   while (next.type !== 'end') {
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
-      next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, means) })
+      next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, updateOptions) })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
       next = onRefWriter(writer, { type: 'signed', record })
     } else {
-      next = onRefWriter(writer, { type: 'updated', outcome: await vote(state, next.record, means) })
+      next = onRefWriter(writer, { type: 'updated', outcome: await vote(state, next.record, updateOptions) })
     }
   }
   return next.result
@@ -110,12 +114,12 @@ async function update(
 export async function draftOf(
   state: State,
   want: RefWant,
-  means: RefUpdateOptions = {}
+  updateOptions: RefUpdateOptions = {}
 ): Promise<ActionOf<'ref-drafted'>['draft']> {
   const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
   if (draft.type !== 'draft') return draft
   const update = { before: draft.chain.at(-1)?.record, next: draft.body, want }
-  return { ...draft, body: await guardDraft(state.shell(), update, means) }
+  return { ...draft, body: await guardDraft(state.shell(), update, updateOptions) }
 }
 
 /** Claims what a record retains, proposes it, and releases what it no longer retains. */
@@ -176,7 +180,7 @@ export async function release(
   const forks = shell()
     .core.refs.table.stored.get(record.id)
     ?.entry.forks.map((fork) => fork.record)
-  for (const one of toLetGo(nameClaimer(shell()), record, expired, forks)) {
+  for (const one of claimsToEnd(nameClaimer(shell()), record, expired, forks)) {
     if (record.root === undefined || expired) await tombstones.end(one, onProgress)
     else await claims.check(record, forks ?? [], { past: one.roots })
   }

@@ -57,9 +57,10 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
   let timer: NodeJS.Timeout | undefined
   return {
     get: (ref, { latest = false } = {}) => getRef(state, ref, latest),
-    set: (name, request, by = shell(), means = {}) => setRef(state, name, { request, by, means }),
+    set: (name, request, by = shell(), updateOptions = {}) =>
+      setRef(state, name, { request, by, means: updateOptions }),
     draft: async (want) => draftView(await draftOf(state, want)),
-    propose: (bytes, name, means = {}) => proposeRef(state, bytes, { name, means }),
+    propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, means: updateOptions }),
     async list(owner, { latest = false } = {}) {
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
       if (!latest) return namesIn(shell(), await list())

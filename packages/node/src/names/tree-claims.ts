@@ -6,7 +6,7 @@ import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
-import { getHere } from './mirror-walk.ts'
+import { getLocal } from './mirror-walk.ts'
 import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
 
@@ -20,7 +20,7 @@ const SEND_BLOCKS = 8
 type GetBlock = (cid: CID) => Promise<Uint8Array>
 /** Resolves to undefined for an unreadable block that may be left out. */
 type FindBlock = (cid: CID) => Promise<Uint8Array | undefined>
-type Putter = (batch: readonly Pending[]) => Promise<unknown>
+type BatchWriter = (batch: readonly Pending[]) => Promise<unknown>
 
 /**
  * Makes the claims of `holding`. Its trees are compared with the excluded ones first, so that shared subtrees
@@ -31,7 +31,7 @@ export async function claimTrees(shell: Shell, holding: Holding): Promise<number
   const isIncomplete = (root: Uint8Array) => incomplete.some((one) => equalBytes(one, root))
   const getAnywhere: GetBlock = (cid) => shell.reads.get(cid)
   // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
-  const get: GetBlock = alone ? (cid) => getHere(shell, cid) : getAnywhere
+  const get: GetBlock = alone ? (cid) => getLocal(shell, cid) : getAnywhere
   const missing = cidSet()
   const finder =
     (read: GetBlock, mayLack: (cid: CID) => boolean): FindBlock =>
@@ -48,20 +48,20 @@ export async function claimTrees(shell: Shell, holding: Holding): Promise<number
   const shared = await claimedBlocks(shell, holding.roots, claimed, findAny)
   const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny)
   const find = finder(getAnywhere, (cid) => inherited?.has(cid) ?? true)
-  await claimBelow(shell, CID.decode(first), { shared, find, put: putter(shell, holding, {}, find) })
-  const put: Putter = alone
-    ? (batch) => claimHere(shell, holding, batch)
-    : putter(shell, holding, {}, findAny)
+  await claimBelow(shell, CID.decode(first), { shared, find, put: batchWriter(shell, holding, {}, find) })
+  const put: BatchWriter = alone
+    ? (batch) => claimLocally(shell, holding, batch)
+    : batchWriter(shell, holding, {}, findAny)
   for (const root of rest) await claimBelow(shell, CID.decode(root), { shared, find: findAny, put })
   return missing.size
 }
 
-export function putter(
+export function batchWriter(
   shell: Shell,
   holding: Holding,
   added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
-): Putter {
+): BatchWriter {
   const { ack = 'quorum', onStored, graceful = false, reserve = false } = added
   const { kind, id, sequence, live, replicas, alone } = holding
   const claim = { kind, id, sequence, live, by: shell.claimer }
@@ -74,7 +74,7 @@ export function putter(
       reserve
     })
   return async (complete) => {
-    const batch = alone ? await claimHere(shell, holding, complete) : complete
+    const batch = alone ? await claimLocally(shell, holding, complete) : complete
     if (batch.length === 0) return
     const outcome = await put(batch)
     const { absent } = outcome
@@ -93,7 +93,7 @@ export function putter(
  * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
  * like any surplus replica. Returns the blocks that are not local.
  */
-async function claimHere(
+async function claimLocally(
   { store, network, claimer, changed, during }: Shell,
   { kind, id, sequence, live, replicas }: Holding,
   blocks: readonly Pending[]
@@ -121,7 +121,7 @@ async function claimHere(
 async function claimBelow(
   shell: Shell,
   root: CID,
-  { shared, put, find }: { shared: CidSet; put: Putter; find: FindBlock }
+  { shared, put, find }: { shared: CidSet; put: BatchWriter; find: FindBlock }
 ): Promise<void> {
   let batch: Pending[] = []
   for await (const cid of blocksBelow(shell, root, shared, async (one) => (await find(one)) ?? NOTHING)) {

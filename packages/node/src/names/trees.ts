@@ -1,7 +1,7 @@
 /** Retained roots of names as CIDs, and traversal of the blocks below them. */
 import { setImmediate as othersFirst } from 'node:timers/promises'
 import { dagBlocks, dagNodes, recordCids } from '@cairn/blocks'
-import { keptTrees, type NameClaimer, type RefRecord, type TreeClaims } from '@cairn/core'
+import { type NameClaimer, type RefRecord, retainedTrees, type TreeClaims } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
@@ -31,7 +31,7 @@ export function parseCid(text: string): Uint8Array | undefined {
 
 /** All roots that a record retains, the current root first. */
 export function rootsOf(record: Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>): CID[] {
-  return keptTrees(record, { parseCid }).map((root) => CID.decode(root))
+  return retainedTrees(record, { parseCid }).map((root) => CID.decode(root))
 }
 
 /** Like `rootsOf`, for the API view of a record. */

@@ -32,24 +32,24 @@ export async function usageOf(
   const sizes: number[] = []
   const owners: number[] = []
   const count = (name: number, cid: CID, size: number): void => {
-    const mine = names[name] as NameUsage
-    mine.blocks++
-    mine.bytes += size
+    const usage = names[name] as NameUsage
+    usage.blocks++
+    usage.bytes += size
     const known = blocks.indexOf(cid)
     if (known < 0) {
       blocks.add(cid)
       sizes.push(size)
       owners.push(name)
-      mine.own.blocks++
-      mine.own.bytes += size
+      usage.own.blocks++
+      usage.own.bytes += size
       return
     }
     const other = owners[known] as number
     if (other === SHARED || other === name) return
     owners[known] = SHARED
-    const alone = names[other]?.own ?? { blocks: 0, bytes: 0 }
-    alone.blocks--
-    alone.bytes -= sizes[known] as number
+    const exclusive = names[other]?.own ?? { blocks: 0, bytes: 0 }
+    exclusive.blocks--
+    exclusive.bytes -= sizes[known] as number
   }
   for (const [name, ref] of refs.entries()) {
     onProgress?.({ names: name, of: refs.length })

@@ -11,10 +11,13 @@ import {
   CairnError,
   type ClaimedBlocks,
   claimSequence,
+  claimsToAbandon,
+  claimsToEnd,
+  claimsToMake,
   collectTrees,
   createMemoryIndex,
   enqueue,
-  keptTrees,
+  forkClaimsToMake,
   type LoggedRoot,
   type NameClaimer,
   outranks,
@@ -22,15 +25,12 @@ import {
   type ReferenceIndex,
   type RefRecord,
   refId,
+  retainedTrees,
   startTask,
   suspend,
   type Task,
   type TreeClaims,
-  toGiveUp,
-  toHex,
-  toHold,
-  toHoldForks,
-  toLetGo
+  toHex
 } from '@cairn/core'
 import { readRefAt } from '../cluster/refs.ts'
 import { later } from '../cluster/state.ts'
@@ -103,7 +103,7 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   cluster.refs.onHold = (node, record, propose) => {
     const { refs } = cluster.cores[node] as (typeof cluster.cores)[0]
     const last = bestRef(refs, record.id)
-    const holding = toHold(claimerAt(node), record, last, ledger.logged[node] ?? [])
+    const holding = claimsToMake(claimerAt(node), record, last, ledger.logged[node] ?? [])
     if (holding === undefined || (bug === 'counts-on-uploads' && last?.root !== undefined)) return propose()
     if (bug !== 'forgets-claim-log') ledger.logged[node] = holding.logged
     const past = record.history.flatMap(({ root }) => root ?? [])
@@ -113,7 +113,7 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   cluster.refs.onRef = (node, action) => {
     onRef(node, action)
     if (action.type === 'claim-forks') {
-      const holding = toHoldForks(claimerAt(node), action, ledger.logged[node] ?? [])
+      const holding = forkClaimsToMake(claimerAt(node), action, ledger.logged[node] ?? [])
       if (holding !== undefined) ledger.logged[node] = holding.logged
       claimAll(chaos, ledger, node, holding === undefined ? [] : [holding], () => {
         feed(cluster, node, { type: 'forks-claimed', id: action.best.id, complete: true })
@@ -121,7 +121,7 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
     }
     if (action.type !== 'collect-ref') return
     const { record, expired, id } = action
-    const ends = toLetGo(claimerAt(node), record, expired).map((claims) => planted(claims, bug))
+    const ends = claimsToEnd(claimerAt(node), record, expired).map((claims) => planted(claims, bug))
     claimAll(chaos, ledger, node, ends, (failed) => {
       feed(cluster, node, { type: 'ref-collected', id, hash: record.hash, expired, failed })
     })
@@ -148,7 +148,7 @@ function releaseAbandoned(chaos: RefChaos, ledger: RefLedger, node: number): voi
     if (best === undefined) return
     const entry = { best: best.record, forks: forks.map(({ record }) => record) }
     const delegates = pick(chaos.random, 2) === 0
-    const { ends, left } = toGiveUp(claimerAt(node), entry, ledger.logged[node] ?? [], delegates)
+    const { ends, left } = claimsToAbandon(claimerAt(node), entry, ledger.logged[node] ?? [], delegates)
     const released = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
     const done = (failed: boolean): void => {
       if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !released.includes(one))
@@ -261,7 +261,7 @@ export function unclaimed(chaos: RefChaos, ledger: RefLedger): string[] {
   const entry = `${best.sequence} ${toHex(best.root ?? new Uint8Array())}`
   const { uploads, holds } = adoptedUploads(best, claimerAt(0).id)
   const own = [...uploads.map((id) => `upload ${id}`), ...(holds ? [`ref ${best.id}`] : [])]
-  return [...treesOf(keptTrees(best, claimerAt(0)))]
+  return [...treesOf(retainedTrees(best, claimerAt(0)))]
     .filter((block) => !isClaimed(ledger, block, own))
     .map((block) => `${block} of ${entry} is not claimed`)
 }
@@ -282,6 +282,6 @@ export function checkHeld({ cluster }: RefChaos, _ledger: RefLedger): void {
 /** Blocks that are still claimed although the latest record does not keep them. */
 export function garbage(chaos: RefChaos, ledger: RefLedger): string[] {
   const best = latest(chaos)
-  const retained = best === undefined ? new Set<string>() : treesOf(keptTrees(best, claimerAt(0)))
+  const retained = best === undefined ? new Set<string>() : treesOf(retainedTrees(best, claimerAt(0)))
   return [...ledger.blocks.keys()].filter((block) => isClaimed(ledger, block) && !retained.has(block))
 }

@@ -219,7 +219,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'status counts holders that lack the block',
     seed: 4,
-    file: 'core/src/safety/place-reports.ts',
+    file: 'core/src/safety/partition-reports.ts',
     find: 'const isComplete = (id: PeerId) => id === state.self || isInSync(state, id, partition)',
     put: 'const isComplete = (_id: PeerId) => true'
   },

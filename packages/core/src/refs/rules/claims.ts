@@ -8,7 +8,7 @@ import type { PeerId } from '../../base/block.ts'
 import { toHex } from '../../base/bytes.ts'
 import { claimGroupOf } from './claim-groups.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
-import { standsAlone } from './promotion.ts'
+import { soleVoterOf } from './promotion.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
 
@@ -85,7 +85,7 @@ export function digestRoots(
 }
 
 /** All roots that a record retains: the current root, earlier roots, and their digest records. */
-export function keptTrees(record: RetentionFields, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
+export function retainedTrees(record: RetentionFields, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
   return [...keptRoots(record), ...digestRoots(record, by).kept]
 }
 
@@ -93,7 +93,7 @@ export function keptTrees(record: RetentionFields, by: Pick<NameClaimer, 'parseC
  * The trees to claim before the record is proposed. Undefined if all are claimed already.
  * @param last the latest committed record that is known
  */
-export function toHold(
+export function claimsToMake(
   by: NameClaimer,
   record: RefRecord,
   last: RefRecord | undefined,
@@ -103,8 +103,8 @@ export function toHold(
   // Claims that an upload made for the previous record may end with this update.
   const before = last && adoptedUploads(last, by.id).uploads.length === 0 ? last : undefined
   const isClaimed = before !== undefined && toClaim(record, before).claimed.length > 0
-  const claimed = isClaimed ? keptTrees(before, by) : []
-  const roots = keptTrees(record, by)
+  const claimed = isClaimed ? retainedTrees(before, by) : []
+  const roots = retainedTrees(record, by)
   const incomplete = incompleteTrees(by, record, last)
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
   const { replicas } = record
@@ -116,7 +116,7 @@ export function toHold(
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
     logged: [...others, ...current].slice(-LOGGED_ROOTS_MAX),
-    alone: standsAlone(record) === by.self,
+    alone: soleVoterOf(record) === by.self,
     incomplete
   }
 }
@@ -126,7 +126,7 @@ function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | u
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
   const before = last ?? record // a renewal of leases has no predecessor
-  return [before, record].some(isDamaged) ? keptTrees(before, by) : []
+  return [before, record].some(isDamaged) ? retainedTrees(before, by) : []
 }
 
 /**
@@ -134,12 +134,12 @@ function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | u
  * claims that it needs, at any sequence up to that of `best`, so these claims rank one above. The record that
  * resolves the fork has at least that sequence, and a tombstone wins a tie.
  */
-export function toHoldForks(
+export function forkClaimsToMake(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   logged: readonly LoggedRoot[]
 ): Holding | undefined {
-  const roots = forks.flatMap((fork) => keptTrees(fork, by))
+  const roots = forks.flatMap((fork) => retainedTrees(fork, by))
   if (roots.length === 0) return undefined
   const { id, replicas } = best
   const sequence = claimSequence(best) + 1
@@ -158,16 +158,16 @@ export function toHoldForks(
  * @param delegates whether to leave the roots in the record's history to the name's collector for now. Once
  * it has ended them, this node needs no reference counts of its own to see that.
  */
-export function toGiveUp(
+export function claimsToAbandon(
   by: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   logged: readonly LoggedRoot[],
   delegates = false
 ): { ends: TreeClaims; left: readonly LoggedRoot[]; isOver: boolean } {
   // A fork's roots are retained until it is resolved.
-  const retained = [best, ...forks].flatMap((record) => keptTrees(record, by))
+  const retained = [best, ...forks].flatMap((record) => retainedTrees(record, by))
   const committedSequence = claimSequence(best)
-  const past = delegates && by.shared && retained.length > 0 ? toLetGo(by, best, false) : []
+  const past = delegates && by.shared && retained.length > 0 ? claimsToEnd(by, best, false) : []
   const delegated = past.flatMap(({ roots }) => roots)
   const isPending = ({ root, sequence }: LoggedRoot) =>
     sequence > committedSequence || includesRoot(delegated, root)
@@ -179,7 +179,7 @@ export function toGiveUp(
 }
 
 /** The claims to end because neither the committed record nor one of its forks retains their blocks. */
-export function toLetGo(
+export function claimsToEnd(
   by: NameClaimer,
   record: RefRecord,
   expired: boolean,
@@ -191,14 +191,14 @@ export function toLetGo(
   const { uploads, past: before, holds } = adoptedUploads(record, by.id)
   const isRemoved = record.root === undefined || expired
   const adopted = isRemoved ? endsOfUploads([...uploads, ...before], record, roots) : []
-  const except = [...retained, ...digests.kept, ...forks.flatMap((fork) => keptTrees(fork, by))]
+  const except = [...retained, ...digests.kept, ...forks.flatMap((fork) => retainedTrees(fork, by))]
   return holds ? [...adopted, { ...endOf(record), roots, except }] : adopted
 }
 
 /** Claims that a pin has replaced: those of earlier uploads and, if it has joined a claim group, its own. */
 export function toReplace(by: NameClaimer, record: RefRecord): TreeClaims[] {
   const { uploads, past, holds } = adoptedUploads(record, by.id)
-  const roots = keptTrees(record, by)
+  const roots = retainedTrees(record, by)
   const isInGroup = uploads.some((id) => claimGroupOf(id) !== undefined)
   const own = holds && isInGroup ? [{ ...endOf(record), roots, except: [] }] : []
   return [...endsOfUploads(past, record, roots), ...own]

@@ -26,7 +26,10 @@ import {
  * The reason not to sign a draft, or undefined. `chain` must be verified already. Drafts the record again
  * from `want`, which determines all fields but the electorate and a first record's N.
  */
-export function doubtOf(body: RefBody, { want, chain, network, sha256 }: DraftEvidence): string | undefined {
+export function draftProblem(
+  body: RefBody,
+  { want, chain, network, sha256 }: DraftEvidence
+): string | undefined {
   if (body.owner !== want.owner || body.name !== want.name || body.network !== network) return 'another ref'
   if (chain.some(({ record }) => record.owner !== want.owner || record.name !== want.name))
     return 'the history of another ref'

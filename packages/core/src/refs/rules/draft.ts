@@ -5,7 +5,7 @@
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
 import { isContested } from './finality.ts'
-import { metadataAfter, standsAlone } from './promotion.ts'
+import { metadataAfter, soleVoterOf } from './promotion.ts'
 import {
   compareRefs,
   HISTORY_MAX,
@@ -134,7 +134,7 @@ function bodyOf(
     metadata: want.metadata,
     share: want.share === true || want.recover === true
   })
-  const soleVoter = standsAlone({ metadata })
+  const soleVoter = soleVoterOf({ metadata })
   return {
     network: context.network,
     owner: want.owner,

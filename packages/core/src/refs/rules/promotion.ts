@@ -15,7 +15,7 @@ const SOLE_VOTER_KEY = 'alone'
 export const LINEAGE_PREFIX = 'promoted.'
 
 /** The ref's only voter, if it has not been shared since its promotion. */
-export function standsAlone({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
+export function soleVoterOf({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
   return metadata.find(({ key }) => key === SOLE_VOTER_KEY)?.value as PeerId | undefined
 }
 

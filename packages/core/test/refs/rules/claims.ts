@@ -4,15 +4,15 @@ import {
   claimantsOfName,
   claimGroupName,
   claimsInGroup,
+  claimsToAbandon,
+  claimsToEnd,
+  claimsToMake,
   type PeerId,
   type RefBody,
   type RefRecord,
   refId,
   type TreeClaims,
-  toGiveUp,
   toHex,
-  toHold,
-  toLetGo,
   toReplace,
   toUtf8
 } from '@cairn/core'
@@ -39,24 +39,28 @@ const options = (all: readonly TreeClaims[]) =>
 
 claims('an update claims what it retains, except what its predecessor claimed', () => {
   const second = after(first, 2)
-  const holding = toHold(by, second, first, [])
+  const holding = claimsToMake(by, second, first, [])
   assert.is(hex(holding?.roots ?? []), '02 01')
   assert.is(hex(holding?.except ?? []), '01')
   assert.is(hex(holding?.logged.map((one) => one.root) ?? []), '02 01')
-  assert.is(toHold(by, after(second, 2), second, []), undefined, 'the same root once more')
-  assert.is(toHold(by, after(second, undefined), second, []), undefined, 'a removal keeps nothing')
+  assert.is(claimsToMake(by, after(second, 2), second, []), undefined, 'the same root once more')
+  assert.is(claimsToMake(by, after(second, undefined), second, []), undefined, 'a removal keeps nothing')
   const alone = { ...by, shared: false }
-  assert.is(hex(toHold(alone, second, first, [])?.except ?? []), '', 'claims of others are none of its own')
+  assert.is(
+    hex(claimsToMake(alone, second, first, [])?.except ?? []),
+    '',
+    'claims of others are none of its own'
+  )
   const logged = [{ root: root(1), sequence: 1, replicas: 3 }]
-  assert.is(hex(toHold(alone, second, first, logged)?.except ?? []), '01')
+  assert.is(hex(claimsToMake(alone, second, first, logged)?.except ?? []), '01')
 })
 
 claims('a digest record is retained as long as its root', () => {
   const second = after(first, 2, metadata({ digests: 'C B A' }))
-  assert.is(hex(toHold(by, second, first, [])?.roots ?? []), '02 01 43 42')
-  assert.equal(options(toLetGo(by, second, false)), ['ref 41 but 02 01 43 42'])
-  assert.equal(options(toLetGo(by, second, false, [after(first, 4)])), ['ref 41 but 02 01 43 42 04 01'])
-  assert.equal(options(toLetGo(by, second, true)), ['ref 02 01 43 42 41 but '])
+  assert.is(hex(claimsToMake(by, second, first, [])?.roots ?? []), '02 01 43 42')
+  assert.equal(options(claimsToEnd(by, second, false)), ['ref 41 but 02 01 43 42'])
+  assert.equal(options(claimsToEnd(by, second, false, [after(first, 4)])), ['ref 41 but 02 01 43 42 04 01'])
+  assert.equal(options(claimsToEnd(by, second, true)), ['ref 02 01 43 42 41 but '])
 })
 
 claims('claims of a lost proposal end; those of a pending proposal or a fork stay', () => {
@@ -64,18 +68,18 @@ claims('claims of a lost proposal end; those of a pending proposal or a fork sta
   const fork = after(after(first, 2), 4)
   const logged = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const begun = { root: root(6), sequence: best.sequence + 1, replicas: 3 }
-  const { ends, left, isOver } = toGiveUp(by, { best, forks: [fork] }, [...logged, begun])
+  const { ends, left, isOver } = claimsToAbandon(by, { best, forks: [fork] }, [...logged, begun])
   assert.equal(options([ends]), ['ref 01 05 but 03 02 04 02'])
   assert.is(hex(left.map((one) => one.root)), '03 04 06')
   assert.is(isOver, false)
-  assert.is(toGiveUp(by, { best, forks: [] }, logged).isOver, true)
+  assert.is(claimsToAbandon(by, { best, forks: [] }, logged).isOver, true)
 })
 
 claims('a proposer leaves the roots in the history to the collector, if that can end its claims', () => {
   const best = after(after(first, 2), 3)
   const logged = [1, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const plan = (claimer: typeof by, record: RefRecord) => {
-    const { ends, isOver } = toGiveUp(claimer, { best: record, forks: [] }, logged, true)
+    const { ends, isOver } = claimsToAbandon(claimer, { best: record, forks: [] }, logged, true)
     return [hex(ends.roots), isOver]
   }
   assert.equal(plan(by, best), ['05', false])
@@ -85,15 +89,18 @@ claims('a proposer leaves the roots in the history to the collector, if that can
 
 claims('a pin keeps the claims of its uploads until it is removed or replaces them', () => {
   const pin = record([], { root: root(1), ...metadata({ uploads: FIRST, past: SECOND }) })
-  assert.is(toHold(by, pin, undefined, []), undefined, 'the upload has claimed all of it')
-  assert.equal(options(toLetGo(by, pin, false)), [])
+  assert.is(claimsToMake(by, pin, undefined, []), undefined, 'the upload has claimed all of it')
+  assert.equal(options(claimsToEnd(by, pin, false)), [])
   assert.equal(options(toReplace(by, pin)), ['upload 01 but '])
-  const gone = toLetGo(by, after(pin, undefined, { metadata: pin.metadata }), false)
+  const gone = claimsToEnd(by, after(pin, undefined, { metadata: pin.metadata }), false)
   assert.equal(options(gone), ['upload 01 but ', 'upload 01 but '])
   const another = { ...by, id: 'b' as PeerId }
-  assert.ok(toHold(another, pin, undefined, []), 'another key than the owner’s may not hand claims over')
+  assert.ok(
+    claimsToMake(another, pin, undefined, []),
+    'another key than the owner’s may not hand claims over'
+  )
   const anew = after(pin, 1, metadata({ past: FIRST, holds: '1' }))
-  assert.is(hex(toHold(by, anew, pin, [])?.except ?? [root(9)]), '', 'what the upload claimed ends')
+  assert.is(hex(claimsToMake(by, anew, pin, [])?.except ?? [root(9)]), '', 'what the upload claimed ends')
 })
 
 claims('a pin that joins a claim group ends all its other claims, and never those of the group', () => {
@@ -106,14 +113,14 @@ claims('a pin that joins a claim group ends all its other claims, and never thos
   assert.equal(options(toReplace(by, joined({ uploads: FIRST }))), ['upload 01 but '])
   assert.equal(options(toReplace(by, joined({ holds: '1' }))), ['ref 01 but '])
   const member = joined(undefined)
-  assert.is(toHold(by, member, undefined, []), undefined)
+  assert.is(claimsToMake(by, member, undefined, []), undefined)
   assert.equal(toReplace(by, member), [])
-  assert.equal(toLetGo(by, after(member, undefined, { metadata: member.metadata }), false), [])
+  assert.equal(claimsToEnd(by, after(member, undefined, { metadata: member.metadata }), false), [])
   const { protecting } = claimantsOfName(member, OWNER, sha256)
   const id = refId({ owner: OWNER, name: group }, sha256)
   assert.ok(protecting.includes(claimantOf({ kind: 'ref', owner: OWNER, id }, sha256)), 'as fsck sees it')
   const left = after(member, 1, metadata({ past: member.metadata[0]?.value ?? '', holds: '1' }))
-  assert.equal(toHold(by, left, member, [])?.except, [], 'a former member claims every block')
+  assert.equal(claimsToMake(by, left, member, [])?.except, [], 'a former member claims every block')
   assert.equal(toReplace(by, left), [])
 })
 

@@ -3,7 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { holders } from '../../../src/placement/placement.ts'
 import { draftRef, type RefWant } from '../../../src/refs/rules/draft.ts'
-import { doubtOf, hasExpectedVoters } from '../../../src/refs/rules/draft-check.ts'
+import { draftProblem, hasExpectedVoters } from '../../../src/refs/rules/draft-check.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import { sha256 } from '../../support/data.ts'
 import { cryptoOf, ids, NETWORK, OWNER, record, voted } from '../../support/refs.ts'
@@ -23,7 +23,7 @@ function drafted(chain: readonly KnownRef[], more: Partial<RefWant> = {}): RefBo
 }
 
 const doubt = (body: RefBody, chain: readonly KnownRef[], more: Partial<RefWant> = {}) =>
-  doubtOf(body, { want: { ...want, ...more }, chain, network: NETWORK, sha256 })
+  draftProblem(body, { want: { ...want, ...more }, chain, network: NETWORK, sha256 })
 const known = (one: RefRecord) => voted(one, ...one.electorate)
 
 checks('honest drafts are signed: first record, successor, settlement and recovery', () => {

@@ -8,7 +8,7 @@ import {
   LINEAGE_PREFIX,
   metadataAfter,
   promotedBody,
-  standsAlone
+  soleVoterOf
 } from '../../../src/refs/rules/promotion.ts'
 import { METADATA_MAX, readRef } from '../../../src/refs/rules/record.ts'
 import { cryptoOf, ids, NETWORK, record, voted } from '../../support/refs.ts'
@@ -63,7 +63,7 @@ promotion('a promoted ref retains the roots of the original', () => {
 })
 
 promotion('it has a single voter until it is shared, and always keeps its origin', () => {
-  assert.is(standsAlone(next()), SELF)
+  assert.is(soleVoterOf(next()), SELF)
   assert.equal(next().electorate, [SELF])
   const retold = next({ metadata: [{ key: 'size', value: '2' }] })
   assert.equal(retold.electorate, [SELF])
@@ -73,7 +73,7 @@ promotion('it has a single voter until it is shared, and always keeps its origin
   )
   for (const how of [{ share: true }, { recover: true }]) {
     const shared = next(how)
-    assert.is(standsAlone(shared), undefined)
+    assert.is(soleVoterOf(shared), undefined)
     assert.equal(shared.electorate, ids('d', 'e', 'f'))
     assert.ok(shared.metadata.some(({ key }) => key === 'promoted.name'))
   }
