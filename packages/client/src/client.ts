@@ -20,7 +20,7 @@ import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
 import { storedSpelling } from './download/unicode-paths.ts'
-import { createReading, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
+import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { lazyTrash } from './lazy-trash.ts'
@@ -31,7 +31,7 @@ import { currentRef } from './names/read-before-update.ts'
 import { createRefs, mayStartWithName } from './names/refs.ts'
 import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
-import { keptBelow } from './names/retained-blocks.ts'
+import { retainedContentOf } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
 import { withCache } from './names/tree-cache.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
@@ -121,11 +121,11 @@ export function clientOver(
     ...encryptionOptions,
     isPublicNetwork: memoizeSuccess(() => isPublic(nodes))
   }
-  const reading = createReading(fetchBlock, encryption.secrets)
+  const reader = createDecryptingReader(fetchBlock, encryption.secrets)
 
   const readable = createRefs(nodes, key)
   const refs = withHiddenNames(readable, encryption.secrets)
-  const shown = nameDecryptor(encryption.secrets)
+  const decryptName = nameDecryptor(encryption.secrets)
   /** Resolves a text that may start with a name to a CID or `CID/path`. */
   const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> => {
     if (typeof target !== 'string' || isCidPath(target)) {
@@ -138,7 +138,7 @@ export function clientOver(
     return [root, ...(key === undefined ? path : [key])].join('/')
   }
   const storedPath = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
-    storedSpelling(root, path, (cid) => reading.fetchBlock(cid, { signal }))
+    storedSpelling(root, path, (cid) => reader.fetchBlock(cid, { signal }))
   const resolve = async (target: string, signal: AbortSignal | undefined): Promise<Meant> => {
     const found = isCidPath(target)
       ? { root: rootOf(target), path: pathOf(target) }
@@ -148,11 +148,11 @@ export function clientOver(
     return { ...found, path, ...(key === undefined ? {} : { key }) }
   }
   const cidAt = async (target: CID | string, signal?: AbortSignal) =>
-    reading.stored(await locate(target, signal), signal)
+    reader.stored(await locate(target, signal), signal)
 
-  const pins = createPins(nodes, cidAt, encryption.secrets, reading)
+  const pins = createPins(nodes, cidAt, encryption.secrets, reader)
   const retainedVersions = replacedCounts(pins.list)
-  const means: PutDependencies = {
+  const deps: PutDependencies = {
     nodes,
     fetchBlock,
     refs,
@@ -160,36 +160,36 @@ export function clientOver(
     retainedVersions,
     holdOutMs,
     encryption,
-    reading
+    reader
   }
 
   const recordsOf = (signal: AbortSignal | undefined, root?: CID): Records => ({
-    fetchBlock: reading.fetchBlock,
+    fetchBlock: reader.fetchBlock,
     signal,
-    pins: () => reading.records(() => retainedContent(nodes, refs, signal), root, { signal })
+    pins: () => reader.records(() => retainedContent(nodes, refs, signal), root, { signal })
   })
 
   function status(): Promise<NodeStatus>
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
   async function status(cid?: CID | string, { signal }: Signalled = {}): Promise<NodeStatus | DagStatus> {
     if (cid === undefined)
-      return withPlainNames(toNodeStatus(await nodes.anyJson({ path: '/v1/status' })), shown)
+      return withPlainNames(toNodeStatus(await nodes.anyJson({ path: '/v1/status' })), decryptName)
     return await statusAt(nodes, await cidAt(cid, signal), signal)
   }
   return withCheckedOptions({
-    put: (source, options = {}) => asPut(() => putFile(means, source, options)),
-    putDir: (entries, options = {}) => asPut(() => putTree(means, entries, options)),
+    put: (source, options = {}) => asPut(() => putFile(deps, source, options)),
+    putDir: (entries, options = {}) => asPut(() => putTree(deps, entries, options)),
     locate: (target, { signal } = {}) => cidAt(target, signal),
     place: (target, { signal } = {}) => locate(target, signal),
     meant: (target, { signal } = {}) => resolve(target, signal),
     getBlock: async (cid, { signal, decrypt } = {}) =>
-      (decrypt === true ? reading.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
+      (decrypt === true ? reader.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
     done: receiveBuffers.give,
     status,
     async whatIf(lose, options = {}) {
       const { whatIf } = await import('./lazy-calls.ts')
       const found = await whatIf({ nodes, refs, pins: pins.list({ signal: options.signal }) }, lose, options)
-      return { ...found, network: await withPlainNames(found.network, shown) }
+      return { ...found, network: await withPlainNames(found.network, decryptName) }
     },
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
@@ -199,12 +199,12 @@ export function clientOver(
         await wait(POLL_MS, signal)
       }
     },
-    refs: retainingRefs({ ...means, refs }),
-    bucket: (name) => withCheckedBucket(createBucket({ ...means, refs: readable }, name)),
-    trash: lazyTrash({ ...means, refs: readable }),
-    mirrors: lazyMirrors(nodes, refs, { key, shown }),
+    refs: retainingRefs({ ...deps, refs }),
+    bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
+    trash: lazyTrash({ ...deps, refs: readable }),
+    mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
     kept: (name, { signal, cache } = {}) =>
-      keptBelow(refs, withCache(fetchBlock, cache), name, { signal, secrets: encryption.secrets }),
+      retainedContentOf(refs, withCache(fetchBlock, cache), name, { signal, secrets: encryption.secrets }),
     s3Keys: createS3Keys(nodes),
     tokens: createTokens(nodes),
     origins: createOrigins(nodes),
@@ -212,12 +212,12 @@ export function clientOver(
     async nameState(name, { signal } = {}) {
       const ref = await currentRef(refs, name, signal)
       if (ref?.root === undefined) return undefined
-      return { ref, encrypted: await isEncryptedRoot(reading, ref.root, signal) }
+      return { ref, encrypted: await isEncryptedRoot(reader, ref.root, signal) }
     },
-    isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reading, parseCid(root), signal),
-    spare: (name, now, { signal } = {}) => retainCurrent(means, name, { now, signal }),
+    isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reader, parseCid(root), signal),
+    spare: (name, now, { signal } = {}) => retainCurrent(deps, name, { now, signal }),
     share: async (target, options = {}) =>
-      (await import('./lazy-calls.ts')).share(means, await locate(target, options.signal), options),
+      (await import('./lazy-calls.ts')).share(deps, await locate(target, options.signal), options),
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
@@ -225,15 +225,15 @@ export function clientOver(
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },
-      import: (source, options = {}) => asPut(() => putCar(means, source, options))
+      import: (source, options = {}) => asPut(() => putCar(deps, source, options))
     },
     async link(cid, { signal } = {}) {
       const path = `/v1/content/${await cidAt(cid, signal)}`
       const reply = await nodes.json(first, { method: 'POST', path, signal })
       return { url: first.url + toText(reply, 'path'), untilMs: (reply as { untilMs: number }).untilMs }
     },
-    ...contentCalls({ nodes, fetchBlock: reading.fetchBlock, locate, recordsOf }),
-    ...nodeCalls(nodes, first, shown),
+    ...contentCalls({ nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }),
+    ...nodeCalls(nodes, first, decryptName),
     ...own
   })
 }
@@ -277,8 +277,8 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
       // The nodes do not know the CIDs inside an encrypted tree: its status is the whole tree's.
       const status = await statusAt(nodes, isStored(cid) ? cid : root, signal)
       const { digestsByCid } = await import('./lazy-calls.ts')
-      const kept = type === 'file' ? await digestsByCid(recordsOf(signal, root), [cid], root) : undefined
-      return { cid, type, size, digests: kept?.get(`${cid}`) ?? {}, status }
+      const digests = type === 'file' ? await digestsByCid(recordsOf(signal, root), [cid], root) : undefined
+      return { cid, type, size, digests: digests?.get(`${cid}`) ?? {}, status }
     },
     digests: (target, { signal } = {}) =>
       listOf(async function* () {

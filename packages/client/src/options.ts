@@ -66,7 +66,7 @@ const REF_SET: Known<RefSetOptions> = {
   share: true,
   metadata: true
 }
-const WATCHED = { ...SIGNAL, onProgress: true } as const
+const WITH_PROGRESS = { ...SIGNAL, onProgress: true } as const
 
 const CALLS: Calls<Client> = {
   put: [1, PUT],
@@ -83,7 +83,7 @@ const CALLS: Calls<Client> = {
   digests: [1, SIGNAL],
   find: [1, SIGNAL],
   status: [1, SIGNAL],
-  whatIf: [1, WATCHED],
+  whatIf: [1, WITH_PROGRESS],
   safetyWithout: [1, SIGNAL],
   waitFor: [1, { ...SIGNAL, replicas: true }],
   events: [0, { ...SIGNAL, types: true }],
@@ -107,7 +107,7 @@ const CALLS: Calls<Client> = {
     get: [1, SIGNAL],
     rm: [1, SIGNAL],
     promote: [1, { ...SIGNAL, name: true }],
-    waitFor: [1, WATCHED]
+    waitFor: [1, WITH_PROGRESS]
   },
   pins: {
     list: [0, SIGNAL],
@@ -146,11 +146,11 @@ const CALLS: Calls<Client> = {
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },
-  prove: [1, WATCHED],
+  prove: [1, WITH_PROGRESS],
   salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],
-  scrub: [0, WATCHED],
-  scrubNetwork: [0, WATCHED],
-  fsck: [0, { ...WATCHED, repair: true }],
+  scrub: [0, WITH_PROGRESS],
+  scrubNetwork: [0, WITH_PROGRESS],
+  fsck: [0, { ...WITH_PROGRESS, repair: true }],
   usage: [0, SIGNAL],
   invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],
   revokeInvites: [0, { ...SIGNAL, force: true }],
@@ -165,7 +165,7 @@ const CALLS: Calls<Client> = {
   },
   refused: { list: [0, SIGNAL], add: [1, SIGNAL], rm: [1, SIGNAL] },
   gc: [0, { ...SIGNAL, now: true }],
-  leave: [0, { ...WATCHED, force: true }]
+  leave: [0, { ...WITH_PROGRESS, force: true }]
 }
 
 const PRECONDITIONS = { ifMatch: true, ifNoneMatch: true } as const

@@ -26,7 +26,7 @@ import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
-import { cancelRead, onFetchEnd, onFetched, unwant, want } from './transfer/fetch.ts'
+import { cancelRead, onFetchEnd, onFetched, onWantStored, want } from './transfer/fetch.ts'
 import { recordServed } from './transfer/repair-throttle.ts'
 import { cancelPut, onAnswered, onSendEnd, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
@@ -73,7 +73,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'stored':
       cancelDeletion(core.gc, event.keys)
       recordStored(core.auditing.holding, event.keys)
-      return event.keys.flatMap((key) => unwant(fetches, key))
+      return event.keys.flatMap((key) => onWantStored(fetches, key))
     case 'summaries':
       onSummaries(reconciler, holders, event.summaries, dataMs, event.scheme)
       return []

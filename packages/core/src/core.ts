@@ -154,8 +154,10 @@ function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' 
   const { type } = event.message
   if (core.auditing.faults.cases.length > 0) return 'all' // any message proves that its sender is alive
   if (type === 'ref-compare' || type === 'ref-query') return 'nothing' // read-only: they only reply
-  const isView = core.reconciler.viewVersion === core.holders.version
-  return isView && (type === 'compare' || type === 'compare-sums' || type === 'agree') ? 'comparing' : 'all'
+  const isViewCurrent = core.reconciler.viewVersion === core.holders.version
+  return isViewCurrent && (type === 'compare' || type === 'compare-sums' || type === 'agree')
+    ? 'comparing'
+    : 'all'
 }
 
 /**

@@ -65,7 +65,7 @@ export function receive(
   if (isGc(message)) return onGcMessage(core.gc, core, from, message, dataMs)
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
-  if (!isCompare(message)) return surveyed(core, from, message, dataMs)
+  if (!isCompare(message)) return onSurvey(core, from, message, dataMs)
   const peer = { from, canRepair: mayList(core.fetches, from) }
   return onCompareMessage(core.reconciler, core.holders, peer, message, dataMs)
 }
@@ -115,7 +115,7 @@ function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): bool
 /**
  * An inquiry without keys asks whether this member is staying. A leaving member does not reply (`mayLeave`).
  */
-function surveyed(
+function onSurvey(
   core: Core,
   from: PeerId,
   message: SurveyMessage | AtRiskMessage,

@@ -117,7 +117,7 @@ export function runningShell({
     ...{
       refs,
       mirrors,
-      coreRequests: coreRequests,
+      coreRequests,
       drained: settled,
       scrubs: createNetworkScrubs(getShell, scrub)
     },
@@ -136,7 +136,7 @@ export function runningShell({
       return work
     },
     usable() {
-      if (ending.begun()) throw stopped()
+      if (ending.hasStarted()) throw stopped()
     },
     nameOf: (peer) =>
       core.membership.table.known.get(peer)?.member.name ??

@@ -10,7 +10,7 @@ import { CHUNK_BYTES, type SmallSource } from '../tree/file.ts'
 import { diskError } from './error.ts'
 
 /** Options and callbacks of a file read. */
-export interface Reading {
+export interface ReadFileOptions {
   /** The path as the filesystem takes it. */
   fsPath: string | Buffer
   /** The flags of `open`, besides those for reading. */
@@ -39,7 +39,7 @@ const SLOW_BYTES_PER_MS = 10_000
  * Yields a file in chunks, reading one ahead.
  * @throws CairnError FILE_CHANGED if its original content cannot be established
  */
-export async function* contentOf(path: string, options: Reading): AsyncGenerator<Uint8Array, void> {
+export async function* contentOf(path: string, options: ReadFileOptions): AsyncGenerator<Uint8Array, void> {
   let file: FileHandle | undefined
   let next: Promise<Buffer> | undefined
   try {
@@ -104,21 +104,21 @@ async function sumOf(file: FileHandle, size: number): Promise<number> {
 }
 
 /** As `contentOf`, but a small file is read synchronously and comes in one piece. */
-export function contentSync(path: string, options: Reading): SmallSource {
+export function contentSync(path: string, options: ReadFileOptions): SmallSource {
   return {
     readSmall: () => readSmall(path, options),
     [Symbol.asyncIterator]: () => piecesSync(path, options)
   }
 }
 
-async function* piecesSync(path: string, options: Reading): AsyncGenerator<Uint8Array, void> {
+async function* piecesSync(path: string, options: ReadFileOptions): AsyncGenerator<Uint8Array, void> {
   const bytes = readSmall(path, options)
   if (bytes === undefined) yield* contentOf(path, options)
   else if (bytes.length > 0) yield bytes
 }
 
 /** Reads a small file whole. Undefined if it is too large or changes on every attempt. */
-function readSmall(path: string, options: Reading): Buffer | undefined {
+function readSmall(path: string, options: ReadFileOptions): Buffer | undefined {
   try {
     return readSmallSync(path, options)
   } catch (cause) {
@@ -126,7 +126,7 @@ function readSmall(path: string, options: Reading): Buffer | undefined {
   }
 }
 
-function readSmallSync(path: string, { fsPath, flags, memory, onRead }: Reading): Buffer | undefined {
+function readSmallSync(path: string, { fsPath, flags, memory, onRead }: ReadFileOptions): Buffer | undefined {
   const file = openSync(fsPath, READ | flags)
   try {
     for (let tries = 0; tries < SMALL_TRIES_MAX; tries++) {

@@ -13,7 +13,7 @@ import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
 import { onDisk } from './error.ts'
 import { diskPath } from './path.ts'
-import { contentOf, contentSync, doubleBuffer, type Memory, type Reading } from './read-file.ts'
+import { contentOf, contentSync, doubleBuffer, type Memory, type ReadFileOptions } from './read-file.ts'
 
 export interface LeftOut {
   readonly path: string
@@ -176,7 +176,7 @@ type FileEntry = TreeEntry & { type: 'file' }
 function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk): FileEntry {
   const { onRead, onUnread, memory, atOnce } = options
   const fsPath = diskPath(fullPath)
-  const readOptions: Reading = {
+  const readOptions: ReadFileOptions = {
     fsPath,
     flags,
     memory,

@@ -97,9 +97,9 @@ function* directoryBlocks(
     for (let from = 0, to = 0; from < entries.length; from = to) {
       const index = indexOf(entries[from] as Uint8Array)
       while (to < entries.length && indexOf(entries[to] as Uint8Array) === index) to++
-      const below = yield* directoryBlocks(entries.slice(from, to), shared + step, bits)
-      links.push({ name: toHex(Uint8Array.of(index)), cid: below.cid.bytes, size: below.dagSize })
-      size += below.size
+      const child = yield* directoryBlocks(entries.slice(from, to), shared + step, bits)
+      links.push({ name: toHex(Uint8Array.of(index)), cid: child.cid.bytes, size: child.dagSize })
+      size += child.size
     }
   }
   const bytes = encodeDirectory(links)

@@ -85,7 +85,7 @@ export async function encryptBlock(
 }
 
 /** Encodes the plaintext: block, accesses, zero padding, block length and access count. */
-export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Array {
+export function writeText(text: Uint8Array, { bytes, below }: Decrypted): Uint8Array {
   text.set(bytes)
   text.set(below, bytes.length)
   text.fill(0, bytes.length + below.length)
@@ -96,7 +96,7 @@ export function writeText(text: Uint8Array, { bytes, below }: Opened): Uint8Arra
 }
 
 /** @throws CairnError BAD_DAG */
-export function readText(text: Uint8Array): Opened {
+export function readText(text: Uint8Array): Decrypted {
   const length = text.length - TRAILER_BYTES
   if (length < 0) return badDag('an encrypted block is truncated')
   const view = new DataView(text.buffer, text.byteOffset + length)
@@ -112,7 +112,7 @@ export function uint32(value: number): Uint8Array {
   return bytes
 }
 
-export interface Opened {
+export interface Decrypted {
   bytes: Uint8Array
   below: Uint8Array
 }
@@ -126,7 +126,7 @@ export async function decryptBlock(
   access: Uint8Array,
   ciphertext: Uint8Array,
   into: Uint8Array
-): Promise<Opened> {
+): Promise<Decrypted> {
   const text = await decryptKnown({ key: access.subarray(HASH_BYTES), nonce: NONCE }, ciphertext, into)
   return text === undefined ? badDag('an encrypted block is truncated') : readText(text)
 }

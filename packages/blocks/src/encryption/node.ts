@@ -11,8 +11,8 @@ import { decodeNode, eachField, Fields, type Link } from '../dag/dag-pb.ts'
 import { encodeBucketPart, readNode } from '../dag/unixfs.ts'
 import {
   ACCESS_BYTES,
+  type Decrypted,
   HASH_BYTES,
-  type Opened,
   paddedLength,
   readText,
   TRAILER_BYTES,
@@ -55,7 +55,7 @@ function visibleLinks(links: readonly Link[], accesses: readonly Uint8Array[]): 
   return [...visible.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 
-export interface DecryptedNode extends Opened {
+export interface DecryptedNode extends Decrypted {
   /** The secret that decrypted it. */
   readonly secret: Uint8Array
 }

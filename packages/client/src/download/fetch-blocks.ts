@@ -129,7 +129,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   const sendHedge = (blocks: readonly PendingBlock[]) => hedgeToNextHolder(queue, batch, blocks)
   const watched = queue.direct !== undefined && source !== undefined && isHedge !== true
   const stopHedging = watched
-    ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.idleMs, ask: sendHedge })
+    ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.idleMs, sendHedge })
     : undefined
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {

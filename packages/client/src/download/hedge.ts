@@ -15,7 +15,7 @@ export interface HedgedRequest<T> {
   /** Time since the last progress, ms. */
   idleMs(): number
   /** Requests these from a second holder, if there is one. Returns the number requested. */
-  ask(blocks: readonly T[]): number
+  sendHedge(blocks: readonly T[]): number
 }
 
 /** Watches a response until the returned function is called, and hedges it at most once. */
@@ -32,7 +32,7 @@ export function hedgeWhenSlow<T>(hedge: Hedge, request: HedgedRequest<T>): () =>
     }
     let max = 1
     while (max < BLOCKS_MAX && hedgeAfter(hedge, max + 1) !== undefined) max++
-    recordHedge(hedge, request.ask(undelivered.slice(0, max)))
+    recordHedge(hedge, request.sendHedge(undelivered.slice(0, max)))
   }
   timer = setTimeout(check, hedgeAfter(hedge, 1) ?? POLL_MS)
   return () => clearTimeout(timer)

@@ -16,7 +16,7 @@ import { locate, walkFrom } from '../download/get.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { Pin } from '../nodes/types.ts'
 
-export interface Reading {
+export interface DecryptingReader {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
   fetchBlock: FetchBlock
   /** The plaintext CID at a path in an encrypted tree or bucket. Undefined for unencrypted content. */
@@ -38,7 +38,10 @@ export interface Reading {
 /** Browsers always zero new memory, so a buffer pool saves nothing there. */
 const UNPOOLED = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
 
-export function createReading(fetchBlock: FetchBlock, secrets: readonly Uint8Array[]): Reading {
+export function createDecryptingReader(
+  fetchBlock: FetchBlock,
+  secrets: readonly Uint8Array[]
+): DecryptingReader {
   const opener = createOpener<FetchOptions>(
     fetchBlock,
     secrets,
@@ -105,7 +108,7 @@ function checkStored(cid: CID): CID {
 
 /** True for encrypted content, whether or not the client has its key. */
 export async function isEncryptedRoot(
-  reader: Pick<Reading, 'plaintextCid'>,
+  reader: Pick<DecryptingReader, 'plaintextCid'>,
   root: CID,
   signal: AbortSignal | undefined
 ): Promise<boolean> {

@@ -5,22 +5,26 @@ import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { type EncryptContext, reuseSubtree } from './subtree.ts'
 
 /** Files that were skipped because they are already stored encrypted. */
-export interface Unread extends Pick<EncryptContext, 'reading' | 'signal'> {
+export interface StoredFiles extends Pick<EncryptContext, 'reader' | 'signal'> {
   files: ReadonlyMap<string, CID>
 }
 
-export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unread?: Unread): UploadBlocks {
+export async function* encrypted(
+  blocks: UploadBlocks,
+  secret: Uint8Array,
+  stored?: StoredFiles
+): UploadBlocks {
   const sealer = createSealer(secret)
   try {
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       const { cid, bytes, beside } = next.value
-      if (unread !== undefined && cid.code !== CODECS.raw) yield* unreadBelow(bytes, sealer, unread)
-      const isOfFile = beside !== true && cid.code === CODECS.raw
-      yield* counted(sealer.seal(next.value), isOfFile ? bytes.length : 0, cid.code !== CODECS.raw)
+      if (stored !== undefined && cid.code !== CODECS.raw) yield* reuseStoredChildren(bytes, sealer, stored)
+      const isFileData = beside !== true && cid.code === CODECS.raw
+      yield* withProgress(sealer.seal(next.value), isFileData ? bytes.length : 0, cid.code !== CODECS.raw)
     }
     const { size, digests } = next.value
-    const root = yield* counted(sealer.end(next.value, digests), 0)
+    const root = yield* withProgress(sealer.end(next.value, digests), 0)
     return { ...root, encrypted: { size, label: (name) => sealLabel(secret, root.cid, name) } }
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
@@ -28,10 +32,10 @@ export async function* encrypted(blocks: UploadBlocks, secret: Uint8Array, unrea
 }
 
 /** Handles the children of a node that are not part of this upload. */
-export async function* unreadBelow(
+export async function* reuseStoredChildren(
   node: Uint8Array,
   sealer: Sealer,
-  { files, ...options }: Unread
+  { files, ...options }: StoredFiles
 ): AsyncGenerator<UploadBlock, void> {
   for (const { cid, size } of sealer.missing(node)) {
     const file = files.get(`${CID.decode(cid)}`)
@@ -42,7 +46,7 @@ export async function* unreadBelow(
 }
 
 /** Attributes the file bytes to the first block, for progress reporting. */
-async function* counted<T>(
+async function* withProgress<T>(
   blocks: AsyncGenerator<Block, T>,
   bytes: number,
   isInterior = false

@@ -2,10 +2,10 @@
 import { accessTo, CODECS, cidOfLink, readNode, type Sealer } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock } from '../nodes/upload-blocks.ts'
-import type { Reading } from './decrypting-reader.ts'
+import type { DecryptingReader } from './decrypting-reader.ts'
 
 export interface EncryptContext {
-  reading: Reading
+  reader: DecryptingReader
   sealer: Sealer
   signal: AbortSignal | undefined
 }
@@ -24,12 +24,12 @@ export async function* reuseSubtree(
   context: EncryptContext,
   { cid, start, bytes }: Part
 ): AsyncGenerator<UploadBlock, number> {
-  const { reading, sealer, signal } = context
+  const { reader, sealer, signal } = context
   if (cid.code === CODECS.raw) {
     yield* sealer.keep({ cid, access: accessTo(cid) as Uint8Array, start, bytes })
     return bytes
   }
-  const block = await reading.fetchBlock(cid, { signal })
+  const block = await reader.fetchBlock(cid, { signal })
   const node = readNode(cid, block)
   const links = node.type === 'symlink' ? [] : node.links
   let size = 0

@@ -69,7 +69,7 @@ type Json = Record<string, unknown>
 /** The caller's key, and the names that it can read. */
 export interface Caller {
   key: RefKey | undefined
-  shown: DecryptName
+  decryptName: DecryptName
 }
 
 const pathOf = ({ owner, name }: { owner: string; name: string }) =>
@@ -78,7 +78,7 @@ const pathOf = ({ owner, name }: { owner: string; name: string }) =>
 export function createMirrors(
   nodes: Nodes,
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
-  { key, shown }: Caller
+  { key, decryptName }: Caller
 ): Mirrors {
   const first = nodes.all[0] as NodeAt
   const listed = async (signal: AbortSignal | undefined): Promise<Mirror[]> => {
@@ -87,7 +87,7 @@ export function createMirrors(
   }
   /** Decrypts and unescapes the mirror's name. */
   const decorate = async (mirror: Mirror): Promise<Mirror> => {
-    const { hiddenAs, ...named } = await shown<Mirror & Named>(mirror)
+    const { hiddenAs, ...named } = await decryptName<Mirror & Named>(mirror)
     return hiddenAs === undefined ? { ...named, name: fromRefName(named.name) } : named
   }
   const find = async (ref: string, signal: AbortSignal | undefined): Promise<Mirror> => {

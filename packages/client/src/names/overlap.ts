@@ -6,7 +6,7 @@ import { CODECS, cidOfLink, linksOf, readNode } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 
 /** Maximum directories and file nodes read per tree. Unread subtrees count as discarded. A guess. */
 const NODES_MAX = 2_000
@@ -40,31 +40,34 @@ interface NodeLinks {
  * record, which can outweigh small files. @throws CairnError NO_PROVIDER, BAD_DAG
  */
 export async function contentOverlap(
-  { fetchBlock, reading }: { fetchBlock: FetchBlock; reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'> },
-  stored: { before: CID; now: CID },
+  {
+    fetchBlock,
+    reader
+  }: { fetchBlock: FetchBlock; reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'> },
+  stored: { before: CID; newCid: CID },
   signal: AbortSignal | undefined
 ): Promise<Overlap> {
   const plaintextOf = async (root: CID): Promise<CID | undefined> => {
-    const plaintext = await reading.plaintextCid(root, signal).catch((error: unknown) => {
+    const plaintext = await reader.plaintextCid(root, signal).catch((error: unknown) => {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error
     })
     return plaintext?.equals(root) === false ? plaintext : undefined // a bucket has no other root inside
   }
   const before = await plaintextOf(stored.before)
-  const now = before && (await plaintextOf(stored.now))
-  if (before === undefined || now === undefined) return await overlapOf(fetchBlock, stored, signal)
-  return await overlapOf(reading.fetchBlock, { before, now }, signal)
+  const newCid = before && (await plaintextOf(stored.newCid))
+  if (before === undefined || newCid === undefined) return await overlapOf(fetchBlock, stored, signal)
+  return await overlapOf(reader.fetchBlock, { before, newCid }, signal)
 }
 
 /** @throws CairnError NO_PROVIDER, BAD_DAG */
 export async function overlapOf(
   fetchBlock: FetchBlock,
-  { before, now }: { before: CID; now: CID },
+  { before, newCid }: { before: CID; newCid: CID },
   signal?: AbortSignal | undefined
 ): Promise<Overlap> {
   const readLinks = async (cid: CID): Promise<NodeLinks> => nodeLinks(cid, await fetchBlock(cid, { signal }))
-  const [old, next] = await Promise.all([readLinks(before), readLinks(now)])
-  const root = { cid: before, bytes: old.bytes, newCid: now }
+  const [old, next] = await Promise.all([readLinks(before), readLinks(newCid)])
+  const root = { cid: before, bytes: old.bytes, newCid }
   const atSamePosition = await countShared(root, readLinks, async (part) => {
     const { links } = part.newCid === undefined ? { links: [] } : await readLinks(part.newCid)
     const known = new Set(links.map(({ cid }) => `${cid}`))
@@ -75,7 +78,7 @@ export async function overlapOf(
   })
   const newBytes = next.bytes - next.ownBytes
   if (isHalf(atSamePosition)) return { ...atSamePosition, newBytes }
-  const all = await cidsBelow(now, readLinks)
+  const all = await cidsBelow(newCid, readLinks)
   const anywhere = { has: (cid: CID) => all.has(`${cid}`), counterpart: () => undefined }
   return { ...(await countShared(root, readLinks, async () => anywhere)), newBytes }
 }

@@ -5,13 +5,13 @@
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin, Signalled } from '../nodes/types.ts'
 import type { Refs } from './ref-types.ts'
-import { recordsKept, rootsKept } from './retained-blocks.ts'
+import { retainedRecords, rootsKept } from './retained-blocks.ts'
 
 export interface PinOptions {
   name?: string
@@ -43,7 +43,7 @@ export function createPins(
   nodes: Nodes,
   cidAt: (target: CID | string, signal?: AbortSignal) => Promise<CID>,
   secrets: readonly Uint8Array[],
-  reader: Pick<Reading, 'plaintextCid'>
+  reader: Pick<DecryptingReader, 'plaintextCid'>
 ): Pins {
   const labels = labelsOf(secrets)
   const isEncrypted = async (root: CID, signal?: AbortSignal): Promise<boolean> => {
@@ -134,7 +134,7 @@ export async function* retainedContent(
   yield* listPins(nodes, signal)
   for (const ref of await refs.list({ all: true, signal })) {
     const { name, replicas, lifetimeMs } = ref
-    const records = recordsKept(ref)
+    const records = retainedRecords(ref)
     for (const [i, root] of rootsKept(ref).entries()) {
       const digests = records[i]
       const details = { root, upload: '', name, replicas, lifetimeMs, blocks: 0, bytes: 0, createdMs: 0 }

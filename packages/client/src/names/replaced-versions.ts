@@ -12,14 +12,14 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
 import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
 
 export interface RetentionDependencies {
   fetchBlock: FetchBlock
-  reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'>
+  reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'>
   pins: Pick<Pins, 'add'>
   retainedVersions: ReplacedCounts
 }
@@ -87,7 +87,7 @@ export async function retainReplaced(
   const origin = foreign === true ? { foreign } : {}
   try {
     const { contentOverlap } = await import('./overlap.ts')
-    const overlap = await contentOverlap(deps, { before: root, now }, signal)
+    const overlap = await contentOverlap(deps, { before: root, newCid: now }, signal)
     bytes = overlap.bytes
     if (foreign !== true) {
       if (!shouldRetainReplaced({ ...overlap, retainedVersions: 0 })) return undefined

@@ -7,7 +7,7 @@ import { CairnError, DAMAGED_MARK, keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { walkFrom } from '../download/get.ts'
-import { createReading } from '../encryption/decrypting-reader.ts'
+import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
@@ -30,34 +30,35 @@ export function rootsKept({ root, history, keep }: Pick<Ref, 'root' | 'history' 
 }
 
 /** The digest records of a ref's retained roots, newest first. */
-export function recordsKept({ root, keep, metadata }: Pick<Ref, 'root' | 'keep' | 'metadata'>): CID[] {
+export function retainedRecords({ root, keep, metadata }: Pick<Ref, 'root' | 'keep' | 'metadata'>): CID[] {
   if (root === undefined) return []
   return recordCids(metadata.digests).slice(0, keep + 1)
 }
 
 /** Undefined if the ref does not exist or has lost blocks, or if its content may expire before the update. */
-export async function keptBelow(
+export async function retainedContentOf(
   refs: Pick<Refs, 'get' | 'owners'>,
   fetchBlock: FetchBlock,
   name: string,
   { signal, secrets }: { signal: AbortSignal | undefined; secrets: readonly Uint8Array[] }
 ): Promise<Kept | undefined> {
   try {
-    const now = await currentRef(refs, name, signal)
-    if (now?.root === undefined || now.lifetimeMs > 0 || DAMAGED_MARK in now.metadata) return undefined
-    const { root, sequence } = now
-    const kept = new Set<string>()
+    const current = await currentRef(refs, name, signal)
+    if (current?.root === undefined || current.lifetimeMs > 0 || DAMAGED_MARK in current.metadata)
+      return undefined
+    const { root, sequence } = current
+    const retained = new Set<string>()
     for await (const { cid } of walkFrom(fetchBlock, root, signal)) {
-      kept.add(`${cid}`)
-      if (kept.size > ENTRIES_MAX) return undefined
+      retained.add(`${cid}`)
+      if (retained.size > ENTRIES_MAX) return undefined
     }
-    for (const record of recordsKept(now).slice(0, 1)) {
+    for (const record of retainedRecords(current).slice(0, 1)) {
       const { dagBlocks } = await import('../download/walks.ts')
       const blocks = dagBlocks(record, (cid) => fetchBlock(cid, { signal }), { unread: true })
-      for await (const { cid } of blocks) kept.add(`${cid}`)
+      for await (const { cid } of blocks) retained.add(`${cid}`)
     }
-    const encrypted = await createReading(fetchBlock, secrets).files(root, signal)
-    return { sequence, has: (cid) => kept.has(`${cid}`), encrypted }
+    const encrypted = await createDecryptingReader(fetchBlock, secrets).files(root, signal)
+    return { sequence, has: (cid) => retained.has(`${cid}`), encrypted }
   } catch (error) {
     if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
     throw error
@@ -77,7 +78,7 @@ const EXPECTED: readonly CairnError['code'][] = [
  * Filters out the blocks that the ref already retains. If none is left, yields the last one, to learn its
  * replica count.
  */
-export async function* withoutKept(blocks: UploadBlocks, kept: Kept): UploadBlocks {
+export async function* withoutRetained(blocks: UploadBlocks, kept: Kept): UploadBlocks {
   try {
     let isNew = false
     let last: UploadBlock | undefined

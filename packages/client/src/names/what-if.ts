@@ -7,7 +7,7 @@ import { toDagStatus, toNodeStatus } from '../nodes/json.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Affected, DagStatus, Pin, Safety, WhatIf } from '../nodes/types.ts'
 import type { Refs } from './refs.ts'
-import { recordsKept, rootsKept } from './retained-blocks.ts'
+import { retainedRecords, rootsKept } from './retained-blocks.ts'
 
 export interface WhatIfOptions {
   /** Reports how many pins and refs have been checked. */
@@ -82,7 +82,7 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
     const [root, ...past] = rootsKept(ref)
     if (root !== undefined) register(root, `ref ${name}`, replicas)
     for (const one of past) register(one, `earlier root of ref ${name}`, replicas, true)
-    for (const record of recordsKept(ref)) register(record, `digests of ref ${name}`, replicas)
+    for (const record of retainedRecords(ref)) register(record, `digests of ref ${name}`, replicas)
   }
   return [...roots.values()]
 }

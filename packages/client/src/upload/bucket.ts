@@ -17,7 +17,7 @@ import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { type GetOptions, type Got, getFile } from '../download/get.ts'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import type { Ref, Refs } from '../names/refs.ts'
 import { type List, listOf } from '../nodes/list.ts'
@@ -25,7 +25,7 @@ import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import type { EncryptedBucket, Kind } from './encrypted-bucket.ts'
+import type { BucketKind, EncryptedBucket } from './encrypted-bucket.ts'
 import { digestedBlocks } from './file-digests.ts'
 import { asPut, type Put, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
@@ -88,13 +88,13 @@ export interface BucketDependencies extends UploadDependencies {
   fetchBlock: FetchBlock
   refs: Refs
   encryption: Encryption
-  reading: Pick<Reading, 'fetchBlock' | 'plaintextCid'>
+  reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'>
 }
 
 /** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
 async function secretToPut(
   encryption: Encryption,
-  { exists, secret }: Kind
+  { exists, secret }: BucketKind
 ): Promise<Uint8Array | undefined> {
   if (!exists) return await secretFor(encryption)()
   if (secret === undefined && encryption.byDefault !== false && (await encryption.isPublicNetwork())) {
@@ -107,7 +107,7 @@ async function secretToPut(
 
 export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   const { nodes, encryption } = deps
-  const { fetchBlock } = deps.reading
+  const { fetchBlock } = deps.reader
   const name = toRefName(typed)
   const path = `/v1/buckets/${encodeURIComponent(name)}`
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {

@@ -43,7 +43,7 @@ import {
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
-import type { Reading } from '../encryption/decrypting-reader.ts'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
@@ -54,7 +54,7 @@ export interface EncryptedBucketDeps {
   readonly nodes: Nodes
   /** Fetches blocks as stored, without decrypting them. */
   readonly fetchBlock: FetchBlock
-  readonly reading: Pick<Reading, 'fetchBlock'>
+  readonly reader: Pick<DecryptingReader, 'fetchBlock'>
   readonly secrets: readonly Uint8Array[]
   /** Quorum read of the bucket's ref. Undefined if there is none. */
   latest(): Promise<BucketVersion | undefined>
@@ -64,14 +64,14 @@ type BucketVersion = RefVersion & { root?: CID | undefined; metadata: Readonly<R
 type Change = ObjectChange & Condition
 
 /** Existence and encryption key of a bucket. Encryption is fixed at creation. */
-export interface Kind {
+export interface BucketKind {
   exists: boolean
   secret: Uint8Array | undefined
 }
 
 export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
-  kind(): Promise<Kind>
+  kind(): Promise<BucketKind>
   /** Encrypts the blocks of one file. */
   file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
   /** Returns false if there is a bucket already. */
@@ -99,7 +99,7 @@ export async function secretAt(
 }
 
 /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
-function kindOf(deps: EncryptedBucketDeps): () => Promise<Kind> {
+function kindOf(deps: EncryptedBucketDeps): () => Promise<BucketKind> {
   return async () => {
     const root = (await deps.latest())?.root
     return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
@@ -191,7 +191,7 @@ async function prepare(
   { before, metadata }: { before: CID; metadata: BucketVersion['metadata'] },
   writes: readonly Write[]
 ): Promise<PreparedCommit<Tree>> {
-  const get = (cid: CID) => deps.reading.fetchBlock(cid)
+  const get = (cid: CID) => deps.reader.fetchBlock(cid)
   const secret = await secretAt(deps, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
   const view = { get: (key: string) => getObject(before, key, get) }

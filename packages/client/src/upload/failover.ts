@@ -70,5 +70,5 @@ function failOver(upload: Upload, node: NodeAt): void {
   const next = upload.nodes.ranked()[0] as NodeAt
   if (next === node) return
   upload.node = next
-  upload.changes++
+  upload.failovers++
 }

@@ -1,10 +1,10 @@
 /** Importers for files, trees and CARs. Each yields blocks to upload and returns the root to retain. */
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
-import { createReading, type Reading } from '../encryption/decrypting-reader.ts'
-import type { Unread } from '../encryption/encrypt-upload.ts'
+import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
+import type { StoredFiles } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
 import { currentRef } from '../names/read-before-update.ts'
-import { type Kept, withoutKept } from '../names/retained-blocks.ts'
+import { type Kept, withoutRetained } from '../names/retained-blocks.ts'
 import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Expect } from './expect.ts'
@@ -13,7 +13,7 @@ import { type Put, startPut } from './put.ts'
 import { bytesOf, type DirEntry, type Source, treeOf } from './source.ts'
 import type { UploadDependencies, UploadOptions } from './upload.ts'
 
-export type PutDependencies = UploadDependencies & { encryption: Encryption; reading: Reading }
+export type PutDependencies = UploadDependencies & { encryption: Encryption; reader: DecryptingReader }
 
 export interface PutOptions extends UploadOptions {
   /** The hash function for CIDs. Only sha2-256 gives the same CIDs as IPFS. */
@@ -36,7 +36,7 @@ export interface PutOptions extends UploadOptions {
 }
 
 export function putFile(
-  means: PutDependencies,
+  deps: PutDependencies,
   source: Source,
   { hash, digests, expect, encrypt, ...options }: PutOptions
 ): Put {
@@ -44,23 +44,23 @@ export function putFile(
   const name = options.name ?? own
   const details: UploadOptions = name === undefined ? options : { ...options, name }
   const file: TreeEntry = { type: 'file', path: [], content: pieces }
-  const secretOf = secretForPut(means, encrypt, options)
+  const secretOf = secretForPut(deps, encrypt, options)
   return startPut(
-    means,
+    deps,
     { blocks: blocksOf([file], { hash, digests, expect, name, secretOf }), total },
     details
   )
 }
 
 export function putTree(
-  means: PutDependencies,
+  deps: PutDependencies,
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
   { hash, digests, expect, total, kept, cache, onFile, encrypt, ...options }: PutOptions & { total?: number }
 ): Put {
-  const secretOf = secretForPut(means, encrypt, options)
+  const secretOf = secretForPut(deps, encrypt, options)
   const { signal } = options
-  const reading = createReading(withCache(means.fetchBlock, cache), means.encryption.secrets)
-  const unread = kept?.encrypted && { files: kept.encrypted, reading, signal }
+  const reader = createDecryptingReader(withCache(deps.fetchBlock, cache), deps.encryption.secrets)
+  const stored = kept?.encrypted && { files: kept.encrypted, reader, signal }
   const imported = blocksOf(treeOf(entries), {
     hash,
     digests,
@@ -68,15 +68,19 @@ export function putTree(
     name: options.name,
     onFile,
     secretOf,
-    unread
+    stored
   })
   const blocks = cache === undefined ? imported : fillingCache(imported, cache)
-  return startPut(means, { blocks: kept === undefined ? blocks : withoutKept(blocks, kept), total }, options)
+  return startPut(
+    deps,
+    { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept), total },
+    options
+  )
 }
 
 /** A name with encrypted content stays encrypted unless the put itself has `encrypt: false`. */
 function secretForPut(
-  { encryption, refs, reading }: PutDependencies,
+  { encryption, refs, reader }: PutDependencies,
   encrypt: boolean | undefined,
   { ref, signal }: UploadOptions
 ): SecretOf {
@@ -86,7 +90,7 @@ function secretForPut(
   return async () => {
     if ((await byDefault()) !== undefined) return secret
     const root = (await currentRef(refs, ref.name, signal))?.root
-    return root !== undefined && (await reading.plaintextCid(root, signal)) !== undefined ? secret : undefined
+    return root !== undefined && (await reader.plaintextCid(root, signal)) !== undefined ? secret : undefined
   }
 }
 
@@ -94,7 +98,7 @@ async function* blocksOf(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   options: { [K in 'hash' | 'digests' | 'expect' | 'name' | 'onFile']?: PutOptions[K] | undefined } & {
     secretOf: SecretOf
-    unread?: Unread | undefined
+    stored?: StoredFiles | undefined
   }
 ): UploadBlocks {
   const { hash, digests: names = DEFAULT_DIGESTS, expect, name = '-', onFile } = options
@@ -109,13 +113,13 @@ async function* blocksOf(
     ...(hash === undefined ? {} : { hash })
   })
   if (secret === undefined) return yield* blocks
-  return yield* (await import('../encryption/encrypt-upload.ts')).encrypted(blocks, secret, options.unread)
+  return yield* (await import('../encryption/encrypt-upload.ts')).encrypted(blocks, secret, options.stored)
 }
 
-export function putCar(means: UploadDependencies, source: Source, options: UploadOptions): Put {
+export function putCar(deps: UploadDependencies, source: Source, options: UploadOptions): Put {
   const blocks = async function* (): UploadBlocks {
     const { blocksOfCar } = await import('./car.ts')
-    return yield* blocksOfCar(means, bytesOf(source).pieces, options.signal)
+    return yield* blocksOfCar(deps, bytesOf(source).pieces, options.signal)
   }
-  return startPut(means, { blocks: blocks(), total: undefined }, options)
+  return startPut(deps, { blocks: blocks(), total: undefined }, options)
 }

@@ -15,8 +15,8 @@ export async function reclaimOn(upload: Upload, node: NodeAt): Promise<void> {
   for (const sent of upload.sent) {
     if (sent.node === node) continue
     const { absent } = await claimStored(upload, node, cidsOf(sent.cids))
-    if (absent.length > 0 && sent.replicas <= upload.changes) await resend(upload, node, absent)
-    else if (absent.length > 0) countLost(upload, absent, sent.replicas - upload.changes)
+    if (absent.length > 0 && sent.replicas <= upload.failovers) await resend(upload, node, absent)
+    else if (absent.length > 0) countLost(upload, absent, sent.replicas - upload.failovers)
     sent.node = node
   }
 }

@@ -14,7 +14,7 @@ import {
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { walkFrom } from '../download/get.ts'
-import { unreadBelow } from '../encryption/encrypt-upload.ts'
+import { reuseStoredChildren } from '../encryption/encrypt-upload.ts'
 import { SHARED_MS } from '../encryption/link.ts'
 import { type EncryptContext, reuseSubtree } from '../encryption/subtree.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
@@ -48,9 +48,9 @@ export async function share(
       hint: 'give a longer lifetime, such as --expires 7d'
     })
   }
-  const { reading, encryption } = deps
+  const { reader, encryption } = deps
   const [owner] = encryption.secrets
-  const cid = await reading.plaintextCid(target, signal)
+  const cid = await reader.plaintextCid(target, signal)
   if (owner === undefined || cid === undefined) {
     throw new CairnError('BAD_REQUEST', 'this is not encrypted: anyone with its CID can read it', {
       hint: 'any file gateway serves it at /ipfs/CID; for a link with a key, put it with --encrypt'
@@ -59,7 +59,7 @@ export async function share(
   const secret = crypto.getRandomValues(new Uint8Array(owner.length))
   const endsMs = Date.now() + lifetimeMs
   const sealer = createSealer(owner, { headSecret: secret, endsMs })
-  const blocks = sharedBlocks({ reading, sealer, signal }, cid)
+  const blocks = sharedBlocks({ reader, sealer, signal }, cid)
   /** A new pin claims the whole tree, including the existing blocks that are not sent. */
   const retainRoot = async ({ cid }: UploadRoot): Promise<void> => {
     await deps.pins.add(cid, { name, hide: true, lifetimeMs, signal })
@@ -74,21 +74,21 @@ async function* sharedBlocks(context: EncryptContext, cid: CID): UploadBlocks {
   return yield* context.sealer.end({ cid, size })
 }
 
-async function isBucket({ reading, signal }: EncryptContext, cid: CID): Promise<boolean> {
+async function isBucket({ reader, signal }: EncryptContext, cid: CID): Promise<boolean> {
   if (folderOf(cid) !== undefined) return true
   if (cid.code === CODECS.raw) return false
-  return readNode(cid, await reading.fetchBlock(cid, { signal })).type === 'bucket'
+  return readNode(cid, await reader.fetchBlock(cid, { signal })).type === 'bucket'
 }
 
 /** Converts a bucket or folder to directories, because the link's key cannot decrypt bucket nodes. */
 async function* bucketBlocks(context: EncryptContext, cid: CID): UploadBlocks {
-  const { reading, sealer, signal } = context
+  const { reader, sealer, signal } = context
   const files = new Map<string, CID>()
-  const blocks = treeBlocks(entriesOf(walkFrom(reading.fetchBlock, cid, signal), files))
+  const blocks = treeBlocks(entriesOf(walkFrom(reader.fetchBlock, cid, signal), files))
   let next = await blocks.next()
   for (; next.done !== true; next = await blocks.next()) {
     const { cid, bytes } = next.value
-    if (cid.code !== CODECS.raw) yield* unreadBelow(bytes, sealer, { reading, signal, files })
+    if (cid.code !== CODECS.raw) yield* reuseStoredChildren(bytes, sealer, { reader, signal, files })
     yield* sealer.seal(next.value)
   }
   return yield* sealer.end(next.value)
@@ -111,6 +111,6 @@ async function* entriesOf(
 }
 
 /** The size of a single leaf is known only from its block. */
-async function sizeOf({ reading, signal }: EncryptContext, cid: CID): Promise<number> {
-  return cid.code === CODECS.raw ? (await reading.fetchBlock(cid, { signal })).length : 0
+async function sizeOf({ reader, signal }: EncryptContext, cid: CID): Promise<number> {
+  return cid.code === CODECS.raw ? (await reader.fetchBlock(cid, { signal })).length : 0
 }

@@ -38,7 +38,7 @@ export interface Upload {
   readonly nodesUsed: Set<NodeAt>
   /** The current node, and the number of failovers. */
   node: NodeAt
-  changes: number
+  failovers: number
   batches: number
   /** Resolves once the first batch has been checked for deduplication, or has ended. */
   readonly first: PromiseWithResolvers<void>

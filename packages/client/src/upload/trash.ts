@@ -137,7 +137,7 @@ async function openBucket(deps: BucketDependencies, name: string, { signal, onPr
     async open() {
       const root = (await latest())?.root
       if (root === undefined) throw noSuchBucket(toRefName(name))
-      const getBlock = (cid: typeof root) => deps.reading.fetchBlock(cid, { signal })
+      const getBlock = (cid: typeof root) => deps.reader.fetchBlock(cid, { signal })
       return { root, getBlock, secret: await secretAt({ ...deps, secrets }, root) }
     },
     change: (changes) => encrypted.change(changes, secret),

@@ -82,7 +82,7 @@ export async function upload(
     sent: [],
     nodesUsed: new Set(),
     node: nodes.ranked()[0] as NodeAt,
-    changes: 0,
+    failovers: 0,
     batches: 0,
     first: Promise.withResolvers(),
     isAllNew: false

@@ -20,7 +20,7 @@ second('late blocks are hedged once, within a budget of one in twenty', async ()
     hedgeWhenSlow(hedge, {
       undelivered: () => [1, 2, 3, 4, 5, 6],
       idleMs: () => 1_000,
-      ask(some) {
+      sendHedge(some) {
         requested.push([...some])
         resolve()
         return some.length
@@ -33,9 +33,13 @@ second('late blocks are hedged once, within a budget of one in twenty', async ()
 
 second('timely and abandoned blocks are not hedged', async () => {
   const hedge = hedgeAt(4, 60)
-  const ask = () => assert.unreachable('it was asked twice') as never
+  const sendHedge = () => assert.unreachable('it was asked twice') as never
   let attempts = 0
-  const over = hedgeWhenSlow(hedge, { undelivered: () => [1], idleMs: () => Number(attempts++ < 0), ask })
+  const over = hedgeWhenSlow(hedge, {
+    undelivered: () => [1],
+    idleMs: () => Number(attempts++ < 0),
+    sendHedge
+  })
   while (attempts < 3) await new Promise((resolve) => setTimeout(resolve, 1))
   over()
   let done = false
@@ -43,7 +47,7 @@ second('timely and abandoned blocks are not hedged', async () => {
     done = true
     return []
   }
-  hedgeWhenSlow(hedge, { undelivered, idleMs: () => 1_000, ask })
+  hedgeWhenSlow(hedge, { undelivered, idleMs: () => 1_000, sendHedge })
   while (!done) await new Promise((resolve) => setTimeout(resolve, 1))
 })
 

@@ -112,7 +112,7 @@ export function createAudits(
 /** Starts a round when one is due, and expires unanswered rounds and challenges. */
 export function auditsTick(
   audits: Audits,
-  held: LocalSummaries,
+  summaries: LocalSummaries,
   holders: Holders,
   nowMs: number
 ): AuditAction[] {
@@ -131,7 +131,7 @@ export function auditsTick(
     audits.nextMs = nowMs + audits.intervalMs
     if (isIdlePause(audits, nowMs)) return actions
     audits.lastAuditMs = nowMs
-    actions.push(...beginAudit(audits, held, holders, nowMs))
+    actions.push(...beginAudit(audits, summaries, holders, nowMs))
   }
   return actions
 }
@@ -157,7 +157,12 @@ export function auditsForget(audits: Audits, peer: PeerId): AuditAction[] {
 }
 
 /** Begins an audit of the next member in the cycle that shares blocks with us. */
-function beginAudit(audits: Audits, held: LocalSummaries, holders: Holders, nowMs: number): AuditAction[] {
+function beginAudit(
+  audits: Audits,
+  summaries: LocalSummaries,
+  holders: Holders,
+  nowMs: number
+): AuditAction[] {
   for (let examined = 0; examined < SCANNED_MAX; examined++) {
     if (audits.queue.length === 0) {
       if (examined > 0) return []
@@ -170,7 +175,7 @@ function beginAudit(audits: Audits, held: LocalSummaries, holders: Holders, nowM
     const peer = audits.queue.pop()
     if (peer === undefined) return []
     const isAuditable = holders.standing.get(peer)?.online === true && !isDistrusted(holders, peer)
-    const partitions = isAuditable ? sample(audits, held, { peer, holders }) : []
+    const partitions = isAuditable ? sample(audits, summaries, { peer, holders }) : []
     if (partitions.length > 0) return startSampling(audits, peer, partitions, nowMs)
   }
   return []

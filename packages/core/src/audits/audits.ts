@@ -137,11 +137,11 @@ export function onAuditStore(auditing: Auditing, result: FromStore, view: View):
   return [...onStoreAnswer(holding.queries, result, view), ...onStoreAnswer(faults.checks, result, view)]
 }
 
-export function auditTick(auditing: Auditing, held: LocalSummaries, view: View): AuditAction[] {
+export function auditTick(auditing: Auditing, summaries: LocalSummaries, view: View): AuditAction[] {
   const { audits, holding, faults } = auditing
   return [
     ...proverTick(holding, view.nowMs),
-    ...auditsTick(audits, held, view.holders, view.nowMs),
+    ...auditsTick(audits, summaries, view.holders, view.nowMs),
     ...faultsTick(faults, view)
   ]
 }

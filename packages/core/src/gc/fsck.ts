@@ -44,7 +44,7 @@ export function tombstoneSequence(record: RefRecord): number {
 }
 
 export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto['sha256']): NameClaimants {
-  const { uploads, past, holds } = adoptedUploads(record, owner)
+  const { uploads, past, hasOwnClaims } = adoptedUploads(record, owner)
   const own = claimantOf({ kind: 'ref', owner, id: record.id }, sha256)
   const ofUploads = (ids: string[]) => ids.map((id) => claimantOf({ kind: 'upload', owner, id }, sha256))
   // The claims of a claim group protect its members, but belong to the group's own name.
@@ -52,7 +52,7 @@ export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto
     .flatMap((id) => claimGroupOf(id) ?? [])
     .map((name) => claimantOf({ kind: 'ref', owner, id: refId({ owner, name }, sha256) }, sha256))
   return {
-    protecting: [...(holds ? [own] : []), ...ofUploads(uploads), ...ofGroups],
+    protecting: [...(hasOwnClaims ? [own] : []), ...ofUploads(uploads), ...ofGroups],
     all: [own, ...ofUploads([...uploads, ...past])],
     sequence: tombstoneSequence(record)
   }

@@ -10,7 +10,7 @@ import { announce } from './gossip.ts'
 import { isOnline } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { neighboursOf } from './neighbours.ts'
-import { type Membership, ownMember, type Reach, send } from './state.ts'
+import { type Membership, ownMember, type Reachability, send } from './state.ts'
 import { sampleIds } from './table.ts'
 
 /** The zone of all undialable members. */
@@ -37,14 +37,14 @@ const ROUNDS = 2
 
 type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dialled' }>
 
-export function createReach(originalZone: string | undefined, nowMs: number): Reach {
+export function createReach(originalZone: string | undefined, nowMs: number): Reachability {
   const transmissionsMax = { pauseMs: FIRST_ROUND_MS, dueMs: nowMs + FIRST_ROUND_MS }
   const none = { answers: new Map(), dialling: new Set<PeerId>(), diallingRelays: new Set<PeerId>() }
   return { replies: 0, rounds: 0, ...transmissionsMax, originalZone, ...none }
 }
 
 /** Postpones the deadline after a stall, because replies may still be unread. */
-export function delayReach(reach: Reach, nowMs: number): void {
+export function delayReach(reach: Reachability, nowMs: number): void {
   reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_ROUND_MS)
 }
 

@@ -62,7 +62,7 @@ export interface Membership {
   readonly probing: Probing
   readonly exchange: Exchange
   readonly joining: Joining
-  readonly reach: Reach
+  readonly reach: Reachability
   /** Messages received from each peer in the current second. */
   readonly meters: Map<PeerId, number>
   metersSecond: number
@@ -146,7 +146,7 @@ export function probeSoon(state: Membership, id: PeerId): void {
 }
 
 /** State of NAT detection. */
-export interface Reach {
+export interface Reachability {
   /** The members asked in this round, with their replies. Empty between rounds. */
   readonly answers: Map<PeerId, boolean | undefined>
   /** Replies in the last round. */

@@ -50,7 +50,7 @@ export type MirrorEvent =
   /** Starts a mirror, on request or from persisted state. */
   | { type: 'mirror'; id: string; kept: KeptMirror }
   /** Freezes the complete root during a promotion: nothing is fetched or freed. */
-  | { type: 'mirror-hold'; id: string; held: boolean }
+  | { type: 'mirror-hold'; id: string; isFrozen: boolean }
   | { type: 'unmirror'; id: string }
   /** The result of a `mirror-fetch`. `lost`: no member delivered one of the blocks. */
   | {
@@ -148,7 +148,7 @@ export function onMirrorEvent(mirrors: Mirrors, event: MirrorEvent, nowMs: numbe
       mirrors.byId.delete(event.id)
       return [{ type: 'mirror-drop', id: event.id, kept: storedStateOf(mirror) }]
     case 'mirror-hold':
-      if (mirror !== undefined) mirror.held = event.held
+      if (mirror !== undefined) mirror.held = event.isFrozen
       return []
     case 'mirror-fetched':
       return mirror === undefined ? [] : onFetched(mirror, event, nowMs)

@@ -28,7 +28,6 @@ import {
   type Refs
 } from './state.ts'
 import {
-  copiesOf,
   directoryRecord,
   electorateOf,
   firstVoters,
@@ -36,6 +35,7 @@ import {
   learnersOf,
   mayBeBehind,
   onlineLearners,
+  replicasOf,
   slotLearners
 } from './table.ts'
 
@@ -328,7 +328,7 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefContext, pending: 
   const { id, responders, own } = pending
   const voters = firstVoters(table, holders, id)
   const silent = voters.filter((peer) => !responders.has(peer)).length + (own === 'counts' ? 0 : 1)
-  return silent < majorityOf(voters.slice(0, copiesOf(table, undefined)))
+  return silent < majorityOf(voters.slice(0, replicasOf(table, undefined)))
 }
 
 /**

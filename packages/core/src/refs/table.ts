@@ -247,13 +247,13 @@ export function digestOf(table: RefTable, local: LocalRef): string {
 }
 
 /** A ref's replication factor as far as it is known, at least three. */
-export function copiesOf(table: RefTable, entry: RefEntry | undefined): number {
+export function replicasOf(table: RefTable, entry: RefEntry | undefined): number {
   return Math.max(ELECTORATE_MIN, entry?.best?.record.replicas ?? table.replicas)
 }
 
 /** The holders of the ref's slot. */
 export function slotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return actingHolders(holders, refSlot(id), copiesOf(table, knownRef(table, id)?.entry))
+  return actingHolders(holders, refSlot(id), replicasOf(table, knownRef(table, id)?.entry))
 }
 
 /** The online holders of the ref's slot. */
@@ -340,7 +340,7 @@ export function mayHaveMoreVoters(
  * Other nodes that may have voted on an unknown first record, given that N - 1 may have been offline then.
  */
 export function firstVoters(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  const order = votersIn(holders, refSlot(id), 2 * copiesOf(table, undefined) - 1)
+  const order = votersIn(holders, refSlot(id), 2 * replicasOf(table, undefined) - 1)
   return order.filter((peer) => peer !== table.self)
 }
 

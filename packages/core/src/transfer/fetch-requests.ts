@@ -82,7 +82,7 @@ export function hasRepairCapacity(
 }
 
 /** Removes the want for a block that is now stored. */
-export function unwant(fetches: Fetches, key: BlockKey): FetchAction[] {
+export function onWantStored(fetches: Fetches, key: BlockKey): FetchAction[] {
   const identity = fetches.wants.byKey.get(key)
   return identity === undefined ? [] : endWant(fetches, identity, true)
 }

@@ -172,12 +172,12 @@ mirrorsSuite('a promotion freezes the complete root', () => {
   at.best = two
   tick(at)
   const { generation } = mirrorOf(at)
-  report(at, { type: 'mirror-hold', id, held: true })
+  report(at, { type: 'mirror-hold', id, isFrozen: true })
   assert.equal(report(at, fetched(generation)), [], 'even if the next root has just completed')
   assert.is(mirrorOf(at).complete?.record.hash, one.hash)
   at.nowMs = mirrorOf(at).retryAtMs
   assert.equal(tick(at), [])
-  assert.equal(types(report(at, { type: 'mirror-hold', id, held: false })), ['mirror-fetch'])
+  assert.equal(types(report(at, { type: 'mirror-hold', id, isFrozen: false })), ['mirror-fetch'])
 })
 
 mirrorsSuite('frees nothing and retries if persisting fails', () => {

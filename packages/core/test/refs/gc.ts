@@ -125,7 +125,7 @@ suiteOfUpkeep("a fork's claims outrank every tombstone so far, and end when it i
   const holding = forkClaimsToMake(by, { best, forks: [fork] }, []) as Holding
   const later = record([best])
   const endsAt = (one: RefRecord, forks: RefRecord[]) =>
-    claimsToAbandon(by, { best: one, forks }, holding.logged).ends
+    claimsToAbandon(by, { best: one, forks }, holding.logged).tombstones
   assert.ok(outranks(holding, endsAt(best, [])))
   assert.equal(endsAt(later, [fork]).roots, [])
   assert.equal(endsAt(later, []).roots, [fork.root])

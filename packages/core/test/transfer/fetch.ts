@@ -11,7 +11,7 @@ import {
   hasRepairCapacity,
   onFetchEnd,
   onFetched,
-  unwant
+  onWantStored
 } from '../../src/transfer/fetch.ts'
 import { recordServed } from '../../src/transfer/repair-throttle.ts'
 import type { FetchPurpose } from '../../src/transfer/transfers.ts'
@@ -169,7 +169,7 @@ fetching('a block stored by other means ends both its read and its repair', () =
   one.read(key)
   one.tick()
   assert.is(one.sent[0]?.purpose, 'repair', 'a block wanted for both is stored')
-  one.take(unwant(one.fetches, key))
+  one.take(onWantStored(one.fetches, key))
   assert.equal(
     one.others.map(({ type }) => type),
     ['cancel-fetch', 'read-finished']
@@ -316,7 +316,7 @@ fetching('nothing leaks and every read ends, for any sequence of events', () => 
           become(one.holders, n, { state: 'dead' }, nowMs)
           one.take(fetchForget(one.fetches, peer(n), nowMs))
         } else if (what === 'live' && n < count) become(one.holders, n, {}, nowMs)
-        else if (what === 'here') one.take(unwant(one.fetches, key))
+        else if (what === 'here') one.take(onWantStored(one.fetches, key))
         else if (what === 'unread') {
           if (one.fetches.wants.byKey.get(key)?.read) reading.set(key, (reading.get(key) ?? 0) - 1)
           one.take(cancelRead(one.fetches, key, nowMs))

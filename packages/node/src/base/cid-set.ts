@@ -24,10 +24,10 @@ export interface CidSetOptions {
    * Treats the same bytes as different entries when they are a leaf and a node. Needed for visited sets: a
    * file may be a copy of a block with links, and visiting it does not visit their targets.
    */
-  apart?: boolean
+  byCodec?: boolean
 }
 
-export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
+export function cidSet({ byCodec = false }: CidSetOptions = {}): CidSet {
   let table = new Uint32Array(INITIAL_CAPACITY * WORDS)
   let size = 0
   const probe = new Uint32Array(DIGEST_WORDS)
@@ -35,7 +35,7 @@ export function cidSet({ apart = false }: CidSetOptions = {}): CidSet {
   /** The digest prefix, in a buffer that the next call overwrites. */
   const wordsOf = ({ code, multihash: { digest } }: CID): Uint32Array => {
     for (let i = 0; i < probeBytes.length; i++) probeBytes[i] = digest[i] ?? 0
-    if (apart && code !== CODECS.raw) probeBytes[0] = (probeBytes[0] as number) ^ 1
+    if (byCodec && code !== CODECS.raw) probeBytes[0] = (probeBytes[0] as number) ^ 1
     return probe
   }
   const grow = (): void => {

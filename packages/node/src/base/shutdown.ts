@@ -16,7 +16,7 @@ export interface Shutdown {
   end(): Promise<void>
   /** Shuts the node down because of an error. */
   fail(error: CairnError): void
-  begun(): boolean
+  hasStarted(): boolean
   readonly closed: CairnNode['closed']
 }
 
@@ -37,7 +37,7 @@ export function createShutdown(): Shutdown {
       why = error
       end().catch(() => undefined) // `closed` reports the error itself
     },
-    begun: () => closing !== undefined,
+    hasStarted: () => closing !== undefined,
     closed
   }
 }

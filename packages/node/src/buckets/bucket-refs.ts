@@ -105,7 +105,7 @@ export async function blocksOf(
   shell: BucketRefsDeps,
   stored: readonly { cid: CID; bytes?: Uint8Array | undefined }[]
 ): Promise<Pending[]> {
-  const found = cidSet({ apart: true })
+  const found = cidSet({ byCodec: true })
   const files: Pending[] = []
   // Content inside a CID has no block.
   const roots = stored.flatMap((file): typeof stored =>

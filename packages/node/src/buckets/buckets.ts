@@ -57,7 +57,7 @@ export function createBuckets(shell: Shell): NodeBuckets {
   const committer = createCommitter(shell, {
     trees,
     refs: bucketRefs,
-    onOverlay: flattener.due,
+    onOverlay: flattener.schedule,
     nowMs: async () => (await majorityMs()) ?? Date.now()
   })
   const searchExpiry = createExpirySearch()

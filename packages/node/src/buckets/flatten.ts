@@ -19,7 +19,7 @@ const IMPOSSIBLE_MAX = 1_000
 
 export interface Flattener {
   /** Schedules flattening of a bucket that overlays a directory. */
-  due(name: string): void
+  schedule(name: string): void
 }
 
 export function createFlattener(shell: FlattenDeps, trees: BucketTrees, bucketRefs: BucketRefs): Flattener {
@@ -48,7 +48,7 @@ export function createFlattener(shell: FlattenDeps, trees: BucketTrees, bucketRe
       impossible.add(name)
     }
   }
-  return { due: schedule }
+  return { schedule }
 }
 
 export function hasStopped(shell: Pick<Shell, 'usable'>): boolean {

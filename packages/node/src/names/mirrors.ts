@@ -263,7 +263,7 @@ function viewOf({ shell, works }: State, mirror: Mirror): MirrorView {
   if (complete?.record.root !== undefined) {
     const { record, blocks, bytes } = complete
     const root = CID.decode(record.root as Uint8Array)
-    const digests = digestRoots(record, { parseCid }).kept.map((one) => CID.decode(one))
+    const digests = digestRoots(record, { parseCid }).retained.map((one) => CID.decode(one))
     view.whole = { sequence: record.sequence, epoch: record.epoch, root, blocks, bytes, digests }
   }
   if (best !== undefined) {

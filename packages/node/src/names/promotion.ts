@@ -43,7 +43,7 @@ export async function promote(
 ): Promise<Promotion> {
   const next = { owner, name: checkRefName(name) }
   const { id } = mirror
-  shell.dispatch({ type: 'mirror-hold', id, held: true })
+  shell.dispatch({ type: 'mirror-hold', id, isFrozen: true })
   try {
     const [known] = await Promise.all([
       shell.refs.get(mirror.ref),
@@ -76,7 +76,7 @@ export async function promote(
     if (ref === undefined) throw new TypeError('a ref that was acknowledged here is not known here')
     return { type: 'promoted', ref, from }
   } finally {
-    shell.dispatch({ type: 'mirror-hold', id, held: false })
+    shell.dispatch({ type: 'mirror-hold', id, isFrozen: false })
   }
 }
 

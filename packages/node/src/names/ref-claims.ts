@@ -128,15 +128,20 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
       checks.set(id, { hash, count })
       const delegates = !isCollector && count <= DELEGATED_CHECKS
       const logged = await serial(id, () => claimLog.of(id))
-      const { ends, left, isOver } = claimsToAbandon(nameClaimer(shell()), { best, forks }, logged, delegates)
-      const roots = [...ends.roots, ...past.toReversed()]
+      const { tombstones, remaining, isFinished } = claimsToAbandon(
+        nameClaimer(shell()),
+        { best, forks },
+        logged,
+        delegates
+      )
+      const roots = [...tombstones.roots, ...past.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
-      if (roots.length > 0) await end({ ...ends, roots })
+      if (roots.length > 0) await end({ ...tombstones, roots })
       await serial(id, async () => {
         const now = await claimLog.of(id)
-        const finished = new Set(logged.filter((one) => !left.includes(one)).map(logKeyOf))
+        const finished = new Set(logged.filter((one) => !remaining.includes(one)).map(logKeyOf))
         const rest = now.filter((one) => !finished.has(logKeyOf(one)))
-        if (isOver && now.length === logged.length) for (const ids of [due, checks]) ids.delete(id)
+        if (isFinished && now.length === logged.length) for (const ids of [due, checks]) ids.delete(id)
         if (rest.length < now.length) await claimLog.persist(id, rest)
       })
     },

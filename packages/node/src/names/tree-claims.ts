@@ -147,13 +147,13 @@ async function claimedBlocks(
   } catch (error) {
     if (!CairnError.is(error)) throw error
     shell.log('warn', `could not compare ${cids(roots)[0]} with its predecessor: ${error.message}`)
-    return cidSet({ apart: true })
+    return cidSet({ byCodec: true })
   }
 }
 
 /** The blocks below these roots, as far as they can be found. */
 async function blocksIn(shell: Shell, roots: readonly Uint8Array[], find: FindBlock): Promise<CidSet> {
-  const found = cidSet({ apart: true })
+  const found = cidSet({ byCodec: true })
   for (const root of roots.map((bytes) => CID.decode(bytes))) {
     try {
       for await (const cid of blocksBelow(shell, root, found, async (one) => (await find(one)) ?? NOTHING)) {

@@ -23,7 +23,7 @@ export async function sharedBlocks(
   roots: readonly CID[],
   bases: readonly CID[]
 ): Promise<CidSet> {
-  const [inBases, inRoots] = [cidSet({ apart: true }), cidSet({ apart: true })]
+  const [inBases, inRoots] = [cidSet({ byCodec: true }), cidSet({ byCodec: true })]
   const nextLevel = async (level: readonly CID[], seen: CidSet): Promise<CID[]> => {
     const next: CID[] = []
     for await (const [cid, bytes] of readNodes(get, level)) {

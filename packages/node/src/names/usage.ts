@@ -89,7 +89,7 @@ async function* below(
   usage: NameUsage,
   signal: AbortSignal | undefined
 ): AsyncGenerator<{ cid: CID; size: number }, void> {
-  const seen = cidSet({ apart: true })
+  const seen = cidSet({ byCodec: true })
   const sizes = new Map<string, number>()
   const get = async (cid: CID): Promise<Uint8Array> => {
     const bytes = await shell.reads.get(cid, signal)

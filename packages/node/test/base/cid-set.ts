@@ -20,7 +20,7 @@ sets('exactly the added CIDs are found with their index, also after the table gr
 })
 
 sets('with `apart`, a leaf and a node with the same bytes are distinct', () => {
-  const set = cidSet({ apart: true })
+  const set = cidSet({ byCodec: true })
   const [leaf, node] = [cid(7), cidOf(Buffer.from('7'), { codec: 'dag-pb' })]
   assert.ok(set.add(leaf))
   assert.not(set.has(node))

@@ -14,9 +14,9 @@ ending('closes everything once, in reverse order, even if one fails', async () =
       if (i === 2) throw new Error('it would not close')
     })
   }
-  assert.not.ok(end.begun())
+  assert.not.ok(end.hasStarted())
   const ends = [end.end(), end.end()]
-  assert.ok(end.begun())
+  assert.ok(end.hasStarted())
   assert.is(ends[0], ends[1])
   const failed = await end.end().catch(String)
   assert.is(failed, 'Error: it would not close')

@@ -59,9 +59,9 @@ export function forgetClaims(disk: SimulatedDisk, copies: readonly Copy[]): void
       disk.version++
     }
     const block = disk.blocks.get(key)
-    const going = block?.claims.filter((one) => claims.some(({ claimant }) => claimant === one.claimant))
-    if (block === undefined || going === undefined || !isUnchanged(going, claims)) continue
-    block.claims = block.claims.filter((one) => isMirrorClaim(one) || !going.includes(one))
+    const dropped = block?.claims.filter((one) => claims.some(({ claimant }) => claimant === one.claimant))
+    if (block === undefined || dropped === undefined || !isUnchanged(dropped, claims)) continue
+    block.claims = block.claims.filter((one) => isMirrorClaim(one) || !dropped.includes(one))
     disk.version++
     markChanged(disk, key)
   }

@@ -148,12 +148,17 @@ function releaseAbandoned(chaos: RefChaos, ledger: RefLedger, node: number): voi
     if (best === undefined) return
     const entry = { best: best.record, forks: forks.map(({ record }) => record) }
     const delegates = pick(chaos.random, 2) === 0
-    const { ends, left } = claimsToAbandon(claimerAt(node), entry, ledger.logged[node] ?? [], delegates)
-    const released = (ledger.logged[node] ?? []).filter((one) => !left.includes(one))
+    const { tombstones, remaining } = claimsToAbandon(
+      claimerAt(node),
+      entry,
+      ledger.logged[node] ?? [],
+      delegates
+    )
+    const released = (ledger.logged[node] ?? []).filter((one) => !remaining.includes(one))
     const done = (failed: boolean): void => {
       if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !released.includes(one))
     }
-    if (released.length > 0) collect(chaos, ledger, node, { claims: ends, done })
+    if (released.length > 0) collect(chaos, ledger, node, { claims: tombstones, done })
   })
 }
 
@@ -259,8 +264,8 @@ export function unclaimed(chaos: RefChaos, ledger: RefLedger): string[] {
   const best = latest(chaos)
   if (best === undefined) return []
   const entry = `${best.sequence} ${toHex(best.root ?? new Uint8Array())}`
-  const { uploads, holds } = adoptedUploads(best, claimerAt(0).id)
-  const own = [...uploads.map((id) => `upload ${id}`), ...(holds ? [`ref ${best.id}`] : [])]
+  const { uploads, hasOwnClaims } = adoptedUploads(best, claimerAt(0).id)
+  const own = [...uploads.map((id) => `upload ${id}`), ...(hasOwnClaims ? [`ref ${best.id}`] : [])]
   return [...treesOf(retainedTrees(best, claimerAt(0)))]
     .filter((block) => !isClaimed(ledger, block, own))
     .map((block) => `${block} of ${entry} is not claimed`)

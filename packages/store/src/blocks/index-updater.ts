@@ -46,7 +46,7 @@ export interface IndexCallbacks {
 
 export class IndexUpdater {
   readonly #context: IndexUpdaterContext
-  readonly #refusal: WriteFailure
+  readonly #failure: WriteFailure
   /** The index state, including the batch being applied. */
   #state: CatalogState
   #applying: Promise<void> = Promise.resolve()
@@ -57,7 +57,7 @@ export class IndexUpdater {
 
   constructor(context: IndexUpdaterContext, refusal: WriteFailure) {
     this.#context = context
-    this.#refusal = refusal
+    this.#failure = refusal
     const { nonce, position, totals } = context
     this.#state = { nonce: nonce.toString('hex'), applied: { ...position }, ...totals }
   }
@@ -83,7 +83,7 @@ export class IndexUpdater {
     const { segments, catalog } = this.#context
     const done = this.#applying.then(async () => {
       const row = segments.get(segment)
-      if (this.#refusal.fence !== undefined) throw this.#refusal.fence
+      if (this.#failure.fence !== undefined) throw this.#failure.fence
       if (row === undefined) return
       if (change === undefined) segments.delete(segment)
       else Object.assign(row, change)
@@ -98,7 +98,7 @@ export class IndexUpdater {
     const { changes, freeSpace } = this.#context
     if (!changes.hasUnsaved || this.#closing) return
     this.#applying = this.#applying.then(async () => {
-      if (this.#refusal.fence !== undefined || this.#refusal.readOnly || freeSpace.diskFull) return
+      if (this.#failure.fence !== undefined || this.#failure.readOnly || freeSpace.diskFull) return
       // If this batch is lost, the next open reads the slots' rows.
       await this.#persistDerived({ summaries: changes.takeUnsaved() })
     })
@@ -109,7 +109,7 @@ export class IndexUpdater {
    */
   convertSlots(secret: string): Promise<boolean> {
     const done = this.#applying.then(async () => {
-      if (this.#refusal.fence !== undefined || this.#closing) return false
+      if (this.#failure.fence !== undefined || this.#closing) return false
       return await this.#persistDerived({ conversion: await this.#context.catalog.conversionStep(secret) })
     })
     this.#applying = done.then(ignore, ignore) // the caller handles the failure
@@ -136,7 +136,7 @@ export class IndexUpdater {
   }
 
   async #apply(batch: readonly WrittenGroup[], { done, refused }: IndexCallbacks): Promise<void> {
-    if (this.#refusal.fence !== undefined) return refused(this.#refusal.fence)
+    if (this.#failure.fence !== undefined) return refused(this.#failure.fence)
     const { segments, totals, changes } = this.#context
     const rows = new Map<BlockKey, Row | undefined>()
     const previous = new Map<BlockKey, Row | undefined>()
@@ -171,7 +171,7 @@ export class IndexUpdater {
   /** Retries the index write until it succeeds. After the second failure, waiting calls are rejected. */
   async #persist(update: CatalogBatch, refused: IndexCallbacks['refused']): Promise<boolean> {
     const { catalog, freeSpace, files } = this.#context
-    const refusal = this.#refusal
+    const refusal = this.#failure
     for (let attempt = 0; ; attempt++) {
       try {
         if (attempt > 0) {

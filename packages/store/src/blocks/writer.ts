@@ -57,7 +57,7 @@ interface Written extends WrittenGroup {
 
 export class Writer {
   readonly #context: IndexUpdaterContext
-  readonly #refusal = new WriteFailure()
+  readonly #failure = new WriteFailure()
   readonly #indexing: IndexUpdater
   readonly #queue: Job[] = []
   /** Rows that are written but not yet in the index. */
@@ -79,19 +79,19 @@ export class Writer {
     this.#context = context
     this.#position = { ...context.position }
     this.#durable = context.position.offset
-    this.#indexing = new IndexUpdater(context, this.#refusal)
+    this.#indexing = new IndexUpdater(context, this.#failure)
   }
 
   get fenced(): boolean {
-    return this.#refusal.fence !== undefined
+    return this.#failure.fence !== undefined
   }
 
   get stuck(): boolean {
-    return this.#refusal.stuck !== undefined
+    return this.#failure.stuck !== undefined
   }
 
   get readOnly(): boolean {
-    return this.#refusal.fence !== undefined || this.#refusal.readOnly
+    return this.#failure.fence !== undefined || this.#failure.readOnly
   }
 
   /**
@@ -99,7 +99,7 @@ export class Writer {
    */
   async check(): Promise<void> {
     const { freeSpace, files } = this.#context
-    const refusal = this.#refusal
+    const refusal = this.#failure
     // the index updater retries by itself
     if (refusal.fence !== undefined || refusal.stuck !== undefined) return
     if (refusal.readOnly) refusal.readOnly = !(await files.writable())
@@ -125,8 +125,8 @@ export class Writer {
   #enqueue(job: Pick<Job, 'ops' | 'urgent' | 'reserve' | 'seal'>): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#closing) throw new RangeError('the store is closed')
-      if (this.#refusal.fence !== undefined) throw this.#refusal.fence
-      if (this.#refusal.stuck !== undefined && !job.urgent) throw this.#refusal.stuck
+      if (this.#failure.fence !== undefined) throw this.#failure.fence
+      if (this.#failure.stuck !== undefined && !job.urgent) throw this.#failure.stuck
       if (this.#queue.length >= QUEUE_MAX) {
         throw new CairnError('BUSY', `${QUEUE_MAX} calls are already waiting for the disk`, {
           hint: 'send fewer requests at a time'
@@ -161,7 +161,7 @@ export class Writer {
     await this.#running
     await this.#syncing
     await this.#indexing.settled()
-    if (this.#refusal.fence !== undefined) return
+    if (this.#failure.fence !== undefined) return
     const { files } = this.#context
     if (this.#durable < this.#position.offset) await files.sync(this.#position.segment)
     await this.#indexing.close(this.#position)
@@ -198,7 +198,7 @@ export class Writer {
   }
 
   async #runRound(round: readonly Job[]): Promise<void> {
-    if (this.#refusal.fence !== undefined) throw this.#refusal.fence
+    if (this.#failure.fence !== undefined) throw this.#failure.fence
     const { freeSpace, files } = this.#context
     if (round.some(({ urgent, retried }) => !urgent && !retried))
       await files.watchdog.watch(freeSpace.ballast(performance.now()))
@@ -279,8 +279,8 @@ export class Writer {
 
   /** A no-op call may depend on writes that are not durable yet, so it waits for them. */
   #joinLast(job: Job): void {
-    if (this.#refusal.fence !== undefined)
-      job.reject(this.#refusal.fence) // the last group's calls were already rejected
+    if (this.#failure.fence !== undefined)
+      job.reject(this.#failure.fence) // the last group's calls were already rejected
     else if (this.#group.effects.length > 0) this.#join(job, this.#groupJobs)
     else if (this.#last !== undefined) this.#join(job, this.#last.jobs as Set<Job>)
     else job.resolve()
@@ -296,7 +296,7 @@ export class Writer {
     if (freeSpace.diskFull && !(await files.watchdog.watch(freeSpace.fitsWithoutBallast(group.bytes))))
       throw diskFullError()
     if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
-    if (this.#refusal.fence !== undefined) throw this.#refusal.fence
+    if (this.#failure.fence !== undefined) throw this.#failure.fence
     const at = { ...this.#position }
     const { buffers, length } = group.layOut(at, { nonce, durable: this.#durable })
     try {
@@ -306,7 +306,7 @@ export class Writer {
       await files.truncate(at.segment, at.offset).catch(() => undefined)
       throw cause
     }
-    this.#refusal.readOnly = false
+    this.#failure.readOnly = false
     this.#group = new CommitGroup()
     this.#groupJobs = new Set()
     this.#position.offset += length
@@ -334,8 +334,8 @@ export class Writer {
     const failed = round.filter((job) => !job.planned || this.#groupJobs.has(job))
     this.#group = new CommitGroup()
     this.#groupJobs = new Set()
-    if (error.code === 'DISK_FAILED') this.#refusal.end(error)
-    if (error.code === 'READ_ONLY') this.#refusal.readOnly = true
+    if (error.code === 'DISK_FAILED') this.#failure.end(error)
+    if (error.code === 'READ_ONLY') this.#failure.readOnly = true
     const mayRetry = error.code === 'FULL' && (await freeSpace.release(files.directory).catch(() => false))
     for (const job of failed.reverse()) {
       if (mayRetry && purposeOf(job) !== 'store' && !job.retried)
@@ -358,10 +358,10 @@ export class Writer {
       const end = batch.at(-1)?.end as Position
       try {
         // An earlier failed sync may have dropped these bytes too, and another sync would not report it.
-        if (this.#refusal.fence === undefined) await this.#context.files.sync(end.segment)
+        if (this.#failure.fence === undefined) await this.#context.files.sync(end.segment)
         this.#durable = end.offset
       } catch (cause) {
-        this.#refusal.end(storeError(cause, 'cannot sync'))
+        this.#failure.end(storeError(cause, 'cannot sync'))
       }
       this.#indexing.enqueue(batch, {
         done: () => this.#onIndexed(batch),
@@ -377,7 +377,7 @@ export class Writer {
 
   /** Stops all writes because the store's files are gone. */
   end(cause: CairnError): void {
-    this.#refusal.end(cause)
+    this.#failure.end(cause)
     const { totals, freeSpace } = this.#context
     totals.blocks = 0
     totals.bytes = 0
@@ -404,7 +404,7 @@ export class Writer {
     const { files, segments, freeSpace, nonce } = this.#context
     await this.#syncWritten()
     await this.#indexing.settled()
-    if (this.#refusal.fence !== undefined) throw this.#refusal.fence
+    if (this.#failure.fence !== undefined) throw this.#failure.fence
     // A rejected group may be on disk in full, and would be replayed after a crash.
     await files.truncate(this.#position.segment, this.#position.offset)
     const segment = this.#position.segment + 1

@@ -27,7 +27,7 @@ import {
   TOMBSTONED,
   UNCLAIMED
 } from './index-keys.ts'
-import { cut, cutsOf } from './index-log.ts'
+import { findTruncations, truncateLogs } from './index-log.ts'
 import {
   bySlot,
   type OpenCursor,
@@ -40,7 +40,7 @@ import {
   slotRows,
   visitSlots
 } from './index-scans.ts'
-import { levelDb, mustBeFree, openError, reading } from './leveldb.ts'
+import { checkNotLocked, levelDb, openError, translateReadErrors } from './leveldb.ts'
 import { decodeRow, encodeRow, type Row } from './row.ts'
 import { SavedSummaries } from './saved-summaries.ts'
 import { SlotIndex, type SlotUpdate } from './slot-index.ts'
@@ -135,10 +135,10 @@ export class Catalog {
     writeBufferBytes: number,
     counters = createStoreCounters()
   ): Promise<Catalog> {
-    const cuts = await cutsOf(directory)
-    if (cuts.length > 0) {
-      await mustBeFree(directory)
-      await cut(cuts)
+    const truncations = await findTruncations(directory)
+    if (truncations.length > 0) {
+      await checkNotLocked(directory)
+      await truncateLogs(truncations)
     }
     const catalog = new Catalog(directory, writeBufferBytes, counters)
     await catalog.#openLevel()
@@ -210,17 +210,18 @@ export class Catalog {
   async rows(keys: readonly BlockKey[]): Promise<(Row | undefined)[]> {
     if (this.#isGone) return keys.map(() => undefined)
     if (keys.length === 0) return []
-    return (await reading(this.#values(keys.map(rowKey)))).map(decoded)
+    return (await translateReadErrors(this.#values(keys.map(rowKey)))).map(decoded)
   }
 
   /** @throws LevelDB's own errors */
   async #values(names: Buffer[]): Promise<(Buffer | undefined)[]> {
     this.#counters.indexRowsRead += names.length
-    const few = names.length <= INLINE_ROWS
+    const isSmall = names.length <= INLINE_ROWS
     const readInline = () => names.map((name) => this.#level.getSync(name))
-    const values = few && !this.watchdog.isStalled ? this.#inlineReads.read(readInline) : undefined
+    const values = isSmall && !this.watchdog.isStalled ? this.#inlineReads.read(readInline) : undefined
     return (
-      values ?? this.watchdog.watch(few ? this.#level.getMany(names) : this.#lookups.get(this.#level, names))
+      values ??
+      this.watchdog.watch(isSmall ? this.#level.getMany(names) : this.#lookups.get(this.#level, names))
     )
   }
 
@@ -264,7 +265,7 @@ export class Catalog {
   }
 
   async #storedState(): Promise<StoredState | undefined> {
-    const value = await reading(this.#level.get(STATE_KEY))
+    const value = await translateReadErrors(this.#level.get(STATE_KEY))
     return value && (JSON.parse(value.toString()) as StoredState)
   }
 
@@ -293,7 +294,7 @@ export class Catalog {
 
   /** The saved position of the scrub. */
   async scrubbed(): Promise<Position | undefined> {
-    const value = await reading(this.#level.get(SCRUB_KEY))
+    const value = await translateReadErrors(this.#level.get(SCRUB_KEY))
     return value && (JSON.parse(value.toString()) as Position)
   }
 
@@ -305,7 +306,7 @@ export class Catalog {
     const iterator = this.#isGone ? undefined : this.#level.iterator(range)
     return {
       next: async (count) => {
-        const entries = iterator ? await reading(this.watchdog.watch(iterator.nextv(count))) : []
+        const entries = iterator ? await translateReadErrors(this.watchdog.watch(iterator.nextv(count))) : []
         this.#counters.indexRowsRead += entries.length
         return entries
       },

@@ -18,7 +18,7 @@ export interface Truncation {
 }
 
 /** The logs to truncate, and where: everything from the first corrupt record on is dropped. */
-export async function cutsOf(directory: string): Promise<Truncation[]> {
+export async function findTruncations(directory: string): Promise<Truncation[]> {
   const truncations: Truncation[] = []
   for (const name of await logsIn(directory)) {
     const path = join(directory, name)
@@ -29,7 +29,7 @@ export async function cutsOf(directory: string): Promise<Truncation[]> {
   return truncations
 }
 
-export async function cut(truncations: readonly Truncation[]): Promise<void> {
+export async function truncateLogs(truncations: readonly Truncation[]): Promise<void> {
   for (const { path, size } of [...truncations].reverse()) await truncate(path, size)
 }
 

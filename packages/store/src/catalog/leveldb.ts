@@ -27,7 +27,7 @@ export function levelDb(): typeof ClassicLevel {
 }
 
 /** Translates read errors. Anything but a known transient cause counts as a damaged index. */
-export async function reading<T>(work: Promise<T>): Promise<T> {
+export async function translateReadErrors<T>(work: Promise<T>): Promise<T> {
   try {
     return await work
   } catch (cause) {
@@ -64,7 +64,7 @@ export function openError(cause: unknown, directory: string): CairnError {
 }
 
 /** Checks that no other process has the index open. @throws CairnError LOCKED */
-export async function mustBeFree(directory: string): Promise<void> {
+export async function checkNotLocked(directory: string): Promise<void> {
   try {
     // This open always fails, but LevelDB checks the lock first.
     await new (levelDb())(directory, { createIfMissing: false, errorIfExists: true }).open()

@@ -57,7 +57,7 @@ export class Replay {
   }
 
   /** Applies a group, skipping the blocks that `isIntact` rejects. */
-  async take({ record, section }: ScannedGroup, isIntact: (block: number) => boolean): Promise<void> {
+  async apply({ record, section }: ScannedGroup, isIntact: (block: number) => boolean): Promise<void> {
     const at = { segment: record.segment, offset: record.offset }
     const unknown = record.keys.filter((key) => !this.#rows.has(key))
     const found = await this.#catalog.rows(unknown)

@@ -6,7 +6,7 @@
 import { SLOTS } from '@cairn/core'
 import type { SlotSummary } from '../contract/store.ts'
 import { type Batch, type Level, rangeOf, SORTED, slotKey } from './index-keys.ts'
-import { reading } from './leveldb.ts'
+import { translateReadErrors } from './leveldb.ts'
 import { decodeSummaries, encodeSummaries, type SlotSummaries } from './summary-record.ts'
 
 export class SavedSummaries {
@@ -15,8 +15,8 @@ export class SavedSummaries {
 
   /** Finds the saved summaries, or deletes them unless they are valid. @throws CairnError STORE_DAMAGED */
   async load(level: Level, areValid: boolean): Promise<void> {
-    if (!areValid) return await reading(level.clear(rangeOf(SORTED)))
-    for (const key of await reading(level.keys(rangeOf(SORTED)).all()))
+    if (!areValid) return await translateReadErrors(level.clear(rangeOf(SORTED)))
+    for (const key of await translateReadErrors(level.keys(rangeOf(SORTED)).all()))
       this.#mayExist[key.readUInt16BE(1)] = 1
   }
 
@@ -28,7 +28,7 @@ export class SavedSummaries {
   async read(level: Level, slots: readonly number[]): Promise<SlotSummaries> {
     const candidates = slots.filter((slot) => this.#mayExist[slot] === 1)
     const keys = candidates.map((slot) => slotKey(SORTED, slot))
-    const values = keys.length === 0 ? [] : await reading(level.getMany(keys))
+    const values = keys.length === 0 ? [] : await translateReadErrors(level.getMany(keys))
     const found = new Map<number, SlotSummary[]>()
     for (const [i, slot] of candidates.entries()) {
       const summaries = decodeSummaries(slot, values[i])

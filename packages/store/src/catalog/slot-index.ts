@@ -28,7 +28,7 @@ import {
   UNCLAIMED
 } from './index-keys.ts'
 import { type OpenCursor, pagesOf, RUN_ROWS, readRun, slotRows } from './index-scans.ts'
-import { reading } from './leveldb.ts'
+import { translateReadErrors } from './leveldb.ts'
 import { type Row, rowStat } from './row.ts'
 import { countedUnder, type Fingerprinted, UNCLAIMED_N, withBlock } from './slot-digest.ts'
 import { decodeSummaries, encodeSummaries } from './summary-record.ts'
@@ -70,7 +70,7 @@ export class SlotIndex {
    * @throws CairnError STORE_DAMAGED
    */
   async load(level: Level, open: OpenCursor, state: 'empty' | 'own' | 'foreign'): Promise<void> {
-    const saved = state === 'own' ? await reading(level.get(SUMS_KEY)) : undefined
+    const saved = state === 'own' ? await translateReadErrors(level.get(SUMS_KEY)) : undefined
     if (saved !== undefined && (await this.#loadSums(open))) {
       this.#progress = JSON.parse(saved.toString()) as Progress
       this.#isProgressSaved = true
@@ -82,8 +82,9 @@ export class SlotIndex {
       return
     }
     // First, so that a crash leaves no position that describes deleted entries.
-    await reading(level.del(SUMS_KEY))
-    for (const prefix of [SUMS, UNCLAIMED, TOMBSTONED]) await reading(level.clear(rangeOf(prefix)))
+    await translateReadErrors(level.del(SUMS_KEY))
+    for (const prefix of [SUMS, UNCLAIMED, TOMBSTONED])
+      await translateReadErrors(level.clear(rangeOf(prefix)))
   }
 
   /** Returns false if a record is corrupt. */

@@ -16,35 +16,35 @@ export interface TombstoneSource {
 
 /** The unclaimed blocks that are held, slot by slot until the page is full. */
 export async function unclaimedPage(
-  where: TombstoneSource,
+  source: TombstoneSource,
   options: UnclaimedOptions
 ): Promise<UnclaimedPage> {
-  const { unclaimed } = where.catalog.slotIndex
+  const { unclaimed } = source.catalog.slotIndex
   const page = unclaimed.slots(options)
-  const rows = await where.catalog.unclaimedRows(page.slots.filter((slot) => unclaimed.blocksIn(slot) > 0))
+  const rows = await source.catalog.unclaimedRows(page.slots.filter((slot) => unclaimed.blocksIn(slot) > 0))
   const blocks = rows.flatMap(([key, row]) =>
-    row.block === undefined ? [] : tombstonedCopy(where, key, row)
+    row.block === undefined ? [] : tombstonedCopy(source, key, row)
   )
   return { blocks, spent: [], ...page }
 }
 
 /** Collected blocks, and expired tombstones of live blocks, slot by slot until the page is full. */
 export async function collectedPage(
-  where: TombstoneSource,
+  source: TombstoneSource,
   options: UnclaimedOptions
 ): Promise<UnclaimedPage> {
   const { fromSlot, limit, spentAfterMs = Number.POSITIVE_INFINITY } = options
-  const { slots, end } = await where.catalog.tombstonedRun(fromSlot)
+  const { slots, end } = await source.catalog.tombstonedRun(fromSlot)
   const page: UnclaimedPage = { blocks: [], spent: [], next: undefined }
   const add = (key: BlockKey, row: Row): void => {
-    if (row.block === undefined) page.blocks.push(...tombstonedCopy(where, key, row))
-    page.spent.push(...spentCopy(where, key, row, spentAfterMs))
+    if (row.block === undefined) page.blocks.push(...tombstonedCopy(source, key, row))
+    page.spent.push(...expiredTombstonesOf(source, key, row, spentAfterMs))
   }
   for (const [slot, rows] of slots) {
     if (page.blocks.length >= limit || page.spent.length >= SPENT_PAGE) return { ...page, next: slot }
     if (rows !== undefined) for (const [key, row] of rows) add(key, row)
     // a slot with too many rows to read ahead
-    else for await (const [key, row] of where.catalog.slot(slot)) add(key, row)
+    else for await (const [key, row] of source.catalog.slot(slot)) add(key, row)
   }
   return { ...page, next: end < SLOTS ? end : undefined }
 }
@@ -56,17 +56,17 @@ function ageOf({ tombstoneAgeMs }: TombstoneSource, claims: readonly Aged[]): nu
 
 /** Omits the tombstones of mirrors, which the mirrors remove themselves. */
 function tombstonedCopy(
-  where: TombstoneSource,
+  source: TombstoneSource,
   key: BlockKey,
   { block, claims: all }: Row
 ): UnclaimedPage['blocks'] {
   if (!isUnclaimed(all) || isMirrorsOnly(all)) return []
   const claims = sharedClaims(all) as readonly RowClaim[]
-  const forMs = ageOf(where, claims)
+  const forMs = ageOf(source, claims)
   return [{ key, replicas: replicasOf(claims), size: block?.size ?? 0, claims, forMs }]
 }
 
-function spentCopy(
+function expiredTombstonesOf(
   { tombstoneAgeMs }: TombstoneSource,
   key: BlockKey,
   { block, claims: all }: Row,

@@ -56,21 +56,21 @@ export class Listings {
     return online.length > 1 ? taken.sort((a, b) => a.slot - b.slot) : taken
   }
 
-  #take(summary: SlotSummary, taken: SlotSummary[]): void {
+  #take(summary: SlotSummary, summaries: SlotSummary[]): void {
     const { reported } = this.#set
     const { slot, replicas, blocks } = summary
     const before = reported[slot] as number
     reported[slot] = blocks > 0 ? before | bit(replicas) : before & ~bit(replicas)
-    taken.push(summary)
+    summaries.push(summary)
   }
 
   /** Without a disk, every slot that had blocks is reported empty. */
-  #emptied(limit: number, taken: SlotSummary[]): void {
-    for (let slot = 0; slot < SLOTS && taken.length < limit; slot++) {
+  #emptied(limit: number, summaries: SlotSummary[]): void {
+    for (let slot = 0; slot < SLOTS && summaries.length < limit; slot++) {
       const { reported } = this.#set
-      for (let replicas = 1; reported[slot] !== 0 && taken.length < limit; replicas++) {
+      for (let replicas = 1; reported[slot] !== 0 && summaries.length < limit; replicas++) {
         if (((reported[slot] as number) & bit(replicas)) === 0) continue
-        this.#take({ slot, replicas, blocks: 0, bytes: 0, fingerprint: '' }, taken)
+        this.#take({ slot, replicas, blocks: 0, bytes: 0, fingerprint: '' }, summaries)
       }
     }
   }

@@ -123,8 +123,8 @@ export class Router implements Store {
   }
 
   changes(limit: number, options?: SummaryOptions) {
-    const taken: SlotSummary[] = []
-    return this.#call(() => this.#listings.changes(limit, options, taken))
+    const summaries: SlotSummary[] = []
+    return this.#call(() => this.#listings.changes(limit, options, summaries))
   }
 
   ended(options: UnclaimedOptions) {

@@ -98,9 +98,9 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
     await catalog.close()
     await Catalog.destroy(directory)
     catalog = await openCatalog(directory, recovery)
-    const anew = await replayAllSegments(recovery, catalog, sizes)
+    const rebuilt = await replayAllSegments(recovery, catalog, sizes)
     if (marked) await rm(mark)
-    return anew
+    return rebuilt
   } catch (cause) {
     await catalog.close()
     throw cause
@@ -231,7 +231,7 @@ async function replaySegments(
       progress.blocks += group.record.blocks.length
       recovery.onProgress?.({ ...progress, bytes: progress.bytes + group.record.offset })
       const synced = segment === last || group.record.offset + group.record.length <= durable
-      await replay.take(group, synced ? () => true : await intactBlocks(recovery.files, group))
+      await replay.apply(group, synced ? () => true : await intactBlocks(recovery.files, group))
     }
     progress.bytes += found
     known.size = size

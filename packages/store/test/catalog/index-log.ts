@@ -4,7 +4,7 @@ import { type BlockKey, CairnError, pick, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
-import { cut, cutsOf, intactBytes } from '../../src/catalog/index-log.ts'
+import { findTruncations, intactBytes, truncateLogs } from '../../src/catalog/index-log.ts'
 import { indexDirectory } from '../../src/maintenance/recover.ts'
 import { sampleBlock } from '../conformance/samples.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
@@ -51,11 +51,11 @@ logs('a log is valid when truncated anywhere, but not past a flipped bit', () =>
 
 logs('everything after a corrupt record is dropped, in later logs too', () =>
   withLog(async (index, path) => {
-    assert.equal(await cutsOf(index), [])
+    assert.equal(await findTruncations(index), [])
     const later = join(index, '1000000.log')
     await writeFile(later, await readFile(path))
     await flip(path, 20_000)
-    await cut(await cutsOf(index))
+    await truncateLogs(await findTruncations(index))
     const { size } = await stat(path)
     assert.ok(size > 10_000 && size <= 20_000)
     assert.is((await stat(later)).size, 0)
@@ -83,7 +83,7 @@ logs('an index that lost more than part of its log is still rebuilt', () =>
 )
 
 logs('truncation does nothing if there is no index', () =>
-  inScratch(async (directory) => assert.equal(await cutsOf(join(directory, 'none')), []))
+  inScratch(async (directory) => assert.equal(await findTruncations(join(directory, 'none')), []))
 )
 
 logs.run()

@@ -52,10 +52,10 @@ async function after(
       nowS: NOW_S
     }
     const taken = new Replay(into)
-    for (const group of groups) await taken.take(group, () => true)
+    for (const group of groups) await taken.apply(group, () => true)
     await taken.flush(true)
     const again = new Replay({ ...into, nowS: NOW_S + 100 })
-    for (const group of later) await again.take(group, () => true)
+    for (const group of later) await again.apply(group, () => true)
     await again.flush(true)
     row = await catalog.row(key as BlockKey)
     await catalog.close()

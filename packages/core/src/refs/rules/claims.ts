@@ -77,16 +77,16 @@ export function digestRoots(
   { root, keep, metadata }: Omit<RetentionFields, 'history'>,
   { parseCid }: Pick<NameClaimer, 'parseCid'>,
   expired = false
-): { kept: Uint8Array[]; released: Uint8Array[] } {
+): { retained: Uint8Array[]; released: Uint8Array[] } {
   const value = metadata.find(({ key }) => key === 'digests')?.value ?? ''
   const all = value.split(' ').flatMap((text) => parseCid(text) ?? [])
   const count = root === undefined || expired ? 0 : keep + 1
-  return { kept: all.slice(0, count), released: all.slice(count) }
+  return { retained: all.slice(0, count), released: all.slice(count) }
 }
 
 /** All roots that a record retains: the current root, earlier roots, and their digest records. */
-export function retainedTrees(record: RetentionFields, by: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
-  return [...keptRoots(record), ...digestRoots(record, by).kept]
+export function retainedTrees(record: RetentionFields, claimer: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
+  return [...keptRoots(record), ...digestRoots(record, claimer).retained]
 }
 
 /**
@@ -94,39 +94,42 @@ export function retainedTrees(record: RetentionFields, by: Pick<NameClaimer, 'pa
  * @param last the latest committed record that is known
  */
 export function claimsToMake(
-  by: NameClaimer,
+  claimer: NameClaimer,
   record: RefRecord,
   last: RefRecord | undefined,
   logged: readonly LoggedRoot[]
 ): Holding | undefined {
-  if (adoptedUploads(record, by.id).uploads.length > 0) return undefined // an upload has claimed every block
+  // An upload has claimed every block.
+  if (adoptedUploads(record, claimer.id).uploads.length > 0) return undefined
   // Claims that an upload made for the previous record may end with this update.
-  const before = last && adoptedUploads(last, by.id).uploads.length === 0 ? last : undefined
+  const before = last && adoptedUploads(last, claimer.id).uploads.length === 0 ? last : undefined
   const isClaimed = before !== undefined && toClaim(record, before).claimed.length > 0
-  const claimed = isClaimed ? retainedTrees(before, by) : []
-  const roots = retainedTrees(record, by)
-  const incomplete = incompleteTrees(by, record, last)
+  const claimed = isClaimed ? retainedTrees(before, claimer) : []
+  const roots = retainedTrees(record, claimer)
+  const incomplete = incompleteTrees(claimer, record, last)
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
   const { replicas } = record
   const sequence = claimSequence(record)
   const current = roots.map((root) => ({ root, sequence, replicas }))
   const others = logged.filter(({ root }) => !includesRoot(roots, root))
   // A node with its own claim key cannot rely on the claims of others.
-  const except = claimed.filter((root) => by.shared || logged.some((one) => includesRoot([one.root], root)))
+  const except = claimed.filter(
+    (root) => claimer.shared || logged.some((one) => includesRoot([one.root], root))
+  )
   return {
     ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
     logged: [...others, ...current].slice(-LOGGED_ROOTS_MAX),
-    alone: soleVoterOf(record) === by.self,
+    alone: soleVoterOf(record) === claimer.self,
     incomplete
   }
 }
 
 /** A recovery follows a loss of nodes, which may have taken any block of the state that it continues. */
-function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | undefined): Uint8Array[] {
+function incompleteTrees(claimer: NameClaimer, record: RefRecord, last: RefRecord | undefined): Uint8Array[] {
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
   const before = last ?? record // a renewal of leases has no predecessor
-  return [before, record].some(isDamaged) ? retainedTrees(before, by) : []
+  return [before, record].some(isDamaged) ? retainedTrees(before, claimer) : []
 }
 
 /**
@@ -135,11 +138,11 @@ function incompleteTrees(by: NameClaimer, record: RefRecord, last: RefRecord | u
  * resolves the fork has at least that sequence, and a tombstone wins a tie.
  */
 export function forkClaimsToMake(
-  by: NameClaimer,
+  claimer: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   logged: readonly LoggedRoot[]
 ): Holding | undefined {
-  const roots = forks.flatMap((fork) => retainedTrees(fork, by))
+  const roots = forks.flatMap((fork) => retainedTrees(fork, claimer))
   if (roots.length === 0) return undefined
   const { id, replicas } = best
   const sequence = claimSequence(best) + 1
@@ -154,62 +157,62 @@ export function forkClaimsToMake(
 
 /**
  * The roots that this node claimed and the committed record does not retain. `left` stays in the log.
- * `isOver`: no pending proposal or fork needs another check.
+ * `isFinished`: no pending proposal or fork needs another check.
  * @param delegates whether to leave the roots in the record's history to the name's collector for now. Once
  * it has ended them, this node needs no reference counts of its own to see that.
  */
 export function claimsToAbandon(
-  by: NameClaimer,
+  claimer: NameClaimer,
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   logged: readonly LoggedRoot[],
   delegates = false
-): { ends: TreeClaims; left: readonly LoggedRoot[]; isOver: boolean } {
+): { tombstones: TreeClaims; remaining: readonly LoggedRoot[]; isFinished: boolean } {
   // A fork's roots are retained until it is resolved.
-  const retained = [best, ...forks].flatMap((record) => retainedTrees(record, by))
+  const retained = [best, ...forks].flatMap((record) => retainedTrees(record, claimer))
   const committedSequence = claimSequence(best)
-  const past = delegates && by.shared && retained.length > 0 ? claimsToEnd(by, best, false) : []
-  const delegated = past.flatMap(({ roots }) => roots)
+  const dropped = delegates && claimer.shared && retained.length > 0 ? claimsToEnd(claimer, best, false) : []
+  const delegated = dropped.flatMap(({ roots }) => roots)
   const isPending = ({ root, sequence }: LoggedRoot) =>
     sequence > committedSequence || includesRoot(delegated, root)
   const left = logged.filter((one) => isPending(one) || includesRoot(retained, one.root))
   const remaining = new Set(left)
   const roots = logged.filter((one) => !remaining.has(one)).map(({ root }) => root)
   const isFinished = forks.length === 0 && !left.some(isPending)
-  return { ends: { ...endOf(best), roots, except: retained }, left, isOver: isFinished }
+  return { tombstones: { ...tombstonesOf(best), roots, except: retained }, remaining: left, isFinished }
 }
 
 /** The claims to end because neither the committed record nor one of its forks retains their blocks. */
 export function claimsToEnd(
-  by: NameClaimer,
+  claimer: NameClaimer,
   record: RefRecord,
   expired: boolean,
   forks: readonly RefRecord[] = []
 ): TreeClaims[] {
-  const { roots: past, retained } = toEnd(record, expired)
-  const digests = digestRoots(record, by, expired)
-  const roots = [...past, ...digests.released]
-  const { uploads, past: before, holds } = adoptedUploads(record, by.id)
+  const { roots: dropped, retained } = toEnd(record, expired)
+  const digests = digestRoots(record, claimer, expired)
+  const roots = [...dropped, ...digests.released]
+  const { uploads, past: before, hasOwnClaims } = adoptedUploads(record, claimer.id)
   const isRemoved = record.root === undefined || expired
-  const adopted = isRemoved ? endsOfUploads([...uploads, ...before], record, roots) : []
-  const except = [...retained, ...digests.kept, ...forks.flatMap((fork) => retainedTrees(fork, by))]
-  return holds ? [...adopted, { ...endOf(record), roots, except }] : adopted
+  const adopted = isRemoved ? uploadTombstones([...uploads, ...before], record, roots) : []
+  const except = [...retained, ...digests.retained, ...forks.flatMap((fork) => retainedTrees(fork, claimer))]
+  return hasOwnClaims ? [...adopted, { ...tombstonesOf(record), roots, except }] : adopted
 }
 
 /** Claims that a pin has replaced: those of earlier uploads and, if it has joined a claim group, its own. */
-export function toReplace(by: NameClaimer, record: RefRecord): TreeClaims[] {
-  const { uploads, past, holds } = adoptedUploads(record, by.id)
-  const roots = retainedTrees(record, by)
+export function toReplace(claimer: NameClaimer, record: RefRecord): TreeClaims[] {
+  const { uploads, past, hasOwnClaims } = adoptedUploads(record, claimer.id)
+  const roots = retainedTrees(record, claimer)
   const isInGroup = uploads.some((id) => claimGroupOf(id) !== undefined)
-  const own = holds && isInGroup ? [{ ...endOf(record), roots, except: [] }] : []
-  return [...endsOfUploads(past, record, roots), ...own]
+  const own = hasOwnClaims && isInGroup ? [{ ...tombstonesOf(record), roots, except: [] }] : []
+  return [...uploadTombstones(past, record, roots), ...own]
 }
 
-function endOf(record: RefRecord) {
+function tombstonesOf(record: RefRecord) {
   const { id, replicas } = record
   return { kind: 'ref', id, sequence: claimSequence(record), live: false, replicas } as const
 }
 
-function endsOfUploads(
+function uploadTombstones(
   ids: readonly string[],
   { replicas }: RefRecord,
   roots: readonly Uint8Array[]

@@ -16,8 +16,8 @@ const UPLOADS_MAX = 7
  * Pin metadata keys: the uploads whose claims protect the pin, the uploads whose claims did earlier, and a
  * flag that the pin also has claims of its own.
  */
-const [ADOPTS, ADOPTED, HOLDS] = ['uploads', 'past', 'holds'] as const
-export const PIN_CLAIM_KEYS: readonly string[] = [ADOPTS, ADOPTED, HOLDS]
+const [UPLOADS_KEY, PAST_UPLOADS_KEY, OWN_CLAIMS_KEY] = ['uploads', 'past', 'holds'] as const
+export const PIN_CLAIM_KEYS: readonly string[] = [UPLOADS_KEY, PAST_UPLOADS_KEY, OWN_CLAIMS_KEY]
 
 /**
  * The current and former uploads whose claims a ref has adopted. Only a ref owned by the key that signs refs'
@@ -26,11 +26,11 @@ export const PIN_CLAIM_KEYS: readonly string[] = [ADOPTS, ADOPTED, HOLDS]
 export function adoptedUploads(
   { owner, metadata }: Pick<RefRecord, 'owner' | 'metadata'>,
   claimer: PeerId
-): { uploads: string[]; past: string[]; holds: boolean } {
+): { uploads: string[]; past: string[]; hasOwnClaims: boolean } {
   const field = (name: string) => metadata.find(({ key }) => key === name)?.value
-  const uploads = owner === claimer ? idsIn(field(ADOPTS)) : []
-  const past = owner === claimer ? idsIn(field(ADOPTED)) : []
-  return { uploads, past, holds: uploads.length === 0 || field(HOLDS) === '1' }
+  const uploads = owner === claimer ? idsIn(field(UPLOADS_KEY)) : []
+  const past = owner === claimer ? idsIn(field(PAST_UPLOADS_KEY)) : []
+  return { uploads, past, hasOwnClaims: uploads.length === 0 || field(OWN_CLAIMS_KEY) === '1' }
 }
 
 function idsIn(text = ''): string[] {
@@ -47,18 +47,18 @@ export type PinNow =
  * own (`anew`).
  */
 export function changeByPut(
-  now: PinNow,
+  pin: PinNow,
   put: { replicas: number; digests: string | undefined }
 ): 'same' | 'adopt' | 'anew' {
-  if (now?.root === undefined) return 'adopt'
-  if (now.replicas !== put.replicas || now.lifetimeMs > 0) return 'anew'
-  if (now.metadata.digests === put.digests) return 'same'
-  return mayAdopt(now) ? 'adopt' : 'anew'
+  if (pin?.root === undefined) return 'adopt'
+  if (pin.replicas !== put.replicas || pin.lifetimeMs > 0) return 'anew'
+  if (pin.metadata.digests === put.digests) return 'same'
+  return mayAdopt(pin) ? 'adopt' : 'anew'
 }
 
 /** Metadata that leaves the pin's claims unchanged. */
-export function sameClaims(now: PinNow): Record<string, string> {
-  const entries = Object.entries(now?.metadata ?? {})
+export function sameClaims(pin: PinNow): Record<string, string> {
+  const entries = Object.entries(pin?.metadata ?? {})
   return Object.fromEntries(entries.filter(([key]) => PIN_CLAIM_KEYS.includes(key)))
 }
 
@@ -66,7 +66,7 @@ export function sameClaims(now: PinNow): Record<string, string> {
  * Whether a pin can adopt another upload's claims: it already relies on adopted claims, and another id fits.
  */
 function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
-  const uploads = idsIn(metadata[ADOPTS]).length
+  const uploads = idsIn(metadata[UPLOADS_KEY]).length
   return uploads > 0 && uploads < UPLOADS_MAX
 }
 
@@ -74,49 +74,61 @@ function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
  * Metadata that adds this upload's claims to the pin. If the pin was removed, its earlier uploads are marked
  * to end.
  */
-export function claimsWith(now: PinNow, upload: string): Record<string, string> {
-  const { [ADOPTS]: uploads = '', [ADOPTED]: past, [HOLDS]: holds } = now?.metadata ?? {}
+export function claimsWith(pin: PinNow, upload: string): Record<string, string> {
+  const {
+    [UPLOADS_KEY]: uploads = '',
+    [PAST_UPLOADS_KEY]: past,
+    [OWN_CLAIMS_KEY]: hasOwnClaims
+  } = pin?.metadata ?? {}
   const adopted = idsIn(uploads)
-  const isRemoved = now?.root === undefined
+  const isRemoved = pin?.root === undefined
   const superseded = [...(isRemoved ? adopted : []), ...idsIn(past)].slice(0, UPLOADS_MAX)
   return {
-    [ADOPTS]: [upload, ...(isRemoved ? [] : adopted)].slice(0, UPLOADS_MAX).join(' '),
-    ...(superseded.length === 0 ? {} : { [ADOPTED]: superseded.join(' ') }),
-    ...(holds === '1' || (now !== undefined && uploads === '') ? { [HOLDS]: '1' } : {})
+    [UPLOADS_KEY]: [upload, ...(isRemoved ? [] : adopted)].slice(0, UPLOADS_MAX).join(' '),
+    ...(superseded.length === 0 ? {} : { [PAST_UPLOADS_KEY]: superseded.join(' ') }),
+    ...(hasOwnClaims === '1' || (pin !== undefined && uploads === '') ? { [OWN_CLAIMS_KEY]: '1' } : {})
   }
 }
 
 /** Metadata that gives the pin its own claims, and marks the adopted ones to end. */
-export function claimsAnew(now: PinNow): Record<string, string> {
-  const { [ADOPTS]: uploads, [ADOPTED]: past } = now?.metadata ?? {}
+export function claimsAnew(pin: PinNow): Record<string, string> {
+  const { [UPLOADS_KEY]: uploads, [PAST_UPLOADS_KEY]: past } = pin?.metadata ?? {}
   const superseded = [...idsIn(uploads), ...idsIn(past)].slice(0, UPLOADS_MAX).join(' ')
-  return { ...(superseded === '' ? {} : { [ADOPTED]: superseded }), [HOLDS]: '1' }
+  return { ...(superseded === '' ? {} : { [PAST_UPLOADS_KEY]: superseded }), [OWN_CLAIMS_KEY]: '1' }
 }
 
 /** Whether the pin has claims that were replaced and are still to end. */
 export function hasPastClaims(claims: Readonly<Record<string, string>>): boolean {
-  return (claims[ADOPTED] ?? '') !== ''
+  return (claims[PAST_UPLOADS_KEY] ?? '') !== ''
 }
 
 /** The name of the claim group on which a pin relies. Undefined if there is none, or the pin was removed. */
-export function groupOfPin(now: PinNow): string | undefined {
-  if (now?.root === undefined) return undefined
-  return idsIn(now.metadata[ADOPTS]).flatMap((id) => claimGroupOf(id) ?? [])[0]
+export function groupOfPin(pin: PinNow): string | undefined {
+  if (pin?.root === undefined) return undefined
+  return idsIn(pin.metadata[UPLOADS_KEY]).flatMap((id) => claimGroupOf(id) ?? [])[0]
 }
 
 /** Metadata that makes a pin rely on a claim group, and marks all its other claims to end. */
-export function claimsInGroup(now: PinNow, group: string): Record<string, string> {
-  const { [ADOPTS]: uploads = '', [ADOPTED]: past, [HOLDS]: holds } = now?.metadata ?? {}
+export function claimsInGroup(pin: PinNow, group: string): Record<string, string> {
+  const {
+    [UPLOADS_KEY]: uploads = '',
+    [PAST_UPLOADS_KEY]: past,
+    [OWN_CLAIMS_KEY]: hasOwnClaims
+  } = pin?.metadata ?? {}
   const replaced = [...idsIn(uploads), ...idsIn(past)].filter((id) => claimGroupOf(id) === undefined)
   return {
-    [ADOPTS]: claimGroupId(group),
-    ...(replaced.length === 0 ? {} : { [ADOPTED]: replaced.slice(0, UPLOADS_MAX).join(' ') }),
-    ...(holds === '1' || (now !== undefined && uploads === '') ? { [HOLDS]: '1' } : {})
+    [UPLOADS_KEY]: claimGroupId(group),
+    ...(replaced.length === 0 ? {} : { [PAST_UPLOADS_KEY]: replaced.slice(0, UPLOADS_MAX).join(' ') }),
+    ...(hasOwnClaims === '1' || (pin !== undefined && uploads === '') ? { [OWN_CLAIMS_KEY]: '1' } : {})
   }
 }
 
 /** Whether a group's claims are the only ones that a pin has. */
 export function hasOnlyGroupClaims(metadata: Readonly<Record<string, string>>): boolean {
-  const [id = '', ...others] = idsIn(metadata[ADOPTS])
-  return claimGroupOf(id) !== undefined && others.length === 0 && !(ADOPTED in metadata || HOLDS in metadata)
+  const [id = '', ...others] = idsIn(metadata[UPLOADS_KEY])
+  return (
+    claimGroupOf(id) !== undefined &&
+    others.length === 0 &&
+    !(PAST_UPLOADS_KEY in metadata || OWN_CLAIMS_KEY in metadata)
+  )
 }

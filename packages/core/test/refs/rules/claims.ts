@@ -68,19 +68,22 @@ claims('claims of a lost proposal end; those of a pending proposal or a fork sta
   const fork = after(after(first, 2), 4)
   const logged = [1, 3, 4, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const begun = { root: root(6), sequence: best.sequence + 1, replicas: 3 }
-  const { ends, left, isOver } = claimsToAbandon(by, { best, forks: [fork] }, [...logged, begun])
-  assert.equal(options([ends]), ['ref 01 05 but 03 02 04 02'])
-  assert.is(hex(left.map((one) => one.root)), '03 04 06')
-  assert.is(isOver, false)
-  assert.is(claimsToAbandon(by, { best, forks: [] }, logged).isOver, true)
+  const { tombstones, remaining, isFinished } = claimsToAbandon(by, { best, forks: [fork] }, [
+    ...logged,
+    begun
+  ])
+  assert.equal(options([tombstones]), ['ref 01 05 but 03 02 04 02'])
+  assert.is(hex(remaining.map((one) => one.root)), '03 04 06')
+  assert.is(isFinished, false)
+  assert.is(claimsToAbandon(by, { best, forks: [] }, logged).isFinished, true)
 })
 
 claims('a proposer leaves the roots in the history to the collector, if that can end its claims', () => {
   const best = after(after(first, 2), 3)
   const logged = [1, 5].map((n) => ({ root: root(n), sequence: best.sequence, replicas: 3 }))
   const plan = (claimer: typeof by, record: RefRecord) => {
-    const { ends, isOver } = claimsToAbandon(claimer, { best: record, forks: [] }, logged, true)
-    return [hex(ends.roots), isOver]
+    const { tombstones, isFinished } = claimsToAbandon(claimer, { best: record, forks: [] }, logged, true)
+    return [hex(tombstones.roots), isFinished]
   }
   assert.equal(plan(by, best), ['05', false])
   assert.equal(plan({ ...by, shared: false }, best), ['01 05', true])
