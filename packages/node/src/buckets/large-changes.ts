@@ -12,7 +12,7 @@ import type { Committer } from './committer.ts'
 
 type Change = Committer['change']
 
-export function withLargeChanges(shell: Shell & Pick<Shell, 'claimer'>, change: Change): Change {
+export function withLargeChanges(shell: Shell, change: Change): Change {
   if (!shell.claimer.shared) return change // each node leads its own buckets
   return async (name, changes) => {
     if (REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX) return await change(name, changes)

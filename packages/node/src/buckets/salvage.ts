@@ -54,10 +54,8 @@ import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import type { BucketRef } from './trees.ts'
 
-type SalvageDeps = Shell & Pick<Shell, 'claimer' | 'crypto' | 'refs' | 'trusted' | 'nameOf' | 'usable'>
-
 interface Job extends SalvageOptions {
-  readonly shell: SalvageDeps
+  readonly shell: Shell
   readonly refs: BucketRefs
   readonly scan: LossScan
   orphans?: Promise<readonly CID[]>
@@ -68,7 +66,7 @@ interface Job extends SalvageOptions {
 
 /** Implements `NodeBuckets.salvage`. */
 export async function salvage(
-  shell: SalvageDeps,
+  shell: Shell,
   refs: BucketRefs,
   name: string,
   options: SalvageOptions
@@ -234,11 +232,7 @@ async function openRemains(job: Job, ref: BucketRef) {
 }
 
 /** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it is unknown */
-function secretWithoutIndex(
-  shell: SalvageDeps,
-  { name, metadata }: BucketRef,
-  secrets: readonly Uint8Array[]
-) {
+function secretWithoutIndex(shell: Shell, { name, metadata }: BucketRef, secrets: readonly Uint8Array[]) {
   if (COUNTED_MARK in metadata || shell.network.genesis !== undefined) return secrets[0] ?? noKey(name)
   // Rules need counters, which mark an encrypted bucket. A put may have replaced a plain tree.
   const isPlain = RULES_MARK in metadata || (PLAIN_MARK in metadata && metadata.put === undefined)

@@ -1,11 +1,10 @@
 /** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
 import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
-import { type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
-import { callNodes, type QueryDeps } from '../shell/queries.ts'
+import { otherNodes } from '../blocks/lost-blocks.ts'
+import { callNodes } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { StoredBlock } from './ledger.ts'
-import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, type RpcDeps, SCAN } from './rpc.ts'
-
-export type ClusterDeps = RpcDeps & QueryDeps & LostBlocksDeps
+import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, SCAN } from './rpc.ts'
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000
@@ -24,7 +23,7 @@ export interface Cluster {
   release(waitMs: number): Promise<Set<string>>
 }
 
-export function clusterOf(shell: ClusterDeps): Cluster {
+export function clusterOf(shell: Shell): Cluster {
   const members = new Set([shell.id, ...(shell.claimer.shared ? otherNodes(shell).online : [])])
   const answering = new Set(members)
   const gaps = new Map<PeerId, string>()

@@ -9,13 +9,12 @@ import type { FsckReport } from '@cairn/blocks'
 import { type BlockFinding, type BlockKey, CairnError, checkBlock, covers } from '@cairn/core'
 import type { FsckOptions } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type Cluster, type ClusterDeps, clusterOf } from './cluster.ts'
+import { type Cluster, clusterOf } from './cluster.ts'
 import { type JoinedBlock, type Ledger, openLedger } from './ledger.ts'
-import { type CheckedName, claimantsOf, type NamesDeps, readName, refreshName, walkName } from './names.ts'
-import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
+import { type CheckedName, claimantsOf, readName, refreshName, walkName } from './names.ts'
+import { endClaims, restoreClaims } from './repair.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
 
-type FsckDeps = ClusterDeps & NamesDeps & RepairDeps & Pick<Shell, 'home'>
 type Finding = BlockFinding<CheckedName> & { key: BlockKey }
 
 /** Names that are walked at a time. */
@@ -26,7 +25,7 @@ const SUSPECTS_MAX = 1_024
 const RELEASE_MS = 90_000
 
 interface Check {
-  readonly shell: FsckDeps
+  readonly shell: Shell
   readonly options: FsckOptions
   readonly cluster: Cluster
   readonly names: readonly CheckedName[]
@@ -38,7 +37,7 @@ interface Check {
   readonly reclaimed: Set<CheckedName>
 }
 
-export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<FsckReport> {
+export function createFsck(shell: Shell): (options?: FsckOptions) => Promise<FsckReport> {
   const directory = join(shell.home.path, 'fsck')
   const cleaned = rm(directory, { recursive: true, force: true }).catch((error: Error) =>
     shell.log('warn', `could not remove the files of an interrupted fsck: ${error.message}`)
@@ -68,7 +67,7 @@ export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<
   }
 }
 
-async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
+async function run(shell: Shell, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
   const cluster = clusterOf(shell)
   const progress = (phase: 'walk' | 'scan' | 'compare') => {
     let blocks = 0
@@ -104,7 +103,7 @@ async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promi
   return check.tally.report(names, gapsOf(check))
 }
 
-async function walkAll(shell: FsckDeps, cluster: Cluster, walk: Parameters<typeof walkName>[3]) {
+async function walkAll(shell: Shell, cluster: Cluster, walk: Parameters<typeof walkName>[3]) {
   const records = await cluster.listNames()
   const names: CheckedName[] = []
   const waiting = records.values()

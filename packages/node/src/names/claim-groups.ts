@@ -18,8 +18,6 @@ import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-gr
 import { type TreeSize, treeSize } from './tree-diff.ts'
 import { rootsOfView } from './trees.ts'
 
-export type ClaimGroupsDeps = Shell & Pick<Shell, 'claimer' | 'refs'>
-
 /** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
 const JOINING_MS_MAX = 3_600_000
 
@@ -41,12 +39,12 @@ export interface ClaimGroups {
 }
 
 interface State {
-  readonly shell: ClaimGroupsDeps
+  readonly shell: Shell
   /** Per group: when this node first saw each entry that is still joining, by the monotonic clock. */
   readonly joiningSinceMs: Map<string, Map<string, number>>
 }
 
-export function createClaimGroups(shell: ClaimGroupsDeps): ClaimGroups {
+export function createClaimGroups(shell: Shell): ClaimGroups {
   const state: State = { shell, joiningSinceMs: new Map() }
   const serial = serialQueueByKey()
   const run = (group: string, joiner?: Joiner) =>
@@ -62,7 +60,7 @@ export function createClaimGroups(shell: ClaimGroupsDeps): ClaimGroups {
   }
 }
 
-const latest = ({ refs, claimer }: ClaimGroupsDeps, name: string) =>
+const latest = ({ refs, claimer }: Shell, name: string) =>
   refs.get({ owner: claimer.id, name }, { latest: true })
 
 /** Every update restores lost entries first, so that it never releases a block that a member shares. */
@@ -104,7 +102,7 @@ async function update(
 }
 
 /** An index that is lost for good counts as empty, and is rebuilt from the pins. */
-async function storedEntries(shell: ClaimGroupsDeps, root: CID | undefined): Promise<GroupEntry[]> {
+async function storedEntries(shell: Shell, root: CID | undefined): Promise<GroupEntry[]> {
   let reading = root
   const get = (cid: CID) => {
     reading = cid
@@ -145,7 +143,7 @@ async function neededEntries(
   return needed
 }
 
-async function latestPin(shell: ClaimGroupsDeps, name: string): Promise<RefView | undefined | 'unknown'> {
+async function latestPin(shell: Shell, name: string): Promise<RefView | undefined | 'unknown'> {
   try {
     return await latest(shell, name)
   } catch (error) {
@@ -156,7 +154,7 @@ async function latestPin(shell: ClaimGroupsDeps, name: string): Promise<RefView 
 
 /** The members that have no entry. A listing may be outdated, so each is read again. */
 async function withoutEntry(
-  shell: ClaimGroupsDeps,
+  shell: Shell,
   members: readonly RefRecordView[],
   entries: readonly GroupEntry[]
 ): Promise<Joiner[]> {
@@ -172,7 +170,7 @@ async function withoutEntry(
 }
 
 /** Adds the entries of a pin, that of its root last. Returns false if a tree is no UnixFS tree. */
-async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
+async function append(shell: Shell, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
   const { pin, after, trees } = joiner
   const get = (cid: CID) => shell.reads.get(cid)
   const newest = entries.at(-1)

@@ -5,17 +5,15 @@ import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { ClaimGroups, ClaimGroupsDeps } from './claim-groups.ts'
+import type { ClaimGroups } from './claim-groups.ts'
 import type { PinLocations } from './pin-lookup.ts'
 import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
-
-export type PinsDeps = ClaimGroupsDeps & Pick<Shell, 'uploads' | 'during' | 'secrets' | 'usable'>
 
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
 
 export interface PinsState {
-  shell: PinsDeps
+  shell: Shell
   locations: PinLocations
   groups: ClaimGroups
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
@@ -31,7 +29,7 @@ export interface Next {
   isJoining?: boolean
 }
 
-export function background(shell: PinsDeps, work: Promise<unknown>): void {
+export function background(shell: Shell, work: Promise<unknown>): void {
   void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
@@ -78,7 +76,7 @@ export async function leaveGroup({ shell, groups }: PinsState, group: string | u
 }
 
 /** Marks the first pin as having siblings, before one is created. */
-async function markSiblings(shell: PinsDeps, first: RefRecordView): Promise<void> {
+async function markSiblings(shell: Shell, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
@@ -95,7 +93,7 @@ export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | u
 
 /** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
 export async function setPinRef(
-  shell: Pick<PinsDeps, 'refs' | 'claimer'>,
+  shell: Pick<Shell, 'refs' | 'claimer'>,
   name: string,
   { ifSequence, ...options }: RefRequest,
   onProgress?: OnWork

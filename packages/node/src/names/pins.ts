@@ -21,6 +21,7 @@ import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Claimer } from '../home/claim-signer.ts'
+import type { Shell } from '../shell/shell.ts'
 import { createClaimGroups } from './claim-groups.ts'
 import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
 import { digestsOf, pinOf, short } from './pin-record.ts'
@@ -29,7 +30,6 @@ import {
   change,
   leaveGroup,
   type Next,
-  type PinsDeps,
   type PinsState,
   requestOf,
   setPinRef
@@ -61,7 +61,7 @@ export interface Pins {
   stop(): void
 }
 
-export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
+export function createPins(shell: Shell, siblings: () => readonly Claimer[] = () => []): Pins {
   const state: PinsState = {
     shell,
     locations: pinLocations(shell),
@@ -103,7 +103,7 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
 }
 
 /** Ends the claims of finished and abandoned uploads. */
-async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void> {
+async function endUploads({ uploads, core, store, log }: Shell): Promise<void> {
   const { uploadIdleMs, uploadIdleFullMs } = core.config
   const idleMs = store.usage().full ? Math.min(uploadIdleMs, uploadIdleFullMs) : uploadIdleMs
   for (const id of await uploads.abandon(idleMs)) {
@@ -113,12 +113,12 @@ async function endUploads({ uploads, core, store, log }: PinsDeps): Promise<void
 }
 
 /** Whether this node knows no pin of the root, which is the usual case. */
-function isUnknownLocally({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
+function isUnknownLocally({ core, claimer, crypto }: Shell, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
 
 /** Creates a root's first pin without a read before the vote. Returns false if there is one. */
-async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolean> {
+async function addFirst({ refs, claimer }: Shell, next: Next): Promise<boolean> {
   try {
     await refs.set(`${next.pin.root.toV1()}`, { ...requestOf(next, undefined), settle: true }, claimer)
     return true
@@ -239,7 +239,7 @@ function selectPin<T extends LocatedPin>(
 }
 
 /** Builds a new pin for content that is already stored. */
-async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<Pin> {
+async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin> {
   const size = contentSize()
   const get = async (cid: CID): Promise<Uint8Array> => {
     const block = await shell.reads.get(cid)
@@ -255,7 +255,7 @@ async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<
 }
 
 /** The content size of a tree. Also works for a bucket, a single leaf, and a tree with unreadable entries. */
-async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
+async function contentBytes(shell: Shell, root: CID): Promise<number> {
   const read = (cid: CID): Promise<Uint8Array> => shell.reads.get(cid)
   const { type, size = 0 } = await stat(root, read)
   if (type !== 'directory') return size

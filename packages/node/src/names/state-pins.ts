@@ -21,11 +21,12 @@ import type { Pin, PinRequest } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
+import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
-import { background, change, type PinsDeps, type PinsState } from './pin-updates.ts'
+import { background, change, type PinsState } from './pin-updates.ts'
 import { rootsOfView } from './trees.ts'
 
-const isEnabled = ({ claimer, core }: PinsDeps): boolean =>
+const isEnabled = ({ claimer, core }: Shell): boolean =>
   claimer.shared && allNodesSupport(core, 'claim-groups')
 
 /** Creates or changes a pin as a member of a group. Undefined if it must have claims of its own instead. */
@@ -53,7 +54,7 @@ export async function joinGroup(
  * encrypted name that has, or recently had, the same root. A wrong answer only makes claims less shared.
  */
 async function backupOf(
-  shell: PinsDeps,
+  shell: Shell,
   { root, name: label = '' }: Pick<Pin, 'root' | 'name'>,
   list: () => Promise<readonly RefRecordView[]>
 ): Promise<string | undefined> {
@@ -107,7 +108,7 @@ async function join(
 }
 
 /** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
-async function endReplacedClaims({ refs, claimer }: PinsDeps, name: string): Promise<void> {
+async function endReplacedClaims({ refs, claimer }: Shell, name: string): Promise<void> {
   const id = { owner: claimer.id, name }
   const ref = refs.local(id) // the record that `endReplacedClaims` acts on
   const group = groupOfPin(ref)
