@@ -93,7 +93,6 @@ export interface NameProblem {
   voters: number
   /** Names of the voters that are offline. */
   offline: string[]
-  /** The command to run. */
   command: string
   /** The problem and its remedy, in one line. */
   message: string
@@ -195,7 +194,6 @@ export interface Usage {
  */
 export type DiskState = 'ok' | 'full' | 'read-only' | 'draining' | 'drained' | 'missing' | 'failed'
 
-/** One of a node's disks. */
 export interface DiskStatus extends Pick<Usage, 'blocks' | 'diskBytes' | 'capacity'> {
   /** The folder on the node's machine. The blocks are in its subfolder `store`. */
   path: string

@@ -26,7 +26,6 @@ import type { Core, CoreAction, CoreEvent } from './types.ts'
 /** How long a starting node waits for members known only by address, ms: the duration of a join. */
 const JOIN_WAIT_MS = 30_000
 
-/** The view for ref consensus. */
 export function refContext({ holders, membership, bornMs }: Core, nowMs: number): RefContext {
   const isStarting = membership.joining.candidates.size > 0 && nowMs < bornMs + JOIN_WAIT_MS
   return {
@@ -47,7 +46,6 @@ export function membersKnown(core: Core, nowMs: number): number {
   return refContext(core, nowMs).isStarting ? Number.POSITIVE_INFINITY : online.length + dead.length
 }
 
-/** The view for mirrors. */
 export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorContext {
   return {
     bestOf: (id) => knownRef(refs.table, id)?.entry.best?.record,
@@ -55,7 +53,6 @@ export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: numb
   }
 }
 
-/** The view for audits. */
 export function viewOf({ holders, membership }: Core, nowMs: number) {
   const isUp = (id: PeerId): boolean => {
     const member = membership.table.known.get(id)?.member

@@ -4,7 +4,6 @@ import { type StartupOptions, startDisks } from './disks/startup.ts'
 import { type OpenOptions, openStore } from './open.ts'
 
 export interface DisksOptions extends Omit<StartupOptions, 'open'> {
-  /** Options for the store of every disk. */
   store?: Omit<OpenOptions, 'directory' | 'capacity' | 'index' | 'onError' | 'onGone' | 'watchdog'>
   /** Called when a store was a copy or a restored backup. It has been given an id of its own. */
   onCopied?: () => void

@@ -10,7 +10,6 @@ import type { OnUnreadable } from './range.ts'
 import { findObject, getObject, listedEntries, pageOf, walkObjects } from './read.ts'
 
 export interface Folder {
-  /** The bucket's root. */
   readonly bucket: CID
   /** The common prefix of its keys: empty, or ending in a slash. */
   readonly prefix: string

@@ -18,7 +18,6 @@ export const RANGES_PREFIX = `${HIDDEN}\0lost\0`
 export const DELETED_PREFIX = `${HIDDEN}deleted\0`
 
 export interface LostRange extends KeyRange {
-  /** The lost block. */
   readonly cid: CID
   /** The objects that remain in the range may be of an earlier state. */
   readonly outdated: boolean

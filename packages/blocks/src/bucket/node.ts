@@ -133,7 +133,6 @@ export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array
   return isInPosition ? node : badDag(`${cid} is in the wrong place of its bucket`)
 }
 
-/** Position of the `i`th child. */
 export function childPosition({ to }: NodePosition, { level, entries }: TreeNode, i: number): NodePosition {
   const { key, link } = entries[i] as NodeEntry
   return { cid: cidOfLink(link), level: level - 1, from: key, to: entries[i + 1]?.key ?? to }

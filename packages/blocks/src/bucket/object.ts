@@ -5,7 +5,6 @@ import * as Digest from 'multiformats/hashes/digest'
 import { CODECS } from '../dag/cid.ts'
 import { badDag, eachField, Fields } from '../dag/dag-pb.ts'
 
-/** Metadata of an object. */
 export interface ObjectAttributes {
   /** MD5 of the bytes in hexadecimal, or that of the parts' MD5s with `-N`; without quotes. */
   etag: string

@@ -6,7 +6,6 @@ import { CairnError } from '@cairn/core'
 import type { ObjectChange } from './change.ts'
 import type { StoredObject } from './object.ts'
 
-/** Precondition of a change. */
 export interface Condition {
   /** The required ETag, without quotes. `*` matches any existing object. */
   ifMatch?: string
@@ -23,7 +22,6 @@ export interface MadeChange extends ObjectChange {
 type Change = MadeChange & Condition
 
 export interface Settled {
-  /** The changes to commit. */
   readonly changes: readonly MadeChange[]
   /** For each caller, in order, why its changes were refused. Undefined if they were accepted. */
   readonly refused: readonly (CairnError | undefined)[]

@@ -15,7 +15,6 @@ import { badDag } from '../dag/dag-pb.ts'
 import { formatSum, parseSum, type Sum } from './checksum-line.ts'
 import { DIGEST_NAMES, type Digests } from './digests.ts'
 
-/** One file of a record. */
 export interface Digested {
   /** The path in its tree, joined by slashes. For a file that was put by itself: its name, or `-`. */
   readonly path: string

@@ -9,7 +9,6 @@ import { CairnError } from '@cairn/core'
 import { CHUNK_BYTES, type SmallSource } from '../tree/file.ts'
 import { diskError } from './error.ts'
 
-/** Options and callbacks of a file read. */
 export interface ReadFileOptions {
   /** The path as the filesystem takes it. */
   fsPath: string | Buffer

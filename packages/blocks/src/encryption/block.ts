@@ -48,7 +48,6 @@ export interface Plaintext {
   bytes: Uint8Array
   /** The accesses of its links, in order. */
   accesses: Uint8Array
-  /** The padded length. */
   length: number
 }
 

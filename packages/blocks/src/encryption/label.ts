@@ -5,7 +5,6 @@ import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
 import { decryptSmall, encryptSmall } from './keys.ts'
 
-/** The prefix of an encrypted name or label. */
 export const HIDDEN_PREFIX = 'encrypted:'
 /** Padding granularity in bytes. */
 const STEP_BYTES = 32

@@ -17,7 +17,6 @@ export interface Draft {
   readonly nodes: ReadonlyMap<string, Block>
   /** Returns the CID under which the node is stored. */
   addNode(node: TreeNode): Promise<CID>
-  /** Returns the new root. */
   apply(root: CID, changes: Iterable<ObjectChange> | AsyncIterable<ObjectChange>): Promise<CID>
 }
 

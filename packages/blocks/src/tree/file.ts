@@ -26,7 +26,6 @@ export interface WriteOptions {
   leaves?: ((source: ByteSource) => AsyncIterable<Block> | undefined) | undefined
 }
 
-/** The root of an imported file or tree. */
 export interface Root {
   readonly cid: CID
   /** The bytes of the file, or of all files below the directory. */

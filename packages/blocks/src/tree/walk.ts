@@ -146,7 +146,6 @@ function nodeAt({ path, part }: Step, bytes: Uint8Array): UnixfsNode | 'no file'
 interface FolderWalk {
   readonly cid: CID
   readonly folder: Folder
-  /** The path of the folder. */
   readonly path: readonly string[]
   readonly getBlock: GetBlock
   readonly onLeftOut: LeaveOut

@@ -63,7 +63,6 @@ function flagsOf(command: Command) {
 /** The result for one name. */
 interface Row {
   name: string
-  /** The label of a pin. */
   label?: string | undefined
   readonly owner: string
   readonly sequence: number

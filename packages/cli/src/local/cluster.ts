@@ -160,7 +160,6 @@ export function sharedServing(...sources: readonly ServingSettings[]): ServingSe
 
 type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>
 
-/** The start options of the running nodes. */
 async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
   for (const { home } of running) {
     const log = await readFile(logPath(home), 'utf8').catch(() => '')

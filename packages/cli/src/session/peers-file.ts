@@ -17,7 +17,6 @@ export interface KnownPeers {
 
 /** The most nodes in one file. */
 export const MEMBERS_MAX = 64
-/** The syntax of a network id. */
 export const ID = new RegExp(`^[0-9a-f]{${2 * NETWORK_ID_BYTES}}$`)
 const KEYS = ['network', 'public', 'members', 'dns']
 

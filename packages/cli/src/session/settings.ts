@@ -31,7 +31,6 @@ export interface Settings {
   trust?: string[]
   timeout?: number
   replicas?: number
-  /** Whether puts encrypt. */
   encrypt?: boolean
   listen?: string[]
   advertise?: string[]

@@ -23,7 +23,6 @@ export interface Unread {
 }
 
 export interface FileSelection {
-  /** The options for `walkPath`. */
   readonly how: WalkPathOptions
   /** Entries that vanished or could not be read, up to a limit. */
   readonly unread: readonly Unread[]

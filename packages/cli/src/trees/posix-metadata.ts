@@ -111,7 +111,6 @@ export async function* withMetadata(
 }
 
 export interface MetadataRestore {
-  /** The options for `writeTree`. */
   readonly options: WriteTreeOptions
   /** Call it once the tree is written. @throws CairnError NOT_FOUND if it lacks the requested metadata */
   finish(out: Pick<Output, 'info' | 'warn'>): Promise<void>

@@ -60,7 +60,6 @@ export interface Direct {
   holdersOf(slot: number): readonly Source[]
   /** Called for each requested block. Periodically refreshes the member list. */
   onBlockRequested(): void
-  /** The number of sources. */
   readonly size: number
   /** Whether the first discovery is in progress. */
   readonly isDiscovering: boolean

@@ -104,7 +104,6 @@ function nodeBatchLimits(queue: Queue, { slot }: PendingBlock): { min: number; m
   return { min: 1, max }
 }
 
-/** Batch size limits for a holder. */
 function holderBatchLimits({ msPerBlock }: Source): { min: number; max: number } {
   if (msPerBlock === undefined) return { min: 1, max: FIRST_BLOCKS }
   const blocksIn = (ms: number): number =>

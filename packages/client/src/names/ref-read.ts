@@ -34,7 +34,6 @@ const READS_DELTAS = 'deltas=1'
 
 export type Json = Record<string, unknown>
 
-/** A client's state for refs. */
 export interface RefContext {
   nodes: Nodes
   key: RefKey | undefined

@@ -101,7 +101,6 @@ interface WriteContext {
   signal: AbortSignal | undefined
   /** The voters' names, as the node reports them. */
   voters: unknown
-  /** The last failure of each node. */
   failures: Map<NodeAt, CairnError>
   tries: number
   /** When a draft first named voters that another node did not confirm. */

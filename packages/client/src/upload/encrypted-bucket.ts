@@ -72,7 +72,6 @@ export interface BucketKind {
 export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
   kind(): Promise<BucketKind>
-  /** Encrypts the blocks of one file. */
   file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
   /** Returns false if there is a bucket already. */
   create(secret: Uint8Array): Promise<boolean>

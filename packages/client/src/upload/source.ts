@@ -18,7 +18,6 @@ export interface Content {
   pieces: ByteSource
   /** The size in bytes, if known in advance. */
   total: number | undefined
-  /** The name of a `File`. */
   name?: string
 }
 

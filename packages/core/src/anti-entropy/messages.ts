@@ -54,7 +54,6 @@ const slotRequest = struct({
   /** Marks of the requester's keys, which the reply omits. See `keyMark`. */
   have: optional(bytes(LIMITS.pageKeys * KEY_MARK_BYTES))
 })
-/** One slot of a list request. */
 export type SlotRequest = Decoded<typeof slotRequest>
 
 const page = struct({

@@ -255,7 +255,6 @@ function openingType({ scheme }: Reconciler) {
   return scheme === 'sum' ? 'compare-sums' : 'compare'
 }
 
-/** Handles one anti-entropy message. */
 export function onCompareMessage(
   state: Reconciler,
   holders: Holders,

@@ -37,7 +37,6 @@ const SCANNED_MAX = 8
 const CHALLENGES_MAX = 64
 
 export interface ChallengedRange extends Range {
-  /** The expected digest. */
   digest: Uint8Array
 }
 

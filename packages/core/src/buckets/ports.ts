@@ -49,7 +49,6 @@ export interface PreparedCommit<Update> {
 }
 
 export interface RequestTraits<Request> {
-  /** The number of keys that it changes. */
   changes(request: Request): number
   inlinedBytes(request: Request): number
   isConditional(request: Request): boolean

@@ -89,7 +89,6 @@ export type GcEvent =
    * request has stopped making progress.
    */
   | { type: 'collect-now'; isStuck?: boolean }
-  /** Whether free space is short. */
   | { type: 'free-space'; isShort: boolean }
 
 export type GcAction = SurplusAction | ClaimSyncAction | CollectAction

@@ -23,7 +23,6 @@ export interface RoundState {
   readonly self: PeerId
   readonly config: DataConfig
   readonly sweep: Sweep
-  /** The blocks of the current round. */
   readonly queried: Map<BlockKey, QueriedCopy>
   /** The last round got no quorum, so the next also queries blocks that other holders should query. */
   isStuck: boolean

@@ -133,7 +133,6 @@ function scanSoon(state: Surplus, nowMs: number): void {
   state.nextRoundMs = Math.min(state.nextRoundMs, nowMs + state.config.releaseIntervalMs)
 }
 
-/** Retention of a surplus replica, ms. */
 function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Surplus): number {
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }

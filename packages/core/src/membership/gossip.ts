@@ -255,7 +255,6 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
 /** Delay between a change and persisting the member list, ms, to batch bursts. An estimate. */
 const PERSIST_AFTER_MS = 1_000
 
-/** Clears a suspicion and stops gossiping it. */
 function clearSuspicion(state: Membership, id: PeerId): void {
   const suspicion = state.suspicions.get(id)
   dropRumoursOf(state.rumours, id, suspicion?.accusers ?? [])

@@ -138,7 +138,6 @@ export const unsignedCodec: Codec<OnlineMember> = struct({
   state: oneOf(['alive', 'leaving']),
   ...METADATA
 })
-/** A member's signed record. */
 export const signedMemberCodec = withSignature(unsignedCodec)
 
 export type SettledMember = Member & { state: Exclude<MemberState, 'suspect'> }

@@ -7,7 +7,6 @@ import { peerIdCodec, type SettledMember, settledCodec, signatureCodec } from '.
 import { type Rumour, rumoursCodec } from './rumour.ts'
 import { type Digest, PARTS } from './table.ts'
 
-/** One entry of a member's table. */
 export interface TableEntry {
   member: SettledMember
   /** Seconds since the member died or left, so that all members forget it at about the same time. */

@@ -67,7 +67,6 @@ function requestDialBacks(state: Membership): number {
   return peers.length
 }
 
-/** Ends a round. */
 function endRound(state: Membership, nowMs: number): void {
   const { reach, connected } = state
   const isBehindNat = ownMember(state).zone === BEHIND_ROUTER

@@ -19,7 +19,6 @@ export function confirmationsNeeded(members: number, config: Config): number {
   return Math.max(0, Math.min(config.confirmations, Math.floor((members - 1) / 2)))
 }
 
-/** The suspicion timeout for a given number of confirmations. */
 export function suspicionTimeoutMs(confirmations: number, members: number, config: Config): number {
   const min = config.suspicionMinMs * Math.max(1, Math.log10(members))
   const max = config.suspicionMaxFactor * min

@@ -79,7 +79,6 @@ export type MembershipEvent =
   | { type: 'found'; members: readonly KeptMember[] }
   /** The admission ledger of a private network has changed. */
   | { type: 'admit-only'; members: ReadonlySet<PeerId>; expelled: ReadonlySet<PeerId> }
-  /** This member's metadata changed. */
   | { type: 'describe'; metadata: Partial<MemberMetadata> }
   /** This member begins to leave, and hands over its blocks first. */
   | { type: 'leave' }

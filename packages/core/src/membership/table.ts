@@ -82,7 +82,6 @@ export function remove(table: Table, id: PeerId): void {
   move(table, id, known.member.state, undefined)
 }
 
-/** Excludes a member from table sync. */
 export function excludeFromSync(table: Table, known: Known): void {
   enterKnown(table, { ...known, quiet: true })
 }

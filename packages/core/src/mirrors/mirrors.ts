@@ -109,7 +109,6 @@ export interface Mirror extends KeptMirror {
   pollAtMs: number
   tries: number
   retryAtMs: number
-  /** The reason for the backoff. */
   reason: string | undefined
 }
 

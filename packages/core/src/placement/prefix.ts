@@ -12,7 +12,6 @@ export interface Prefix {
   readonly seed: number
   readonly list: Uint16Array
   readonly from: number
-  /** Its capacity. */
   readonly capacity: number
   length: number
   /** Whether it has every member. */

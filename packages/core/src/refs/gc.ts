@@ -43,7 +43,6 @@ export type RefGcAction =
   | { type: 'claim-forks'; best: RefRecord; forks: RefRecord[] }
 
 interface ForkClaims {
-  /** The hashes of the forks. */
   readonly forks: string
   /** The hash of the record that their claims outrank. Undefined after a failure. */
   above: string | undefined

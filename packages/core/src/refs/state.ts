@@ -95,7 +95,6 @@ export type RefAction =
   | { type: 'ref-unstored'; request: number }
   /** Reconfigure this ref by the update that `reconfigurationOf` describes. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
-  /** The committed state of a ref has changed. */
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
 
 export interface QuorumRead {

@@ -251,12 +251,10 @@ export function replicasOf(table: RefTable, entry: RefEntry | undefined): number
   return Math.max(ELECTORATE_MIN, entry?.best?.record.replicas ?? table.replicas)
 }
 
-/** The holders of the ref's slot. */
 export function slotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   return actingHolders(holders, refSlot(id), replicasOf(table, knownRef(table, id)?.entry))
 }
 
-/** The online holders of the ref's slot. */
 export function onlineSlotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
   return slotLearners(table, holders, id).filter((peer) => holders.standing.get(peer)?.online === true)
 }

@@ -25,7 +25,6 @@ export const RPCS_MAX = 32
 export interface Query<Context, Action, Answer = unknown> {
   /** The type of message that answers it, or `rpc`. */
   readonly answeredBy: string
-  /** The subject of an RPC. */
   readonly subject?: string
   /** Added to the timeout if the request makes a node do slow work, ms. */
   readonly workMs?: number | undefined

@@ -42,7 +42,6 @@ export function createLeases(rules: SeatRules, nowMs: number): Leases {
   return { rules, offline: new Map(), reported: new Map(), deletable: new Map(), checkedMs: nowMs }
 }
 
-/** The interval between lease checks, ms. */
 export function checkIntervalMs({ rules }: Pick<Leases, 'rules'>): number {
   return rules.leaseLeastMs / CHECKS_PER_LEASE
 }

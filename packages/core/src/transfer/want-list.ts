@@ -94,7 +94,6 @@ export function isInFlight({ pending }: Want): boolean {
   return false
 }
 
-/** Removes a want from the ready index. */
 export function removeFromReady(wants: Wants, want: Want): void {
   if (want.rank === undefined) return
   wants.ready[want.rank]?.delete(want)

@@ -26,7 +26,6 @@ export interface Responder {
   respond(req: IncomingMessage, res: ServerResponse): Promise<void>
   /** Sends the error that `respond` has thrown. */
   respondWithError(cause: unknown, req: IncomingMessage, res: ServerResponse): void
-  /** Keep-alive timeout, ms. */
   keepAliveMs: number
 }
 

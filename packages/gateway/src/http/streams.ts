@@ -46,7 +46,6 @@ export function toCairnError(error: unknown, onBug: (error: unknown) => void): C
   })
 }
 
-/** The headers of an error response. */
 export function errorHeaders(error: CairnError): Record<string, string> {
   if (error.code === 'UNAUTHORIZED') return { 'www-authenticate': 'Bearer' }
   if (error.code === 'BUSY') return { 'retry-after': String(Math.ceil(retryAfterMs(error) / 1_000)) }

@@ -11,7 +11,6 @@ import type { History } from './history.ts'
 import type { Metrics } from './metrics.ts'
 import type { ContentLinks } from './signed-links.ts'
 
-/** The state of one API server. */
 export interface ApiServer {
   routes: readonly (Route & { doc: RouteDoc })[]
   bulk: Bulk
@@ -22,7 +21,6 @@ export interface ApiServer {
   readiness: Readiness
   signIns: SignIns
   heartbeat: HeartbeatSettings
-  /** The number of open event streams. */
   eventStreams: number
   /** Called once the response to `stop` or `leave` has been sent. */
   onStop(): void

@@ -202,7 +202,6 @@ async function applyIfOpen(buckets: Buckets, bucket: string, change: Change): Pr
   }
 }
 
-/** The ids of uploads that have parts. */
 async function idsOfParts(buckets: Buckets, bucket: string): Promise<Set<string>> {
   const ids = new Set<string>()
   for (let after = PARTS, more = true; more; ) {

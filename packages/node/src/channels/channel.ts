@@ -55,7 +55,6 @@ export interface Wire {
   destroy(reason: Error): void
 }
 
-/** Callbacks from a wire to its channel. */
 export interface WireEvents {
   /**
    * Returns true if the whole piece was copied, so that its memory can be freed.

@@ -52,7 +52,6 @@ function partsOf(address: Multiaddr | string) {
   }
 }
 
-/** Policy for the addresses that this node dials and advertises. */
 export interface DialPolicy {
   mayDial(address: Multiaddr): boolean
   /** Whether peers are untrusted, so that private addresses are neither advertised nor accepted. */

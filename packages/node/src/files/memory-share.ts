@@ -12,7 +12,6 @@ const FEW_FILES = 8
 /** Chunks being hashed, in total for up to `FEW_FILES` files. A single file uses at most 16. */
 const HASHING_MAX = 32
 
-/** The share of one file. */
 export interface MemoryShare {
   /** Marks the file as longer than one chunk. Shorter files take no share. */
   grow(): void

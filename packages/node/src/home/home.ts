@@ -128,7 +128,6 @@ export interface Settings {
   incarnation: number
   /** Whether its permissionless network is confined to this machine or LAN. */
   local?: boolean | undefined
-  /** Egress limits. */
   lend?: EgressLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined

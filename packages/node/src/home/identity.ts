@@ -117,7 +117,6 @@ function ed25519Raw(peer: string): Uint8Array | undefined {
   }
 }
 
-/** Whether the text is an Ed25519 peer id. */
 export function isPeerId(text: string): text is PeerId {
   return ed25519Raw(text) !== undefined
 }

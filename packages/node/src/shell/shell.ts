@@ -48,7 +48,6 @@ export interface Shell {
   readonly transport: Transport
   /** Sends a control message to another node. */
   readonly send: Send
-  /** RPC handlers by subject. */
   readonly rpcHandlers: Map<string, RpcResponder>
   readonly uploads: Uploads
   readonly reads: Reads
@@ -62,7 +61,6 @@ export interface Shell {
   readonly roundTrips: RoundTrips
   /** Headers of claims whose signature was verified. */
   readonly trusted: TrustedHeaders
-  /** Pending requests to the core, by request id. */
   readonly coreRequests: Map<number, PendingRequest>
   dispatch(event: CoreEvent): void
   /** Resolves once the core has processed all events dispatched so far. */

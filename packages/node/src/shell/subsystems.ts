@@ -108,7 +108,6 @@ export interface Added extends WriteMode {
   readonly onStored?: (outcome: Outcome) => void
 }
 
-/** Additional options of a ref update. */
 export interface RefUpdateOptions {
   /** The blocks that the new root adds, if known. */
   added?: Added | undefined

@@ -36,7 +36,6 @@ const LOG_DELAY_MS = 3_000
 
 /** Start of the current under-replication, on the monotonic clock. */
 let shortage: { sinceMs: number } | undefined
-/** The last status that was logged. */
 let logged: NodeStatus | undefined
 /** When a node died, on the monotonic clock. Cleared once the log shows that nothing is missing. */
 let diedMs: number | undefined

@@ -68,7 +68,6 @@ export interface SimulatedDisk {
   readonly unclaimedCache: { version: number; held: Copy[]; collected: Copy[] }
   /** Capacity in blocks. */
   limit: number
-  /** The duration of a sync, ms. */
   syncMs: number
   /** How long before durability the disk acknowledges a sync, ms. 0 for an honest disk. */
   lieMs: number

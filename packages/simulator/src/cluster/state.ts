@@ -56,7 +56,6 @@ export interface Put {
   readonly by: { node: number; boot: number }
   readonly startedMs: number
   readonly ack: Ack
-  /** The size of each block. */
   readonly size: number
   readonly claims: ReadonlyMap<BlockKey, HeldClaim>
   /** When each receipt was signed, by `node key`. */

@@ -61,7 +61,6 @@ export interface RefLedger {
   readonly blocks: Map<string, Map<string, { sequence: number; live: boolean }>>
   /** The claimed roots that each node has recorded on disk. */
   readonly logged: (readonly LoggedRoot[])[]
-  /** The number of tombstones written. */
   tombstones: number
   readonly graph: BlockGraph
   /** Each node's reference counts, and the boot of the node in which a collection is using them. */

@@ -36,7 +36,6 @@ const SURPLUS_RETENTION_MS = 420_000
 /** A block that was collected during a fetch is requested six more times, up to 30 s apart. */
 const TIMEOUT_MS = 180_000
 
-/** An invariant violation. */
 export class Broken extends Error {
   override readonly name = 'Broken'
 }

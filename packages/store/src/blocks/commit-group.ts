@@ -97,7 +97,6 @@ export function effectBytes({ key, bytes, claims, deletion }: Effect): number {
   return size
 }
 
-/** Total block bytes in the effects. */
 export function payloadBytes(effects: readonly Effect[]): number {
   let sum = 0
   for (const { bytes } of effects) sum += bytes?.length ?? 0

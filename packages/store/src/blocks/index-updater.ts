@@ -22,7 +22,6 @@ export interface IndexUpdaterContext {
   catalog: Catalog
   /** The store's nonce, 16 bytes. */
   nonce: Buffer
-  /** The segment rows of the index. */
   segments: Map<number, SegmentRow>
   totals: Totals
   freeSpace: FreeSpace

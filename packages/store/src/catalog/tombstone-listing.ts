@@ -10,7 +10,6 @@ import type { Row, RowClaim } from './row.ts'
 
 export interface TombstoneSource {
   catalog: Catalog
-  /** Age of a tombstone, ms. */
   tombstoneAgeMs: (claim: Aged) => number
 }
 

@@ -38,7 +38,6 @@ const claimCodec: Codec<HeldClaim> = struct({
   proof: bytes(PROOF_BYTES_MAX)
 })
 
-/** Encoding of one block's claims. */
 export const claimsCodec: Codec<HeldClaim[]> = list(claimCodec, CLAIMS_PER_BLOCK_MAX)
 
 const comparedCodec = list(struct({ claimant, sequence: varint, live: bool }), CLAIMS_PER_BLOCK_MAX)

@@ -34,7 +34,6 @@ export interface Entry {
   endedForMs?: number
 }
 
-/** A claim without its proof. */
 export type ClaimHead = Omit<HeldClaim, 'proof'>
 
 /** The index's data on a block. Obtaining it reads no segment. */

@@ -45,7 +45,6 @@ export class RateLimiter {
     })
   }
 
-  /** Wakes all sleepers. */
   wake(): void {
     for (const done of [...this.#waiting]) done()
   }

@@ -28,7 +28,6 @@ export interface SegmentLoss {
 
 export interface SalvageContext extends ScrubContext {
   freeSpace: FreeSpace
-  /** Called for each salvaged block. */
   onSaved: (key: BlockKey) => void
 }
 

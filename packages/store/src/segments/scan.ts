@@ -23,7 +23,6 @@ export interface SegmentScan {
   nonce: Buffer
   segment: number
   from: number
-  /** The segment's size in bytes. */
   size: number
 }
 

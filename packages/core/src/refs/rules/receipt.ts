@@ -28,7 +28,6 @@ const statement = struct({
   version: u8,
   network: hex(NETWORK_ID_BYTES),
   voter: text(64) as Codec<string> as Codec<PeerId>,
-  /** The record's hash. */
   hash: hex(SHA256_BYTES),
   /**
    * The voter's wall clock, ms since 1970. Voting ignores it; the voter itself measures lifetimes from it.
