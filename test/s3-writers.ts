@@ -171,6 +171,7 @@ async function harass(site: Site): Promise<void> {
   await kill(site.nodes)
   await Promise.all(site.nodes.map((_, i) => comeBack(site, i)))
   await untilWritten(site, 'after all were killed')
+  await met(site.nodes) // the final reads go through every node
 }
 
 const writers = suite('writers of S3 objects')
