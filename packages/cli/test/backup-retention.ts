@@ -3,6 +3,7 @@
 import { chmod, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'
+import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { watchNode } from '../src/local/alert-monitor.ts'
@@ -209,6 +210,18 @@ test('a time may be written in the usual ways, and other spellings and commands 
       ['cairn ref diff', 'backup', 'diff']
     ])
       assert.match((await spawnCairn(args)).stderr, `${hint}`)
+  }))
+
+test('a removal that is interrupted after its last state leaves no name behind', () =>
+  inScope(async ({ cairn, folder, node }) => {
+    assert.is((await cairn('backup', join(folder, 'tree', 'sub'), '--name', 'b')).exit, 0)
+    const { unpin } = node
+    node.unpin = async (...args) => {
+      await unpin(...args)
+      throw new CairnError('DISK_FAILED', 'the node fails before it answers')
+    }
+    assert.is.not((await cairn('backup', 'rm', 'b')).exit, 0)
+    assert.is((await cairn('--json', 'ls')).stdout, '')
   }))
 
 test.run()

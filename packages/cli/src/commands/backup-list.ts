@@ -170,12 +170,13 @@ export async function removeBackup({ out, signal, ...session }: Session, name: s
     })
   }
   for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(session.home, kind, name)
+  // The states go last: as long as one is left, an interrupted removal can be repeated.
+  const named = (await client.refs.list({ signal })).find((ref) => ref.name === name)
+  if (named?.root !== undefined) await client.refs.rm(name, { signal })
   for (const [done, { root, name: title }] of states.entries()) {
     out.live.show(() => `${done} of ${plural(states.length, 'state')} removed`)
     await client.pins.rm(root, { name: title })
   }
-  const named = (await client.refs.list({ signal })).find((ref) => ref.name === name)
-  if (named?.root !== undefined) await client.refs.rm(name, { signal })
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
