@@ -16,6 +16,8 @@ const EXITS: Record<FsckReport['verdict'], number> = {
   incomplete: EXIT.underReplicated
 }
 
+const PENDING_CAUSES = 'a write or a collection is in progress, or an upload was interrupted in the last day'
+
 export function addFsck(root: Command, program: Program): void {
   root
     .command('fsck')
@@ -53,9 +55,9 @@ function fsckText(report: FsckReport, repair: boolean): string {
     repaired > 0 && `${plural(repaired, 'claim')} repaired`,
     unrepaired > 0 && `${plural(unrepaired, 'claim')} not repaired: ${remedy}`,
     missing > 0 && 'No node has the missing blocks. Store the data again, or run cairn recover --yes.',
-    pending > 0 && `${plural(pending, 'claim')} skipped: a write or a collection is in progress`,
+    pending > 0 && `${plural(pending, 'claim')} skipped: ${PENDING_CAUSES}`,
     ...report.obstacles.map((obstacle) => `incomplete: ${safe(obstacle)}`),
-    unverified > 0 && `${plural(unverified, 'difference')} not judged and not repaired`
+    unverified > 0 && `${plural(unverified, 'difference')} could not be checked or repaired`
   ]
     .filter((line) => line !== false)
     .join('\n')

@@ -48,11 +48,11 @@ function byOwner(names: readonly NameUsage[]) {
 }
 
 function text(names: readonly NameUsage[], { blocks, bytes, garbage }: UsageReport): string {
-  const columns = ['OWNER', 'NAME', 'KIND', '>ROOTS', '>BLOCKS', '>SIZE', '>OWN', '>REPLICAS']
+  const columns = ['OWNER', 'NAME', 'KIND', '>ROOTS', '>BLOCKS', '>SIZE', '>OWN', '>COPIES']
   const rows = names.map((one) => [
     `…${one.owner.slice(-OWNER_CHARS)}`,
     safe(one.trash === undefined ? one.name : `${one.trash.name} (${one.trash.id})`),
-    one.trash === undefined ? one.kind : 'trash',
+    one.trash !== undefined ? 'trash' : one.kind === 'ref' ? 'name' : one.kind,
     String(one.roots),
     count(one.blocks),
     size(one.bytes),
@@ -60,7 +60,7 @@ function text(names: readonly NameUsage[], { blocks, bytes, garbage }: UsageRepo
     String(one.replicas)
   ])
   const owners = byOwner(names).map((one) => {
-    const what = `${plural(one.names, 'name')}, ${size(one.bytes)}`
+    const what = `${count(one.names)} listed, ${size(one.bytes)}`
     return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} not shared`
   })
   const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}`
