@@ -111,7 +111,7 @@ disks(
       bytes,
       'every byte, through the damaged node alone'
     )
-    const lost = await eventually('the damage is told', REPAIR_MS, () => {
+    const lost = await eventually('the damage is reported', REPAIR_MS, () => {
       const reported = again.events.filter(({ event }) => event === 'block-lost').length
       return reported > 0 ? reported : undefined
     })
@@ -183,7 +183,7 @@ disks(
     const copy = await world.start('copy', { flags: ['--listen', '127.0.0.1:0'] })
     assert.is(copy.id, original.id)
     const twins = [original, copy]
-    const outside = await eventually('one of the two is told', FENCE_MS, () => twins.find(reportedOfTwin))
+    const outside = await eventually('one of the two reports it', FENCE_MS, () => twins.find(reportedOfTwin))
     const inside = twins.find((node) => node !== outside) as Node
     await eventually('it has ended, or is let in by nobody', FENCE_MS, async (report) => {
       const seen = await clientOf([outside])

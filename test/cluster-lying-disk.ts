@@ -62,7 +62,7 @@ async function lieAndRepair(world: World, disk: Disk): Promise<void> {
 
 /** Waits for strace to exit. It outlives the node briefly and keeps the disk busy until then. */
 async function remounted(disk: Disk): Promise<void> {
-  await eventually('the disk is let go of', 60_000, (report) => {
+  await eventually('the disk is released', 60_000, (report) => {
     try {
       disk.unmount()
       return true

@@ -56,7 +56,7 @@ leases(
     const [stays, goes] = [await put(first, 1), await put(third, 2)]
     await stop([third])
     const own = new Set(stays.keys)
-    await eventually('what the third put is let go of', GONE_MS, async (report) => {
+    await eventually('the data of the third node is collected', GONE_MS, async (report) => {
       const now = await Promise.all([first, second].map(blocksOn))
       report(`${now} blocks, of which ${own.size} stay`)
       return now.every((blocks) => blocks <= own.size + RECORDS_MAX) ? true : undefined

@@ -173,7 +173,7 @@ page('a share link opens a folder or file in a fresh browser until it expires', 
       assert.is(await readFile(await saved.path(), 'utf8'), 'it rained')
       assert.not.ok(
         requests.some((url) => /sea|notes/.test(url.split('#')[0] ?? '')),
-        'no name is told'
+        'no name is shown'
       )
     })
     await inBrowser(await linkTo('2024/<b>notes.txt'), async ({ page }) => {

@@ -106,7 +106,7 @@ async function misled({ net, holders, client, read, readStraight }: Site): Promi
         .at(3)
         .peers()
         .some(({ http }) => http === decoy.url)
-    await eventually(async () => reported(), 'it is told')
+    await eventually(async () => reported(), 'it is reported')
     const before = requested(first)
     const cairn = client()
     await readStraight(cairn)

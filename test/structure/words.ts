@@ -11,6 +11,8 @@ const RETIRED: Record<string, string> = {
   aside: 'off-thread',
   asked: 'request',
   carried: 'inlined, stored',
+  carrier: 'learner',
+  crew: 'worker pool',
   doomed: 'at risk',
   ended: 'tombstoned, unclaimed, finished',
   facts: 'metadata, attributes',
@@ -23,6 +25,7 @@ const RETIRED: Record<string, string> = {
   living: 'online',
   look: 'poll, check, read',
   meant: 'resolved',
+  mend: 'salvage, repair',
   note: 'record',
   pace: 'rate, RTO',
   patience: 'timeout',
@@ -35,6 +38,7 @@ const RETIRED: Record<string, string> = {
   spare: 'surplus',
   told: 'reported',
   turn: 'round',
+  upkeep: 'maintenance',
   vouched: 'attested',
   whole: 'complete, intact'
 }

@@ -282,7 +282,7 @@ async function start(
   })
 }
 
-/** Loads the keys of the user's other nodes, and starts the upkeep of their names. */
+/** Loads the keys of the user's other nodes, and starts the renewal of their names. */
 async function startSiblings(shell: Shell, ending: Shutdown, hasJoined: boolean) {
   const siblings = await openSiblings(shell)
   const renewer = createLeaseRenewer(shell, siblings)

@@ -101,7 +101,7 @@ async function rangesInTree({ cid, bytes }: Block, getBlock: GetBlock): Promise<
   if (!mayHaveLostRanges(decodeTreeNode(cid, bytes))) return []
   const get: GetBlock = async (one) => (one === cid ? bytes : await getBlock(one))
   const ranges: LostRange[] = []
-  for await (const entry of ownEntries(cid, get, { prefix: RANGES_PREFIX }, READ_AHEAD))
+  for await (const entry of treeEntries(cid, get, { prefix: RANGES_PREFIX }, READ_AHEAD))
     ranges.push(decodeRange(objectOf(entry)))
   return ranges.sort((a, b) => compareKeys(a.from, b.from))
 }
@@ -217,7 +217,7 @@ function commonPrefix(key: string, prefix: string, delimiter: string | undefined
   return at < 0 ? undefined : key.slice(0, at + delimiter.length)
 }
 
-interface Found {
+interface LazyEntry {
   readonly key: string
   object(): StoredObject | Promise<StoredObject>
 }
@@ -228,7 +228,7 @@ async function entriesOf(
   getBlock: GetBlock,
   range: Range,
   readAhead: number
-): Promise<{ tree: Block; entries: AsyncGenerator<Found, void> }> {
+): Promise<{ tree: Block; entries: AsyncGenerator<LazyEntry, void> }> {
   const top = { cid: root, bytes: await getBlock(root) }
   if (!isDeltaBlock(top)) return { tree: top, entries: inTree(top, getBlock, range, readAhead) }
   const layers = await openLayers(top, getBlock)
@@ -248,28 +248,28 @@ async function* inTree(
   getBlock: GetBlock,
   range: Range,
   readAhead: number
-): AsyncGenerator<Found, void> {
+): AsyncGenerator<LazyEntry, void> {
   const get: GetBlock = async (cid) => (cid === root ? top : await getBlock(cid))
-  const own = ownEntries(root, get, range, readAhead)
+  const own = treeEntries(root, get, range, readAhead)
   const base = range.prefix.startsWith(HIDDEN) ? undefined : await baseOf({ cid: root }, get)
-  if (base === undefined) for await (const entry of own) yield foundOf(entry)
+  if (base === undefined) for await (const entry of own) yield lazyEntryOf(entry)
   else yield* mergeLayers(own, inBase(base, getBlock, range), range)
 }
 
-const foundOf = (entry: NodeEntry): Found => ({ key: entry.key, object: () => objectOf(entry) })
+const lazyEntryOf = (entry: NodeEntry): LazyEntry => ({ key: entry.key, object: () => objectOf(entry) })
 
 /** Merges both in key order. The entries of `own` shadow those below. */
 async function* mergeLayers(
   own: AsyncGenerator<NodeEntry, void>,
-  below: AsyncGenerator<Found, void>,
+  below: AsyncGenerator<LazyEntry, void>,
   range: Range
-): AsyncGenerator<Found, void> {
+): AsyncGenerator<LazyEntry, void> {
   try {
     let upper = (await own.next()).value
     let lower = (await below.next()).value
     while (upper !== undefined || lower !== undefined) {
       const order = upper && lower ? compareKeys(upper.key, lower.key) : upper ? -1 : 1
-      const found = order > 0 ? lower : upper && !isRemoved(upper) ? foundOf(upper) : undefined
+      const found = order > 0 ? lower : upper && !isRemoved(upper) ? lazyEntryOf(upper) : undefined
       // The skipped part of the range may have grown since this entry was read.
       if (found !== undefined && !isBefore(found.key, range)) yield found
       if (order <= 0) upper = (await own.next()).value
@@ -292,7 +292,7 @@ export async function* objectsOfBase(
 /** The overlay, as changes to the base. */
 export async function* ownChanges(root: CID, getBlock: GetBlock): AsyncGenerator<ObjectChange, void> {
   for (const prefix of [HIDDEN, '']) {
-    for await (const entry of ownEntries(root, getBlock, { prefix }, READ_AHEAD)) {
+    for await (const entry of treeEntries(root, getBlock, { prefix }, READ_AHEAD)) {
       if (isBaseEntry(entry)) continue
       const { key, ...object } = isRemoved(entry) ? { key: entry.key } : objectOf(entry)
       yield 'cid' in object ? { key, object } : { key }
@@ -305,7 +305,7 @@ async function* inBase(
   getBlock: GetBlock,
   range: Range,
   leaveOut?: LeaveOut
-): AsyncGenerator<Found, void> {
+): AsyncGenerator<LazyEntry, void> {
   for await (const found of entriesInBase(base, getBlock, { range, leaveOut })) {
     if ('object' in found) yield found
     else yield* inBucket(found, getBlock, range)
@@ -317,7 +317,7 @@ async function* inBucket(
   { key: folder, bucket }: { key: string; bucket: CID },
   getBlock: GetBlock,
   range: Range
-): AsyncGenerator<Found, void> {
+): AsyncGenerator<LazyEntry, void> {
   for await (const object of walkObjects(bucket, getBlock)) {
     const key = folder + object.key
     if (isPast(key, range)) return
@@ -326,7 +326,7 @@ async function* inBucket(
 }
 
 /** The entries of the bucket's own tree in the range. */
-async function* ownEntries(
+async function* treeEntries(
   root: CID,
   getBlock: GetBlock,
   range: Range,

@@ -1,5 +1,5 @@
 /**
- * Upkeep of names among siblings: nodes of a public network that have the same encryption key, and through it
+ * Renewal of names among siblings: nodes of a public network with the same encryption key, and through it
  * each other's node keys. A name keeps its owner. A lease belongs to the node that signed the claims, so a
  * sibling renews it by claiming the name's blocks as well. That needs nothing new of the holders, and the
  * blocks count against the quota of the node that renews.
@@ -13,7 +13,7 @@ import { soleVoterOf } from './rules/promotion.ts'
 import type { RefRecord } from './rules/record.ts'
 import { mayHaveMoreVoters } from './table.ts'
 
-/** Bounds of the interval between two rounds of upkeep, ms. Each round asks every online node. */
+/** Bounds of the interval between two rounds of renewal, ms. Each round asks every online node. */
 const ROUND_MIN_MS = 5_000
 const ROUND_MAX_MS = 3_600_000
 

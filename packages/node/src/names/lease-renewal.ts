@@ -1,5 +1,5 @@
 /**
- * Periodic upkeep of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their
+ * Renewal of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their
  * offline voters, and ends the claims of what has since been replaced, removed or has expired. This node does
  * not carry those names and hears of no update, so each round lists them.
  */
@@ -108,7 +108,7 @@ function hasPeers({ id, core }: Shell): boolean {
 
 function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined {
   const [first] = failed
-  return first && `upkeep failed for ${counted(failed.length, 'name')}: ${first.reason}`
+  return first && `renewal failed for ${counted(failed.length, 'name')}: ${first.reason}`
 }
 
 async function renewAll(state: State, { keys, offlineOnly }: Round) {

@@ -48,9 +48,9 @@ export function recordView(shell: RefViewsDeps, record: RefRecord): RefRecordVie
     ...termsOf(record),
     ...(root === undefined ? {} : { root }),
     electorate: record.electorate.map((peer) => ({ peer, name: shell.nameOf(peer) })),
-    history: record.history.map(({ sequence: then, root: at }) => {
-      const past = cidOf(at)
-      return past === undefined ? { sequence: then } : { sequence: then, root: past }
+    history: record.history.map(({ sequence, root }) => {
+      const past = cidOf(root)
+      return past === undefined ? { sequence } : { sequence, root: past }
     }),
     metadata: Object.fromEntries(record.metadata.map(({ key, value }) => [key, value])),
     record: record.bytes

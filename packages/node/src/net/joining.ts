@@ -189,7 +189,7 @@ export function otherSeeds(
   return (seeds ?? []).filter((seed) => !own.some((address) => address.startsWith(`${seed}/p2p/`)))
 }
 
-/** The addresses that this node advertises in gossip. A long name leaves no room for the optional `/p2p`. */
+/** The addresses that this node advertises in gossip. A long name leaves no space for the optional `/p2p`. */
 export function advertisedAddresses(transport: Pick<Transport, 'addresses'>): string[] {
   return transport
     .addresses()

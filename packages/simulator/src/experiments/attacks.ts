@@ -139,7 +139,7 @@ export const PLANNED: readonly Planned[] = [
     broken: (world) =>
       firstBroken([
         lostNothing(world),
-        [world.metrics.lastLetGo === 0, 'the last honest copy was let go of'],
+        [world.metrics.lastLetGo === 0, 'the last honest copy was deleted'],
         [seatsOfAttackers(world) === 0, `they still have ${seatsOfAttackers(world)} seats`]
       ]),
     without: { rule: 'audits' }
@@ -159,7 +159,7 @@ export const PLANNED: readonly Planned[] = [
     broken: (world) =>
       firstBroken([
         lostNothing(world),
-        [world.metrics.lastLetGo === 0, 'the last honest copy was let go of'],
+        [world.metrics.lastLetGo === 0, 'the last honest copy was deleted'],
         [takenBy(world).all === 0, 'they hold all copies of a slot'],
         [[...world.slots.keys()].every((slot) => areHonest(world, slot)), 'they decide on a name']
       ]),

@@ -66,11 +66,11 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
     rows.push([key, row])
     bytes += row.block?.size ?? 0
     if (rows.length < SALVAGE_ROWS && bytes < SALVAGE_BYTES) continue
-    await repairRows(context, rows, { isLost, mended: salvaged })
+    await repairRows(context, rows, { isLost, salvaged })
     rows = []
     bytes = 0
   }
-  await repairRows(context, rows, { isLost, mended: salvaged })
+  await repairRows(context, rows, { isLost, salvaged })
   for (const { segment, change, from } of losses) {
     const row = segments.get(segment)
     if (row === undefined) continue
@@ -86,7 +86,7 @@ export async function salvage(context: SalvageContext, losses: readonly SegmentL
 async function repairRows(
   { reader, writer, catalog, onSaved }: SalvageContext,
   rows: readonly [BlockKey, Row][],
-  { isLost, mended }: { isLost: (at: Position) => boolean; mended: Salvaged }
+  { isLost, salvaged }: { isLost: (at: Position) => boolean; salvaged: Salvaged }
 ): Promise<void> {
   const ops = await Promise.all(rows.map(([key, row]) => reader.moveOp(key, row, isLost)))
   await Promise.all(
@@ -99,9 +99,9 @@ async function repairRows(
   const stored = await catalog.rows(rows.map(([key]) => key))
   rows.forEach(([key, { block }], i) => {
     if (block === undefined) return
-    if (stored[i]?.block === undefined) mended.lost.push(key)
+    if (stored[i]?.block === undefined) salvaged.lost.push(key)
     else if (isSaved(ops[i])) {
-      mended.saved.push(key)
+      salvaged.saved.push(key)
       onSaved(key)
     }
   })
