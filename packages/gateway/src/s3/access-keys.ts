@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, createLru, KEYS_BUCKET, omitUndefined } from '@cairn/core'
+import { CairnError, createLru, isUnreadable, KEYS_BUCKET, omitUndefined } from '@cairn/core'
 import type { Buckets, CairnNode } from '@cairn/node'
 import {
   type AccessKey,
@@ -212,7 +212,8 @@ async function coversEncrypted(buckets: Buckets, only: readonly string[] | undef
     try {
       if ((await buckets.encrypted(name)) !== undefined) return true
     } catch (error) {
-      if (!CairnError.is(error, 'WRONG_SECRET')) throw error
+      // A name that has lost its root must not prevent new keys. A shared key cannot read encrypted data.
+      if (!CairnError.is(error, 'WRONG_SECRET') && !isUnreadable(error)) throw error
     }
   }
   return false

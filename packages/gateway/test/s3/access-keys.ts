@@ -42,6 +42,17 @@ async function readAll(files: Files, cid: Parameters<Files['get']>[0]): Promise<
 
 const keys = suite('createKeyRing')
 
+keys('a bucket whose root is lost does not prevent a new key', async () => {
+  const { files, buckets } = createNetwork()
+  await buckets.create('lost')
+  const encrypted = () => Promise.reject(new CairnError('NO_PROVIDER', 'no node has the root'))
+  const same = (bytes: Uint8Array) => bytes
+  const options = { files, seal: same, open: same, hasOtherReaders: () => true }
+  const ring = createKeyRing({ ...options, buckets: { ...buckets, encrypted } })
+  const { id } = await ring.add()
+  assert.is((await ring.find(id))?.id, id)
+})
+
 keys('a key works on every node at once, and stops working soon after removal', async () => {
   const { clock, node, buckets } = createNetwork()
   const [one, other] = [node(), node()]
