@@ -1,7 +1,10 @@
 /** Work counters of a node since its start. They measure cost without depending on the machine's speed. */
-import type { StoreCounters } from '@cairn/store'
 
-export interface Counters extends StoreCounters {
+export interface Counters {
+  /** Blocks read from segments, except by the scrub. */
+  blocksRead: number
+  indexRowsRead: number
+  indexRowsWritten: number
   /** Bytes appended to segments and to the write-ahead log of names. */
   bytesAppended: number
   /** Control messages, RPC requests and responses, and block transfers. Periodic messages are excluded. */
