@@ -13,7 +13,7 @@ import { openAbandonedUploads } from './abandoned-uploads.ts'
 
 /** Claims ended per batch. */
 const END_BLOCKS = 512
-/** Pause between batches, ms, so that foreground work goes first. An estimate. */
+/** Pause after that many claims, ms, so that foreground work goes first. An estimate. */
 const PAUSE_MS = 250
 /** File header: the start time (8 bytes) and the replication factor. */
 const HEAD_BYTES = 9
@@ -51,6 +51,8 @@ export function openUploadJournal(home: string): UploadJournal {
   const pathOf = (upload: string) => join(directory, `${upload}.open`)
   let last = 0
   let sweeping: Promise<void> = Promise.resolve()
+  /** The sweep that has not begun yet. Callers share it, so that none waits for more than two. */
+  let nextSweep: Promise<void> | undefined
   /** Serializes journal operations, so that an append never races with a rename. */
   const serial = serialQueue()
   const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> =>
@@ -75,6 +77,8 @@ export function openUploadJournal(home: string): UploadJournal {
     await rename(pathOf(upload), join(directory, `${upload}.${begun}.ending`)).catch(unlessGone)
   }
   const sweep = async (end: EndBatch): Promise<void> => {
+    nextSweep = undefined
+    let sincePause = 0
     for (const name of await namesIn(directory)) {
       const [, upload = ''] = ENDING.exec(name) ?? []
       if (upload === '') continue
@@ -83,6 +87,9 @@ export function openUploadJournal(home: string): UploadJournal {
       for await (const keys of head === undefined ? [] : batches(path)) {
         const { begun = 0, replicas = 1 } = head ?? {}
         await end(upload, keys, { begun, replicas })
+        sincePause += keys.length
+        if (sincePause < END_BLOCKS) continue
+        sincePause = 0
         await wait(PAUSE_MS)
       }
       await rm(path, { force: true })
@@ -134,7 +141,8 @@ export function openUploadJournal(home: string): UploadJournal {
         return uploads
       }),
     sweep(end) {
-      sweeping = sweeping.catch(() => undefined).then(() => sweep(end)) // its caller handled it
+      nextSweep ??= sweeping.catch(() => undefined).then(() => sweep(end)) // its callers handled it
+      sweeping = nextSweep
       return sweeping
     }
   }
