@@ -49,8 +49,8 @@ keys('a bucket whose root is lost does not prevent a new key', async () => {
   const same = (bytes: Uint8Array) => bytes
   const options = { files, seal: same, open: same, hasOtherReaders: () => true }
   const ring = createKeyRing({ ...options, buckets: { ...buckets, encrypted } })
-  const { id } = await ring.add()
-  assert.is((await ring.find(id))?.id, id)
+  const { id, secret } = await ring.add()
+  assert.is((await ring.find(id))?.secret, secret)
 })
 
 keys('a key works on every node at once, and stops working soon after removal', async () => {
