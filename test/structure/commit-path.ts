@@ -11,6 +11,8 @@ const ADAPTERS = [
   'packages/node/src/buckets/client-commit.ts',
   'packages/node/src/buckets/committer.ts',
   'packages/node/src/buckets/forwarding.ts',
+  'packages/node/src/buckets/log.ts',
+  'packages/node/src/buckets/log-storage.ts',
   'packages/node/src/buckets/settings.ts',
   'packages/client/src/upload/encrypted-bucket.ts'
 ]

@@ -83,7 +83,6 @@ export {
   type LogTail,
   type LogTraits,
   lastIndex,
-  type OpenLog,
   type StoredReplica
 } from './buckets/log/ports.ts'
 export type {

@@ -1,6 +1,7 @@
 /** Records of finished S3 requests, for the access log and the metrics. They hold no secret or signature. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { type Durations, observe } from '../http/histogram.ts'
+import { declaredLength } from './body.ts'
 
 /** nginx's status for a client that disconnected before the response was complete. */
 const DISCONNECTED = 499
@@ -63,7 +64,7 @@ export function recordRequest(
   res.on('close', () => {
     if (res.writableEnded) record.status = res.statusCode
     else if (record.error !== undefined) record.status = 500 // it failed after its response had begun
-    record.bytesIn = Number(headers['x-amz-decoded-content-length'] ?? headers['content-length']) || 0
+    record.bytesIn = declaredLength(req) || 0
     record.bytesOut = (method !== 'HEAD' && Number(res.getHeader('content-length'))) || 0
     record.ms = performance.now() - startedMs
     report({ ...record }) // a request whose client is gone may still annotate it

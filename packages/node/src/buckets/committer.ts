@@ -9,7 +9,6 @@ import {
   editOf,
   isEncrypted,
   isInlined,
-  promiseTask,
   REQUEST_TRAITS,
   runTask,
   systemRuntime,
@@ -39,7 +38,6 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
-import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimedChange, Request } from './batch.ts'
 import type { BucketRefs, Update } from './bucket-refs.ts'
@@ -48,6 +46,7 @@ import { checkChanges } from './codec.ts'
 import { claimsOfFiles, type FileClaimsDeps } from './file-claims.ts'
 import { createForwardedPayloads } from './forwarded-payloads.ts'
 import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
+import { io } from './io.ts'
 import { createNodeBucketLog, type NodeBucketLog } from './log.ts'
 import { type BucketRef, type BucketTree, type BucketTrees, sinceMarkOf } from './trees.ts'
 
@@ -131,11 +130,6 @@ export function createCommitter(shell: Shell, parts: CommitterParts): Committer 
       await runTask(commitClientTree(ports, name, { ...tree, metadata: newMetadata() }))
     }
   }
-}
-
-/** The commit path retries only a CairnError. */
-function io<T>(work: Promise<T>) {
-  return promiseTask(work.catch((error: unknown) => Promise.reject(asCairnError(error))))
 }
 
 async function prepare(

@@ -73,8 +73,7 @@ export async function claimsOfFiles(shell: FileClaimsDeps, commit: Commit): Prom
       continue
     }
     // A later request has replaced it. Its uploader sees a success, and no root leads the collector to it.
-    const keys = (await blocksOf(shell, [{ cid }])).map((block) => keyOf(block.cid))
-    await shell.refs.uploads.abandon({ id: refId(ref, shell.crypto.sha256), sequence }, keys)
+    await abandonClaims(shell, ref.name, [{ cid, sequence }])
   }
   const unclaimed = stored.filter((file) => !relied.some(({ cid }) => cid.equals(file.cid)))
   return {
@@ -82,6 +81,17 @@ export async function claimsOfFiles(shell: FileClaimsDeps, commit: Commit): Prom
     claimedAt: relied.length === 0 ? undefined : Math.min(...relied.map(({ claimedAt }) => claimedAt)),
     hasUploads: uploads.length > 0 && hasDirectUploads(shell)
   }
+}
+
+/** Hands files that no root may contain to the collector, which ends the claims that are not needed. */
+export async function abandonClaims(
+  shell: FileClaimsDeps,
+  name: string,
+  files: readonly { cid: CID; sequence: number }[]
+): Promise<void> {
+  const keys = (await blocksOf(shell, files)).map(({ cid }) => keyOf(cid))
+  const id = refId({ owner: shell.claimer.id, name }, shell.crypto.sha256)
+  await shell.refs.uploads.abandon({ id, sequence: Math.max(...files.map(({ sequence }) => sequence)) }, keys)
 }
 
 /**

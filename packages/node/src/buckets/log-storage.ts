@@ -2,7 +2,7 @@
  * Replicas of bucket logs in the write-ahead log of votes. An entry shares one sync with its small payloads.
  * Large ones go to the store at the same time, so that they are written once.
  */
-import { keyOf, promiseTask } from '@cairn/blocks'
+import { keyOf } from '@cairn/blocks'
 import {
   actingHolders,
   CairnError,
@@ -15,9 +15,9 @@ import {
   slotOf,
   unsignedClaim
 } from '@cairn/core'
-import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
-import { blocksOf } from './bucket-refs.ts'
+import { abandonClaims } from './file-claims.ts'
+import { io } from './io.ts'
 import {
   type Changes,
   discardRecord,
@@ -39,8 +39,7 @@ export function createLogStorage(shell: Shell): LogStorage<Changes> {
   /** By replica: the write of its last entry. */
   const writes = new Map<string, Promise<unknown>>()
   journal.setLive(() => [...live.values()].map(replicaRecord))
-  const io = <T>(work: () => Promise<T>) =>
-    promiseTask(shell.during(work()).catch((error: unknown) => Promise.reject(asCairnError(error))))
+  const during = <T>(work: () => Promise<T>) => io(shell.during(work()))
   const checkSpace = (): void => {
     shell.usable()
     if (!journal.hasSpace()) throw new CairnError('FULL', 'this node has too little space for a bucket log')
@@ -63,14 +62,14 @@ export function createLogStorage(shell: Shell): LogStorage<Changes> {
   return {
     stored: [...live.values()].map(({ replica }) => replica),
     create: (replica) =>
-      io(async () => {
+      during(async () => {
         checkSpace()
         const stored = { replica, storing: [] }
         live.set(replica.id, stored)
         await journal.append(replicaRecord(stored))
       }),
     append: (replica, entry) =>
-      io(async () => {
+      during(async () => {
         const stored = live.get(replica.id) as ReplicaOnDisk
         const blocks = payloadsOf(shell, replica.name, entry)
         stored.storing = blocks.filter(isStoredAtOnce).map(({ key }) => key)
@@ -82,19 +81,19 @@ export function createLogStorage(shell: Shell): LogStorage<Changes> {
         checkSpace()
       }),
     isDurable: ({ id }) =>
-      io(async () => {
+      during(async () => {
         const [{ status }] = await Promise.allSettled([writes.get(id)])
         if (status === 'rejected') return false
         return !(await shell.store.heads(live.get(id)?.storing ?? [])).includes(undefined)
       }),
     store: (name, entry) =>
-      io(async () => {
+      during(async () => {
         checkSpace()
         await Promise.all(writePayloads('', payloadsOf(shell, name, entry)))
       }),
     release: ({ id }, index) => journal.releaseBlocks(`${id} ${index}`),
     discard: (replica, isFolded) =>
-      io(async () => {
+      during(async () => {
         if (!isFolded) await abandonFiles(shell, replica.name, replica.entries.at(-1)?.changes ?? [])
         live.delete(replica.id)
         writes.delete(replica.id)
@@ -135,16 +134,10 @@ function payloadsOf(shell: Shell, name: string, { changes }: LogEntry<Changes>):
   })
 }
 
-/** Hands files that no root may contain to the collector, which ends the claims that are not needed. */
+/** Abandons the claims that these changes have made, if any. */
 export async function abandonFiles(shell: Shell, name: string, changes: Changes): Promise<void> {
   const claimed = changes.flatMap(({ object, claim }) =>
     object && claim ? { cid: object.cid, ...claim } : []
   )
-  if (claimed.length === 0) return
-  const keys = (await blocksOf(shell, claimed)).map(({ cid }) => keyOf(cid))
-  const id = refId({ owner: shell.claimer.id, name }, shell.crypto.sha256)
-  await shell.refs.uploads.abandon(
-    { id, sequence: Math.max(...claimed.map(({ sequence }) => sequence)) },
-    keys
-  )
+  if (claimed.length > 0) await abandonClaims(shell, name, claimed)
 }

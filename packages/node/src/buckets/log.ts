@@ -40,6 +40,7 @@ import type { Request } from './batch.ts'
 import { blocksOf, type Update } from './bucket-refs.ts'
 import { hasStopped } from './flatten.ts'
 import type { ForwardedPayloads } from './forwarded-payloads.ts'
+import { io } from './io.ts'
 import {
   CHANGE_TRAITS,
   type Changes,
@@ -98,9 +99,9 @@ export function createNodeBucketLog(shell: Shell, parts: LogParts): NodeBucketLo
         `could not close the log of bucket ${fromRefName(name)} yet: ${asCairnError(error).message}`
       )
     },
-    isLoggable: (ref, requests) => io(() => isLoggable(shell, parts, ref, requests)),
-    decide: (ref, requests) => io(() => decide(shell, parts, ref, requests)),
-    fold: (ref, entries, isLastInDoubt) => io(() => fold(shell, parts, ref, { entries, isLastInDoubt }))
+    isLoggable: (ref, requests) => io(isLoggable(shell, parts, ref, requests)),
+    decide: (ref, requests) => io(decide(shell, parts, ref, requests)),
+    fold: (ref, entries, isLastInDoubt) => io(fold(shell, parts, ref, { entries, isLastInDoubt }))
   })
   if (!claimer.shared) return log
   shell.rpcHandlers.set(SUBJECT, async (from, content) =>
@@ -123,10 +124,6 @@ function partFor(shell: Shell, peer: PeerId, request: LogRequest<Changes>): LogR
   if (request.type !== 'store') return request
   const changes = request.entry.changes.filter((change) => holdersOf(shell, change).includes(peer))
   return { ...request, entry: { dedup: '', changes } }
-}
-
-function io<T>(work: () => Promise<T>) {
-  return promiseTask(work().catch((error: unknown) => Promise.reject(asCairnError(error))))
 }
 
 async function isLoggable(shell: Shell, { trees }: LogParts, ref: BucketRef, requests: readonly Request[]) {

@@ -24,7 +24,6 @@ export function createBucketLogs({ shell, files }: State): BucketLogs {
       attached = logs
       attach(logs)
     },
-    hasLogs: () => attached?.hasLogs() === true,
     close: async (name) => (await closer).close(name),
     closeAll: async () => (shell().claimer.shared ? (await closer).closeAll() : undefined),
     stop: (end) => (attached?.hasLogs() === true ? closeThen(attached, end) : end()),

@@ -187,7 +187,7 @@ export interface LogCloser {
 }
 
 /** What names need of the logs of buckets, and give to them. */
-export interface BucketLogs extends LogCloser {
+export interface BucketLogs extends Pick<LogCloser, 'close' | 'closeAll'> {
   attach(closer: LogCloser): void
   /** Tries to close this node's logs, so that it leaves roots that contain all writes. Then calls `end`. */
   stop(end: () => Promise<void>): Promise<void>
