@@ -70,7 +70,7 @@ export const DATA_DEFAULTS = {
   auditIdleIntervalMs: 86_400_000,
   /**
    * Grace period before an unclaimed block is collected, so that a mistaken `rm` can be undone. Counted from
-   * when this process first found it unclaimed.
+   * when this process first found it unclaimed or, in a large backlog, from its tombstone (`gc/sweep.ts`).
    */
   collectGraceMs: 600_000,
   /** Idle time after which an upload is abandoned and its claims end. An estimate. */

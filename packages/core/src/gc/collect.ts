@@ -32,7 +32,7 @@ import {
   expediteSweep,
   forgetUnclaimed,
   isPageDue,
-  moveToEnd,
+  postpone,
   recordAgreement,
   recordFound,
   type UnclaimedBlock,
@@ -172,7 +172,7 @@ export function onUnclaimed(
   nowMs: number
 ): CollectAction[] {
   const { sweep, broadcast, config } = state
-  if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs)
+  if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs, config.collectGraceMs)
   if (listed.token !== broadcast.listing) return []
   const expiredCopies = recordCollected(broadcast, { ...sync, config }, listed)
   const broadcasts = broadcastNext(state, sync.holders, nowMs)
@@ -226,7 +226,7 @@ function endRound(state: Collector): void {
   for (const [key, { going }] of state.queried) {
     if (going) continue
     state.queried.delete(key)
-    moveToEnd(state.sweep, key)
+    postpone(state.sweep, key)
   }
   state.roundUntilMs = Number.POSITIVE_INFINITY
 }

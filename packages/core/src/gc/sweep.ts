@@ -1,12 +1,19 @@
 /**
  * Incremental sweep for unclaimed blocks. The store is listed page by page, and each sweep visits only slots
  * that changed since the previous one began, so blocks waiting out their grace period cost nothing.
+ * Only half of the table is for waiting. A larger backlog waits in the store, where the age of its tombstones
+ * measures the grace period, so the size of the table does not limit the rate of collection.
  */
 import { type BlockKey, type PeerId, SLOTS, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { isUnchanged, type Register } from '../claims/claim.ts'
 import type { Copy } from './release.ts'
+import type { TombstonedCopy } from './tombstones.ts'
+
+const WAITING_MAX = LIMITS.endedKnown / 2
+/** After an overflow, the listing resumes at this size of the table. */
+const RESUME_SIZE = 0.75 * LIMITS.endedKnown
 
 /**
  * Members whose recent queries showed the same claims, so that they need not be asked. Blocks that were
@@ -28,7 +35,7 @@ export interface UnclaimedBlock extends Copy {
 /** One page of the store's listing. */
 export interface UnclaimedListing {
   token: number
-  copies: readonly Copy[]
+  copies: readonly TombstonedCopy[]
   /** The scanned slots. If absent, all slots from the requested one up to `next`. */
   slots?: readonly number[] | undefined
   next: number | undefined
@@ -50,6 +57,10 @@ export interface Sweep {
   version: number | undefined
   /** Some blocks were dropped because the table was full. */
   missed: boolean
+  /** Some blocks were left to the next full scan, because too many wait already. */
+  hasDeferred: boolean
+  /** When the backlog began. No block counts as older, so a jump of the wall clock cannot start one early. */
+  backlogSinceMs: number | undefined
   /** When the next full scan is due. It finds blocks that the store failed to delete. */
   allDueMs: number
   /** Remaining sweeps that skip the grace period, for `gc --now`. */
@@ -66,6 +77,8 @@ export function createSweep(): Sweep {
     bySlot: new Map(),
     forgotten: new Set(),
     ...none,
+    hasDeferred: false,
+    backlogSinceMs: undefined,
     fromSlot: 0,
     since: 0,
     allDueMs: 0,
@@ -82,11 +95,11 @@ export function expediteSweep(sweep: Sweep, isStuck: boolean): void {
   const isBetween = sweep.fromSlot === 0 && sweep.listing === undefined
   sweep.hurried = isBetween ? 1 : 2
   sweep.nextMs = Number.NEGATIVE_INFINITY
-  if (isStuck) sweep.allDueMs = Number.NEGATIVE_INFINITY
+  if (isStuck || sweep.hasDeferred) sweep.allDueMs = Number.NEGATIVE_INFINITY
   for (const one of sweep.known.values()) one.sinceMs = Number.NEGATIVE_INFINITY
 }
 
-/** Whether to request the next page. After an overflow, the table must first be half empty. */
+/** Whether to request the next page. */
 export function isPageDue(
   sweep: Sweep,
   { collectIntervalMs, collectGraceMs }: Pick<DataConfig, 'collectIntervalMs' | 'collectGraceMs'>,
@@ -94,21 +107,18 @@ export function isPageDue(
 ): boolean {
   if (sweep.listing !== undefined || nowMs < sweep.nextMs) return false
   sweep.nextMs = nowMs + collectIntervalMs
-  if (sweep.missed && sweep.known.size > LIMITS.endedKnown / 2) return false
+  if (sweep.missed && sweep.known.size > RESUME_SIZE) return false
   if (sweep.fromSlot > 0) return true
-  if (sweep.missed || nowMs >= sweep.allDueMs) {
-    sweep.since = 0
-    sweep.allDueMs = nowMs + collectGraceMs
-  }
-  sweep.missed = false
+  if (!sweep.missed && nowMs < sweep.allDueMs) return !sweep.hasDeferred
+  Object.assign(sweep, { since: 0, allDueMs: nowMs + collectGraceMs, missed: false, hasDeferred: false })
   return true
 }
 
 /** Applies one page of the listing. */
-export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number): void {
+export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number, graceMs: number): void {
   sweep.listing = undefined
   sweep.version ??= found.version
-  const bySlot = new Map<number, Copy[]>()
+  const bySlot = new Map<number, TombstonedCopy[]>()
   for (const copy of found.copies) {
     const slot = slotOf(copy.key)
     const copies = bySlot.get(slot)
@@ -117,7 +127,7 @@ export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number
   }
   const isCovered = (slot: number): boolean => slot >= sweep.fromSlot && slot < (found.next ?? SLOTS)
   const slots = found.slots ?? [...[...sweep.bySlot.keys()].filter(isCovered), ...bySlot.keys()]
-  for (const slot of new Set(slots)) recordSlot(sweep, slot, bySlot.get(slot) ?? [], nowMs)
+  for (const slot of new Set(slots)) recordSlot(sweep, slot, bySlot.get(slot) ?? [], { nowMs, graceMs })
   sweep.forgotten.clear()
   sweep.fromSlot = found.next ?? 0
   if (found.next !== undefined) {
@@ -127,10 +137,30 @@ export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number
   sweep.since = sweep.version ?? 0
   sweep.version = undefined
   if (!sweep.missed) sweep.hurried = Math.max(0, sweep.hurried - 1)
+  if (!sweep.missed && !sweep.hasDeferred) sweep.backlogSinceMs = undefined
+}
+
+interface Grace {
+  nowMs: number
+  graceMs: number
+}
+
+/** When the grace period of a newly found block began. Undefined if the table has no place for it. */
+function admit(sweep: Sweep, ageMs: number, { nowMs, graceMs }: Grace): number | undefined {
+  const { size } = sweep.known
+  if (size >= WAITING_MAX && sweep.backlogSinceMs === undefined) {
+    sweep.backlogSinceMs = nowMs
+    if (sweep.hurried === 0) sweep.allDueMs = nowMs + graceMs
+  }
+  const sinceMs = Math.max(nowMs - ageMs, sweep.backlogSinceMs ?? nowMs)
+  if (size >= WAITING_MAX && sweep.hurried === 0 && nowMs < sinceMs + graceMs) sweep.hasDeferred = true
+  else if (size >= LIMITS.endedKnown) sweep.missed = true
+  else return sinceMs
+  return undefined
 }
 
 /** Replaces the recorded blocks of a slot. */
-function recordSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: number): void {
+function recordSlot(sweep: Sweep, slot: number, copies: readonly TombstonedCopy[], grace: Grace): void {
   const { known, bySlot } = sweep
   const before = bySlot.get(slot)
   if (before !== undefined) {
@@ -139,18 +169,16 @@ function recordSlot(sweep: Sweep, slot: number, copies: readonly Copy[], nowMs: 
     for (const key of gone) known.delete(key)
   }
   const keys: BlockKey[] = []
-  for (const { key, replicas, claims: listed } of copies) {
+  for (const { key, replicas, claims: listed, forMs } of copies) {
     if (sweep.forgotten.has(key)) continue
     const last = known.get(key)
-    if (last === undefined && known.size >= LIMITS.endedKnown) {
-      sweep.missed = true
-      continue
-    }
+    const foundMs = last === undefined ? admit(sweep, forMs, grace) : grace.nowMs
+    if (foundMs === undefined) continue
     // blocks removed together have equal claims, so share one array
     if (!isUnchanged(sweep.claims, listed)) sweep.claims = listed
     const { claims } = sweep
     const isSame = last !== undefined && isUnchanged(last.claims, claims)
-    const sinceMs = sweep.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : nowMs
+    const sinceMs = sweep.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : foundMs
     const one = last?.key ?? key // reuse the string that the map already holds
     known.set(one, {
       key: one,
@@ -202,6 +230,15 @@ export function moveToEnd({ known }: Sweep, key: BlockKey): void {
   if (one === undefined) return
   known.delete(key)
   known.set(key, one)
+}
+
+/**
+ * Postpones a block that got no quorum. During a backlog the listing pauses, so its claims may be outdated
+ * for good. It then makes way for another block, and the next full scan finds it again.
+ */
+export function postpone(sweep: Sweep, key: BlockKey): void {
+  if (sweep.backlogSinceMs === undefined) moveToEnd(sweep, key)
+  else if (sweep.known.delete(key)) sweep[sweep.hurried > 0 ? 'missed' : 'hasDeferred'] = true
 }
 
 /** All known unclaimed blocks, in query order. */

@@ -26,8 +26,8 @@ round('blocks that other holders should query do not starve ours', () => {
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)
-  const copies = [...before, last].map((key) => ({ key, replicas: 3, claims: CLAIMS }))
-  recordFound(state.sweep, { token: 0, copies, next: undefined }, 0)
+  const copies = [...before, last].map((key) => ({ key, replicas: 3, claims: CLAIMS, forMs: 0 }))
+  recordFound(state.sweep, { token: 0, copies, next: undefined }, 0, 0)
   let rounds = 0
   for (; !requested.has(last) && rounds < 10; rounds++) {
     requested.clear()

@@ -8,8 +8,8 @@ const sweeping = suite('sweep')
 
 sweeping('blocks queried together share one record of agreement, which expires', () => {
   const sweep = createSweep()
-  const copies = [1, 2, 3].map((i) => ({ key: keyIn(i), replicas: 3, claims: [] }))
-  recordFound(sweep, { token: 1, copies, next: undefined }, 0)
+  const copies = [1, 2, 3].map((i) => ({ key: keyIn(i), replicas: 3, claims: [], forMs: 0 }))
+  recordFound(sweep, { token: 1, copies, next: undefined }, 0, 0)
   const [a, b, c] = [...allUnclaimed(sweep)]
   assert.ok(a && b && c)
   const record = (blocks: (typeof a)[], id: string, nowMs: number): void =>
