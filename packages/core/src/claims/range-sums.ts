@@ -47,7 +47,8 @@ export function addToRangeSums(sums: string, key: BlockKey, digest: string, sign
   const term = sign * (1 + (Number.parseInt(digest.slice(-SUM_DIGITS), 16) % (PRIME - 1)))
   const [plain, weighted] = sumsOfRange(sums, range)
   const changed = toDigits(plain + term) + toDigits(weighted + term * (position % RANGE_POSITIONS))
-  return sums.slice(0, range * changed.length) + changed + sums.slice((range + 1) * changed.length)
+  // Joined, because V8 would retain the parts of a concatenation, for each of 65,536 slots.
+  return [sums.slice(0, range * changed.length), changed, sums.slice((range + 1) * changed.length)].join('')
 }
 
 /** The keys of a slot in which two members differ, ascending: single positions, or whole ranges. */
