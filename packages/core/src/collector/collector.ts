@@ -1,5 +1,6 @@
 /** The collector: ends a claimant's claims on released trees, except on the blocks that it still retains. */
 import type { BlockKey } from '../base/block.ts'
+import { CairnError } from '../base/errors.ts'
 import type { Task } from '../base/task.ts'
 import { RAW_CODEC } from './ids.ts'
 import {
@@ -11,7 +12,7 @@ import {
   type ReferenceIndex,
   slices
 } from './ports.ts'
-import { countReferences, referenced } from './reference-counts.ts'
+import { type Counting, countReferences, referenced } from './reference-counts.ts'
 import { type Sweeping, sweep } from './sweep.ts'
 
 export interface TreeCollection {
@@ -20,6 +21,11 @@ export interface TreeCollection {
   /** The blocks of an abandoned upload. They may not form a tree, so their links are not followed. */
   readonly abandoned?: readonly BlockKey[] | undefined
   readonly retained: readonly BlockLink[]
+  /**
+   * The root that a later collection releases. The blocks that it shares with `released` are left to that
+   * one, which would otherwise end their claims a second time.
+   */
+  readonly next?: BlockLink | undefined
   /** Whether the name is marked as damaged. Only then may the retained trees lack blocks. */
   readonly isDamaged: boolean
 }
@@ -43,7 +49,7 @@ export function* collectTrees(collection: TreeCollection, ports: CollectorPorts)
 }
 
 function* countAndSweep(
-  { released, abandoned = [], retained, isDamaged }: TreeCollection,
+  { released, abandoned = [], retained, next, isDamaged }: TreeCollection,
   { blocks, index, limits = COLLECTOR_LIMITS, onProgress }: CollectorPorts
 ): Task<void> {
   const roots: BlockLink[] = abandoned.map((key) => ({ key, codec: RAW_CODEC }))
@@ -54,7 +60,7 @@ function* countAndSweep(
   }
   if (roots.length === 0) return
   const counting = { blocks, limits, isDamaged }
-  const known = retained.length > 0 ? yield* countReferences(index, retained, counting) : undefined
+  const known = retained.length > 0 ? yield* countRetained(index, { retained, next }, counting) : undefined
   yield* sweep(roots, {
     blocks,
     limits,
@@ -63,4 +69,18 @@ function* countAndSweep(
       return known === undefined ? new Set() : yield* referenced(index, ids, known)
     }
   })
+}
+
+function* countRetained(
+  index: ReferenceIndex,
+  { retained, next }: Pick<TreeCollection, 'retained' | 'next'>,
+  counting: Counting
+): Task<Set<string>> {
+  try {
+    if (next !== undefined) return yield* countReferences(index, [...retained, next], counting)
+  } catch (error) {
+    // It may be the root of a failed proposal, and lack blocks for good.
+    if (!CairnError.is(error)) throw error
+  }
+  return yield* countReferences(index, retained, counting)
 }

@@ -42,7 +42,12 @@ function createStore() {
     )
   }
   const memory = createMemoryIndex()
-  const collect = (released: BlockLink[], retained: BlockLink[], limits?: CollectorLimits) => {
+  const collect = (
+    released: BlockLink[],
+    retained: BlockLink[],
+    limits?: CollectorLimits,
+    next?: BlockLink
+  ) => {
     const work = {
       blocksRead: 0,
       rowsRead: 0,
@@ -70,7 +75,7 @@ function createStore() {
     }
     const index: ReferenceIndex = { ...memory, read, write }
     const ports = { blocks, index, ...(limits && { limits }) }
-    assert.ok(collectTrees({ released, retained, isDamaged: false }, ports).next().done)
+    assert.ok(collectTrees({ released, retained, next, isDamaged: false }, ports).next().done)
     return work
   }
   const leaves = (count: number) => Array.from({ length: count }, (_, i) => leaf(`${i}`))
@@ -93,6 +98,28 @@ collector('freeing one leaf costs the same in a tree of ten times the size', () 
   })
   assert.equal(small, { blocksRead: 4, rowsRead: 27, rowsWritten: 15, tombstones: 3 })
   assert.equal(large, small)
+})
+
+collector('roots that are released long after they were replaced give each block one tombstone', () => {
+  const { leaves, tree, collect } = createStore()
+  const all = leaves(200)
+  const roots = Array.from({ length: 20 }, (_, i) => tree(all.slice(10 * i), 10))
+  const ended = roots
+    .slice(0, -1)
+    .flatMap((root, i) => collect([root], [roots[Math.min(19, i + 8)] as BlockLink], SMALL, roots[i + 1]))
+    .flatMap(({ tombstones }) => tombstones.flat())
+  assert.equal(
+    all.map(({ key }) => ended.filter((one) => one === key).length),
+    all.map((_, i) => (i < 190 ? 1 : 0))
+  )
+})
+
+collector('an unreadable next root does not stop a collection', () => {
+  const { graph, leaf, node, collect } = createStore()
+  const [released, next] = [node([leaf('a')]), node([leaf('a'), leaf('b')])]
+  graph.set(next.key, new CairnError('NO_PROVIDER', 'never stored'))
+  const { tombstones } = collect([released], [node([leaf('c')])], SMALL, next)
+  assert.equal(tombstones.flat(), [leaf('a').key, released.key])
 })
 
 collector('a node that an interrupted update left unexpanded still retains the leaves far below it', () => {

@@ -34,13 +34,14 @@ export interface TombstoneWriter {
 export function createTombstoneWriter(shell: () => Shell, indexes: ReferenceIndexes): TombstoneWriter {
   return {
     async end(claims, onProgress) {
-      const { kind, id, roots, except } = claims
+      const { kind, id, roots, except, next } = claims
       const collect = async (index: ReferenceIndex): Promise<void> => {
         const best = except.length === 0 ? undefined : bestRef(shell().core.refs, id)
         const collection = {
           released: blockLinks(roots.map((root) => CID.decode(root))),
           abandoned: claims.blocks,
           retained: blockLinks(except.map((root) => CID.decode(root))),
+          next: next && blockLinks([CID.decode(next)])[0],
           isDamaged: best !== undefined && isDamaged(best)
         }
         await runTask(collectTrees(collection, { blocks: claimedBlocks(shell(), claims), index, onProgress }))

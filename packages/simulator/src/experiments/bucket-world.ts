@@ -152,9 +152,14 @@ function raiseHorizon(world: BucketWorld, node: BucketNode, sequence: number): v
 }
 
 function start(world: BucketWorld, node: BucketNode, claims: TreeClaims, onDone: () => void): void {
-  const { sequence, roots, except, blocks: abandoned } = claims
+  const { sequence, roots, except, blocks: abandoned, next } = claims
   const trees = { released: roots.map(linkOf), retained: except.map(linkOf), abandoned, isDamaged: false }
-  node.run = startCollection(world, world.name, node.index, { ...trees, sequence, onDone })
+  node.run = startCollection(world, world.name, node.index, {
+    ...trees,
+    next: next && linkOf(next),
+    sequence,
+    onDone
+  })
 }
 
 /** Starts to release the roots in the node's log and in the record's history. */

@@ -153,6 +153,13 @@ export const COLLECTOR_MUTANTS = [
     put: ''
   },
   {
+    name: 'blocks are left to a root that is released with them',
+    experiment: 'uploadChaos',
+    file: CLAIMS,
+    find: 'next: oldest?.root',
+    put: 'next: roots.at(-1)'
+  },
+  {
     name: 'a new collector sweeps the history above the horizon',
     experiment: 'uploadChaos',
     file: CLAIMS,

@@ -48,6 +48,8 @@ export interface TreeClaims {
   readonly except: readonly Uint8Array[]
   /** Further blocks whose claims end, without their links. */
   readonly blocks?: readonly BlockKey[]
+  /** A root that is released later, and whose blocks may therefore be left until then. */
+  readonly next?: Uint8Array | undefined
 }
 
 /** A root that this node has claimed, and whose claims may not have ended yet. */
@@ -184,9 +186,11 @@ export function claimsToAbandon(
   )
   const remaining = new Set(left)
   const roots = logged.filter((one) => !remaining.has(one)).map(({ root }) => root)
-  const isDeferred = left.some((one) => !isPending(one) && !includesRoot(retained, one.root))
+  const deferred = left.filter((one) => !isPending(one) && !includesRoot(retained, one.root))
+  const isDeferred = deferred.length > 0
   const isFinished = forks.length === 0 && !isDeferred && !left.some(isPending)
-  const tombstones = { ...tombstonesOf(best), roots, except: retained }
+  const [oldest] = deferred.sort((a, b) => a.sequence - b.sequence)
+  const tombstones = { ...tombstonesOf(best), roots, except: retained, next: oldest?.root }
   return { tombstones, remaining: left, isFinished, isDeferred }
 }
 
