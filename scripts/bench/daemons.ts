@@ -68,9 +68,15 @@ export function createDaemons(directory: string): Daemons {
 }
 
 function takePeakMib(pid: number): number {
-  const kib = Number(/VmHWM:\s*(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1])
+  const peak = memoryMibOf(pid, 'VmHWM')
   writeFileSync(`/proc/${pid}/clear_refs`, '5')
-  return kib / 1_024
+  return peak
+}
+
+/** The peak resident size, or the present one without mapped files. 0 once the process has exited. */
+export function memoryMibOf(pid: number, field: 'VmHWM' | 'RssAnon'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8') // exists until this process reaps it
+  return Number(new RegExp(`${field}:\\s*(\\d+)`).exec(status)?.[1] ?? 0) / 1_024
 }
 
 export function cpuSecondsOf(pid: number): number {

@@ -16,7 +16,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
 import { createNode } from '@cairn/node'
-import { createDaemons, run, until } from './daemons.ts'
+import { createDaemons, memoryMibOf, run, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
 import { cairn, cli, startNode } from './systems/cairn.ts'
@@ -52,9 +52,18 @@ const STALL_MS = 2 * GRACE_MS
 
 const directory = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
 const daemons = createDaemons(directory)
-const { cpuSeconds, peakMib: peakMemory } = daemons
+const { cpuSeconds } = daemons
 const report = (what: string, value: number, digits: number, aim = '') =>
   console.log(`${what.padEnd(52)}${value.toFixed(digits).padStart(10)}${aim && `   aim: ${aim}`}`)
+
+let peakAnonymous = 0
+
+/** Reports the peaks since the last call. LevelDB maps its files, whose pages the system can take back. */
+function reportMemory(phase: string, aim = ''): void {
+  report(`peak memory while ${phase}, MiB`, daemons.peakMib(), 0, aim)
+  report('  without mapped files', peakAnonymous, 0)
+  peakAnonymous = 0
+}
 
 /** The fullest home, bytes. A file that vanishes makes `du` fail, but it still prints the sums. */
 async function diskBytes(): Promise<number> {
@@ -208,7 +217,8 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
 
 let peakDisk = 0
 const sampling = setInterval(async () => {
-  peakDisk = Math.max(peakDisk, await diskBytes())
+  peakAnonymous = Math.max(peakAnonymous, ...daemons.pids().map((pid) => memoryMibOf(pid, 'RssAnon')))
+  if (!bulk) peakDisk = Math.max(peakDisk, await diskBytes())
 }, WINDOW_MS)
 try {
   const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
@@ -224,7 +234,7 @@ try {
   report('PUT/s, at the end', late.rate, 0)
   report('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 3,000,000')
   report('the same by CPU per PUT', early.seconds / late.seconds, 2)
-  report('peak memory while writing, MiB', peakMemory(), 0)
+  reportMemory('writing')
   if (!bulk) {
     const writeSeconds = warm.seconds + early.seconds + middle.seconds + late.seconds
     report('CPU of the writes, s', writeSeconds, 1)
@@ -240,7 +250,6 @@ try {
     )
   }
   if (!keep) {
-    peakMemory()
     const fullDisk = await diskBytes()
     const startedMs = performance.now()
     const rates = await deleteAll(endpoint)
@@ -248,10 +257,10 @@ try {
     report('deletes/s', (1_000 * objects) / (deletedMs - startedMs), 0)
     console.log(`  over time: ${rates.map((rate) => rate.toFixed(0)).join(', ')}`)
     report('the lowest of these rates, of the first', Math.min(...rates) / (rates[0] as number), 2, 'steady')
-    report('peak memory while deleting and listing, MiB', peakMemory(), 0, '400 at 3,000,000')
+    reportMemory('deleting and listing', '400 at 3,000,000')
     await untilFreed()
     report('then until the space is back, s', (performance.now() - deletedMs) / 1_000, 0)
-    report('peak memory while collecting, MiB', peakMemory(), 0, '400 at 3,000,000')
+    reportMemory('collecting', '400 at 3,000,000')
     report('disk per object before the deletion, bytes', (fullDisk - emptyDisk) / objects, 0)
     report('and afterwards, with its tombstone', ((await diskBytes()) - emptyDisk) / objects, 0)
   }

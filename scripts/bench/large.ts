@@ -7,13 +7,13 @@
  * the replacement is projected from a window of that many seconds.
  */
 import { randomBytes } from 'node:crypto'
-import { readFileSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Block, carOf, fileBlocks } from '@cairn/blocks'
 import { clientOf, kill, met, type Node, stop, type World, withNodes } from '../../test/support/nodes.ts'
 import { madeCommand } from '../made.mjs'
-import { cpuSecondsOf, freePorts, run } from './daemons.ts'
+import { cpuSecondsOf, freePorts, memoryMibOf, run } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { BLOCK_BYTES, copyStore, fillStore, UPLOAD_BLOCKS } from './large-fill.ts'
 
@@ -181,11 +181,8 @@ const peak = { resident: 0, anonymous: 0 }
 
 function sampleMemory(nodes: readonly Node[]): void {
   for (const { pid } of nodes) {
-    const status = readFileSync(`/proc/${pid}/status`, 'utf8') // exists until this process reaps the node
-    const mib = (name: string): number =>
-      Number(new RegExp(`${name}:\\s*(\\d+)`).exec(status)?.[1] ?? 0) / 1_024
-    peak.resident = Math.max(peak.resident, mib('VmHWM'))
-    peak.anonymous = Math.max(peak.anonymous, mib('RssAnon'))
+    peak.resident = Math.max(peak.resident, memoryMibOf(pid, 'VmHWM'))
+    peak.anonymous = Math.max(peak.anonymous, memoryMibOf(pid, 'RssAnon'))
   }
 }
 
