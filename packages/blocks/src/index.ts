@@ -20,6 +20,7 @@ export { bucketAt } from './bucket/history.ts'
 export type * from './bucket/import-types.ts'
 export { checkKey, compareKeys, HIDDEN, KEY_BYTES_MAX } from './bucket/keys.ts'
 export * from './bucket/lifecycle.ts'
+export { findObject, getObject, objectReader } from './bucket/lookup.ts'
 export { deletionRecords } from './bucket/lost-ranges.ts'
 export {
   checkNotLost,
@@ -40,8 +41,6 @@ export { type Condition, type MadeChange, type Settled, settle } from './bucket/
 export { refMarksOf, rulesMarkOf, withMarks } from './bucket/protection.ts'
 export { describeKeys, type KeyRange, type UnreadablePart } from './bucket/range.ts'
 export {
-  findObject,
-  getObject,
   listedEntries,
   lostRangesOf,
   type Page,

@@ -5,9 +5,10 @@
 import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'
 import { utf8 } from '../dag/dag-pb.ts'
+import { findObject, getObject } from './lookup.ts'
 import { checkNotLost, type StoredObject } from './object.ts'
 import type { OnUnreadable } from './range.ts'
-import { findObject, getObject, listedEntries, pageOf, walkObjects } from './read.ts'
+import { listedEntries, pageOf, walkObjects } from './read.ts'
 
 export interface Folder {
   readonly bucket: CID

@@ -4,9 +4,10 @@ import type { CID } from 'multiformats/cid'
 import type { GetBlock } from '../dag/cid.ts'
 import { entriesOfChanges, type ObjectChange } from './change.ts'
 import { compareKeys } from './keys.ts'
+import { objectReader } from './lookup.ts'
 import { countBefore, type NodeEntry } from './node.ts'
 import { isRemoved } from './overlay.ts'
-import { getObject, objectOf, pageOf } from './read.ts'
+import { objectOf, pageOf } from './read.ts'
 import type { BucketSnapshot } from './version-listing.ts'
 
 type Entries = readonly LogEntry<readonly ObjectChange[]>[]
@@ -34,10 +35,11 @@ export function memoryTableOf(entries: Entries, earlier?: MemoryTable): MemoryTa
 }
 
 export function snapshotWith({ sorted }: MemoryTable, root: CID, getBlock: GetBlock): BucketSnapshot {
+  const folded = objectReader(root, getBlock)
   return {
     async get(key) {
       const entry = sorted[positionOf(sorted, key)]
-      if (entry?.key !== key) return await getObject(root, key, getBlock)
+      if (entry?.key !== key) return await folded.get(key)
       return isRemoved(entry) ? undefined : objectOf(entry)
     },
     page: (options) => pageOf(root, getBlock, options, sorted)

@@ -1,6 +1,6 @@
 /**
- * Lookup and ordered listing of bucket objects. A page costs only what it contains: subtrees under a common
- * prefix or outside the range are skipped unread.
+ * Ordered listing of bucket objects. A page costs only what it contains: subtrees under a common prefix or
+ * outside the range are skipped unread.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -11,13 +11,11 @@ import { cidOfLink } from '../dag/unixfs.ts'
 import type { ObjectChange } from './change.ts'
 import { isDeltaBlock } from './delta-block.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
-import { deltasOf, findInDeltas, mergeDeltas, openLayers } from './layers.ts'
+import { deltasOf, mergeDeltas, openLayers } from './layers.ts'
 import {
   canBeLost,
-  DELETED_PREFIX,
   decodeRange,
   type LostRange,
-  lostKeyError,
   lostRangeError,
   mayHaveLostRanges,
   RANGES_PREFIX
@@ -32,9 +30,8 @@ import {
   type TreeNode
 } from './node.ts'
 import { decodeObjectAttributes, type StoredObject } from './object.ts'
-import { type Base, baseOf, entriesInBase, findInBase, hasBase, isBaseEntry, isRemoved } from './overlay.ts'
-import { contains, isBefore, isPast, overlaps, type Range, skipUnreadable } from './range.ts'
-import { isLeafWithout } from './scan.ts'
+import { type Base, baseOf, entriesInBase, isBaseEntry, isRemoved } from './overlay.ts'
+import { isBefore, isPast, overlaps, type Range, skipUnreadable } from './range.ts'
 import { isVersionsOfOneKey } from './versions.ts'
 
 /** Nodes prefetched during a full listing. */
@@ -61,34 +58,6 @@ export interface Page {
   more: boolean
 }
 
-/** The result of a lookup that found no entry in a bucket that may have lost key ranges. */
-const MAYBE_LOST = 'doubtful'
-type Lookup = StoredObject | undefined | typeof MAYBE_LOST
-
-/** @throws CairnError BAD_DAG if `root` is not a bucket, DATA_LOST; any error of `getBlock` */
-export async function getObject(
-  root: CID,
-  key: string,
-  getBlock: GetBlock
-): Promise<StoredObject | undefined> {
-  const found = await lookUp(root, key, getBlock)
-  if (found !== MAYBE_LOST) return found
-  if (!canBeLost(key) || !(await lostRangesOf(root, getBlock)).some((range) => contains(range, key)))
-    return undefined
-  if ((await findObject(root, DELETED_PREFIX + key, getBlock)) !== undefined) return undefined
-  throw lostKeyError(key)
-}
-
-/** Like `getObject`, but undefined for a key that may have been lost. */
-export async function findObject(
-  root: CID,
-  key: string,
-  getBlock: GetBlock
-): Promise<StoredObject | undefined> {
-  const found = await lookUp(root, key, getBlock)
-  return found === MAYBE_LOST ? undefined : found
-}
-
 /** Sorted by their first keys. Only a recovery changes them, and it writes no deltas. */
 export async function lostRangesOf(root: CID, getBlock: GetBlock): Promise<LostRange[]> {
   const top = { cid: root, bytes: await getBlock(root) }
@@ -104,48 +73,6 @@ async function rangesInTree({ cid, bytes }: Block, getBlock: GetBlock): Promise<
   for await (const entry of treeEntries(cid, get, { prefix: RANGES_PREFIX }, READ_AHEAD))
     ranges.push(decodeRange(objectOf(entry)))
   return ranges.sort((a, b) => compareKeys(a.from, b.from))
-}
-
-async function lookUp(root: CID, key: string, getBlock: GetBlock): Promise<Lookup> {
-  const top = { cid: root, bytes: await getBlock(root) }
-  if (!isDeltaBlock(top)) return await getFromTree(top, key, getBlock)
-  const layers = await openLayers(top, getBlock)
-  const entry = await findInDeltas(await deltasOf(layers, getBlock), key, getBlock)
-  if (entry !== undefined) return isRemoved(entry) ? undefined : objectOf(entry)
-  return await getFromTree({ cid: layers.tree, bytes: await getBlock(layers.tree) }, key, getBlock)
-}
-
-async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: GetBlock): Promise<Lookup> {
-  let position: NodePosition = { cid: root }
-  let absent: Lookup
-  let mayBeInBase = false
-  for (;;) {
-    const block = position.level === undefined ? bytes : await getBlock(position.cid)
-    if (position.level === 0 && !mayBeInBase && isLeafWithout(block, key, position.from as string))
-      return absent
-    const node = nodeAt(position, block)
-    if (position.level === undefined) {
-      mayBeInBase = hasBase(node) && !key.startsWith(HIDDEN)
-      if (mayHaveLostRanges(node)) absent = MAYBE_LOST
-    }
-    const found = countBefore(node.entries, (other) => compareKeys(other, key) <= 0) - 1
-    const entry = node.entries[found]
-    if (entry !== undefined && node.level > 0) {
-      position = childPosition(position, node, found)
-      continue
-    }
-    if (entry?.key === key) return isRemoved(entry) ? undefined : objectOf(entry)
-    return (mayBeInBase ? await getFromBase(root, key, getBlock) : undefined) ?? absent
-  }
-}
-
-async function getFromBase(root: CID, key: string, getBlock: GetBlock): Promise<StoredObject | undefined> {
-  const base = await baseOf({ cid: root }, getBlock)
-  const found = base && (await findInBase(base, key, getBlock))
-  if (found === undefined) return undefined
-  if ('object' in found) return await found.object()
-  const object = await getObject(found.bucket, key.slice(found.key.length), getBlock)
-  return object && { ...object, key }
 }
 
 /**

@@ -7,6 +7,7 @@ import { COUNTED_MARK, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
 import { compareKeys, FIRST_KEY, HIDDEN } from '../bucket/keys.ts'
+import { findObject } from '../bucket/lookup.ts'
 import {
   canBeLost,
   DELETED_PREFIX,
@@ -17,7 +18,7 @@ import {
 import { NO_ETAG, type ObjectAttributes, type StoredObject } from '../bucket/object.ts'
 import { refMarksOf } from '../bucket/protection.ts'
 import { contains } from '../bucket/range.ts'
-import { findObject, lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
+import { lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
 import { type BucketSettings, decodeSettings, encodeSettings, SETTINGS_KEY } from '../bucket/settings.ts'
 import { type Counters, countersChange, countMore, USAGE_KEY } from '../bucket/usage.ts'
 import { viewOfSnapshot } from '../bucket/version-listing.ts'

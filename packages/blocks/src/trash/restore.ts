@@ -1,8 +1,8 @@
 /** Restore of a trash entry. It never overwrites an object, so it can be repeated after any failure. */
 import { CairnError } from '@cairn/core'
 import { HIDDEN } from '../bucket/keys.ts'
+import { getObject } from '../bucket/lookup.ts'
 import type { StoredObject } from '../bucket/object.ts'
-import { getObject } from '../bucket/read.ts'
 import { newStep } from '../bucket/step.ts'
 import {
   batchLimit,

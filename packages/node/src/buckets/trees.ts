@@ -12,9 +12,7 @@ import {
   ciphertextIn,
   encryptedRoot,
   FOLD_KEY,
-  findObject,
   type GetBlock,
-  getObject,
   isDeltaBlock,
   isEncrypted,
   isOverBase,
@@ -24,6 +22,7 @@ import {
   type MemoryTable,
   memoryTableOf,
   type ObjectChange,
+  objectReader,
   openPart,
   paceCommit,
   pageOf,
@@ -235,13 +234,14 @@ export function createBucketTrees(
 }
 
 function snapshotOf(name: string, root: CID, getBlock: GetBlock): Omit<BucketTree, 'isOverBase' | 'secret'> {
+  const { get, find } = objectReader(root, getBlock)
   return {
     name,
     root,
     getBlock,
-    get: (key) => getObject(root, key, getBlock),
+    get,
     page: (options) => pageOf(root, getBlock, options),
-    lost: { ranges: () => lostRangesOf(root, getBlock), find: (key) => findObject(root, key, getBlock) }
+    lost: { ranges: () => lostRangesOf(root, getBlock), find }
   }
 }
 
