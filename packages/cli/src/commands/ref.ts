@@ -119,7 +119,11 @@ function printRef(out: Session['out'], found: RefState): void {
     out.info(acknowledgedBy(found.receipts))
     if (found.replicas > 0) out.info(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
   }
-  for (const rival of rivals) out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
+  for (const rival of rivals) {
+    if (rivals.length > 1 || rival.sequence <= found.sequence)
+      out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
+    else if (!out.json) out.info(`a later update is not confirmed yet: ${refLine(rival)}`)
+  }
   for (const fork of forks) out.warn(`the name has forked; this was also acknowledged: ${refLine(fork)}`)
 }
 
