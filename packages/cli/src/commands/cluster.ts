@@ -19,6 +19,7 @@ import { until } from '../local/processes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, table } from '../output/format.ts'
 import { during } from '../output/progress.ts'
+import { clusterHomes } from '../session/home.ts'
 import { parseCount, parseDuration, parseHost, parsePort } from '../session/parse.ts'
 import { servingPlan } from '../session/serving.ts'
 import { act, clientOf, type Program, type Session, setting } from '../session/session.ts'
@@ -53,7 +54,7 @@ function addClusterStart(cluster: Command, program: Program): void {
   const command = cluster
     .command('start')
     .summary('start N nodes, or restart the killed ones')
-    .argument('[N]', 'number of nodes', String(NODES_DEFAULT))
+    .argument('[N]', `number of nodes (default: those of the stopped cluster, or ${NODES_DEFAULT})`)
     .option('-d, --detach', 'run in the background until `cairn cluster stop`')
     .option('--s3', 'also serve the S3 API')
     .addOption(new Option('--no-s3').hideHelp())
@@ -78,9 +79,13 @@ interface StartOptions {
   s3Port?: number
 }
 
-async function start(session: Session, count: string, command: Command): Promise<number> {
+async function start(session: Session, count: string | undefined, command: Command): Promise<number> {
   const { out, home, signal } = session
-  const n = parseCount(count, 'a number of nodes', { least: 1, most: CLUSTER_NODES_MAX })
+  const existing = (await clusterHomes(home)).at(-1)?.k
+  const n = parseCount(count ?? `${existing ?? NODES_DEFAULT}`, 'a number of nodes', {
+    least: 1,
+    most: CLUSTER_NODES_MAX
+  })
   const { detach, port, s3, s3Port } = command.opts<StartOptions>()
   const serving = sharedServing(servingFlagsOf(command))
   servingPlan(serving) // refuses half a certificate before any node starts

@@ -130,7 +130,9 @@ function parseRunning(text: string): Running | undefined {
 async function isNode(pid: number): Promise<boolean> {
   if (!isAlive(pid)) return false
   const command = await readText(`/proc/${pid}/cmdline`).catch(() => undefined)
-  if (command === undefined || command === '' || /cairn|main\.[jt]s/.test(command)) return true
+  // A killed node has no command line, and stays a zombie until its parent reaps it.
+  if (command === '') return /\) [^Z] /.test((await readText(`/proc/${pid}/stat`).catch(() => '')) ?? '')
+  if (command === undefined || /cairn|main\.[jt]s/.test(command)) return true
   // The single-file executable may have any name.
   return isSea() && (await readlink(`/proc/${pid}/exe`).catch(() => undefined)) === process.execPath
 }

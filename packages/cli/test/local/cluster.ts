@@ -188,12 +188,12 @@ cluster('a stopped cluster restarts with its data, also if a port was taken; --w
       await once(squatter.listen(Number(/\/tcp\/(\d+)/.exec(running)?.[1]), '127.0.0.1'), 'listening')
       for (const { pid } of nodes) assert.not.ok(isAlive(pid))
       ok(await run('cat', cid), 3)
-      ok(await run('cluster', 'start', '3', '-d'))
+      ok(await run('cluster', 'start', '-d'))
     } finally {
       squatter.close()
     }
     assert.match(ok(await run('cat', cid)).stdout, '"@cairn/cli"')
-    ok(await run('cluster', 'stop'))
+    assert.is(ok(await run('cluster', 'stop')).stdout, 'stopped 3 nodes\n')
     assert.match(ok(await run('cluster', 'stop', '--wipe')).stderr, 'deleted the data of an earlier cluster')
     assert.is(await lstat(join(home, 'cluster')).catch(() => 'gone'), 'gone')
     const { stdout, stderr } = ok(await run('cluster', 'stop', '--wipe'))

@@ -1,9 +1,12 @@
-import { mkdir, writeFile } from 'node:fs/promises'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { until } from '../../src/local/processes.ts'
 import {
   clusterHomes,
   findTargets,
@@ -30,6 +33,27 @@ home('a node is named by URL or by HOST:PORT', () => {
       () => nodeUrl(text),
       (error: unknown) => CairnError.is(error, 'BAD_REQUEST')
     )
+  }
+})
+
+home('a killed node is not running, although its parent has not reaped it', async () => {
+  if (process.platform !== 'linux') return console.log('SKIPPED: needs /proc')
+  const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec cat'])
+  const pid = Number(String(await once(parent.stdout, 'data')))
+  try {
+    const untilStat = async (of: number | undefined, text: string) => {
+      const check = async () => (await readFile(`/proc/${of}/stat`, 'utf8')).includes(text) || undefined
+      assert.ok(await until(check, { limitMs: 30_000 }), text)
+    }
+    await untilStat(parent.pid, '(cat)')
+    process.kill(pid, 'SIGKILL')
+    await untilStat(pid, ') Z ')
+    await inTempFolder(async (folder) => {
+      await writeRunning(folder, { pid, url: 'http://127.0.0.1:1', addresses: [] })
+      assert.is(await readRunning(folder), undefined)
+    })
+  } finally {
+    parent.kill()
   }
 })
 
