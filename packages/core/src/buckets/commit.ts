@@ -128,7 +128,9 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
     })
   // A batch that changes nothing is still recorded if a copy or an earlier proposal could apply it later.
   const hasCopies = newBatches.length > 0 && batches.some((batch) => batch.resent || proposed.has(batch))
-  if (update === undefined && !hasCopies) return isCached ? undefined : repliesAt(ref)
+  // So are batches that may have cancelled each other: a copy of one alone would get another outcome.
+  const mayCancel = newBatches.length > 1 && refused.filter((one) => typeof one !== 'object').length > 1
+  if (update === undefined && !hasCopies && !mayCancel) return isCached ? undefined : repliesAt(ref)
   const swap = (to: Update | 'same', dedup: string) => {
     const metadata = { ...ref.metadata, [DEDUP_KEY]: dedup }
     return register.swap(name, { from: ref, to, metadata, reserve: full !== undefined })

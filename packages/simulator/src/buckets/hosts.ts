@@ -97,7 +97,11 @@ function createHost(world: BucketWorld, node: number): Host {
     call: (peer, request) => ask(peer, (other) => other.log.serve(peerOf(node), request)),
     *prepare({ root }, requests) {
       requireKey()
-      return yield* compute(process, world.content.prepare(root, requests, process.nowMs()))
+      const prepared = yield* compute(process, world.content.prepare(root, requests, process.nowMs()))
+      // Requests that cancel out take effect without a new tree.
+      if (prepared.update === undefined)
+        world.onEntry(requests.filter((_, i) => typeof prepared.refused[i] !== 'object'))
+      return prepared
     }
   })
   const ports = { runtime: process, traits: REQUEST_TRAITS, register: { ...register, read: log.readClosed } }

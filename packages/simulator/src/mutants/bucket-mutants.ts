@@ -54,8 +54,8 @@ export const BUCKET_MUTANTS = [
     experiment: 'delayedBatch',
     seed: 2,
     file: 'core/src/buckets/commit.ts',
-    find: 'update === undefined && !hasCopies',
-    put: 'update === undefined'
+    find: ' && !hasCopies',
+    put: ''
   },
   {
     name: 'a refusal is decided on a cached version',
