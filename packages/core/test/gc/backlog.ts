@@ -1,4 +1,5 @@
 /** Collection of more unclaimed blocks than the sweep's table holds. */
+// limit: 120 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
