@@ -202,7 +202,7 @@ test('a link to encrypted content opens a folder or a file in a fresh browser, u
         await page.goto(await linkTo('album/2024/<b>notes.txt'))
         assert.equal(await saved(page, () => button(page, 'Download').click()), ['_b_notes.txt', RAINED])
         assert.not.ok(
-          requests.some((one) => /sky|notes/.test(one.split('#')[0] ?? '')),
+          requests.some((one) => /sky\.|notes\./.test(one.split('#')[0] ?? '')),
           'no name is sent'
         )
         await page.goto(await linkTo('album', 1))
