@@ -1,4 +1,5 @@
 /** Byte array operations: comparison, concatenation, hex and UTF-8. */
+import { codeAt } from './char-code.ts'
 
 /**
  * A view of the bytes of a typed array, DataView or buffer from any realm; undefined for anything else.
@@ -92,7 +93,7 @@ export function fromHex(hex: string): Uint8Array {
  * @throws RangeError as `fromHex`
  */
 export function putHex(into: Uint8Array, from: number, hex: string): void {
-  for (let i = 0, at = from; i < hex.length; i += 2, at++) {
+  for (let i = 0, at = from, end = hex.length; i < end; i += 2, at++) {
     into[at] = 16 * digitAt(hex, i) + digitAt(hex, i + 1)
   }
 }
@@ -102,7 +103,7 @@ const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(code)
 
 /** The value of one digit. @throws RangeError as `fromHex` */
 export function digitAt(hex: string, index: number): number {
-  const value = VALUES[hex.charCodeAt(index)] ?? -1
+  const value = VALUES[codeAt(hex, index)] ?? -1
   if (value < 0) throw new RangeError('not lower-case hexadecimal')
   return value
 }
@@ -129,8 +130,8 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
 export function toUtf8(text: string): Uint8Array {
   const ascii = new Uint8Array(text.length)
   let i = 0
-  for (; i < text.length; i++) {
-    const code = text.charCodeAt(i)
+  for (; i < ascii.length; i++) {
+    const code = codeAt(text, i)
     if (code >= 0x80) break
     ascii[i] = code
   }

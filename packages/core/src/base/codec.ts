@@ -5,6 +5,7 @@
  * `decode` rejects trailing bytes and overlong numbers.
  */
 import { fromUtf8, hexOf, putHex, toUtf8 } from './bytes.ts'
+import { codeAt } from './char-code.ts'
 import { CairnError } from './errors.ts'
 
 export interface Codec<T> {
@@ -165,8 +166,8 @@ function appendAscii(out: Writer, value: string): boolean {
   varint.write(out, value.length)
   reserve(out, value.length)
   const { bytes, length } = out
-  for (let i = 0; i < value.length; i++) {
-    const code = value.charCodeAt(i)
+  for (let i = 0, end = value.length; i < end; i++) {
+    const code = codeAt(value, i)
     if (code >= 0x80) {
       out.length = before
       return false

@@ -1,0 +1,9 @@
+const { charCodeAt } = String.prototype
+
+/**
+ * `text.charCodeAt(index)` for loops that see strings of every origin. V8 has many string representations.
+ * After the fourth at one call site, it looks the method up for each character, which is four times slower.
+ */
+export function codeAt(text: string, index: number): number {
+  return charCodeAt.call(text, index)
+}
