@@ -320,7 +320,9 @@ function agreed(state: Reconciler, peer: Peer, version: number): void {
   peer.fruitless = 0
   peer.agreedVersion = version
   for (const [partition, at] of peer.changed) if (at <= version) peer.changed.delete(partition)
-  if (version === state.version) for (const map of [peer.differing, peer.rangeListings]) map.clear()
+  if (version === state.version) {
+    for (const map of [peer.differing, peer.rangeListings, peer.listed]) map.clear()
+  }
   endRound(state, peer)
 }
 

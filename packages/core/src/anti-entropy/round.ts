@@ -239,6 +239,7 @@ function compareOne(context: RoundContext, theirs: SlotSummary): void {
   if ((mine?.fingerprint ?? NO_FINGERPRINT) === theirs.fingerprint) {
     peer.differing.delete(partition)
     peer.changed.delete(partition)
+    peer.listed.delete(partition)
     return
   }
   if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
@@ -291,11 +292,11 @@ function inSpans(spans: readonly Span[]): (slot: number) => boolean {
 
 /** Removes the partitions found equal, except those that changed locally during the round. */
 function dropEqualPartitions(
-  { differing, changed }: Peer,
+  { differing, changed, listed }: Peer,
   isSame: (partition: Partition) => boolean,
   touched: ReadonlySet<Partition> = new Set()
 ): void {
-  for (const partitions of [differing, changed]) {
+  for (const partitions of [differing, changed, listed]) {
     for (const partition of partitions.keys())
       if (isSame(partition) && !touched.has(partition)) partitions.delete(partition)
   }

@@ -36,6 +36,8 @@ export interface Holders {
   version: number
   /** Acting holders by replication factor and slot. Cleared when `version` changes. */
   readonly cache: Map<number, (readonly PeerId[])[]>
+  /** In a small network, the distinct lists in `cache`, which its 65,536 slots share. */
+  readonly sharedLists: Map<string, readonly PeerId[]>
   /** Cached result of `onlineMembers`, in order of discovery. */
   online: readonly PeerId[] | undefined
 }
@@ -45,6 +47,8 @@ export interface Holders {
  * trigger at will because they choose the slots that we look up.
  */
 const DEPTH = REPLICAS_MAX + LIMITS.standIns
+/** Above this many members, too few slots have the same list for sharing to save memory. */
+const SHARING_MEMBERS_MAX = 16
 
 export function createHolders(repairDelayMs: number, seating?: Seating): Holders {
   const placement = createPlacement({ depth: DEPTH })
@@ -56,6 +60,7 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
     seating,
     newcomers,
     circuitBreaker: createCircuitBreaker(),
+    sharedLists: new Map(),
     version: 0,
     ...none
   }
@@ -171,6 +176,7 @@ export function vacantInMs({ standing, circuitBreaker }: Holders, nowMs: number)
 function changed(holders: Holders): void {
   holders.version++
   holders.cache.clear()
+  holders.sharedLists.clear()
   holders.online = undefined
 }
 
@@ -221,9 +227,17 @@ export function actingHolders(holders: Holders, slot: number, n: number): readon
   }
   const known = slots[slot]
   if (known !== undefined) return known
-  const acting = withNewcomer(holders, slot, { n, acting: computeActing(holders, slot, n) })
+  const acting = shared(holders, withNewcomer(holders, slot, { n, acting: computeActing(holders, slot, n) }))
   slots[slot] = acting
   return acting
+}
+
+function shared({ standing, sharedLists }: Holders, list: readonly PeerId[]): readonly PeerId[] {
+  if (standing.size > SHARING_MEMBERS_MAX) return list
+  const id = list.join()
+  const known = sharedLists.get(id)
+  if (known === undefined) sharedLists.set(id, list)
+  return known ?? list
 }
 
 /** Adds the newcomer that would be a holder if it had a seat. Its replicas exist to be audited. */

@@ -192,6 +192,18 @@ comparing('the member with more blocks does not list a slot twice', () => {
   assert.ok(lists(again.traffic.messages) > again.traffic.missing.length, 'until it may have lost a block')
 })
 
+comparing('forgets the listings of slots once they are equal', () => {
+  const two = group(2)
+  const blocks = (index: number) => Array.from({ length: 50 }, (_, i) => ({ key: keyIn(i * 256, index) }))
+  for (const one of two) retain(one, blocks(1))
+  retain(second(two), blocks(2))
+  const listed = () => two.map(({ state }, i) => peerOf(state, peer(1 - i)).listed.size)
+  const { nowMs } = compareFor(two, 2_000, { fetch: false })
+  assert.is(listed()[0], 50)
+  compareFor(two, 60_000, { fromMs: nowMs })
+  assert.equal(listed(), [0, 0])
+})
+
 comparing('finds a lost block again in a slot that was already covered', () => {
   const two = group(2)
   for (const one of two) become(one.holders, 1, { full: true }) // so that nothing changes there
