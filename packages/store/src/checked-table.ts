@@ -21,6 +21,8 @@ const [ROW, MARKER, CHECKSUM] = ['01', '02', '03']
 const SLICE_ROWS = 2_048
 /** LevelDB maps each open file into memory. This is its minimum. */
 const OPEN_FILES_MAX = 74
+/** Its minimum too, so that at most 64 MiB are mapped. */
+const FILE_BYTES = 1024 * 1024
 const CACHE_BYTES = 1024 * 1024
 
 /**
@@ -90,7 +92,8 @@ function createLevel(directory: string): Level {
     valueEncoding: 'buffer',
     compression: false, // digests do not compress
     cacheSize: CACHE_BYTES,
-    maxOpenFiles: OPEN_FILES_MAX
+    maxOpenFiles: OPEN_FILES_MAX,
+    maxFileSize: FILE_BYTES
   })
 }
 

@@ -99,7 +99,8 @@ export function writeFiller(out: Buffer, at: number, length: number): number {
   const size = length - (length < FILLER_BYTES_NEVER ? FILLER_BYTES_MIN : FILLER_BYTES_MIN + 1)
   let multihash = fillerHashes.get(size)
   if (multihash === undefined) {
-    multihash = sha256Multihash(zeros.subarray(0, size))
+    // A copy, because a pooled buffer would retain its whole pool.
+    multihash = Buffer.from(new Uint8Array(sha256Multihash(zeros.subarray(0, size))).buffer)
     fillerHashes.set(size, multihash) // bounded: a filler is shorter than two pages
   }
   const start = writeSectionHead(out, at, multihash, size)
