@@ -8,6 +8,8 @@ import { type Runtime, sleep, type Task } from '../base/task.ts'
 
 /** Time after which no further attempt starts, ms. */
 const RETRY_MS_MAX = 30_000
+/** Attempts that conflicts get even after that time. Background commits overtake an attempt that stalls. */
+const ATTEMPTS_MIN = 3
 /** Attempts that are repeated for lack of a quorum. */
 const NO_QUORUM_RETRIES_MAX = 3
 /** Upper bound of the random backoff per attempt so far, and its cap, ms. A vote takes about 10 ms. */
@@ -46,7 +48,8 @@ export function* compareAndSwap<Ref, Result>(runtime: Runtime, loop: SwapLoop<Re
       const result = yield* loop.attempt({ ref, isCached, full })
       if (result !== undefined) return result
     } catch (error) {
-      if (!CairnError.is(error) || runtime.nowMs() >= untilMs) throw error
+      const mayRetry = runtime.nowMs() < untilMs || (tries < ATTEMPTS_MIN && isSwapConflict(error))
+      if (!CairnError.is(error) || !mayRetry) throw error
       if (error.code === 'FULL' && loop.freesSpace()) {
         if (full !== undefined) yield* sleep(runtime, RESERVE_WAIT_MS)
         full = error
