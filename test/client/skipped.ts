@@ -6,13 +6,12 @@ import { clientOf, randomBytes, withWorld } from './support/world.ts'
 
 const skipped = suite('skipped')
 const MIB = 1024 * 1024
-/** Exceeds the hashing read-ahead on a CPU without SHA instructions, so part of the file is sent. */
-const AHEAD_BYTES = 6 * MIB
 
-/** A file that throws after the given number of bytes. */
-function failing(name: string, bytes: number): TreeEntry {
+/** A file that throws after its first 100 bytes, or once `isDone`. The read-ahead depends on the CPU. */
+function failing(name: string, isDone = () => true): TreeEntry {
   async function* content() {
-    yield randomBytes(bytes)
+    yield randomBytes(100)
+    for (let seed = 100; !isDone(); seed++) yield randomBytes(MIB, seed)
     throw new Error('the disk says no')
   }
   return { type: 'file', path: [name], content: content(), skip: () => true }
@@ -28,7 +27,8 @@ skipped(
     const root: TreeEntry = { type: 'directory', path: [] }
     for (const digests of [['md5', 'sha256'] as const, []]) {
       node.calls.length = 0
-      const put = await cairn.putDir([root, failing('a', 100), failing('b', AHEAD_BYTES), good], { digests })
+      const partlySent = failing('b', () => node.calls.length > 0)
+      const put = await cairn.putDir([root, failing('a'), partlySent, good], { digests })
       assert.equal(node.calls.slice(-2), ['finish', 'end'])
       const names: string[] = []
       for await (const file of cairn.digests(put.cid)) {
@@ -36,7 +36,7 @@ skipped(
         if (digests.length > 0) assert.equal(file.digests, await digestsOf([full], digests))
       }
       assert.equal(names, ['c'])
-      await cairn.putDir([root, failing('a', 100), { ...good, content: [full] }], { digests })
+      await cairn.putDir([root, failing('a'), { ...good, content: [full] }], { digests })
       assert.is(node.calls.at(-1), 'finish', 'nothing of it was sent: the pin takes the claims over')
     }
   })
