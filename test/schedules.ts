@@ -1,11 +1,10 @@
 /**
  * Seeded fault schedules on five real nodes: kills, clean stops, pauses and wiped disks, two at a time,
  * during continuous puts. Afterwards every acknowledged file is intact and has three replicas.
- * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Four networks run in parallel, because they mostly
- * wait.
+ * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Four networks run in parallel. Their twenty nodes
+ * keep two cores busy, so no other test runs beside this one.
  */
 // limit: 480 s
-// beside others
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
