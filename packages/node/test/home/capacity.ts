@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { appendFile, mkdir, rm, statfs } from 'node:fs/promises'
+import { appendFile, mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
@@ -11,12 +11,12 @@ const MiB = 1024 * 1024
 
 const capacity = suite('a disk filled by other programs')
 
-/** Fills the disk completely. */
+/** Fills the disk completely. The node writes meanwhile, so the free space is not known in advance. */
 async function fill(path: string): Promise<void> {
-  for (let left = 1; left > 0; ) {
-    const { bavail, bsize } = await statfs(path)
-    left = bavail
-    await appendFile(join(path, 'of-others'), Buffer.alloc(Math.min(bavail * bsize, MiB), 1))
+  try {
+    for (;;) await appendFile(join(path, 'of-others'), Buffer.alloc(MiB, 1))
+  } catch (error) {
+    assert.is((error as NodeJS.ErrnoException).code, 'ENOSPC')
   }
 }
 
