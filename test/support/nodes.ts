@@ -12,6 +12,7 @@ import type { Readable } from 'node:stream'
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { ROOT } from '../structure/tree.ts'
 import { eventually, SLOW_POLL_MS } from './eventually.ts'
+import { reservePort } from './ports.ts'
 
 /** A node starts in 1 s on an idle machine. A joining node gives up after 10 s. */
 export const READY_MS = 90_000
@@ -113,7 +114,7 @@ type Child = ChildProcessByStdio<null, Readable, Readable>
 /** Starts a node and waits until it is ready. @throws Error with its output if it fails to start */
 async function start(home: string, options: StartOptions, started: (child: Child) => void): Promise<Node> {
   const flags = ['--home', home, '--json', '--while-pid', String(process.pid), ...(options.flags ?? [])]
-  if (!flags.includes('--port')) flags.push('--port', '0')
+  if (!flags.includes('--port')) flags.push('--port', String(await reservePort()))
   const [program = '', ...rest] = command(['start', ...flags], options)
   const child = spawn(program, rest, {
     env: cleanEnv(options.join === undefined ? {} : { CAIRN_JOIN: options.join }),
