@@ -142,12 +142,24 @@ async function write(site: Site, writer: number, random: Random): Promise<void> 
   }
 }
 
+const causesOf = ({ open }: Site) => [...open].map(([why, times]) => `${times} times ${why}`)
+
+/** A node that has just restarted may answer 503, but a lost object stays unreadable. */
+async function untilRead(site: Site, client: S3Client, key: string): Promise<void> {
+  site.open.clear()
+  await eventually(`${key} is readable`, WRITES_MS, async (report) => {
+    const etag = await read(site, client, key)
+    report(causesOf(site).join('; '))
+    return etag === undefined ? undefined : true
+  })
+  if (site.open.size > 0) console.log(`${key} was read after ${causesOf(site).join('; ')}`)
+}
+
 async function untilWritten(site: Site, when: string): Promise<void> {
   const wanted = acknowledged(site) + WRITES_BETWEEN
   site.open.clear()
   await eventually(`${WRITES_BETWEEN} more writes are acknowledged ${when}`, WRITES_MS, (report) => {
-    const open = [...site.open].map(([why, times]) => `${times} times ${why}`)
-    report([`${wanted - acknowledged(site)} are missing`, ...open].join('; '))
+    report([`${wanted - acknowledged(site)} are missing`, ...causesOf(site)].join('; '))
     return acknowledged(site) >= wanted ? true : undefined
   })
 }
@@ -214,7 +226,7 @@ writers(
       const writing = Array.from({ length: WRITERS }, (_, i) => write(site, i, seeded(SEED * WRITERS + i)))
       await Promise.all([faults, ...writing])
       for (const name of KEYS) {
-        for (const client of site.clients) assert.ok((await read(site, client, name)) !== undefined, name)
+        for (const client of site.clients) await untilRead(site, client, name)
         assert.is(unexplained(reported.get(name) ?? []), undefined, name)
       }
     } finally {
