@@ -19,11 +19,12 @@ import {
   type MergeLimits,
   objectsBelow,
   runsToMerge,
+  stepLeavesOf,
   stepOf,
   totalOf,
   type Volume
 } from './merge-plan.ts'
-import { decodeTreeNode, type NodeEntry } from './node.ts'
+import { decodeTreeNode, type NodeEntry, splitByLeaf } from './node.ts'
 import { hasBase, isRemoved } from './overlay.ts'
 
 /** Encoded bytes of an entry besides its key and attributes. */
@@ -135,10 +136,12 @@ async function compact(
   if (folding > 0) {
     const oldest = runs.slice(-folding)
     const state = { added, folding: totalOf(oldest.map(volumeOfRun)), runs: runs.length, objects }
-    const step = await nextEntries(oldest, cursor, stepOf(state, limits), getBlock)
-    const changed = await applyEntries(tree, step.entries, getStored)
-    hasFolded = step.isLast
-    cursor = step.entries.at(-1)?.key ?? cursor
+    const next = await nextEntries(oldest, cursor, stepOf(state, limits), getBlock)
+    const leavesMax = (addedLeaves: number) => stepLeavesOf(addedLeaves, state, limits)
+    const step = await withinLeaves(next.entries, leavesMax, { logs, tree }, getStored)
+    const changed = await applyEntries(tree, step, getStored)
+    hasFolded = next.isLast && step.length === next.entries.length
+    cursor = step.at(-1)?.key ?? cursor
     if (hasFolded) {
       runs = runs.slice(0, -folding)
       folding = 0
@@ -167,6 +170,21 @@ async function nextEntries(
     bytes += bytesOf(entry)
   }
   return { entries, isLast: true }
+}
+
+/** The leading entries that change no more leaves than the logs allow. */
+async function withinLeaves(
+  entries: readonly NodeEntry[],
+  leavesMax: (addedLeaves: number) => number,
+  { logs, tree }: Pick<Layers, 'logs' | 'tree'>,
+  getBlock: GetBlock
+): Promise<readonly NodeEntry[]> {
+  if (entries.length <= leavesMax(0)) return entries
+  const ends = await splitByLeaf(tree, entries, getBlock)
+  if (ends.length <= leavesMax(0)) return entries
+  const added = logs.flatMap((log) => log.entries).sort((a, b) => compareKeys(a.key, b.key))
+  const addedLeaves = (await splitByLeaf(tree, added, getBlock)).length
+  return entries.slice(0, ends[leavesMax(addedLeaves) - 1])
 }
 
 /** The blocks of a run, and its entry in a manifest. */

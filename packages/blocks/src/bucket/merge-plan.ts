@@ -37,6 +37,8 @@ export type MergeLimits = typeof MERGE_LIMITS
 
 /** Entries of a typical tree node. */
 const NODE_ENTRIES = 45
+/** How far a step may exceed `stepLeaves`, which it only estimates. */
+const STEP_LEAVES_FACTOR = 4
 
 export function totalOf(volumes: readonly Volume[]): Volume {
   const sum = (field: keyof Volume) => volumes.reduce((total, one) => total + one[field], 0)
@@ -90,7 +92,19 @@ export interface FoldState {
 export function stepOf({ added, folding, runs, objects }: FoldState, limits: MergeLimits) {
   const perLeaf = Math.max(1, (NODE_ENTRIES * folding.count) / Math.max(1, objects))
   const baseCount = Math.min(limits.stepCount, Math.ceil(limits.stepLeaves * perLeaf))
-  // Large new entries can make runs faster than small old ones are folded.
-  const speedup = runs >= 2 * limits.foldRuns ? 8 : 1
+  const speedup = speedupOf(runs, limits)
   return { count: speedup * baseCount + 2 * added.count, bytes: speedup * limits.runBytes + 2 * added.bytes }
+}
+
+/**
+ * The leaves that a step may rewrite, given those that the commit's own changes belong to. In a large tree
+ * each random key has a leaf of its own, so a commit of adjacent keys must not fold as many random ones.
+ */
+export function stepLeavesOf(addedLeaves: number, { runs }: FoldState, limits: MergeLimits): number {
+  return speedupOf(runs, limits) * STEP_LEAVES_FACTOR * limits.stepLeaves + 2 * addedLeaves
+}
+
+/** Large new entries can make runs faster than small old ones are folded. */
+function speedupOf(runs: number, limits: MergeLimits): number {
+  return runs >= 2 * limits.foldRuns ? 8 : 1
 }

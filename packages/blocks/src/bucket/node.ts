@@ -5,7 +5,7 @@
  */
 import { CairnError, concat, createLru } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { type Block, cidOf } from '../dag/cid.ts'
+import { type Block, cidOf, type GetBlock } from '../dag/cid.ts'
 import { badDag, eachField, Fields, fieldOf, type Link } from '../dag/dag-pb.ts'
 import { cidOfLink, encodeBucketPart, readNode } from '../dag/unixfs.ts'
 import { compareKeys, keyOfName, nameOfKey } from './keys.ts'
@@ -136,6 +136,27 @@ export function nodeAt({ cid, level, from, to }: NodePosition, bytes: Uint8Array
 export function childPosition({ to }: NodePosition, { level, entries }: TreeNode, i: number): NodePosition {
   const { key, link } = entries[i] as NodeEntry
   return { cid: cidOfLink(link), level: level - 1, from: key, to: entries[i + 1]?.key ?? to }
+}
+
+/** For each leaf that some of the sorted entries belong to, the index after its last one. Reads no leaf. */
+export async function splitByLeaf(root: CID, sorted: readonly NodeEntry[], getBlock: GetBlock) {
+  const ends: number[] = []
+  const visit = async (position: NodePosition, start: number): Promise<number> => {
+    const { cid, level, to } = position
+    const end = countBefore(sorted, (key) => to === undefined || compareKeys(key, to) < 0, start)
+    const node = level === 0 ? undefined : nodeAt(position, await getBlock(cid))
+    if (node === undefined || node.level === 0) ends.push(end)
+    else {
+      for (let at = start; at < end; ) {
+        const { key } = sorted[at] as NodeEntry
+        const child = countBefore(node.entries, (first) => compareKeys(first, key) <= 0) - 1
+        at = await visit(childPosition(position, node, Math.max(0, child)), at)
+      }
+    }
+    return end
+  }
+  await visit({ cid: root }, 0)
+  return ends
 }
 
 /** Binary search: the first index from `start` on at which `isBefore` is false. */

@@ -186,6 +186,21 @@ async function withDeltas(): Promise<Modelled> {
   return bucket
 }
 
+deltas('a commit of many adjacent keys folds scattered ones in steps of few leaves', async () => {
+  const bucket = new Modelled({ ...MERGE_LIMITS, logs: 1, stepLeaves: 4 })
+  const all = filled(10_000).sort((a, b) => compareKeys(a.key, b.key))
+  await bucket.write(all, 'fold')
+  const scattered = all.filter((_, i) => i % 45 === 0).map(({ key }) => put(key, 1))
+  await bucket.write(scattered, 'defer')
+  let changes: ObjectChange[] = all.slice(-500).map(({ key }) => ({ key }))
+  for (let hasFolded = false; !hasFolded; changes = []) {
+    const written = await bucket.write(changes, 'fold')
+    assert.ok(written.blocks.length < 70, `${written.blocks.length} blocks in one commit`)
+    hasFolded = written.hasFolded
+  }
+  assert.is(`${bucket.root}`, `${await bucket.canonical()}`)
+})
+
 deltas('directory readers see the deltas', async () => {
   const { root, blocks, model } = await withDeltas()
   const folder = await resolvePath(root, ['new'], blocks.get)
