@@ -1,7 +1,4 @@
-/**
- * Comparison of trees, level by level. A subtree that both sides link at the same depth is never read, so the
- * cost follows the difference. A subtree that has moved to another depth is read like a new one.
- */
+/** Comparison of trees. A subtree that both sides link is not walked, so the cost follows the difference. */
 import { CODECS, cidOfLink, isInlined, linksOf, readNode } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
@@ -14,9 +11,23 @@ const READS_MAX = 64
 /** Limit of the shared blocks that are collected, at about 40 bytes each. */
 const SHARED_MAX = 1_000_000
 
+/** An unread node of one side of a comparison. */
+interface Subtree {
+  readonly cid: CID
+  /** The bytes below it, according to its link. If the link has none, those of its parent. */
+  readonly size: number
+  /**
+   * The nearest ancestor that is a root or has a size of its own. If that is shared, the walk below it ends.
+   * It goes on below a link without a size, by which a claim group pairs its newest trees.
+   */
+  readonly ancestor: Subtree | undefined
+  readonly hasOwnSize: boolean
+}
+
 /**
  * Blocks of the trees `bases` at which a walk of `roots` can stop. The set may lack shared blocks, but has no
- * block that is not below a base.
+ * block that is not below a base. The largest subtrees are read first, so a shared one is recognized even if
+ * its depth differs, as that of a bucket's tree does with each delta.
  */
 export async function sharedBlocks(
   get: GetBlock,
@@ -24,23 +35,43 @@ export async function sharedBlocks(
   bases: readonly CID[]
 ): Promise<CidSet> {
   const [inBases, inRoots] = [cidSet({ byCodec: true }), cidSet({ byCodec: true })]
-  const nextLevel = async (level: readonly CID[], seen: CidSet): Promise<CID[]> => {
-    const next: CID[] = []
-    for await (const [cid, bytes] of readNodes(get, level)) {
-      if (seen.size >= SHARED_MAX) break
-      for (const { cid: child } of linksOf(cid, bytes)) if (seen.add(child)) next.push(child)
+  /** Replaces the subtrees of at least this size by their children. */
+  const expand = async (subtrees: readonly Subtree[], seen: CidSet, sizeMin: number): Promise<Subtree[]> => {
+    const parents = subtrees.filter(({ size }) => size >= sizeMin)
+    const next = subtrees.filter(({ size }) => size < sizeMin)
+    for await (const [parent, bytes] of readNodes(get, parents)) {
+      if (seen.size >= SHARED_MAX) return []
+      const ancestor = parent.hasOwnSize ? parent : parent.ancestor
+      for (const { cid, size = 0 } of linksOf(parent.cid, bytes)) {
+        if (seen.add(cid) && !isLeaf(cid))
+          next.push({ cid, size: size || parent.size, ancestor, hasOwnSize: size > 0 })
+      }
     }
     return next
   }
-  let older = bases.filter((cid) => inBases.add(cid))
-  let newer = roots.filter((cid) => !inBases.has(cid) && inRoots.add(cid))
+  let [older, newer] = [topsOf(bases, inBases), topsOf(roots, inRoots)]
   for (;;) {
-    older = older.filter((cid) => !isLeaf(cid) && !inRoots.has(cid))
-    newer = newer.filter((cid) => !inBases.has(cid))
-    if (older.length === 0 || newer.length === 0) return inBases
-    older = await nextLevel(older, inBases)
-    newer = await nextLevel(newer, inRoots)
+    older = older.filter((subtree) => !isWithin(subtree, inRoots))
+    newer = newer.filter((subtree) => !isWithin(subtree, inBases))
+    if (older.length === 0 || newer.length === 0) break
+    const largest = [...older, ...newer].reduce((max, { size }) => Math.max(max, size), 0)
+    older = await expand(older, inBases, largest / 2)
+    newer = await expand(newer, inRoots, largest / 2)
   }
+  await expand(older, inBases, 0) // a node that has grown shares the links of its smaller predecessor
+  return inBases
+}
+
+function topsOf(roots: readonly CID[], seen: CidSet): Subtree[] {
+  return roots
+    .filter((cid) => seen.add(cid) && !isLeaf(cid))
+    .map((cid) => ({ cid, size: Number.POSITIVE_INFINITY, ancestor: undefined, hasOwnSize: true }))
+}
+
+function isWithin(subtree: Subtree, blocks: CidSet): boolean {
+  for (let at: Subtree | undefined = subtree; at !== undefined; at = at.ancestor)
+    if (blocks.has(at.cid)) return true
+  return false
 }
 
 /** Content that occurs twice counts twice, as in the result of a put. */
@@ -74,14 +105,12 @@ export async function treeSize(
     ;({ blocks, bytes } = base.size)
   }
   while (level.size > 0) {
-    const parents = level
+    const nodes = [...level.values()]
     level = new Map()
-    const cids = Array.from(parents.values(), ({ cid }) => cid)
-    if (cids.some((cid) => cid.code !== CODECS['dag-pb'] || isInlined(cid))) return undefined
-    for await (const [cid, block] of readNodes(get, cids)) {
+    if (nodes.some(({ cid }) => cid.code !== CODECS['dag-pb'] || isInlined(cid))) return undefined
+    for await (const [{ cid, weight }, block] of readNodes(get, nodes)) {
       const part = partOf(cid, block)
       if (part === undefined) return undefined
-      const weight = parents.get(`${cid}`)?.weight ?? 0
       blocks += weight * part.blocks
       bytes += weight * part.bytes
       for (const child of part.nodes) count(child, weight)
@@ -105,9 +134,11 @@ function partOf(cid: CID, block: Uint8Array): (TreeSize & { nodes: CID[] }) | un
   return part
 }
 
-async function* readNodes(get: GetBlock, level: readonly CID[]): AsyncGenerator<[CID, Uint8Array], void> {
-  const nodes = level.filter((cid) => !isLeaf(cid))
-  const read = async (cid: CID): Promise<[CID, Uint8Array]> => [cid, await get(cid)]
+async function* readNodes<Node extends { cid: CID }>(
+  get: GetBlock,
+  nodes: readonly Node[]
+): AsyncGenerator<[Node, Uint8Array], void> {
+  const read = async (node: Node): Promise<[Node, Uint8Array]> => [node, await get(node.cid)]
   for (let at = 0; at < nodes.length; at += READS_MAX)
     yield* await Promise.all(nodes.slice(at, at + READS_MAX).map(read))
 }

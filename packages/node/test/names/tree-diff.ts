@@ -1,4 +1,4 @@
-import { cidOf, dagBlocks, type TreeEntry, treeBlocks } from '@cairn/blocks'
+import { cidOf, dagBlocks, emptyBucket, type TreeEntry, treeBlocks, writeBucket } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -78,6 +78,28 @@ test('so are those of a claim group that gains or drops a state', async () => {
   )
   assert.ok((await costOfUpdate(roots[1], roots[0])) < 60)
   assert.ok((await costOfUpdate(roots[2], roots[1])) < 10)
+})
+
+test('so are those of a bucket whose deltas are folded, which moves its tree up', async () => {
+  const empty = emptyBucket()
+  stored.set(`${empty.cid}`, empty.bytes)
+  const write = async (root: CID, numbers: readonly number[], pace: 'defer' | 'fold') => {
+    const changes = numbers.map((n) => {
+      const object = { cid: cidOf(Buffer.from(`${n}`)), size: 5, etag: '0'.repeat(32), modifiedMs: 1 }
+      return { key: `${n}`, object }
+    })
+    const written = await writeBucket(root, changes, get, { pace })
+    for (const { cid, bytes } of written.blocks) stored.set(`${cid}`, bytes)
+    return written.root
+  }
+  const tree = await write(empty.cid, [...Array(20_000).keys()], 'fold')
+  let deltas = tree
+  for (const n of [20_001, 20_002, 20_003]) deltas = await write(deltas, [n], 'defer')
+  const folded = await write(deltas, [], 'fold')
+  for (const [root, base] of [[folded, deltas] as const, [deltas, folded] as const]) {
+    const cost = await costOfUpdate(root, base)
+    assert.ok(cost < 40, `${cost} blocks`)
+  }
 })
 
 test.run()
