@@ -18,6 +18,7 @@ holding('inlined blocks are claimed for their own update, not for that of anothe
   const shell = {
     id: 'me',
     claimer: { id: 'all', shared: true },
+    core: { refs: {} },
     refs: { uploads: { clients: { claimedFor: () => [] } } },
     uploads: {
       async put(_: string, blocks: readonly Pending[]) {

@@ -32,7 +32,7 @@ import {
   type TreeClaims,
   toHex
 } from '@cairn/core'
-import { readRefAt } from '../cluster/refs.ts'
+import { proposeAt, readRefAt } from '../cluster/refs.ts'
 import { later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { feed, peerOf, runTo } from '../engine/simulation.ts'
@@ -85,7 +85,8 @@ const treesOf = (roots: readonly Uint8Array[]): Set<string> => new Set(roots.fla
 
 /** Claims are signed by the writers' key, as for pins in a private network. */
 export const claimerAt = (node: number): NameClaimer => {
-  return { self: peerOf(node), id: OF_WRITERS.owner, shared: true, parseCid: () => undefined }
+  const { owner: id } = OF_WRITERS
+  return { self: peerOf(node), id, shared: true, releasesOnlyFinal: true, parseCid: () => undefined }
 }
 
 /** Makes every member write the claims that the core plans. */
@@ -121,9 +122,11 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
     if (action.type !== 'collect-ref') return
     const { record, expired, id } = action
     const ends = claimsToEnd(claimerAt(node), record, expired).map((claims) => planted(claims, bug))
-    claimAll(chaos, ledger, node, ends, (failed) => {
+    const done = (failed: boolean) =>
       feed(cluster, node, { type: 'ref-collected', id, hash: record.hash, expired, failed })
-    })
+    whenFinal(chaos, node, record, (isFinal) =>
+      isFinal ? claimAll(chaos, ledger, node, ends, done) : done(true)
+    )
   }
   const check = (): void => {
     for (const [node, { up }] of cluster.nodes.entries()) if (up) releaseAbandoned(chaos, ledger, node)
@@ -131,6 +134,15 @@ export function trackClaims(chaos: RefChaos, bug?: ClaimBug): RefLedger {
   }
   enqueue(cluster.queue, cluster.nowMs + CHECK_MS, check)
   return ledger
+}
+
+/** Confirms a committed record, as a node does before it releases blocks. */
+function whenFinal({ cluster }: RefChaos, node: number, record: RefRecord, done: (isFinal: boolean) => void) {
+  later(cluster, node, 0, () =>
+    proposeAt(cluster, node, { record, isOwn: false, isCommitted: true }, ({ outcome }) =>
+      later(cluster, node, 0, () => done(outcome.type === 'acknowledged'))
+    )
+  )
 }
 
 function planted(claims: TreeClaims, bug: ClaimBug | undefined): TreeClaims {
@@ -157,7 +169,10 @@ function releaseAbandoned(chaos: RefChaos, ledger: RefLedger, node: number): voi
     const done = (failed: boolean): void => {
       if (!failed) ledger.logged[node] = (ledger.logged[node] ?? []).filter((one) => !released.includes(one))
     }
-    if (released.length > 0) collect(chaos, ledger, node, { claims: tombstones, done })
+    if (released.length === 0) return
+    whenFinal(chaos, node, best.record, (isFinal) => {
+      if (isFinal) collect(chaos, ledger, node, { claims: tombstones, done })
+    })
   })
 }
 

@@ -11,7 +11,7 @@ import { collectionHorizon, isAboveHorizon } from './horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { soleVoterOf } from './promotion.ts'
 import type { RefRecord } from './record.ts'
-import { claimSequence, keptRoots, toClaim, toEnd } from './retention.ts'
+import { claimSequence, hasSameClaimTerms, keptRoots, toClaim, toEnd } from './retention.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
 export const LOGGED_ROOTS_MAX = 65_536
@@ -32,6 +32,8 @@ export interface NameClaimer {
   readonly id: PeerId
   /** Whether all nodes sign with this key, so that each can end another's claims. */
   readonly shared: boolean
+  /** Whether every node waits until a record is final before it releases blocks. 0.2.0 does not. */
+  readonly releasesOnlyFinal?: boolean
   /** Parses a CID into bytes. Undefined for invalid text. */
   parseCid(text: string): Uint8Array | undefined
 }
@@ -108,8 +110,7 @@ export function claimsToMake(
   if (adoptedUploads(record, claimer.id).uploads.length > 0) return undefined
   // Claims that an upload made for the previous record may end with this update.
   const before = last && adoptedUploads(last, claimer.id).uploads.length === 0 ? last : undefined
-  const isClaimed = before !== undefined && toClaim(record, before).claimed.length > 0
-  const claimed = isClaimed ? retainedTrees(before, claimer) : []
+  const claimed = before === undefined ? [] : claimedTrees(claimer, record, before)
   const roots = retainedTrees(record, claimer)
   const incomplete = incompleteTrees(claimer, record, last)
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
@@ -127,6 +128,22 @@ export function claimsToMake(
     alone: soleVoterOf(record) === claimer.self,
     incomplete
   }
+}
+
+/** The trees that the record need not claim again, so that a conflict costs no more than its change. */
+function claimedTrees(claimer: NameClaimer, record: RefRecord, last: RefRecord): Uint8Array[] {
+  if (toClaim(record, last).claimed.length > 0) return retainedTrees(last, claimer)
+  if (!hasSameClaimTerms(record, last)) return []
+  if (record.sequence <= last.sequence) {
+    // It is committed and was claimed before its vote, or it has lost.
+    const [predecessor, ...history] = record.history
+    return keptRoots({ root: predecessor?.root, history, keep: record.keep })
+  }
+  // A settlement commits only if none of its rivals is final, and only a final record releases blocks.
+  const isSettlementOfLast =
+    record.predecessors.length > 1 &&
+    (record.predecessors.includes(last.hash) || record.sequence === last.sequence + 2)
+  return isSettlementOfLast && claimer.releasesOnlyFinal === true ? retainedTrees(last, claimer) : []
 }
 
 /** A recovery follows a loss of nodes, which may have taken any block of the state that it continues. */

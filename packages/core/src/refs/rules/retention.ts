@@ -51,12 +51,15 @@ export function toClaim(record: RefRecord, before: RefRecord | undefined): ToCla
   const roots = keptRoots(record)
   const isReusable =
     before !== undefined &&
-    before.epoch === record.epoch &&
     record.predecessors.length === 1 &&
     record.predecessors[0] === before.hash &&
-    before.replicas === record.replicas &&
-    before.lifetimeMs === 0
+    hasSameClaimTerms(record, before)
   return { roots, claimed: isReusable ? keptRoots(before) : [] }
+}
+
+/** Whether the claims of `other` have the record's epoch and N, and cannot expire. */
+export function hasSameClaimTerms(record: RefRecord, other: RefRecord): boolean {
+  return other.epoch === record.epoch && other.replicas === record.replicas && other.lifetimeMs === 0
 }
 
 /** Roots whose blocks are released at the record's own sequence, except those that a retained root needs. */

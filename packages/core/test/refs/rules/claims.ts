@@ -55,6 +55,24 @@ claims('an update claims what it retains, except what its predecessor claimed', 
   assert.is(hex(claimsToMake(alone, second, first, logged)?.except ?? []), '01')
 })
 
+claims('a proposal that was overtaken claims only what it adds to its predecessor', () => {
+  const [second, rival] = [after(first, 2, { keep: 0 }), after(first, 3, { keep: 0 })]
+  for (const last of [second, rival, after(rival, 4)])
+    assert.is(hex(claimsToMake(by, second, last, [])?.except ?? []), '01')
+  assert.equal(claimsToMake(by, second, after(first, 3, { epoch: 1 }), [])?.except, [], 'it may be a fork')
+})
+
+claims('a settlement relies on the claims of the commit that it is built on', () => {
+  const upgraded = { ...by, releasesOnlyFinal: true }
+  const [second, rival] = [after(first, 2, { keep: 0 }), after(first, 3, { keep: 0 })]
+  const ofRivals = record([second, rival], { root: root(5) })
+  const ofCommit = record([second, after(second, 4)], { root: root(5) })
+  assert.is(hex(claimsToMake(upgraded, ofRivals, first, [])?.except ?? []), '01')
+  assert.is(hex(claimsToMake(upgraded, ofCommit, second, [])?.except ?? []), '02')
+  assert.equal(claimsToMake(upgraded, ofCommit, first, [])?.except, [], 'its successor has released them')
+  assert.equal(claimsToMake(by, ofRivals, first, [])?.except, [], '0.2.0 may release them for a rival')
+})
+
 claims('a digest record is retained as long as its root', () => {
   const second = after(first, 2, metadata({ digests: 'C B A' }))
   assert.is(hex(claimsToMake(by, second, first, [])?.roots ?? []), '02 01 43 42')
