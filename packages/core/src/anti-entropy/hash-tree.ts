@@ -5,7 +5,7 @@
  */
 
 import { type PeerId, SLOTS } from '../base/block.ts'
-import { concat, putHex, toHex, toUtf8 } from '../base/bytes.ts'
+import { concat, toHex, toUtf8 } from '../base/bytes.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { FINGERPRINT_BYTES, type SlotSummary } from '../claims/fingerprint.ts'
@@ -20,7 +20,7 @@ import {
   PARTS_BYTES,
   type Span
 } from './messages.ts'
-import type { LocalSummaries, Peer, Reconciler } from './state.ts'
+import { type LocalSummaries, PARTITION_BYTES, type Peer, packedGroup, type Reconciler } from './state.ts'
 
 /** The partitions in a group that are shared with a peer, in slot order. */
 export function sharedIn(
@@ -49,7 +49,7 @@ export function digestsWith(
   return { digests, root: peer.root }
 }
 
-type DigestState = Pick<Reconciler, 'self' | 'sha256' | 'peers' | 'partitionsRead' | 'byGroup'>
+type DigestState = Pick<Reconciler, 'self' | 'sha256' | 'peers' | 'partitionsRead' | 'byGroup' | 'packed'>
 
 function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
   if (peer.digested) return
@@ -59,18 +59,22 @@ function invalidateDigests({ byGroup }: DigestState, peer: Peer): void {
 
 /** Recomputes a group's hash for all peers that need it, reading each partition once. */
 function rehashGroup(state: DigestState, holders: Holders, group: number): void {
-  const partitions = state.byGroup[group] as SlotSummary[]
-  state.partitionsRead += partitions.length
-  const shared = new Map<PeerId, SlotSummary[]>()
+  const bytes = packedGroup(state, group)
+  state.partitionsRead += bytes.length / PARTITION_BYTES
+  const shared = new Map<PeerId, number[]>()
   for (const peer of state.peers.values()) if (peer.outdated.delete(group)) shared.set(peer.id, [])
-  for (const value of partitions) {
-    const acting = actingHolders(holders, value.slot, value.replicas)
-    if (acting.includes(state.self)) for (const id of acting) shared.get(id)?.push(value)
+  for (let at = 0; at < bytes.length; at += PARTITION_BYTES) {
+    const acting = actingHolders(holders, slotAt(bytes, at), bytes[at + 2] as number)
+    if (acting.includes(state.self)) for (const id of acting) shared.get(id)?.push(at)
   }
-  for (const [id, values] of shared) {
+  for (const [id, offsets] of shared) {
     const peer = state.peers.get(id) as Peer
-    if (setDigest(peer.digests, group, groupDigest(values, state.sha256))) peer.root = undefined
+    if (setDigest(peer.digests, group, digestOf(bytes, offsets, state.sha256))) peer.root = undefined
   }
+}
+
+function slotAt(bytes: Uint8Array, at: number): number {
+  return ((bytes[at] as number) << 8) | (bytes[at + 1] as number)
 }
 
 /** Returns whether the digest changed. */
@@ -94,12 +98,18 @@ export function rootOf(digests: Uint8Array, sha256: Crypto['sha256']): string {
 export function partDigests(
   local: LocalSummaries,
   holders: Holders,
-  { sha256, ...of }: { self: PeerId; peer: PeerId; group: number; sha256: Crypto['sha256'] }
+  { sha256, self, peer, group }: { self: PeerId; peer: PeerId; group: number; sha256: Crypto['sha256'] }
 ): Uint8Array {
-  const parts: SlotSummary[][] = Array.from({ length: PARTS }, () => [])
-  for (const one of sharedIn(local, holders, of)) parts[Math.floor(one.slot / PART_SLOTS) % PARTS]?.push(one)
+  const bytes = packedGroup(local, group)
+  local.partitionsRead += bytes.length / PARTITION_BYTES
+  const parts: number[][] = Array.from({ length: PARTS }, () => [])
+  for (let at = 0; at < bytes.length; at += PARTITION_BYTES) {
+    const slot = slotAt(bytes, at)
+    const acting = actingHolders(holders, slot, bytes[at + 2] as number)
+    if (acting.includes(self) && acting.includes(peer)) parts[Math.floor(slot / PART_SLOTS) % PARTS]?.push(at)
+  }
   const digests = new Uint8Array(PARTS_BYTES)
-  for (const [i, part] of parts.entries()) digests.set(groupDigest(part, sha256), i * GROUP_DIGEST_BYTES)
+  for (const [i, part] of parts.entries()) digests.set(digestOf(bytes, part, sha256), i * GROUP_DIGEST_BYTES)
   return digests
 }
 
@@ -131,19 +141,17 @@ export function markOf(fingerprint: string, round: number): number {
 }
 
 const EMPTY_GROUP = new Uint8Array(GROUP_DIGEST_BYTES)
-/** Bytes that a partition adds to its group's hash: slot, N and fingerprint. */
-const PARTITION_BYTES = 3 + FINGERPRINT_BYTES
 
-function groupDigest(shared: readonly SlotSummary[], sha256: Crypto['sha256']): Uint8Array {
-  if (shared.length === 0) return EMPTY_GROUP
-  const bytes = new Uint8Array(shared.length * PARTITION_BYTES)
-  let at = 0
-  for (const { slot, replicas, fingerprint } of shared) {
-    bytes[at] = slot >> 8
-    bytes[at + 1] = slot & 255
-    bytes[at + 2] = replicas
-    putHex(bytes, at + 3, fingerprint)
-    at += PARTITION_BYTES
+/** The hash of the packed partitions at these ascending offsets. */
+function digestOf(packed: Uint8Array, offsets: readonly number[], sha256: Crypto['sha256']): Uint8Array {
+  const [first] = offsets
+  if (first === undefined) return EMPTY_GROUP
+  const length = offsets.length * PARTITION_BYTES
+  const isContiguous = offsets.at(-1) === first + length - PARTITION_BYTES
+  const bytes = isContiguous ? packed.subarray(first, first + length) : new Uint8Array(length)
+  if (!isContiguous) {
+    let to = 0
+    for (const at of offsets) for (let i = 0; i < PARTITION_BYTES; i++) bytes[to++] = packed[at + i] as number
   }
   return sha256(bytes).subarray(0, GROUP_DIGEST_BYTES)
 }

@@ -1,10 +1,11 @@
 /** Anti-entropy state: local slot summaries and per-peer progress. */
 
 import type { BlockKey, PeerId } from '../base/block.ts'
+import { putHex } from '../base/bytes.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import type { Tokens } from '../base/store-requests.ts'
-import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
+import { FINGERPRINT_BYTES, type FingerprintScheme, type SlotSummary } from '../claims/fingerprint.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
 import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
@@ -12,6 +13,8 @@ import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type 
 export interface LocalSummaries {
   readonly mine: Map<Partition, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
+  /** Each group as it is hashed (`packPartition`). Undefined until it is needed, and after its size changed. */
+  readonly packed: (Uint8Array | undefined)[]
   /** Partitions read since the last round began. */
   partitionsRead: number
   /** The recent changes of large partitions, oldest first, and the number of keys in all of them. */
@@ -125,19 +128,46 @@ export interface Listing {
 
 export function createLocalSummaries(): LocalSummaries {
   const byGroup = Array.from({ length: GROUPS }, () => [])
-  return { mine: new Map(), byGroup, partitionsRead: 0, recentKeys: new Map(), recentKeyCount: 0 }
+  const packed = Array.from({ length: GROUPS }, () => undefined)
+  return { mine: new Map(), byGroup, packed, partitionsRead: 0, recentKeys: new Map(), recentKeyCount: 0 }
 }
 
 /** Updates the local summary of a partition. */
-export function setSummary({ mine, byGroup }: LocalSummaries, value: SlotSummary): void {
+export function setSummary({ mine, byGroup, packed }: LocalSummaries, value: SlotSummary): void {
   const partition = partitionOf(value)
   const group = byGroup[groupOf(value.slot)] as SlotSummary[]
   const at = positionOf(group, value)
   const isKnown = mine.has(partition)
+  const bytes = packed[groupOf(value.slot)]
+  if (bytes !== undefined && isKnown && value.blocks > 0) packPartition(bytes, at, value)
+  else packed[groupOf(value.slot)] = undefined
   if (value.blocks > 0) {
     mine.set(partition, value)
     group.splice(at, isKnown ? 1 : 0, value)
   } else if (mine.delete(partition)) group.splice(at, 1)
+}
+
+/** Bytes that a partition adds to its group's hash: slot, N and fingerprint. */
+export const PARTITION_BYTES = 3 + FINGERPRINT_BYTES
+
+function packPartition(bytes: Uint8Array, index: number, { slot, replicas, fingerprint }: SlotSummary): void {
+  const at = index * PARTITION_BYTES
+  bytes[at] = slot >> 8
+  bytes[at + 1] = slot & 255
+  bytes[at + 2] = replicas
+  putHex(bytes, at + 3, fingerprint)
+}
+
+/** A group's partitions in slot order. Busy nodes hash all groups every few seconds. */
+export function packedGroup({ byGroup, packed }: Pick<LocalSummaries, 'byGroup' | 'packed'>, group: number) {
+  let bytes = packed[group]
+  if (bytes === undefined) {
+    const partitions = byGroup[group] as SlotSummary[]
+    bytes = new Uint8Array(partitions.length * PARTITION_BYTES)
+    for (const [i, value] of partitions.entries()) packPartition(bytes, i, value)
+    packed[group] = bytes
+  }
+  return bytes
 }
 
 /** Binary search for the index or insertion point of a partition in its group. */

@@ -82,6 +82,13 @@ shared('reads each place once for all peers', () => {
   assert.is(state.partitionsRead, 500)
 })
 
+shared('the hashes cover only shared partitions, with their latest fingerprints', () => {
+  const all = held([{ slot: 5 }, { slot: 6, replicas: 1 }, { slot: 7 }])
+  digestsOf(all)
+  for (const value of held([{ slot: 7, mark: 2 }]).mine.values()) setSummary(all, value)
+  assert.equal(digestsOf(all), digestsOf(held([{ slot: 5 }, { slot: 7, mark: 2 }])))
+})
+
 shared('a removed place no longer affects the hashes', () => {
   const all = held([{ slot: 5 }, { slot: 300 }])
   const known = createPeer(peer(1))
