@@ -17,7 +17,7 @@ import { asCairnError } from '../base/errors.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
 import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
-import { proofsFor, readPeerClaim } from './claim-versions.ts'
+import { peerClaimReader, proofsFor } from './claim-versions.ts'
 import { acceptsCompressed } from './compression.ts'
 import { createQuotas, type Quotas } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
@@ -105,10 +105,11 @@ async function receive(
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }
   const verified: Entry[] = []
+  const readClaim = peerClaimReader(shell)
   const refused = new Map<BlockKey, string>()
   for (const { key, bytes, uncompressedSize, proofs } of pushed) {
     try {
-      const claims = proofs.map((proof) => readPeerClaim(shell, key, proof))
+      const claims = proofs.map((proof) => readClaim(key, proof))
       if (claims.length === 0) throw new Error('a block without a claim')
       verified.push(bytes === undefined ? { key, claims } : { key, bytes, uncompressedSize, claims })
     } catch (error) {

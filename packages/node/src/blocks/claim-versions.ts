@@ -8,6 +8,7 @@ import {
   type BlockKey,
   type Change,
   changeOfClaim,
+  equalBytes,
   type HeldClaim,
   hasFeature,
   isUnsigned,
@@ -57,6 +58,16 @@ export function readPeerClaim(shell: ReadDeps, key: BlockKey, proof: Uint8Array)
   return isUnsigned(proof)
     ? unsignedClaim(changeOf(shell, proof), crypto.sha256)
     : readClaim(proof, { network: network.id, key }, crypto, trusted)
+}
+
+/** `readPeerClaim` for the blocks of one batch, whose unsigned claims are usually all the same. */
+export function peerClaimReader(shell: ReadDeps): (key: BlockKey, proof: Uint8Array) => HeldClaim {
+  let last: HeldClaim | undefined
+  return (key, proof) => {
+    if (last === undefined || !isUnsigned(proof) || !equalBytes(last.proof, proof))
+      last = readPeerClaim(shell, key, proof)
+    return last
+  }
 }
 
 /** The change behind a claim of either version. A signed one must have been verified. */
