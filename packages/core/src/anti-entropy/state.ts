@@ -13,7 +13,7 @@ import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type 
 export interface LocalSummaries {
   readonly mine: Map<Partition, SlotSummary>
   readonly byGroup: readonly SlotSummary[][]
-  /** Each group as it is hashed (`packPartition`). Undefined until it is needed, and after its size changed. */
+  /** Each group as it is hashed. Undefined until it is needed, and after its size has changed. */
   readonly packed: (Uint8Array | undefined)[]
   /** Partitions read since the last round began. */
   partitionsRead: number
