@@ -49,7 +49,10 @@ export async function sharedBlocks(
     }
     return next
   }
-  let [older, newer] = [topsOf(bases, inBases), topsOf(roots, inRoots)]
+  let older = topsOf(bases, inBases)
+  // A base that is still retained must be compared with the new roots all the same.
+  const added = roots.filter((cid) => !inBases.has(cid))
+  let newer = topsOf(added, inRoots)
   for (;;) {
     older = older.filter((subtree) => !isWithin(subtree, inRoots))
     newer = newer.filter((subtree) => !isWithin(subtree, inBases))

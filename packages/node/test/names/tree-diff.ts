@@ -36,10 +36,10 @@ async function blocksOf(root: CID, skip = (_: CID) => false): Promise<string[]> 
   return found
 }
 
-/** Checks that a walk that stops at the shared blocks finds all that `root` adds. Returns the cost. */
+/** The cost of finding all that `root` adds to `base`, which stays retained. */
 async function costOfUpdate(root: CID, base: CID): Promise<number> {
   reads = 0
-  const found = await blocksOf(root, (await sharedBlocks(get, [root], [base])).has)
+  const found = await blocksOf(root, (await sharedBlocks(get, [root, base], [base])).has)
   const cost = reads + found.length
   const covered = new Set([...(await blocksOf(base)), ...found])
   assert.ok((await blocksOf(root)).every((cid) => covered.has(cid)))
