@@ -26,16 +26,19 @@ async function segmentsOf(home: string): Promise<string[]> {
 const ZSTD_MAGIC = Buffer.from('28b52ffd', 'hex')
 const CID_BYTES = 36
 
-/** Where the block's stored bytes begin. A compressed block is not under its own CID. */
+/**
+ * Where the block's stored bytes begin. A search for its CID would also find the link in its parent, and a
+ * compressed block is not under its own CID.
+ */
 function offsetOf(segment: Buffer, key: BlockKey): number | undefined {
   const cid = Buffer.from(`0155${key}`, 'hex')
-  if (segment.includes(cid)) return segment.indexOf(cid) + cid.length
   for (let at = 0; at < segment.length; ) {
     let length = 0
     for (let unit = 1, byte = 0x80; byte >= 0x80; unit *= 0x80) {
       byte = segment[at++] ?? 0
       length += (byte & 0x7f) * unit
     }
+    if (cid.equals(segment.subarray(at, at + cid.length))) return at + cid.length
     const data = segment.subarray(at + CID_BYTES, at + length)
     const isFrame = data.subarray(0, ZSTD_MAGIC.length).equals(ZSTD_MAGIC)
     if (isFrame && `1220${hash('sha256', zstdDecompressSync(data))}` === key) return at + CID_BYTES
