@@ -15,7 +15,7 @@ import {
   SLOTS,
   slotOf
 } from '@cairn/core'
-import { type SlotSummary, SPENT_LEAST } from '../contract/store.ts'
+import { type SlotSummary, SPENT_LEAST, type UnclaimedTotal } from '../contract/store.ts'
 import {
   type Batch,
   type Level,
@@ -42,10 +42,18 @@ interface Progress {
   summed: number
 }
 
+/** A slot's sums as the index stores them, and their totals. */
+interface SlotRecord {
+  /** In Latin-1; empty for an empty slot. As objects, the sums of all slots would take 40 MB of heap. */
+  encoded: string
+  blocks: number
+  unclaimed: UnclaimedTotal
+}
+
 /** The changes that go into one batch. */
 export interface SlotUpdate {
   progress: Progress
-  sums: Map<number, readonly SlotSummary[]>
+  records: Map<number, SlotRecord>
   /** Secondary keys to add (true) or to delete. */
   secondary: [Buffer, boolean][]
   /** The slots whose fingerprints change. */
@@ -55,13 +63,15 @@ export interface SlotUpdate {
 }
 
 const NONE: readonly SlotSummary[] = []
+const NO_BLOCKS: UnclaimedTotal = { blocks: 0, bytes: 0 }
 const NO_VALUE = Buffer.alloc(0)
 /** LevelDB's sequence number and lengths. */
 const ENTRY_OVERHEAD_BYTES = 11
 
 export class SlotIndex {
   readonly unclaimed = new Unclaimed()
-  readonly #sums = new Array<readonly SlotSummary[]>(SLOTS).fill(NONE)
+  readonly #encoded = new Array<string>(SLOTS).fill('')
+  readonly #blocks = new Uint32Array(SLOTS)
   #progress: Progress = { secret: '', indexed: 0, summed: 0 }
   #isProgressSaved = false
 
@@ -94,7 +104,7 @@ export class SlotIndex {
         const slot = name.readUInt16BE(SUMS.length)
         const sums = decodeSummaries(slot, value)
         if (sums === undefined) return false
-        this.#set(slot, sums, true)
+        this.#set(slot, recordOf(slot, sums, value), true)
       }
     }
     return true
@@ -102,7 +112,9 @@ export class SlotIndex {
 
   /** Empties the copy in memory. */
   clear(): void {
-    for (const [slot, sums] of this.#sums.entries()) if (sums.length > 0) this.#set(slot, NONE, true)
+    for (const [slot, blocks] of this.#blocks.entries()) {
+      if (blocks > 0) this.#set(slot, recordOf(slot, NONE), true)
+    }
   }
 
   get secret(): string {
@@ -124,8 +136,7 @@ export class SlotIndex {
 
   /** The blocks of a slot, unclaimed ones included. Undefined until it is converted. */
   blocksIn(slot: number): number | undefined {
-    if (slot >= this.#progress.indexed) return undefined
-    return this.#sumsOf(slot).reduce((total, { blocks }) => total + blocks, 0)
+    return slot < this.#progress.indexed ? this.#blocks[slot] : undefined
   }
 
   /** A slot's summaries with `sum` fingerprints. Undefined until it is converted to this secret. */
@@ -134,8 +145,13 @@ export class SlotIndex {
     return this.#sumsOf(slot).filter(({ replicas }) => replicas !== UNCLAIMED_N)
   }
 
-  #sumsOf(slot: number): readonly SlotSummary[] {
-    return this.#sums[slot] as readonly SlotSummary[]
+  /** @param update a pending update, which may have changed them */
+  #sumsOf(slot: number, update?: SlotUpdate): readonly SlotSummary[] {
+    const encoded = update?.records.get(slot)?.encoded ?? (this.#encoded[slot] as string)
+    if (encoded === '') return NONE
+    const sums = decodeSummaries(slot, Buffer.from(encoded, 'latin1'))
+    if (sums === undefined) throw mismatch(slot)
+    return sums
   }
 
   /** The update for a batch of rows. @throws CairnError STORE_DAMAGED */
@@ -156,9 +172,9 @@ export class SlotIndex {
       if (slot >= indexed) continue
       // The collector knows what it has deleted.
       if (row?.block !== undefined && (was === UNCLAIMED || is === UNCLAIMED)) update.relisted.add(slot)
-      const rest = withBlock(update.sums.get(slot) ?? this.#sumsOf(slot), before, -1, secret)
+      const rest = withBlock(this.#sumsOf(slot, update), before, -1, secret)
       if (rest.some(({ blocks, bytes }) => blocks < 0 || bytes < 0)) throw mismatch(slot)
-      update.sums.set(slot, withBlock(rest, after, 1, secret))
+      update.records.set(slot, recordOf(slot, withBlock(rest, after, 1, secret)))
     }
     return update
   }
@@ -176,13 +192,13 @@ export class SlotIndex {
         if (prefix === UNCLAIMED) update.relisted.add(slot)
         sums = withBlock(sums, block, 1, secret)
       }
-      update.sums.set(slot, sums)
+      update.records.set(slot, recordOf(slot, sums))
     }
     return update
   }
 
   /** Adds an update to a batch. Returns its approximate size in bytes. */
-  write(batch: Batch, { progress, sums, secondary }: SlotUpdate): number {
+  write(batch: Batch, { progress, records, secondary }: SlotUpdate): number {
     if (progress !== this.#progress || !this.#isProgressSaved) {
       batch.put(SUMS_KEY, Buffer.from(JSON.stringify(progress)))
     }
@@ -192,31 +208,42 @@ export class SlotIndex {
       if (value === undefined) batch.del(name)
       else batch.put(name, value)
     }
-    for (const [slot, ofSlot] of sums) {
-      set(slotKey(SUMS, slot), ofSlot.length > 0 ? encodeSummaries(slot, ofSlot) : undefined)
+    for (const [slot, { encoded }] of records) {
+      set(slotKey(SUMS, slot), encoded === '' ? undefined : Buffer.from(encoded, 'latin1'))
     }
     for (const [name, exists] of secondary) set(name, exists ? NO_VALUE : undefined)
     return bytes
   }
 
   /** Records that the batch with this update has been written. */
-  commit({ progress, sums, relisted }: SlotUpdate): void {
+  commit({ progress, records, relisted }: SlotUpdate): void {
     this.#progress = progress
     this.#isProgressSaved = true
-    for (const [slot, ofSlot] of sums) this.#set(slot, ofSlot, relisted.has(slot))
+    for (const [slot, record] of records) this.#set(slot, record, relisted.has(slot))
   }
 
-  #set(slot: number, sums: readonly SlotSummary[], isRelisted: boolean): void {
-    const [before, after] = [this.#sumsOf(slot)[0], sums[0]]
-    this.#sums[slot] = sums
-    if (before?.replicas === UNCLAIMED_N) this.unclaimed.add(slot, -before.blocks, -before.bytes)
-    if (after?.replicas === UNCLAIMED_N) this.unclaimed.add(slot, after.blocks, after.bytes)
+  #set(slot: number, { encoded, blocks, unclaimed }: SlotRecord, isRelisted: boolean): void {
+    this.#encoded[slot] = encoded
+    this.#blocks[slot] = blocks
+    this.unclaimed.set(slot, unclaimed)
     if (isRelisted) this.unclaimed.relist(slot)
   }
 }
 
+function recordOf(
+  slot: number,
+  sums: readonly SlotSummary[],
+  bytes = encodeSummaries(slot, sums)
+): SlotRecord {
+  return {
+    encoded: sums.length === 0 ? '' : bytes.toString('latin1'),
+    blocks: sums.reduce((total, { blocks }) => total + blocks, 0),
+    unclaimed: sums[0]?.replicas === UNCLAIMED_N ? sums[0] : NO_BLOCKS
+  }
+}
+
 function emptyUpdate(progress: Progress): SlotUpdate {
-  return { progress, sums: new Map(), secondary: [], changed: [], relisted: new Set() }
+  return { progress, records: new Map(), secondary: [], changed: [], relisted: new Set() }
 }
 
 /** The kind of secondary key that a row has, if any. `tombstone-listing.ts` reads these rows. */

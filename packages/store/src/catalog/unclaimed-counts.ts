@@ -63,6 +63,11 @@ export class Unclaimed {
     this.#total.bytes += bytes
   }
 
+  set(slot: number, { blocks, bytes }: UnclaimedTotal): void {
+    const before = this.blocksIn(slot)
+    if (blocks > 0 || before > 0) this.add(slot, blocks - before, bytes - this.#read(slot, BYTES))
+  }
+
   #read(slot: number, field: number): number {
     return this.#pages[Math.floor(slot / PAGE_SLOTS)]?.[FIELDS * (slot % PAGE_SLOTS) + field] ?? 0
   }
