@@ -5,11 +5,13 @@
  * through the library in key order, at 256 bytes each, which is faster but says nothing about that price.
  * Linux only.
  *
- * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep]
- * `--now` skips the grace period of garbage collection, and `--keep` the deletion.
+ * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep] [--homes DIR]
+ * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the nodes'
+ * data in a directory. After a run with `--keep`, another with the same directory performs only the deletion.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -21,12 +23,13 @@ import { flagsOf } from './flags.ts'
 import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
 import { cairn, cli, startNode } from './systems/cairn.ts'
 
-const { objects, clients, keep, now, bulk } = flagsOf({
+const { objects, clients, keep, now, bulk, homes } = flagsOf({
   objects: 120_000,
   clients: 32,
   keep: false,
   now: false,
-  bulk: false
+  bulk: false,
+  homes: undefined
 })
 /** Objects per timed phase, at most, and per commit of the bulk load. */
 const PHASE_OBJECTS = bulk ? 8_000 : 50_000
@@ -50,7 +53,10 @@ const REMAINING_BLOCKS = 100
 /** Collection that frees nothing for this long has failed. */
 const STALL_MS = 2 * GRACE_MS
 
-const directory = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
+const directory = homes ?? (await mkdtemp(join(tmpdir(), 'cairn-bench-')))
+await mkdir(directory, { recursive: true })
+/** Exists once the bucket is written, and holds the disk usage of an empty node. */
+const filledPath = join(directory, 'filled')
 const daemons = createDaemons(directory)
 const { cpuSeconds } = daemons
 const report = (what: string, value: number, digits: number, aim = '') =>
@@ -216,12 +222,8 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
 }
 
 let peakDisk = 0
-const sampling = setInterval(async () => {
-  peakAnonymous = Math.max(peakAnonymous, ...daemons.pids().map((pid) => memoryMibOf(pid, 'RssAnon')))
-  if (!bulk) peakDisk = Math.max(peakDisk, await diskBytes())
-}, WINDOW_MS)
-try {
-  const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
+
+async function measureWrites(endpoint: Endpoint): Promise<void> {
   await wait(WINDOW_MS)
   const [idleCores, emptyDisk] = [await coresInWindow(), await diskBytes()]
   // The first phase warms the nodes up. The second is the rate of a nearly empty bucket.
@@ -249,23 +251,36 @@ try {
       '1.6'
     )
   }
-  if (!keep) {
-    const fullDisk = await diskBytes()
-    const startedMs = performance.now()
-    const rates = await deleteAll(endpoint)
-    const deletedMs = performance.now()
-    report('deletes/s', (1_000 * objects) / (deletedMs - startedMs), 0)
-    console.log(`  over time: ${rates.map((rate) => rate.toFixed(0)).join(', ')}`)
-    report('the lowest of these rates, of the first', Math.min(...rates) / (rates[0] as number), 2, 'steady')
-    reportMemory('deleting and listing', '400 at 3,000,000')
-    await untilFreed()
-    report('then until the space is back, s', (performance.now() - deletedMs) / 1_000, 0)
-    reportMemory('collecting', '400 at 3,000,000')
-    report('disk per object before the deletion, bytes', (fullDisk - emptyDisk) / objects, 0)
-    report('and afterwards, with its tombstone', ((await diskBytes()) - emptyDisk) / objects, 0)
-  }
+  await writeFile(filledPath, `${emptyDisk}`)
+}
+
+async function measureDeletion(endpoint: Endpoint): Promise<void> {
+  const emptyDisk = Number(await readFile(filledPath, 'utf8'))
+  const fullDisk = await diskBytes()
+  const startedMs = performance.now()
+  const rates = await deleteAll(endpoint)
+  const deletedMs = performance.now()
+  report('deletes/s', (1_000 * objects) / (deletedMs - startedMs), 0)
+  console.log(`  over time: ${rates.map((rate) => rate.toFixed(0)).join(', ')}`)
+  report('the lowest of these rates, of the first', Math.min(...rates) / (rates[0] as number), 2, 'steady')
+  reportMemory('deleting and listing', '400 at 3,000,000')
+  await untilFreed()
+  report('then until the space is back, s', (performance.now() - deletedMs) / 1_000, 0)
+  reportMemory('collecting', '400 at 3,000,000')
+  report('disk per object before the deletion, bytes', (fullDisk - emptyDisk) / objects, 0)
+  report('and afterwards, with its tombstone', ((await diskBytes()) - emptyDisk) / objects, 0)
+}
+
+const sampling = setInterval(async () => {
+  peakAnonymous = Math.max(peakAnonymous, ...daemons.pids().map((pid) => memoryMibOf(pid, 'RssAnon')))
+  if (!bulk) peakDisk = Math.max(peakDisk, await diskBytes())
+}, WINDOW_MS)
+try {
+  const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
+  if (!existsSync(filledPath)) await measureWrites(endpoint)
+  if (!keep) await measureDeletion(endpoint)
 } finally {
   clearInterval(sampling)
   await daemons.close()
-  await rm(directory, { recursive: true, force: true, maxRetries: 5 })
+  if (homes === undefined) await rm(directory, { recursive: true, force: true, maxRetries: 5 })
 }
