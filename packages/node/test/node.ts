@@ -1,11 +1,12 @@
 // limit: 240 s
 import { once } from 'node:events'
 import { cp, writeFile } from 'node:fs/promises'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { reservePort } from '../../../test/support/ports.ts'
 import type { NodeOptions } from '../src/api/options.ts'
 import { formatInvite, newNetwork, parseInvite } from '../src/home/network.ts'
 import { createNode } from '../src/node.ts'
@@ -16,14 +17,6 @@ import { scoped } from './support/scope.ts'
 
 const node = suite('createNode')
 const CAPACITY = 64 * 1024 * 1024
-
-async function freePort(): Promise<number> {
-  const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as { port: number }
-  await new Promise((resolve) => server.close(resolve))
-  return port
-}
 
 async function failure(options: NodeOptions): Promise<CairnError> {
   const error = await createNode(options).then(
@@ -65,7 +58,7 @@ node(
 node(
   'blocks use the configured bulk port',
   scoped(async (use) => {
-    const bulkPort = await freePort()
+    const bulkPort = await reservePort()
     const net = use(await openNodes(1, { bulkPort }))
     const socket = connect(bulkPort, '127.0.0.1')
     await once(socket, 'connect')
@@ -107,7 +100,7 @@ node(
     const { path } = use(await temporary())
     const member = net.at(0)
     const [address] = member.addresses() as [string]
-    const listen = [`/ip4/127.0.0.1/tcp/${await freePort()}`]
+    const listen = [`/ip4/127.0.0.1/tcp/${await reservePort()}`]
     const at = { home: join(path, 'n'), capacity: CAPACITY, listen, config: FAST }
     const { id } = member.network
     const secret = newNetwork({ open: false }).secret as string
@@ -118,7 +111,7 @@ node(
     const plain = await failure({ ...at, join: address })
     assert.is(plain.code, 'WRONG_SECRET')
     assert.match(plain.hint ?? '', 'client.invite()')
-    const dead = address.replace(/tcp\/\d+/, `tcp/${await freePort()}`)
+    const dead = address.replace(/tcp\/\d+/, `tcp/${await reservePort()}`)
     const nobody = await failure({ ...at, join: member.invite().replace(address, dead) })
     assert.is(nobody.code, 'UNREACHABLE')
     assert.ok(nobody.hint, 'it says what to do')
