@@ -130,13 +130,17 @@ export function commandOf(args: readonly string[], root: Command): string {
   return ['cairn', positional, ...(below?.some((one) => one.name() === next) ? [next] : [])].join(' ')
 }
 
-/** Makes `cairn help gett` behave like `cairn gett`: commander's help does not report unknown commands. */
+/** Rewrites `cairn help ...`: commander's help ignores subcommands, and does not report unknown commands. */
 export function helpArgumentsOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.indexOf('help')
   const positional = args[at + 1]
   if (firstPositional(args, root) !== 'help' || positional === undefined || positional.startsWith('-'))
     return args
-  return root.commands.some((one) => one.name() === positional) ? args : args.toSpliced(at, 1)
+  const rest = args.toSpliced(at, 1)
+  if (!root.commands.some((one) => one.name() === positional)) return rest
+  // After an option or `--`, the flag could pass for a value, and the command would run.
+  const optionAt = rest.findIndex((arg, i) => i > at && arg.startsWith('-'))
+  return rest.toSpliced(optionAt < 0 ? rest.length : optionAt, 0, '--help')
 }
 
 function globalProgram(): Command {

@@ -65,6 +65,8 @@ program('every command has help on stdout, with the global options', async () =>
   assert.is(put.exit, 0)
   for (const option of ['--replicas', '--ack', '--hidden', '--json', '--home'])
     assert.match(put.stdout, option)
+  assert.match((await cairn(['help', 'cluster', 'start'])).stdout, /^Usage: cairn cluster start/)
+  assert.match((await cairn(['help', 'rm', '--', 'x'])).stdout, /^Usage: cairn rm/)
 })
 
 program('the first help lists a dozen commands, and leads to the others', async () => {
