@@ -91,7 +91,11 @@ car('usage shows what is saved, and a stopped store is exported uncompressed', a
     await node.client.refs.set('pinned-too', cid)
     const usage = (await cairn('usage')).stdout
     assert.match(usage, /^logical: 201 kB in all versions; deduplication saves 100 kB$/m, usage)
-    assert.match(usage, /^stored: .* in all copies on 1 node; compression saves [89]\d(\.\d)? kB$/m, usage)
+    assert.match(
+      usage,
+      /^stored: .* on 1 node, garbage included; compression saves [89]\d(\.\d)? kB$/m,
+      usage
+    )
     assert.match((await cairn('network', 'set', 'compression', 'yes')).stderr, 'on or off')
     assert.is((await cairn('network', 'set', 'compression', 'off')).exit, 0)
     assert.match((await cairn('network')).stdout, 'compression is off')

@@ -16,7 +16,9 @@ const EXITS: Record<FsckReport['verdict'], number> = {
   incomplete: EXIT.underReplicated
 }
 
-const PENDING_CAUSES = 'a write or a collection is in progress, or an upload was interrupted in the last day'
+const PENDING_CAUSES =
+  'a write, a collection or the conversion after an upgrade is in progress, or an upload was interrupted in ' +
+  'the last day'
 
 export function addFsck(root: Command, program: Program): void {
   root

@@ -28,10 +28,10 @@ async function gc(session: Session, command: Command): Promise<void> {
 
 function text({ blocks, bytes, collected }: GcResult, now: boolean): string {
   if (blocks === 0) return 'nothing to collect: every block on this node is in use'
-  const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)})`
+  const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
-  if (left === 0) return `${found}: collected`
+  if (left === 0) return `${found}: collected. Any other nodes collect theirs after the grace period.`
   const rest = `${count(left)} must wait until more of their holders are online`
   return `${found}: ${count(collected)} collected; ${rest}`
 }

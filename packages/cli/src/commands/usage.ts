@@ -86,7 +86,7 @@ function savings({ bytes, logicalBytes, stored }: UsageReport): string[] {
   if (logicalBytes === undefined || stored === undefined) return []
   return [
     `logical: ${size(logicalBytes)} in all versions; deduplication saves ${size(logicalBytes - bytes)}`,
-    `stored: ${size(stored.bytes)} in all copies on ${plural(stored.nodes, 'node')}; ` +
+    `stored: ${size(stored.bytes)} in all copies on ${plural(stored.nodes, 'node')}, garbage included; ` +
       `compression saves ${size(stored.savedBytes)}`
   ]
 }
