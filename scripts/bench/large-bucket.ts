@@ -6,8 +6,8 @@
  * Linux only.
  *
  * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep] [--homes DIR]
- * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the nodes'
- * data in a directory. After a run with `--keep`, another with the same directory performs only the deletion.
+ * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the
+ * nodes' data in a directory. After a run with `--keep`, another one there performs only the deletion.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'

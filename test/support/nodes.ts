@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
+import { reservePort } from '../../packages/node/test/support/ports.ts'
 import { ROOT } from '../structure/tree.ts'
 import { eventually, SLOW_POLL_MS } from './eventually.ts'
-import { reservePort } from './ports.ts'
 
 /** A node starts in 1 s on an idle machine. A joining node gives up after 10 s. */
 export const READY_MS = 90_000

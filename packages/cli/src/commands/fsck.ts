@@ -17,8 +17,8 @@ const EXITS: Record<FsckReport['verdict'], number> = {
 }
 
 const PENDING_CAUSES =
-  'a write, a collection or the conversion after an upgrade is in progress, or an upload was interrupted in ' +
-  'the last day'
+  'a write, a collection or the conversion after an upgrade is in progress, or an upload was interrupted ' +
+  'in the last day'
 
 export function addFsck(root: Command, program: Program): void {
   root
