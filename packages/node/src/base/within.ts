@@ -10,3 +10,17 @@ export async function within<T>(ms: number, work: Promise<T>): Promise<T | undef
     clearTimeout(timer)
   }
 }
+
+/**
+ * `within` for requests that are repeated after a timeout. It starts no work while earlier work with the same
+ * key runs, so that repetitions do not pile up.
+ */
+export function withinByKey(ms: number): <T>(key: string, work: () => Promise<T>) => Promise<T | undefined> {
+  const running = new Set<string>()
+  return async (key, work) => {
+    if (running.has(key)) return undefined
+    const result = work().finally(() => running.delete(key))
+    running.add(key)
+    return await within(ms, result)
+  }
+}

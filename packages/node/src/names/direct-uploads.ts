@@ -20,6 +20,7 @@ import {
   varint
 } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
+import { withinByKey } from '../base/within.ts'
 import { holdUpload } from '../blocks/download-holds.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
 import { BATCH_KEYS, removeKeys } from '../home/key-journal.ts'
@@ -39,6 +40,8 @@ const ABANDON = {
   response: bool
 }
 type Abandoned = Decoded<typeof ABANDON.request>
+/** A collector that is busy for longer asks for a repetition, ms. Half the timeout of an RPC. */
+const ANSWER_MS = 30_000
 
 export function createDirectUploads(state: State, home: string): DirectUploads {
   let isClosed = false
@@ -86,7 +89,13 @@ export function createDirectUploads(state: State, home: string): DirectUploads {
     },
     pending: async () => (await journals.list()).map(({ id }) => id),
     start() {
-      if (state.shell().claimer.shared) serveQuery(state.shell(), ABANDON, (one) => endClaims(state, one))
+      if (!state.shell().claimer.shared) return
+      const inTime = withinByKey(ANSWER_MS)
+      serveQuery(
+        state.shell(),
+        ABANDON,
+        async (one, from) => (await inTime(`${from} ${one.id}`, () => endClaims(state, one))) ?? false
+      )
     },
     close() {
       isClosed = true
