@@ -5,7 +5,8 @@
  * through the library in key order, at 256 bytes each, which is faster but says nothing about that price.
  * Linux only.
  *
- * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep] [--homes DIR]
+ * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep]
+ *                                    [--homes DIR]
  * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the
  * nodes' data in a directory. After a run with `--keep`, another one there performs only the deletion.
  */
