@@ -43,20 +43,13 @@ const GROWTH_BYTES = 24 * 1024 * 1024
 /** With a large live heap a full collection is slow, so the growth has a lower bound. */
 const GROWTH_PERCENT_MIN = 25
 const GROWTH_PERCENT_MAX = 100
-/**
- * A live heap of this size belongs to a node with many blocks. Its batches outlive a small young generation,
- * and the full collections that follow take half of its CPU time. V8's largest semi-space saves a third.
- */
-const LARGE_HEAP_BYTES = 72 * 1024 * 1024
-const LARGE_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 
 /**
  * Sets the young generation's semi-space size, and opts in to V8 tuning. Call it before loading other
  * modules. At V8's initial 1 MiB, work on small blocks collects every few milliseconds; at the 16 MiB reached
  * by loading modules, a node needs 30 MB more.
  * It also regrows the space after V8 shrinks it when idle, disables parallel scavenging (helper threads may
- * wait long for a core), bounds the growth of the old generation, and enlarges the space once the live heap
- * is large.
+ * wait long for a core), and bounds the growth of the old generation.
  */
 export function setYoung(semiSpaceBytes: number): void {
   enableV8Tuning()
@@ -77,12 +70,6 @@ export function growthPercent(survivedBytes: number): number {
 /** V8 applies this at the end of the next full collection. */
 function boundOld(): void {
   setFlagsFromString(`--heap-growing-percent=${growthPercent(getHeapStatistics().used_heap_size)}`)
-}
-
-function afterFullCollection(): void {
-  boundOld()
-  if (targetBytes > 0 && getHeapStatistics().used_heap_size >= LARGE_HEAP_BYTES)
-    targetBytes = Math.max(targetBytes, LARGE_SEMI_SPACE_BYTES)
 }
 
 function grow(): void {
@@ -107,7 +94,7 @@ function watchCollections(): void {
   const observer = new PerformanceObserver((list) => {
     for (const { startTime, detail } of list.getEntries() as Collected[]) {
       if (detail?.kind === constants.NODE_PERFORMANCE_GC_MINOR) startsMs.push(startTime)
-      if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) afterFullCollection()
+      if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) boundOld()
     }
     startsMs = startsMs.slice(-BUSY_COLLECTIONS)
     const [first = 0] = startsMs

@@ -83,25 +83,6 @@ young('a young generation that cannot reach its target is left alone, instead of
   assert.ok(collections < 16, `${collections} collections`)
 })
 
-young('the young generation grows once the live heap is large', () => {
-  const program = `
-    import { setImmediate } from 'node:timers/promises'
-    import { getHeapSpaceStatistics } from 'node:v8'
-    import { setYoung } from ${JSON.stringify(new URL('../../src/index.ts', import.meta.url).href)}
-    setYoung(${4 * MIB})
-    const live = []
-    for (let i = 0; i < 1000 && (${size})() < 15; i++) {
-      const objects = Array.from({ length: 50_000 }, (_, n) => ({ n }))
-      if (i < 100) live.push(objects)
-      await setImmediate()
-    }
-    console.log((${size})())
-    process.exit()`.replaceAll('MIB', `${MIB}`)
-  const args = [...process.execArgv, '--input-type=module', '--eval', program]
-  const mebibytes = Number(execFileSync(process.execPath, args, { encoding: 'utf8' }))
-  assert.ok(mebibytes >= 15, `${mebibytes} MiB`)
-})
-
 young('the old generation at most doubles, and grows less as the live heap grows', () => {
   assert.equal(
     [20, 40, 80, 1_000].map((mebibytes) => growthPercent(mebibytes * MIB)),
