@@ -6,7 +6,7 @@ import { setImmediate as nextTick } from 'node:timers/promises'
 import { promisify } from 'node:util'
 // No named imports: on a Node without zstd they would fail before the version check can explain.
 import zlib, { type ZstdOptions } from 'node:zlib'
-import { copyInto } from '@cairn/blocks'
+import { copyInto, recordGarbage } from '@cairn/blocks'
 import { blockBuffers, freeNow, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, isError } from '@cairn/core'
 import type { StoredBytes } from '../contract/store.ts'
@@ -29,6 +29,8 @@ const COLLISIONS_MIN = 1.3
 const THREADS_MAX = 2
 /** Bytes of small blocks that are processed before other events get the event loop: about 2 ms. */
 const BYTES_PER_TICK = 256 * 1024
+/** Native memory of one call for a small block. Node 22 frees it only when V8 collects the call's handle. */
+const CONTEXT_BYTES = { zstdCompress: 96 * 1024, zstdDecompress: 32 * 1024 }
 
 export type Compressed = StoredBytes & { uncompressedSize: number }
 
@@ -135,6 +137,7 @@ async function run(
       tick = undefined
     })
     bytesInTick += size
+    recordGarbage(CONTEXT_BYTES[method])
     return zlib[`${method}Sync`](input, options)
   }
   const queue = queues[method]
