@@ -17,18 +17,26 @@ export class BatchLookups {
   #wereAbsent = false
 
   async get(level: Level, keys: Buffer[]): Promise<(Buffer | undefined)[]> {
-    const probes = this.#wereAbsent && this.blocks >= PROBED_BLOCKS_MIN
-    const values = await (probes ? getPresent(level, keys) : level.getMany(keys))
+    const isLarge = this.blocks >= PROBED_BLOCKS_MIN
+    const values = await (isLarge ? getSorted(level, keys, this.#wereAbsent) : level.getMany(keys))
     this.#wereAbsent = 2 * values.filter((value) => value === undefined).length > keys.length
     return values
   }
 }
 
-async function getPresent(level: Level, keys: readonly Buffer[]): Promise<(Buffer | undefined)[]> {
-  const sorted = keys.toSorted(Buffer.compare) // so that each table is opened once
-  const has = await level.hasMany(sorted)
-  const present = sorted.filter((_, i) => has[i])
+/** Reads in key order, so that each table is opened once. */
+async function getSorted(level: Level, keys: readonly Buffer[], probes: boolean) {
+  const sorted = keys.toSorted(byPrefix)
+  const has = probes ? await level.hasMany(sorted) : undefined
+  const present = has === undefined ? sorted : sorted.filter((_, i) => has[i])
   const values = await level.getMany(present)
   const byKey = new Map(present.map((key, i) => [key, values[i]]))
   return keys.map((key) => byKey.get(key))
+}
+
+/** Digests differ in their first bytes, so this is faster than a call of `Buffer.compare`. */
+function byPrefix(a: Buffer, b: Buffer): number {
+  let i = 0
+  while (i < a.length && a[i] === b[i]) i++
+  return (a[i] ?? -1) - (b[i] ?? -1)
 }
