@@ -158,6 +158,7 @@ export class IndexUpdater {
       touched.add(at.segment)
       const row = segments.get(at.segment) as SegmentRow
       row.size = end.offset
+      row.keys = (row.keys ?? 0) + effects.length
       row.converted &&= !effects.some(({ claims }) => claims.some(({ claim }) => isSigned(claim)))
       row.deletions = (row.deletions ?? 0) + effects.filter(({ deletion }) => deletion !== undefined).length
     }

@@ -23,6 +23,7 @@ import { logicalSize, type Row, type RowClaim, type RowPart } from '../catalog/r
 import { replicasOf } from '../contract/claims.ts'
 import type { BlockHead, BlockStat, HeldBlock, KnownBlock, KnownCopy, KnownHead } from '../contract/store.ts'
 import { isErrno } from '../segments/disk-errors.ts'
+import { copyFrom, type Extent } from '../segments/extent.ts'
 import type { Files, Lead } from '../segments/files.ts'
 import type { Position } from '../segments/record.ts'
 import { EFFECT_PROOF_BYTES_MAX, type LoseOp, type MovedProof, type Op } from './operations.ts'
@@ -49,6 +50,8 @@ export type Prove = (key: BlockKey, claim: Omit<HeldClaim, 'proof'>) => Promise<
 interface ReadOptions {
   memory?: ReaderContext['memory']
   lead?: Lead | undefined
+  /** The stored bytes, if the caller has read them already. Only the first attempt uses them. */
+  loaded?: Uint8Array | undefined
 }
 
 export class Reader {
@@ -90,7 +93,7 @@ export class Reader {
     key: BlockKey,
     found: Row | undefined,
     decode: Decode<T>,
-    { memory = this.#context.memory, lead }: ReadOptions = {}
+    { memory = this.#context.memory, lead, loaded }: ReadOptions = {}
   ): Promise<T | undefined> {
     let row = found
     for (let attempt = 1; ; attempt++) {
@@ -99,7 +102,10 @@ export class Reader {
       if (row?.block === undefined || losing !== undefined) return undefined
       const { block } = row
       this.#context.files.counters.blocksRead++
-      const bytes = await this.#bytesAt(block, block.size, memory, attempt === 1 ? lead : undefined)
+      const bytes =
+        attempt === 1
+          ? (loaded ?? (await this.#bytesAt(block, block.size, memory, lead)))
+          : await this.#bytesAt(block, block.size, memory)
       const { uncompressedSize } = block
       const result = bytes && (await decode(key, { bytes, ...(uncompressedSize && { uncompressedSize }) }))
       if (result !== undefined) return result
@@ -382,15 +388,23 @@ export class Reader {
   /**
    * The operation that relocates the selected parts of a row, without the signatures that they do not need.
    * A copy that fails on retry is dropped as lost.
+   * @param extents bytes that the caller has read already
    */
-  async moveOp(key: BlockKey, row: Row, isAffected: (part: RowPart) => boolean): Promise<Op | undefined> {
+  async moveOp(
+    key: BlockKey,
+    row: Row,
+    isAffected: (part: RowPart) => boolean,
+    extents: readonly Extent[] = []
+  ): Promise<Op | undefined> {
     const { block } = row
     const owner = this.#context.unsignedOwner?.()
     const proofs: MovedProof[] = []
     for (const claim of row.claims.filter(isAffected)) {
       const { claimant, segment, offset } = claim
       const { prove } = this.#context
-      const proof = (await this.#proof(claim)) ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
+      const loaded = copyFrom(extents, claim, claim.length)
+      const first = loaded && crc32(loaded) === claim.crc ? loaded : await this.#proof(claim)
+      const proof = first ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
       const unsigned = proof && owner && withoutSignature(proof, owner)
       if (proof !== undefined) proofs.push({ claimant, segment, offset, proof: unsigned || proof })
       // The block was already collected, so its tombstones can be dropped.
@@ -402,7 +416,8 @@ export class Reader {
     }
     if (block === undefined || !isAffected(block))
       return proofs.length === 0 ? undefined : { type: 'move', key, proofs }
-    const stored = await this.#read(key, row, asVerifiedStored, { memory: Buffer.allocUnsafeSlow })
+    const loaded = copyFrom(extents, block, block.size)
+    const stored = await this.#read(key, row, asVerifiedStored, { memory: Buffer.allocUnsafeSlow, loaded })
     return (
       stored && {
         type: 'move',

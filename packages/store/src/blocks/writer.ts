@@ -9,7 +9,7 @@ import { newSegment, type SegmentRow } from '../catalog/catalog.ts'
 import type { Row } from '../catalog/row.ts'
 import { diskFullError, fullError, storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES, segmentPage } from '../segments/format.ts'
-import type { Purpose } from '../segments/free-space.ts'
+import { type Purpose, SEGMENT_KEYS_MAX } from '../segments/free-space.ts'
 import type { Position } from '../segments/record.ts'
 import { findCorrupt, throwMismatch } from '../segments/verify.ts'
 import { CommitGroup, effectBytes, payloadBytes } from './commit-group.ts'
@@ -291,9 +291,7 @@ export class Writer {
     const [group, jobs] = [this.#group, this.#groupJobs]
     const { files, freeSpace, nonce } = this.#context
     await this.#context.requireFormat(group.format)
-    const { offset } = this.#position
-    const isFull = offset > ALIGN_BYTES && offset + group.bytes > freeSpace.segmentBytesMax
-    if (isFull || !(await this.#segmentExists())) await this.#roll()
+    if (this.#isSegmentFull(group) || !(await this.#segmentExists())) await this.#roll()
     if (freeSpace.diskFull && !(await files.watchdog.watch(freeSpace.fitsWithoutBallast(group.bytes))))
       throw diskFullError()
     if (this.#unsyncedBytes() > UNSYNCED_BYTES_MAX) await this.#syncWritten()
@@ -317,6 +315,13 @@ export class Writer {
     for (const { key, after } of group.effects) this.#overlay.set(key, { row: after, number })
     this.#written.push(written)
     this.#last = written
+  }
+
+  #isSegmentFull(next: CommitGroup): boolean {
+    const { segments, freeSpace } = this.#context
+    const { segment, offset } = this.#position
+    if ((segments.get(segment)?.keys ?? 0) >= SEGMENT_KEYS_MAX) return true
+    return offset > ALIGN_BYTES && offset + next.bytes > freeSpace.segmentBytesMax
   }
 
   /** Checks that the segment file still exists: a write to an unlinked file succeeds but is not durable. */

@@ -57,6 +57,8 @@ export interface SegmentRow {
   dead?: number
   /** Number of deletion markers in the segment. */
   deletions?: number
+  /** Number of keys in its records, live or not. Releases up to 0.2.0 omit it. */
+  keys?: number
   sealed: boolean
   /** Time of the last complete scrub, ms since 1970; 0 if never. */
   scrubbedAtMs: number

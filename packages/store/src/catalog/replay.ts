@@ -77,6 +77,7 @@ export class Replay {
     }
     this.#add(at.segment, record.deletions.length * DELETION_WEIGHT_BYTES)
     const row = this.#segments.get(at.segment)
+    if (row !== undefined) row.keys = (row.keys ?? 0) + record.keys.length
     if (row?.converted) row.converted = !claims.some(isSigned)
     if (row !== undefined) row.deletions = (row.deletions ?? 0) + record.deletions.length
     this.reached({ segment: at.segment, offset: at.offset + record.length })

@@ -8,10 +8,11 @@ import type { Op } from '../blocks/operations.ts'
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { isSigned, partsOf, type Row, type RowPart } from '../catalog/row.ts'
 import { DELETION_WEIGHT_BYTES } from '../catalog/space-accounting.ts'
-import { ALIGN_BYTES } from '../segments/format.ts'
-import type { FreeSpace } from '../segments/free-space.ts'
+import type { Extent } from '../segments/extent.ts'
+import { ALIGN_BYTES, LARGE_BLOCK_BYTES } from '../segments/format.ts'
+import { type FreeSpace, SEGMENT_KEYS_MAX } from '../segments/free-space.ts'
 import type { GroupRecord, Position } from '../segments/record.ts'
-import { scanSegment } from '../segments/scan.ts'
+import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
 import type { RateLimiter } from './rate-limiter.ts'
 import type { ScrubContext } from './scrub.ts'
 
@@ -21,7 +22,7 @@ const IN_USE_MAX = 0.5
 const IN_USE_MAX_SCARCE = 0.9
 /** Space is scarce when less than this fraction of the capacity is free. */
 const SCARCE = 1 / 16
-/** Number of short sealed segments (under a quarter of the usual size) tolerated before they are merged. */
+/** Number of short sealed segments (under a quarter of both limits) tolerated before they are merged. */
 const SHORT_MAX = 8
 /**
  * Fraction of the capacity that deletion markers may use. A marker is needed while any older segment exists,
@@ -105,14 +106,14 @@ function choose({ segments, writer, freeSpace }: CompactContext, scarce: boolean
   let oldest: number | undefined
   let deletionBytes = 0
   const short: number[] = []
-  for (const [segment, { size, live, deletions = 0, sealed, doomed }] of segments) {
+  for (const [segment, { size, live, deletions = 0, keys = 0, sealed, doomed }] of segments) {
     if (doomed) return segment // an earlier removal failed, perhaps after the unlink
     deletionBytes += deletions * DELETION_WEIGHT_BYTES
     if (!sealed || segment === writer.segment) continue
     oldest = Math.min(segment, oldest ?? segment)
     const inUse = live / size
     if (inUse <= limit && (best === undefined || inUse < best.inUse)) best = { segment, inUse }
-    if (size < freeSpace.segmentBytesMax / 4) short.push(segment)
+    if (size < freeSpace.segmentBytesMax / 4 && keys < SEGMENT_KEYS_MAX / 4) short.push(segment)
   }
   if (best !== undefined) return best.segment
   if (short.length > SHORT_MAX) return short[0]
@@ -160,18 +161,41 @@ export async function evacuate(
   }
   let covered = ALIGN_BYTES
   let gaps = false
-  for await (const { record } of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
+  for await (const group of scanSegment({ files, nonce, segment: victim, from: ALIGN_BYTES, size })) {
+    const { record } = group
     if (limiter.stopped) return false
     gaps ||= record.offset !== covered
     covered = record.offset + record.length
     if (!claimsOnly) for (const op of markersOf(record, segments)) batch.ops.push(op)
-    for (const [i, row] of (await catalog.rows(record.keys)).entries()) {
-      if (isIn(moves, row)) await addMove(context, batch, { key: record.keys[i] as BlockKey, row, moves })
+    const rows = await catalog.rows(record.keys)
+    const extents = await readExtents(context, group, claimsOnly ? [] : rows)
+    for (const [i, row] of rows.entries()) {
+      const key = record.keys[i] as BlockKey
+      if (isIn(moves, row)) await addMove(context, batch, { key, row, moves, extents })
       if ((batch.bytes >= bytesMax || batch.ops.length >= MOVE_OPS_MAX) && !(await write())) return false
     }
   }
   if (!(await write())) return false
   return (!gaps && covered === size) || (await evacuateByIndex(context, moves))
+}
+
+/** The proofs of a group and its small live blocks, which take one read together. */
+async function readExtents(
+  { files }: CompactContext,
+  { record, section }: ScannedGroup,
+  rows: readonly (Row | undefined)[]
+): Promise<Extent[]> {
+  const { segment, offset: start } = record
+  const proofs = { segment, offset: start, bytes: section }
+  const small = record.blocks.filter(({ key, offset, size }) => {
+    const block = rows[key]?.block
+    return size < LARGE_BLOCK_BYTES && block?.segment === segment && block.offset === start + offset
+  })
+  const [first, last] = [small[0], small.at(-1)]
+  if (first === undefined || last === undefined) return [proofs]
+  const offset = start + first.offset
+  const bytes = await files.read(segment, offset, last.offset + last.size - first.offset)
+  return [proofs, { segment, offset, bytes }]
 }
 
 /** Selects the parts of a row that must leave the segment. */
@@ -185,11 +209,11 @@ function isIn(moves: Moves, row: Row | undefined): row is Row {
 async function addMove(
   { reader }: CompactContext,
   batch: Batch,
-  { key, row, moves }: { key: BlockKey; row: Row; moves: Moves }
+  { key, row, moves, extents }: { key: BlockKey; row: Row; moves: Moves; extents: readonly Extent[] }
 ): Promise<void> {
   if (batch.keys.has(key)) return
   batch.keys.add(key)
-  const op = await reader.moveOp(key, row, moves)
+  const op = await reader.moveOp(key, row, moves, extents)
   if (op === undefined) return
   batch.ops.push(op)
   batch.bytes += bytesOf(op)

@@ -14,6 +14,8 @@ const MiB = 1024 * 1024
 export const CAPACITY_MIN = 32 * MiB
 const SEGMENT_BYTES_MAX = 256 * MiB
 const SEGMENT_BYTES_MIN = 4 * MiB
+/** A segment is also full with this many keys, so that compacting it takes seconds even if they are tiny. */
+export const SEGMENT_KEYS_MAX = 65_536
 /** LevelDB's default. */
 const WRITE_BUFFER_BYTES_MAX = 4 * MiB
 const BALLAST_BYTES_MAX = 8 * MiB
