@@ -292,6 +292,10 @@ export interface GcResult {
   blocks: number
   bytes: number
   collected: number
+  /** Some work continues in the background, so another run may free more. */
+  inProgress?: boolean
+  /** Bytes of collected blocks that are still on disk, because the run reached a limit on rewriting. */
+  uncompactedBytes?: number
 }
 
 /** Storage used by a name or pin. Each block counts once, regardless of its replicas. */

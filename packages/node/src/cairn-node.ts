@@ -24,6 +24,7 @@ import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
+import type { Folds } from './buckets/folds.ts'
 import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
 import { createFsck } from './fsck/fsck.ts'
@@ -65,7 +66,7 @@ export interface Lifecycle {
   readonly notes: readonly string[]
   readonly closed: CairnNode['closed']
   /** The disks and their scrub. */
-  readonly disk: Pick<CairnNode, 'scrub' | 'disks'> & { scrubStatus(): ScrubStatus; purge(): Promise<void> }
+  readonly disk: Pick<CairnNode, 'scrub' | 'disks'> & { scrubStatus(): ScrubStatus; purge(): Promise<number> }
   stop(): Promise<void>
   /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
@@ -85,7 +86,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   serveFsck(shell)
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
-  const buckets = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
+  const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
   let client: Client | undefined
   const face: CairnNode = {
@@ -139,7 +140,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       return lent ? bytes : new Uint8Array(bytes)
     },
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
-    ...healthApi(shell, pins, disk),
+    ...healthApi(shell, pins, disk, foldAll),
     peers: () => peersOf(shell),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
@@ -278,7 +279,7 @@ type Health = ApiPart<
   'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'fsck' | 'disks' | 'forget'
 >
 
-function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
+function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk'], foldAll: Folds['foldAll']): Health {
   const { core, store } = shell
   const losses = lossCheckOf(shell, pins)
   const safety = createSafetyReporter(shell, losses)
@@ -319,7 +320,7 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk']): Health {
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
     gc: (options) =>
-      collectGarbage({ ...shell, purge: disk.purge, release: clusterOf(shell).release }, options),
+      collectGarbage({ ...shell, purge: disk.purge, foldAll, release: clusterOf(shell).release }, options),
     fsck: createFsck(shell)
   }
 }

@@ -407,9 +407,9 @@ export class DiskStore implements Volume {
     return this.#call(() => this.#background.scrubNow(options))
   }
 
-  /** Compacts the segments that contain deleted blocks, the active one too. See `segmentsToPurge`. */
-  async purge(): Promise<void> {
-    await this.#call(() => this.#background.purge())
+  /** Compacts the segments that contain deleted blocks, the active one too. See `Background.purge`. */
+  async purge(): Promise<number> {
+    return await this.#call(() => this.#background.purge())
   }
 
   /** Compacts every segment that is worth it, without a rate limit. */

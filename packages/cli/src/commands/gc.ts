@@ -23,10 +23,20 @@ async function gc(session: Session, command: Command): Promise<void> {
   const { now } = command.opts<{ now?: boolean; dryRun?: boolean }>()
   const client = await session.client()
   const result = await client.gc({ signal, now: now === true })
-  out.result(result, () => text(result, now === true))
+  out.result(result, () => [text(result, now === true), ...remainder(result)].join('\n'))
 }
 
-function text({ blocks, bytes, collected }: GcResult, now: boolean): string {
+function remainder({ inProgress, uncompactedBytes }: GcResult): string[] {
+  if (inProgress) return ['Not finished: the work continues in the background. Run cairn gc --now again.']
+  if (uncompactedBytes === undefined) return []
+  return [
+    `${size(uncompactedBytes)} of deleted data is still on disk, in files that also hold live data. ` +
+      'Run cairn gc --now again to rewrite more of them, if the disk has space for that.'
+  ]
+}
+
+function text({ blocks, bytes, collected, inProgress }: GcResult, now: boolean): string {
+  if (blocks === 0 && inProgress) return 'nothing to collect yet'
   if (blocks === 0) return 'nothing to collect: every block on this node is in use'
   const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`

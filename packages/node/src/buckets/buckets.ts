@@ -33,7 +33,7 @@ import { createCommitter } from './committer.ts'
 import { withLossChecks } from './damaged-base.ts'
 import { withDirectUploads } from './file-claims.ts'
 import { createFlattener } from './flatten.ts'
-import { mayWriteDeltas, startFolds } from './folds.ts'
+import { type Folds, mayWriteDeltas, startFolds } from './folds.ts'
 import { createKnownBuckets } from './known-buckets.ts'
 import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
@@ -55,7 +55,10 @@ const READ_SPACING_MS = 1
 /** Roots whose settings are cached. */
 const SETTINGS_ROOTS_MAX = 256
 
-export function createBuckets(shell: Shell, uploads: Pick<ClientUploads, 'find'>): NodeBuckets {
+export function createBuckets(
+  shell: Shell,
+  uploads: Pick<ClientUploads, 'find'>
+): { buckets: NodeBuckets } & Pick<Folds, 'foldAll'> {
   const { refs, claimer } = shell
   const trees = createBucketTrees(shell, () => mayWriteDeltas(shell))
   const bucketRefs = createBucketRefs(shell)
@@ -85,8 +88,10 @@ export function createBuckets(shell: Shell, uploads: Pick<ClientUploads, 'find'>
   const read = async (ref: BucketRef, signal?: AbortSignal) =>
     withLossChecks(shell, ref, await trees.open(ref, signal))
 
+  const { folded, foldAll } = startFolds(shell, bucketRefs, committer)
+
   const buckets: Omit<NodeBuckets, 'trash'> = {
-    ...startFolds(shell, bucketRefs, committer),
+    folded,
     async list(options) {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
@@ -179,7 +184,8 @@ export function createBuckets(shell: Shell, uploads: Pick<ClientUploads, 'find'>
   startLifecycleSweeps(lifecycle, (work) => shell.during(work))
   const entries = createTrashRefs(shell, bucketRefs)
   startTrashSweeps({ ...lifecycle, entries }, (work) => shell.during(work))
-  return Object.assign(buckets, { trash: createTrash({ buckets, bucketRefs, trees, entries, clocks }) })
+  const trash = createTrash({ buckets, bucketRefs, trees, entries, clocks })
+  return { buckets: Object.assign(buckets, { trash }), foldAll }
 }
 
 interface NewBucket {

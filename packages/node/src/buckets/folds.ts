@@ -1,10 +1,11 @@
 /**
- * Complete folds of a bucket's deltas: when it has become idle, and for a reader that knows only trees. Each
- * step is an ordinary write through the leader, so it takes its turn among the other writes, and any number
- * of nodes may ask for steps at once.
+ * Complete folds of a bucket's deltas: when it has become idle, for `gc --now`, and for a reader that knows
+ * only trees. Each step is an ordinary write through the leader, so it takes its turn among the other writes,
+ * and any number of nodes may ask for steps at once.
  */
 import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
 import {
+  bool,
   CairnError,
   DEDUP_KEY,
   fromRefName,
@@ -16,12 +17,14 @@ import {
 import { CID } from 'multiformats/cid'
 import type { NodeBuckets } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
+import { within } from '../base/within.ts'
+import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import type { Committer } from './committer.ts'
 import { hasStopped } from './flatten.ts'
 
-type FoldsDeps = Pick<Shell, 'id' | 'claimer' | 'core' | 'reads' | 'usable' | 'log'>
+type FoldsDeps = QueryDeps & Pick<Shell, 'reads'>
 
 /** How long a reader waits for a fold, ms. A million objects take about half as long. */
 const WAIT_MS_MAX = 60_000
@@ -29,16 +32,36 @@ const WAIT_MS_MAX = 60_000
 const PROBE_MS = 2_000
 /** Delay after a failed fold of an idle bucket, ms. */
 const RETRY_MS = 30_000
+/** Has a node fold the buckets that it leads. The response says whether it has finished. */
+const FOLD = { subject: 'fold-now', request: NO_CONTENT, response: bool, workMs: 2_000 }
+
+export interface Folds extends Pick<NodeBuckets, 'folded'> {
+  /**
+   * Has the leaders fold the logs and deltas of all buckets. Until then, their trees retain the objects that
+   * were deleted or replaced. Resolves to false if a fold continues in the background.
+   */
+  foldAll(): Promise<boolean>
+}
 
 /** Starts folding the idle buckets that this node leads, until the node stops. */
 export function startFolds(
   shell: FoldsDeps,
   { latest }: Pick<BucketRefs, 'latest'>,
   { change }: Pick<Committer, 'change'>
-): Pick<NodeBuckets, 'folded'> {
+): Folds {
   const isDelta = async (cid: CID, signal?: AbortSignal) =>
     isDeltaBlock({ cid, bytes: await shell.reads.get(cid, signal) })
   const step = (name: string) => change(name, [{ key: FOLD_KEY }])
+  const warn = (name: string, error: unknown): void =>
+    shell.log('warn', `could not fold bucket ${fromRefName(name)} yet: ${asCairnError(error).message}`)
+  /** The ref once its root is a tree. Undefined if that takes too long. */
+  const foldNow = async (name: string) => {
+    for (const untilMs = performance.now() + WAIT_MS_MAX; performance.now() < untilMs; await step(name)) {
+      const ref = await latest(name)
+      if (!(await isDelta(ref.root))) return ref
+    }
+    return undefined
+  }
 
   /** Gives way once somebody else writes: those commits go on with the fold. */
   const foldIdle = async ({ name, root }: RefRecord): Promise<void> => {
@@ -55,7 +78,7 @@ export function startFolds(
   const scan = async (): Promise<void> => {
     const before = seen
     seen = new Map()
-    for (const record of ledBuckets(shell)) {
+    for (const record of ledBuckets(shell).filter(({ metadata }) => !logMarkOf(metadata))) {
       const { id, hash, name } = record
       const known = before.get(id)
       const state = known?.hash === hash ? known : { hash, dueMs: performance.now() + IDLE_MS / 2 }
@@ -67,7 +90,7 @@ export function startFolds(
       } catch (error) {
         if (hasStopped(shell)) return
         state.dueMs = performance.now() + RETRY_MS
-        shell.log('warn', `could not fold bucket ${fromRefName(name)} yet: ${asCairnError(error).message}`)
+        warn(name, error)
       }
     }
   }
@@ -77,16 +100,42 @@ export function startFolds(
     }, IDLE_MS).unref()
   if (shell.claimer.shared) scanLater()
 
+  const foldLed = async (): Promise<boolean> => {
+    let isComplete = true
+    for (const { name, root, metadata } of ledBuckets(shell)) {
+      try {
+        if (logMarkOf(metadata)) await step(name)
+        else if (!(await isDelta(CID.decode(root as Uint8Array), AbortSignal.timeout(PROBE_MS)))) continue
+        if ((await foldNow(name)) === undefined) isComplete = false
+      } catch (error) {
+        if (hasStopped(shell)) return false
+        warn(name, error)
+      }
+    }
+    return isComplete
+  }
+  let folding: Promise<boolean> | undefined
+  const serveFold = async (): Promise<boolean> => {
+    folding ??= foldLed().finally(() => {
+      folding = undefined
+    })
+    return (await within(FOLD.workMs, folding)) ?? false
+  }
+  if (shell.claimer.shared) serveQuery(shell, FOLD, serveFold)
+
   return {
+    async foldAll() {
+      if (!shell.claimer.shared) return true
+      const [own, { answers }] = await Promise.all([serveFold(), queryNodes(shell, FOLD, {})])
+      return own && [...answers.values()].every(Boolean)
+    },
     async folded(found) {
       const { owner, name, root, metadata } = found
       if (root === undefined || owner !== shell.claimer.id || metadata[DEDUP_KEY] === undefined) return found
       // A root that this node cannot read is passed on: a reader of trees refuses a delta by itself.
       if (!(await isDelta(root, AbortSignal.timeout(PROBE_MS)).catch(() => false))) return found
-      for (const untilMs = performance.now() + WAIT_MS_MAX; performance.now() < untilMs; await step(name)) {
-        const ref = await latest(name)
-        if (!(await isDelta(ref.root))) return ref
-      }
+      const ref = await foldNow(name)
+      if (ref !== undefined) return ref
       throw new CairnError('BUSY', `${fromRefName(name)} is still being converted for an older client`, {
         hint: 'retry in a moment, or upgrade the client'
       })
@@ -107,7 +156,7 @@ function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
   for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
     if (record?.root === undefined || record.owner !== claimer.id) continue
-    if (!record.metadata.some(({ key }) => key === DEDUP_KEY) || logMarkOf(record.metadata)) continue
+    if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
     if (onlineSlotLearners(refs.table, holders, record.id)[0] === id) led.push(record)
   }
   return led

@@ -20,7 +20,7 @@ export interface Cluster {
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
   proofOf(key: BlockKey, claimant: string): Promise<Uint8Array | undefined>
   /** Has all nodes finish their releases. Returns the claimants that are still in use. */
-  release(waitMs: number): Promise<Set<string>>
+  release(waitMs: number): Promise<{ inUse: Set<string>; isComplete: boolean }>
 }
 
 export function clusterOf(shell: Shell): Cluster {
@@ -101,7 +101,8 @@ export function clusterOf(shell: Shell): Cluster {
       await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: false }), waitMs / 2)
       const answers = await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: true }), waitMs / 2)
       for (const [peer, { pending }] of answers) if (!pending) addGap(peer, 'did not finish its collection')
-      return new Set([...answers.values()].flatMap(({ pending = [] }) => pending))
+      const lists = [...answers.values()].map(({ pending }) => pending)
+      return { inUse: new Set(lists.flatMap((list) => list ?? [])), isComplete: !lists.includes(undefined) }
     }
   }
 }

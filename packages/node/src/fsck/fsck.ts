@@ -144,7 +144,7 @@ async function settle(check: Check, suspects: readonly JoinedBlock<CheckedName>[
 
 /** Call after the scan. The second listing finds the pins that have adopted an upload since the first. */
 async function pendingClaimants({ shell, cluster, names }: Check): Promise<Set<string>> {
-  const pending = await cluster.release(RELEASE_MS)
+  const { inUse: pending } = await cluster.release(RELEASE_MS)
   const records = await cluster.listNames()
   const checked = new Set(names.map(({ record }) => record.hash))
   for (const record of records.filter(({ hash }) => !checked.has(hash)))

@@ -4,13 +4,15 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import { within } from '../base/within.ts'
+import type { Folds } from '../buckets/folds.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs'> & {
   /** Has the nodes write the tombstones that they have deferred. */
-  release(waitMs: number): Promise<unknown>
-  /** Compacts the segments that contain deleted blocks. */
-  purge(): Promise<void>
+  release(waitMs: number): Promise<{ isComplete: boolean }>
+  /** Compacts the segments that contain deleted blocks. Resolves with the bytes of those that remain. */
+  purge(): Promise<number>
+  foldAll: Folds['foldAll']
 }
 
 /** Polling interval, ms. */
@@ -22,8 +24,10 @@ const STALL_MS = 15_000
  * ms.
  */
 const HURRY_MS = 2_000
-/** Time for the deferred tombstones, and for compaction, ms. Both continue in the background afterwards. */
-const RELEASE_MS = 10_000
+/** Time for one request for the deferred tombstones, ms. It bounds the wait for a node that hangs. */
+const RELEASE_REQUEST_MS = 10_000
+/** Time for folds and tombstones, and for compaction, ms. Both continue in the background afterwards. */
+const RELEASE_MS = 60_000
 const PURGE_MS = 60_000
 
 /** Counts unclaimed blocks. With `now` it has them collected, as far as a majority of the holders agrees. */
@@ -33,10 +37,7 @@ export async function collectGarbage(
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
-  if (now) {
-    await shell.refs.claimForks() // no grace period protects them
-    await shell.release(RELEASE_MS)
-  }
+  const isReleased = now && (await releaseDeleted(shell, signal))
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
   const total = { ...found, collected: 0 }
@@ -65,6 +66,24 @@ export async function collectGarbage(
     }
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
-  await within(PURGE_MS, shell.purge())
-  return total
+  const uncompactedBytes = await within(PURGE_MS, shell.purge())
+  if (!isReleased || uncompactedBytes === undefined) return { ...total, inProgress: true }
+  return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
+}
+
+/** Has all nodes write the tombstones of deleted data. Resolves to false if that takes too long. */
+async function releaseDeleted(shell: GcStatusDeps, signal: AbortSignal | undefined): Promise<boolean> {
+  const untilMs = performance.now() + RELEASE_MS
+  const complete = async (attempt: () => Promise<boolean>): Promise<boolean> => {
+    while (!(await attempt())) {
+      if (performance.now() >= untilMs) return false
+      await wait(POLL_MS)
+      signal?.throwIfAborted()
+      shell.usable()
+    }
+    return true
+  }
+  await shell.refs.claimForks() // no grace period protects them
+  const isFolded = await complete(shell.foldAll)
+  return (await complete(async () => (await shell.release(RELEASE_REQUEST_MS)).isComplete)) && isFolded
 }

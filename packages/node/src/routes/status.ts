@@ -89,7 +89,15 @@ const dagStatus = shapeOf<DagStatus>()(
   }),
   'DagStatus'
 )
-const garbage = shapeOf<GcResult>()(z.object({ blocks: number, bytes: number, collected: number }))
+const garbage = shapeOf<GcResult>()(
+  z.object({
+    blocks: number,
+    bytes: number,
+    collected: number,
+    inProgress: z.boolean().optional(),
+    uncompactedBytes: number.optional()
+  })
+)
 const report = shapeOf<UsageReport>()(
   z.object({
     names: z.array(

@@ -1,14 +1,14 @@
 // limit: 240 s
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
-import { applyChanges, cidOf, emptyBucket, isDeltaBlock } from '@cairn/blocks'
+import { applyChanges, cidOf, emptyBucket, isDeltaBlock, keyOf } from '@cairn/blocks'
 import { CairnError, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import type { RefRecordView } from '../../src/api/refs.ts'
-import { copiesIn, eventually, openNodes } from '../support/nodes.ts'
+import { copiesIn, eventually, openNodes, shellOf } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
 const folds = suite('deltas and folds on real nodes')
@@ -144,6 +144,26 @@ folds(
     for (const key of bucket.model.keys()) if (key.startsWith('large/')) await bucket.change(node, [{ key }])
     await eventually(async () => !(await isRefused()), 'the space is free again')
     await bucket.checkListing(node)
+  })
+)
+
+folds(
+  'one gc --now frees an object whose deletion is still in the log or in a delta',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    const bucket = await openBucket(net.at(0))
+    for (const [i, node] of net.nodes.entries()) {
+      const doomed = put(`doomed/${i}`)
+      const key = keyOf(cidOf(doomed.bytes as Uint8Array))
+      const isStored = async () => (await shellOf(node).store.stat(key)) !== undefined
+      await bucket.change(node, [doomed])
+      await eventually(isStored, 'the object is stored')
+      await bucket.untilDelta(node)
+      await bucket.change(node, [{ key: doomed.key }])
+      const { inProgress } = await node.gc({ now: true })
+      assert.equal([inProgress, await isStored()], [undefined, false])
+    }
+    await bucket.checkListing(net.at(0))
   })
 )
 

@@ -303,12 +303,19 @@ export class Disks {
     return total()
   }
 
-  /** Removes deleted blocks from the files of all disks. A disk that refuses is reported by its state. */
-  async purge(): Promise<void> {
+  /**
+   * Removes deleted blocks from the files of all disks, and resolves with the bytes of those that remain.
+   * A disk that refuses is reported by its state.
+   */
+  async purge(): Promise<number> {
     const { set } = this.#context
     const purges = set.online().map((disk) => set.call(disk, (store) => store.purge()))
-    for (const purge of await Promise.allSettled(purges))
-      if (purge.status === 'rejected' && !(purge.reason instanceof DiskRefusal)) throw purge.reason
+    let remaining = 0
+    for (const purge of await Promise.allSettled(purges)) {
+      if (purge.status === 'fulfilled') remaining += purge.value
+      else if (!(purge.reason instanceof DiskRefusal)) throw purge.reason
+    }
+    return remaining
   }
 
   async #close(): Promise<void> {

@@ -33,7 +33,7 @@ export interface Volume extends Store {
    */
   readonly upgrading: Promise<void> | undefined
   releaseBallast(): Promise<void>
-  purge(): Promise<void>
+  purge(): Promise<number>
   scrubStatus(): ScrubStatus
   scrubNow(options?: ScrubOptions): Promise<ScrubReport>
   /** The next run of slots, from `fromSlot`. */

@@ -174,9 +174,13 @@ export class Background {
     })
   }
 
-  /** Compacts the segments that contain deleted blocks, as far as the disk has space for their live data. */
-  purge(): Promise<void> {
-    return this.#unthrottled(async (context) => {
+  /**
+   * Compacts the segments that contain deleted blocks, as far as the disk has space for their live data.
+   * Resolves with the bytes of deleted blocks that remain in those segments.
+   */
+  async purge(): Promise<number> {
+    const last = this.#context.writer.segment
+    await this.#unthrottled(async (context) => {
       const { writer, segments, limiter } = context
       try {
         for (const segment of segmentsToPurge(segments)) {
@@ -187,6 +191,7 @@ export class Background {
         if (!CairnError.is(cause, 'FULL')) throw cause
       }
     })
+    return [...this.#context.segments].reduce((sum, [id, { dead = 0 }]) => (id <= last ? sum + dead : sum), 0)
   }
 
   async #unthrottled(work: (context: CompactContext) => Promise<void>): Promise<void> {
@@ -251,7 +256,7 @@ export class Background {
     if (segment === undefined || writer.fenced) return SCRUB_IDLE_MS
     const progress = await catalog.scrubbed()
     const from = progress?.segment === segment ? progress.offset : ALIGN_BYTES
-    const run = { report: this.#report, limiter: this.#scrubLimiter, nowMs }
+    const run = { report: this.#report, limiter: this.#scrubLimiter, nowMs, reportsOnlyDamage: true }
     await scrubSegment(this.#context, { segment, offset: from }, run)
     this.#lost += this.#report.lost.splice(0).length
     await catalog.setScrubbed({ segment: 0, offset: 0 })

@@ -19,10 +19,10 @@ import type { RateLimiter } from './rate-limiter.ts'
 /** Checkpoint interval. After a restart, at most this many bytes are read twice. */
 const PROGRESS_BYTES = 32 * 1024 * 1024
 /**
- * The least that a block counts against the rate, because reading its row takes up to 100 µs. Tiny blocks
- * would otherwise cost a busy node a third of a core. The lowest rate still covers 40 million a day.
+ * The least that a block counts against the rate, because each hash has a fixed cost. Tiny blocks
+ * would otherwise take much of a busy node's CPU. The lowest rate still covers 40 million a day.
  */
-const ROW_COST_BYTES = 512
+const BLOCK_COST_BYTES = 512
 
 /** A half-open byte range of a segment. */
 type Span = readonly [from: number, to: number]
@@ -52,6 +52,8 @@ export interface ScrubRun {
   nowMs: () => number
   /** Called after each group. */
   onGroup?: () => void
+  /** Leaves intact groups out of the report, which saves an index lookup per block. */
+  reportsOnlyDamage?: boolean
 }
 
 /** Scrubs a segment from an offset. Ends early if the limiter stops or compaction removes the segment. */
@@ -80,7 +82,7 @@ async function readGroups(
   context: ScrubContext,
   { segment, offset: from }: Position,
   direct: SequentialReader,
-  { report, limiter, onGroup }: ScrubRun
+  { report, limiter, onGroup, reportsOnlyDamage = false }: ScrubRun
 ): Promise<Span[]> {
   const { nonce, segments, catalog } = context
   const { size, sealed } = segments.get(segment) ?? { size: from, sealed: true }
@@ -97,16 +99,26 @@ async function readGroups(
     if (record.offset > covered) gaps.push([covered, record.offset])
     covered = end
     const bytes = await direct.read(record.offset, record.length)
-    await scrubGroup(context, { record, bytes, report })
+    if (!reportsOnlyDamage || !(await isIntact(record, bytes)))
+      await scrubGroup(context, { record, bytes, report })
     if (sealed && end - saved >= PROGRESS_BYTES) {
       await catalog.setScrubbed({ segment, offset: end })
       saved = end
     }
     onGroup?.()
-    await limiter.spend(Math.max(record.length, ROW_COST_BYTES * record.keys.length))
+    await limiter.spend(Math.max(record.length, BLOCK_COST_BYTES * record.keys.length))
   }
   if (covered < size) gaps.push([covered, size])
   return gaps
+}
+
+/** Whether all blocks of a group match their keys, including the deleted ones. */
+async function isIntact({ blocks, keys }: GroupRecord, bytes: Buffer): Promise<boolean> {
+  for (const { key, size, offset, uncompressedSize } of blocks) {
+    const stored = { bytes: bytes.subarray(offset, offset + size), uncompressedSize }
+    if (!(await matchesStored(keys[key] as BlockKey, stored))) return false
+  }
+  return true
 }
 
 /** Verifies the live blocks of one group. */

@@ -1,6 +1,7 @@
 // limit: 120 s
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { mock } from 'node:test'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,6 +9,8 @@ import type { Op } from '../../src/blocks/operations.ts'
 import { Reader } from '../../src/blocks/reader.ts'
 import { type CompactContext, compactOne, segmentsToPurge } from '../../src/maintenance/compact.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
+import { Files } from '../../src/segments/files.ts'
+import { SEGMENT_KEYS_MAX } from '../../src/segments/free-space.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import {
   entry,
@@ -105,6 +108,38 @@ compact('a purge rewrites every segment with a deleted block, also after a rebui
         assert.equal(await store.get(key), gone.includes(key) ? undefined : bytes)
     })
   })
+)
+
+compact('small blocks and their proofs are moved with a few reads, and a corrupt one is dropped', () =>
+  inScratch((directory) =>
+    withStore({ directory }, async (store) => {
+      const [gone, corrupt, ...live] = Array.from({ length: 1_000 }, (_, i) => entry(i, 100))
+      assert.ok(gone && corrupt)
+      await store.put([gone, corrupt, ...live])
+      await store.delete([gone.key])
+      for (const { path, at } of await searchLocationsOf(directory, corrupt.key)) await flip(path, at)
+      const reads = mock.method(Files.prototype, 'readInto')
+      assert.is(await store.purge().finally(() => reads.mock.restore()), 0)
+      assert.ok(reads.mock.callCount() < 20, `${reads.mock.callCount()} reads`)
+      assert.is(store.usage().blocks, live.length)
+      for (const { key, bytes } of live) assert.equal(await store.get(key), bytes)
+    })
+  )
+)
+
+compact('a deletion among tiny blocks rewrites one segment of bounded keys', () =>
+  inScratch((directory) =>
+    withStore({ directory, capacity: 2 ** 32 }, async (store) => {
+      const last = entry(2 * SEGMENT_KEYS_MAX, 16)
+      for (let from = 0; from < SEGMENT_KEYS_MAX; from += 4_096)
+        await store.put(Array.from({ length: 4_096 }, (_, i) => entry(from + i, 16)))
+      const [full] = await segmentNames(directory)
+      await store.put([last])
+      await store.delete([last.key])
+      assert.is(await store.purge(), 0)
+      assert.is((await segmentNames(directory))[0], full)
+    })
+  )
 )
 
 compact('a purge of a few blocks in every segment does not rewrite the store', () => {
