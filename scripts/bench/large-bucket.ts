@@ -6,9 +6,10 @@
  * Linux only.
  *
  * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep]
- *                                    [--homes DIR]
+ *                                    [--homes DIR] [--pause 0]
  * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the
  * nodes' data in a directory. After a run with `--keep`, another one there performs only the deletion.
+ * `--pause` is the time between two pages of the listing client, ms.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -24,13 +25,14 @@ import { flagsOf } from './flags.ts'
 import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
 import { cairn, cli, startNode } from './systems/cairn.ts'
 
-const { objects, clients, keep, now, bulk, homes } = flagsOf({
+const { objects, clients, keep, now, bulk, homes, pause } = flagsOf({
   objects: 120_000,
   clients: 32,
   keep: false,
   now: false,
   bulk: false,
-  homes: undefined
+  homes: undefined,
+  pause: 0
 })
 /** Objects per timed phase, at most, and per commit of the bulk load. */
 const PHASE_OBJECTS = bulk ? 8_000 : 50_000
@@ -45,6 +47,8 @@ const HOMES = ['0', '1', '2']
 const WINDOW_MS = 5_000
 const QUIET_WINDOWS = 6
 const QUIET_CORES = 0.02
+/** After a bulk load, only its backlog is awaited, and not the first scrub. */
+const BULK_IDLE_CORES = 0.5
 const QUIET_TIMEOUT_MS = 3_600_000
 /** The deletion rate is reported for this many equal shares of the objects. */
 const RATE_SHARES = 10
@@ -200,7 +204,7 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
   let share = { deleted: 0, atMs: performance.now() }
   let isOver = false
   const list = async (): Promise<void> => {
-    for (let after = '0'; !isOver; ) after = (await keysAfter(endpoint, after)).at(-1) ?? '0'
+    for (let after = '0'; !isOver; await wait(pause)) after = (await keysAfter(endpoint, after)).at(-1) ?? '0'
   }
   const remove = async (): Promise<void> => {
     let deleted = 0
@@ -211,7 +215,10 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
       if (deleted - share.deleted >= objects / RATE_SHARES || deleted === objects) {
         rates.push((1_000 * (deleted - share.deleted)) / (performance.now() - share.atMs))
         share = { deleted, atMs: performance.now() }
-        console.error(`deleted ${deleted} of ${objects}`)
+        const memory = daemons.pids().map((pid) => memoryMibOf(pid, 'RssAnon').toFixed(0))
+        console.error(
+          `deleted ${deleted} of ${objects}: ${rates.at(-1)?.toFixed(0)}/s, ${memory.join(' ')} MiB`
+        )
       }
       keys = await keysAfter(endpoint, keys.at(-1) as string)
     }
@@ -230,7 +237,10 @@ async function measureWrites(endpoint: Endpoint): Promise<void> {
   // The first phase warms the nodes up. The second is the rate of a nearly empty bucket.
   const phase = Math.min(PHASE_OBJECTS, Math.floor(objects / 10))
   const [warm, early] = [await write(endpoint, phase), await write(endpoint, phase)]
-  if (bulk) await load(endpoint, objects - 4 * phase)
+  if (bulk) {
+    await load(endpoint, objects - 4 * phase)
+    await untilQuiet(BULK_IDLE_CORES, 0)
+  }
   const middle = await write(endpoint, bulk ? phase : objects - 3 * phase)
   const late = await write(endpoint, phase)
   report('PUT/s, early', early.rate, 0)
