@@ -68,7 +68,7 @@ export function createWriteBuffer(index: ReferenceIndex): WriteBuffer {
     *flush() {
       const batch = new Map<string, IndexRow | undefined>()
       for (const [key, { stored, row }] of rows) if (row !== stored) batch.set(key, row)
-      const keys = [...changes.keys()]
+      const keys = [...changes.keys()].sort() // adjacent rows share their reads
       const counts = keys.length === 0 ? [] : yield* index.read(keys)
       for (const [i, key] of keys.entries())
         batch.set(key, changedCount(counts[i], changes.get(key) as number))

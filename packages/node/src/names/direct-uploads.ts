@@ -4,44 +4,18 @@
  * the claims that the name does not need.
  */
 import { keyOf } from '@cairn/blocks'
-import {
-  blockKeyCodec,
-  bool,
-  type Decoded,
-  decode,
-  encode,
-  hex,
-  horizonWindowMs,
-  isAboveHorizon,
-  list,
-  onlineSlotLearners,
-  struct,
-  uploadToAbandon,
-  varint
-} from '@cairn/core'
+import { horizonWindowMs } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
-import { withinByKey } from '../base/within.ts'
 import { holdUpload } from '../blocks/download-holds.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
-import { BATCH_KEYS, removeKeys } from '../home/key-journal.ts'
-import { serveQuery } from '../shell/queries.ts'
+import { removeKeys } from '../home/key-journal.ts'
 import type { DirectUploads } from '../shell/subsystems.ts'
 import { createClientUploads } from './client-uploads.ts'
+import { handOverUpload, serveHandovers } from './collector-handover.ts'
 import { openDirectJournals, readJournal, type StoredJournal } from './direct-journals.ts'
-import { fenceUpload, finalEntry, raiseHorizon } from './ref-gc.ts'
+import { fenceUpload } from './ref-gc.ts'
 import { background, type State } from './ref-state.ts'
-import { nameClaimer } from './trees.ts'
 import { putDirectly } from './upload-targets.ts'
-
-/** The response is false if the request must be repeated later. */
-const ABANDON = {
-  subject: 'abandoned upload',
-  request: struct({ id: hex(32), sequence: varint, keys: list(blockKeyCodec, BATCH_KEYS) }),
-  response: bool
-}
-type Abandoned = Decoded<typeof ABANDON.request>
-/** A collector that is busy for longer asks for a repetition, ms. Half the timeout of an RPC. */
-const ANSWER_MS = 30_000
 
 export function createDirectUploads(state: State, home: string): DirectUploads {
   let isClosed = false
@@ -88,15 +62,7 @@ export function createDirectUploads(state: State, home: string): DirectUploads {
       await sweep('')
     },
     pending: async () => (await journals.list()).map(({ id }) => id),
-    start() {
-      if (!state.shell().claimer.shared) return
-      const inTime = withinByKey(ANSWER_MS)
-      serveQuery(
-        state.shell(),
-        ABANDON,
-        async (one, from) => (await inTime(`${from} ${one.id}`, () => endClaims(state, one))) ?? false
-      )
-    },
+    start: () => serveHandovers(state),
     close() {
       isClosed = true
     }
@@ -108,30 +74,8 @@ async function sweepJournal(state: State, journal: StoredJournal): Promise<void>
   const { name, batches } = await readJournal(journal)
   // The collector knows no name that has never existed.
   if (name !== undefined) await fenceUpload(state, { name, sequence })
-  for await (const keys of batches) if (!(await handOver(state, { id, sequence, keys }))) return
+  for await (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
   await removeKeys(path)
   if (journal.kind === 'resumable')
     state.shell().log('warn', `deleting the blocks of a put that never finished (upload ${upload})`)
-}
-
-/** Any node may end the claims, but only the collector has the name's reference counts already. */
-async function handOver(state: State, abandoned: Abandoned): Promise<boolean> {
-  const { id, core, transport } = state.shell()
-  const [collector = id] = onlineSlotLearners(core.refs.table, core.holders, abandoned.id)
-  const request = encode(ABANDON.request, abandoned)
-  const answer = collector === id ? undefined : await transport.ask(collector, ABANDON.subject, request)
-  return answer === undefined ? await endClaims(state, abandoned) : decode(ABANDON.response, answer)
-}
-
-async function endClaims(state: State, { id, sequence, keys }: Abandoned): Promise<boolean> {
-  let entry = await finalEntry(state, id, true)
-  if (entry?.best !== undefined && isAboveHorizon(entry.best.record, sequence)) {
-    await raiseHorizon(state, entry.best.record, sequence)
-    entry = await finalEntry(state, id, true)
-  }
-  if (entry?.best === undefined) return false
-  const records = { best: entry.best.record, forks: entry.forks.map(({ record }) => record) }
-  const tombstones = uploadToAbandon(nameClaimer(state.shell()), records, { sequence, blocks: keys })
-  if (tombstones !== undefined) await state.tombstones.end(tombstones)
-  return tombstones !== undefined
 }

@@ -13,6 +13,7 @@ import {
   type LoggedRoot,
   type RefRecord,
   rootsAboveHorizon,
+  type TreeClaims,
   toHex
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -21,7 +22,6 @@ import type { Shell } from '../shell/shell.ts'
 import type { Added } from '../shell/subsystems.ts'
 import { openClaimLog } from './claim-log.ts'
 import { createStandbyRoots } from './standby-roots.ts'
-import type { TombstoneWriter } from './tombstones.ts'
 import { batchWriter, claimTrees } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -63,7 +63,10 @@ export interface RefClaims {
   due(): Promise<string[]>
 }
 
-export function createRefClaims(shell: () => Shell, home: string, end: TombstoneWriter['end']): RefClaims {
+/** Resolves to false if the claims must be ended by a later check. */
+type EndClaims = (claims: TreeClaims) => Promise<boolean>
+
+export function createRefClaims(shell: () => Shell, home: string, end: EndClaims): RefClaims {
   const claimLog = openClaimLog(home)
   const standby = createStandbyRoots()
   const due = new Set<string>()
@@ -140,8 +143,8 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
       const delegates = !isCollector && count <= DELEGATED_CHECKS
       await claimLog.drain(id, async (oldest) => {
         const { tombstones, remaining } = claimsToAbandon(nameClaimer(shell()), { best, forks }, oldest)
-        if (tombstones.roots.length > 0) await end(tombstones)
-        await serial(id, () => claimLog.add(id, remaining))
+        const hasEnded = tombstones.roots.length === 0 || (await end(tombstones))
+        await serial(id, () => claimLog.add(id, hasEnded ? remaining : oldest))
       })
       const logged = await serial(id, () => claimLog.of(id))
       const { tombstones, remaining, isFinished, isDeferred } = claimsToAbandon(
@@ -152,7 +155,7 @@ export function createRefClaims(shell: () => Shell, home: string, end: Tombstone
       )
       const roots = [...tombstones.roots, ...past.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
-      if (roots.length > 0) await end({ ...tombstones, roots })
+      if (roots.length > 0 && !(await end({ ...tombstones, roots }))) return false
       await serial(id, async () => {
         const now = await claimLog.of(id)
         const finished = new Set(logged.filter((one) => !remaining.includes(one)).map(logKeyOf))

@@ -9,6 +9,7 @@ import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName } from '../shell/subsystems.ts'
+import { handOverRoots } from './collector-handover.ts'
 import { createDirectUploads } from './direct-uploads.ts'
 import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
@@ -37,7 +38,7 @@ const BEHIND_TEXT =
 export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string): NodeRefs {
   const indexes = openReferenceIndexes(shell, home)
   const tombstones = createTombstoneWriter(shell, indexes)
-  const claims = createRefClaims(shell, home, tombstones.end)
+  const claims = createRefClaims(shell, home, (released) => handOverRoots(state, released))
   const state: State = {
     shell,
     files,

@@ -11,7 +11,7 @@ import type { CairnNode } from '../../src/api/node.ts'
 import { markAt } from '../support/bucket-log.ts'
 import { type Cost, costOf, excessCost, quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
-import { eventually, type Nodes, openNodes } from '../support/nodes.ts'
+import { eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -145,6 +145,31 @@ cost(
     assert.ok(rows < LOAD_OBJECTS, `${rows} rows`)
     assert.equal(await Promise.all([0, 1, 2, 3].map(isStored)), [true, false, false, true])
     await assertConsistent(writer)
+  })
+)
+
+cost(
+  'a writer hands its released roots to the collector instead of counting the name again',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    const contentOf = (text: string | number) => Buffer.from(`${text}`)
+    for (const [i, node] of net.nodes.entries()) {
+      for (const version of [`first of ${i}`, `second of ${i}`]) {
+        const files = Array.from({ length: 2 * LOAD_OBJECTS }, (_, n): TreeEntry => {
+          return {
+            type: 'file',
+            path: [keyAt(Math.floor(n / 100)), keyAt(n)],
+            content: [contentOf(n || version)]
+          }
+        })
+        await node.client.putDir(files, { ref: { name: 'tree', keep: 0 }, digests: [] })
+      }
+      await shellOf(node).refs.releaseNow('all')
+    }
+    await quiet(net.nodes)
+    assert.is(net.nodes.filter((_, i) => existsSync(join(net.home(i), 'references'))).length, 1)
+    assert.equal(await net.at(0).sizes([cidOf(contentOf('first of 2'))]), [undefined])
+    await assertConsistent(net.at(0))
   })
 )
 

@@ -37,7 +37,7 @@ holding('inlined blocks are claimed for their own update, not for that of anothe
     const claims = createRefClaims(
       () => shell,
       home.path,
-      async () => {}
+      async () => true
     )
     await claims.hold(recordOf(theirs, 1), undefined, added)
     assert.equal(put, [keyOf(theirs)])
