@@ -4,13 +4,14 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { mock } from 'node:test'
 import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
-import { type Cost, costOf, excessCost } from '../packages/node/test/support/cost.ts'
-import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
+import { type Cost, costOf, excessCost, quiet } from '../packages/node/test/support/cost.ts'
+import { eventually, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
 
 const test = suite('cost of backups')
 const [FEW, MANY] = [200, 2_000]
@@ -33,6 +34,27 @@ const ENCRYPTED_SLACK = {
   indexRowsRead: SLACK.indexRowsRead + 2 * EXCESS_LINKS,
   indexRowsWritten: SLACK.indexRowsWritten + EXCESS_LINKS
 }
+/**
+ * A round of anti-entropy that overtakes a write lists the write's slots. The index reads through short gaps
+ * between them, so each costs up to this many rows, in a store of any size.
+ */
+const ROWS_PER_LISTED_SLOT = 128
+const LISTED_SLOTS_MAX = 200
+
+interface Measured {
+  cost: Cost
+  listedSlots: number
+}
+
+async function measure({ nodes }: Nodes, operation: () => Promise<unknown>): Promise<Measured> {
+  await quiet(nodes)
+  const spies = nodes.map((node) => mock.method(shellOf(node).store, 'lists'))
+  const cost = await costOf(nodes, operation)
+  const listedSlots = spies.flatMap((spy) => spy.mock.calls.flatMap((call) => call.arguments[0])).length
+  mock.restoreAll()
+  assert.ok(listedSlots <= LISTED_SLOTS_MAX, `${listedSlots} slots were listed`)
+  return { cost, listedSlots }
+}
 
 const pathOf = (tree: string, i: number) =>
   join(tree, `${i % 15}`, `${Math.floor(i / 15 / FILES_PER_FOLDER)}`, `${i}`)
@@ -46,7 +68,7 @@ async function writeTree(tree: string, files: number): Promise<void> {
   await eventually(async () => Date.now() > settledMs, 'the files have settled')
 }
 
-async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' | 'removal', Cost>> {
+async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' | 'removal', Measured>> {
   const net = await openNodes(2, { create: { open: false, replicas: 2 } })
   const server = await serveNode(net.at(0), { onStop: () => {} })
   const cairn = async (...args: string[]) => {
@@ -67,9 +89,9 @@ async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' |
     }
     await backUp()
     await backUp() // the first collection of a name counts its references, once
-    const backup = await costOf(net.nodes, backUp)
+    const backup = await measure(net, backUp)
     const [, , oldest] = await cairn('backup', 'ls', 'b')
-    return { backup, removal: await costOf(net.nodes, () => cairn('rm', `${oldest?.name}`)) }
+    return { backup, removal: await measure(net, () => cairn('rm', `${oldest?.name}`)) }
   } finally {
     await server.close()
     await net[Symbol.asyncDispose]()
@@ -87,8 +109,11 @@ test('plain and encrypted', async () => {
         await costsOf(join(folder, 'many'), flags)
       ]
       const slack = flags.length > 0 ? ENCRYPTED_SLACK : SLACK
-      assert.equal(excessCost(few.backup, many.backup, slack), [], `backup ${flags}`)
-      assert.equal(excessCost(few.removal, many.removal, slack), [], `removal ${flags}`)
+      for (const step of ['backup', 'removal'] as const) {
+        const indexRowsRead = slack.indexRowsRead + ROWS_PER_LISTED_SLOT * many[step].listedSlots
+        const excess = excessCost(few[step].cost, many[step].cost, { ...slack, indexRowsRead })
+        assert.equal(excess, [], `${step} ${flags}`)
+      }
     }
   } finally {
     await rm(folder, { recursive: true, force: true })
