@@ -4,7 +4,6 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import { within } from '../base/within.ts'
-import type { Folds } from '../buckets/folds.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs'> & {
@@ -12,7 +11,8 @@ type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'u
   release(waitMs: number): Promise<{ isComplete: boolean }>
   /** Compacts the segments that contain deleted blocks. Resolves with the bytes of those that remain. */
   purge(): Promise<number>
-  foldAll: Folds['foldAll']
+  /** Has the logs and deltas of all buckets folded. Resolves to false while that continues. */
+  foldAll(): Promise<boolean>
 }
 
 /** Polling interval, ms. */

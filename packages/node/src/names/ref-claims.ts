@@ -143,8 +143,8 @@ export function createRefClaims(shell: () => Shell, home: string, end: EndClaims
       const delegates = !isCollector && count <= DELEGATED_CHECKS
       await claimLog.drain(id, async (oldest) => {
         const { tombstones, remaining } = claimsToAbandon(nameClaimer(shell()), { best, forks }, oldest)
-        const hasEnded = tombstones.roots.length === 0 || (await end(tombstones))
-        await serial(id, () => claimLog.add(id, hasEnded ? remaining : oldest))
+        const isReleased = tombstones.roots.length === 0 || (await end(tombstones))
+        await serial(id, () => claimLog.add(id, isReleased ? remaining : oldest))
       })
       const logged = await serial(id, () => claimLog.of(id))
       const { tombstones, remaining, isFinished, isDeferred } = claimsToAbandon(
