@@ -58,6 +58,7 @@ export {
   type VersionOptions
 } from './bucket/rules.ts'
 export { promiseTask, retryConflicts, runTask, systemRuntime } from './bucket/runtime.ts'
+export { isBucketLeaf } from './bucket/scan.ts'
 export * from './bucket/settings.ts'
 export { editOf, isStepChange, newStep, STEP_PATTERN, stepOf } from './bucket/step.ts'
 export { type BucketSnapshot, type Transaction, transact } from './bucket/transaction.ts'

@@ -2,6 +2,7 @@
  * Questions about a bucket's block that are answered from its bytes, without decoding its links. Decoding a
  * node takes a hundred times as long, and every put looks up a key that is usually absent.
  */
+import { CairnError } from '@cairn/core'
 import { readVarint, utf8 } from '../dag/dag-pb.ts'
 import { nameOfKey } from './keys.ts'
 
@@ -51,8 +52,22 @@ export function isLeafWithout(bytes: Uint8Array, key: string, first: string): bo
     found.wanted ||= length === wanted.length && startsAt(bytes, start, wanted)
     found.expected ||= length === expected.length && startsAt(bytes, start, expected)
   })
-  // Field 1, the level, is 0.
-  return at !== undefined && bytes[at] === 0x08 && bytes[at + 1] === 0 && found.expected && !found.wanted
+  return isLevelZero(bytes, at) && found.expected && !found.wanted
+}
+
+/** Whether the block is a leaf of a bucket's tree. Accepts any bytes. */
+export function isBucketLeaf(bytes: Uint8Array): boolean {
+  try {
+    return isLevelZero(bytes, extensionAt(bytes))
+  } catch (error) {
+    if (CairnError.is(error, 'BAD_DAG')) return false
+    throw error
+  }
+}
+
+/** Field 1 of the extension is the level. */
+function isLevelZero(bytes: Uint8Array, at: number | undefined): boolean {
+  return at !== undefined && bytes[at] === 0x08 && bytes[at + 1] === 0
 }
 
 /** Compares from the end, because the keys of one node share a prefix. */

@@ -10,6 +10,9 @@ import { createWriteSet } from './write-set.ts'
 
 export type { BucketSnapshot }
 
+/** Callers whose keys are looked up concurrently. */
+const READ_AHEAD_CALLERS = 64
+
 export interface Transaction {
   /** At most one change per key. */
   readonly changes: readonly MadeChange[]
@@ -29,17 +32,22 @@ export async function transact(
   nowMs: number
 ): Promise<Transaction> {
   /** Every caller reads the same settings, so each key is looked up once. */
-  const read = new Map<string, StoredObject | undefined>()
+  const read = new Map<string, Promise<StoredObject | undefined>>()
   const { find = snapshot.get } = snapshot.lost ?? {}
+  const get = (key: string): Promise<StoredObject | undefined> => {
+    const found = read.get(key) ?? find(key)
+    read.set(key, found)
+    return found
+  }
   const ranges = (await snapshot.lost?.ranges()) ?? []
   // The rules see what remains of a lost range.
   const view = createWriteSet({
     ...viewOfSnapshot({ get: find, page: (options) => snapshot.page({ ...options, ignoreLost: true }) }),
-    async get(key) {
-      if (!read.has(key)) read.set(key, await find(key))
-      return read.get(key)
-    }
+    get
   })
+  // In a large bucket each caller needs another leaf from disk. A failed read fails where a rule awaits it.
+  const firstKeys = callers.slice(1, READ_AHEAD_CALLERS).flatMap(([first]) => first?.key ?? [])
+  void Promise.allSettled(firstKeys.map(get))
   const outcomes: BatchOutcome[number][] = []
   for (const requested of callers) {
     const error = ranges.length > 0 ? await lostCondition(snapshot, view, requested) : undefined

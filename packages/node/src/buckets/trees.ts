@@ -13,6 +13,7 @@ import {
   encryptedRoot,
   FOLD_KEY,
   type GetBlock,
+  isBucketLeaf,
   isDeltaBlock,
   isEncrypted,
   isOverBase,
@@ -37,8 +38,10 @@ import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** Size limit of the node cache: enough for the inner nodes of a few million objects. */
-const CACHE_BYTES_MAX = 16 * 1024 * 1024
+/** Size limit of the cache of inner nodes and deltas: enough for a few million objects. */
+const NODE_CACHE_BYTES_MAX = 12 * 1024 * 1024
+/** Leaves have their own cache, so that random keys and listings do not evict the nodes above them. */
+const LEAF_CACHE_BYTES_MAX = 8 * 1024 * 1024
 
 /** Buckets whose recent commits are counted. */
 const ACTIVITIES_MAX = 1_000
@@ -118,7 +121,8 @@ export function createBucketTrees(
   const tables = createLru<string, MemoryTable>({ max: TABLES_MAX })
   /** The encryption key of each decrypted node, by its plain bytes. */
   const secretByNode = new WeakMap<Uint8Array, Uint8Array>()
-  const nodes = createLru<string, Uint8Array>({ max: CACHE_BYTES_MAX, weigh: ({ length }) => length })
+  const nodes = createLru<string, Uint8Array>({ max: NODE_CACHE_BYTES_MAX, weigh: ({ length }) => length })
+  const leaves = createLru<string, Uint8Array>({ max: LEAF_CACHE_BYTES_MAX, weigh: ({ length }) => length })
   /** Node reads in flight. Callers share them, because after a commit all readers need the same few nodes. */
   const inFlight = new Map<string, Promise<Uint8Array>>()
   /** Nodes known to be bucket roots, so that a request need not decode them again. */
@@ -127,7 +131,8 @@ export function createBucketTrees(
   const overlays = new Map<string, Block>()
 
   const remember = (cid: CID, bytes: Uint8Array): void => {
-    if (nodes.peek(`${cid}`) === undefined) nodes.set(`${cid}`, bytes)
+    const cache = isBucketLeaf(bytes) ? leaves : nodes
+    if (cache.peek(`${cid}`) === undefined) cache.set(`${cid}`, bytes)
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const copy = new Uint8Array(await reads.get(cid, signal))
@@ -142,7 +147,7 @@ export function createBucketTrees(
     (signal?: AbortSignal): GetBlock =>
     async (cid) => {
       const id = `${cid}`
-      const known = nodes.get(id)
+      const known = nodes.get(id) ?? leaves.get(id)
       if (known !== undefined) return known
       if (signal !== undefined) return await read(cid, signal)
       const reading = inFlight.get(id) ?? read(cid).finally(() => inFlight.delete(id))
