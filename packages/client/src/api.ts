@@ -10,7 +10,7 @@ import type { Pins } from './names/pins.ts'
 import type { Ref, Replaced } from './names/ref-types.ts'
 import type { Refs } from './names/refs.ts'
 import type { Meant } from './names/resolve.ts'
-import type { Kept } from './names/retained-blocks.ts'
+import type { Kept, KeptLimit } from './names/retained-blocks.ts'
 import type { S3Keys } from './names/s3.ts'
 import type { TreeCache } from './names/tree-cache.ts'
 import type { WhatIfOptions } from './names/what-if.ts'
@@ -222,8 +222,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
   readonly trash: Trash
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
-  /** The directories and files that a ref already retains. Undefined if the ref does not exist. */
-  kept(name: string, options?: Signalled & { cache?: TreeCache | undefined }): Promise<Kept | undefined>
+  /** The directories and files that a ref already retains. Undefined if it is missing or too large. */
+  kept(
+    name: string,
+    options?: Signalled & KeptLimit & { cache?: TreeCache | undefined }
+  ): Promise<Kept | undefined>
   /** The state that a put under this name would replace. Undefined if there is none. */
   nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
   /** True if the root is encrypted, whether or not this client has its key. */

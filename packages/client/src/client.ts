@@ -204,8 +204,11 @@ export function clientOver(
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
     trash: lazyTrash({ ...deps, refs: readable }),
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
-    kept: (name, { signal, cache } = {}) =>
-      retainedContentOf(refs, withCache(fetchBlock, cache), name, { signal, secrets: encryption.secrets }),
+    kept: (name, { cache, ...options } = {}) =>
+      retainedContentOf(refs, withCache(fetchBlock, cache), name, {
+        ...options,
+        secrets: encryption.secrets
+      }),
     s3Keys: createS3Keys(nodes),
     tokens: createTokens(nodes),
     origins: createOrigins(nodes),

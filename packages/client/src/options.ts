@@ -147,7 +147,7 @@ const CALLS: Calls<Client> = {
     list: [0, SIGNAL],
     rm: [1, SIGNAL]
   },
-  kept: [1, { ...SIGNAL, cache: true }],
+  kept: [1, { ...SIGNAL, cache: true, entriesMax: true, onTooLarge: true }],
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },

@@ -20,6 +20,7 @@ import type { FetchBlock, FetchOptions } from '../download/fetch-blocks.ts'
 import { locate } from '../download/get.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { Pin } from '../nodes/types.ts'
+import { decodeLazy, fileMap, type LazyCid } from './file-map.ts'
 
 export interface DecryptingReader {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
@@ -78,7 +79,7 @@ export function createDecryptingReader(
       const { dagBlocks } = await import('../download/walks.ts')
       for await (const { cid } of head.digests ? dagBlocks(head.digests.cid, getBlock, { unread: true }) : [])
         if (cid.code === CODECS.raw) files.set(textOfCid(cid.bytes), cid)
-      return files
+      return fileMap(files)
     },
     async *records(retained, root, options) {
       const head = root && (await opener.head(root, options))
@@ -94,20 +95,21 @@ export function createDecryptingReader(
 }
 
 /** The files of a tree by the text of their CIDs. Most need no read, which makes this faster than a walk. */
-async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, CID>> {
-  const files = new Map<string, CID>()
+async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, LazyCid>> {
+  const files = new Map<string, LazyCid>()
   const visited = new Set<string>()
-  const pending = [root]
-  const visit = async (cid: CID): Promise<void> => {
+  const pending: LazyCid[] = [root]
+  const visit = async (lazy: LazyCid): Promise<void> => {
+    const cid = decodeLazy(lazy)
     const text = textOfCid(cid.bytes)
     if (visited.has(text)) return
     visited.add(text)
     const node = readNode(cid, await getBlock(cid))
-    if (node.type === 'file') files.set(text, cid)
+    if (node.type === 'file') files.set(text, lazy)
     if (node.type !== 'directory' && node.type !== 'shard') return
-    for (const child of node.links.map(cidOfLink)) {
-      if (isLeafFile(child)) files.set(textOfCid(child.bytes), child)
-      else pending.push(child)
+    for (const link of node.links) {
+      if (isLeafFile(cidOfLink(link))) files.set(textOfCid(link.cid), link.cid)
+      else pending.push(link.cid)
     }
   }
   while (pending.length > 0) await Promise.all(pending.splice(-READS_MAX).map(visit))

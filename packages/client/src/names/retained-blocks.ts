@@ -3,17 +3,18 @@
  * symlinks, file roots, the content below a file's attributes, and the digest record. The other blocks of a
  * file are retained with its root.
  */
-import { CODECS, cidOfLink, idOfCid, isInlined, readNode, recordCids } from '@cairn/blocks'
+import { CODECS, idOfCid, isInlined, readNode, recordCids } from '@cairn/blocks'
 import { CairnError, DAMAGED_MARK, keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
+import { decodeLazy, type LazyCid } from '../encryption/file-map.ts'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 
-/** Maximum tree entries tracked, at up to 200 bytes each. A larger tree is sent in full. */
-const ENTRIES_MAX = 500_000
+/** Maximum tree entries tracked, at up to 200 bytes of heap each, or 500 if encrypted. */
+const ENTRIES_MAX = 2_500_000
 /** Concurrent reads of nodes, most of which are tiny. */
 const READS_MAX = 256
 
@@ -23,6 +24,13 @@ export interface Kept {
   has(cid: CID): boolean
   /** For an encrypted root: its files, keyed by their unencrypted CIDs. */
   readonly encrypted?: ReadonlyMap<string, CID> | undefined
+}
+
+export interface KeptLimit {
+  /** The most files and directories to track, or blocks of an encrypted tree. Default: 2,500,000. */
+  entriesMax?: number | undefined
+  /** Called if the tree has more. An update then reuses nothing, and claims every block again. */
+  onTooLarge?: (() => void) | undefined
 }
 
 /** A ref's current root and its retained earlier roots, newest first. */
@@ -42,15 +50,16 @@ export async function retainedContentOf(
   refs: Pick<Refs, 'get' | 'owners'>,
   fetchBlock: FetchBlock,
   name: string,
-  { signal, secrets }: { signal: AbortSignal | undefined; secrets: readonly Uint8Array[] }
+  options: KeptLimit & { signal?: AbortSignal | undefined; secrets: readonly Uint8Array[] }
 ): Promise<Kept | undefined> {
+  const { signal, secrets, entriesMax = ENTRIES_MAX, onTooLarge } = options
   try {
     const current = await currentRef(refs, name, signal)
     if (current?.root === undefined || current.lifetimeMs > 0 || DAMAGED_MARK in current.metadata)
       return undefined
     const { root, sequence } = current
-    const retained = await entriesBelow(root, (cid) => fetchBlock(cid, { signal }))
-    if (retained === undefined) return undefined
+    const retained = await entriesBelow(root, entriesMax, (cid) => fetchBlock(cid, { signal }))
+    if (retained === undefined) return void onTooLarge?.()
     for (const record of retainedRecords(current).slice(0, 1)) {
       const { dagBlocks } = await import('../download/walks.ts')
       const blocks = dagBlocks(record, (cid) => fetchBlock(cid, { signal }), { unread: true })
@@ -67,12 +76,16 @@ export async function retainedContentOf(
 /** The ids of the tracked blocks of a tree. Undefined if it is too large. */
 async function entriesBelow(
   root: CID,
+  entriesMax: number,
   get: (cid: CID) => Promise<Uint8Array>
 ): Promise<Set<string> | undefined> {
   const ids = new Set([idOfCid(root.bytes)])
   let entries = 0
-  for (const pending = [root]; pending.length > 0; ) {
-    const cids = pending.splice(-READS_MAX).filter(({ code }) => code === CODECS['dag-pb'])
+  for (const pending: LazyCid[] = [root]; pending.length > 0; ) {
+    const cids = pending
+      .splice(-READS_MAX)
+      .map(decodeLazy)
+      .filter(({ code }) => code === CODECS['dag-pb'])
     const blocks = await Promise.all(cids.map((cid) => (isInlined(cid) ? cid.multihash.digest : get(cid))))
     for (const [i, cid] of cids.entries()) {
       const node = readNode(cid, blocks[i] as Uint8Array)
@@ -80,8 +93,8 @@ async function entriesBelow(
       for (const link of node.links) {
         const { size } = ids
         if (ids.add(idOfCid(link.cid)).size === size || node.type === 'file') continue
-        if (++entries > ENTRIES_MAX) return undefined
-        if (link.cid[1] !== CODECS.raw) pending.push(cidOfLink(link)) // the second byte is the codec
+        if (++entries > entriesMax) return undefined
+        if (link.cid[1] !== CODECS.raw) pending.push(link.cid) // the second byte is the codec
       }
     }
   }

@@ -1,4 +1,4 @@
-import { CODECS, type TreeEntry } from '@cairn/blocks'
+import { accessTo, CODECS, type TreeEntry } from '@cairn/blocks'
 import { toUtf8 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -37,6 +37,11 @@ for (const isCompressed of [true, false]) {
     const first = await put()
     const reader = createDecryptingReader(async (cid) => blocks.get(`${cid}`) as Uint8Array, [SECRET])
     const files = (await reader.files(first.root)) ?? new Map()
+    assert.is(new Map(files).size, files.size)
+    assert.equal([...files.values()].map(String), [...files.keys()])
+    files.forEach((cid, text) => {
+      assert.ok(accessTo(cid), text)
+    })
     const second = await put({ files, reader, signal: undefined })
     assert.is(`${second.root}`, `${first.root}`)
     // The head and the node of the long file. In version 1, every file has a node of its own too.
