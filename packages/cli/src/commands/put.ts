@@ -6,6 +6,7 @@ import { type DigestName, parseDigestNames, textOfCid } from '@cairn/blocks'
 import type { Client, Put, PutResult, Ref, RefUpdate } from '@cairn/client'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
+import { type LimitTracker, limitWarnings, trackLimits } from '../local/incremental-limits.ts'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
 import { openTreeCache } from '../local/tree-cache.ts'
@@ -103,7 +104,8 @@ export interface PutOutcome {
 export async function putSources(
   session: Session,
   sources: Sources,
-  putFlags: PutFlags
+  putFlags: PutFlags,
+  limits = trackLimits()
 ): Promise<PutOutcome> {
   const { out } = session
   const flags = { ...omitUndefined({ replicas: session.settings.replicas }), ...putFlags }
@@ -119,7 +121,8 @@ export async function putSources(
     sources,
     taken: selected,
     receipts,
-    encrypt
+    encrypt,
+    limits
   })
   const following = follow(upload, { out, total, wanted: flags.replicas ?? 3 })
   const result = await upload.then(undefined, async (error) => {
@@ -132,6 +135,7 @@ export async function putSources(
   await trees?.save()
   out.live.clear()
   selected.report(out)
+  for (const warning of limitWarnings(limits)) out.warn(warning)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
   const elapsedMs = performance.now() - startedMs
   const exit = report(out, flags, {
@@ -155,6 +159,7 @@ interface Begin {
   sources: Sources
   taken: FileSelection
   receipts: ReceiptFile | undefined
+  limits: LimitTracker
 }
 
 interface StartedPut {
@@ -174,7 +179,8 @@ async function begin({
   sources,
   taken: selected,
   receipts,
-  encrypt
+  encrypt,
+  limits
 }: Begin): Promise<StartedPut> {
   const { signal, out } = session
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime, isBackup: backup } = flags
@@ -203,10 +209,13 @@ async function begin({
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cache = await cacheFor(session, flags, sources)
-  const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName)
+  const cache = await cacheFor(session, flags, sources, limits)
+  const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName, limits)
+  const limit = { entriesMax: limits.max.entries, onTooLarge: () => limits.exceeded.add('entries') }
   const retained =
-    refName === undefined || noCache ? undefined : await client.kept(refName, { signal, cache: trees })
+    refName === undefined || noCache
+      ? undefined
+      : await client.kept(refName, { signal, cache: trees, ...limit })
   const files = retained?.encrypted
   const known = options.encrypt
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
@@ -243,7 +252,12 @@ async function measureAll({ paths }: Sources, options: Parameters<typeof measure
  * The stat cache, used only with a name, which retains the blocks that are not sent again. `--expect`
  * disables it, because digests must then be computed.
  */
-async function cacheFor(session: Session, flags: PutFlags, sources: Sources): Promise<StatCache | undefined> {
+async function cacheFor(
+  session: Session,
+  flags: PutFlags,
+  sources: Sources,
+  limits: LimitTracker
+): Promise<StatCache | undefined> {
   const { name, expect, digests = ['all'], hash = 'sha2-256', preserve, chunker, isBackup } = flags
   if (name === undefined || expect !== undefined) return undefined
   // Backups of different paths may have the same common parent.
@@ -251,7 +265,7 @@ async function cacheFor(session: Session, flags: PutFlags, sources: Sources): Pr
   const settings = [hash, ...digests, ...(preserve === true ? ['preserve'] : []), ...below]
   // A backup accepts files of either chunker, and so keeps the cache of version 0.2.0.
   if (chunker === 'cdc' && isBackup !== true) settings.push(chunker)
-  return openStatCache(session.home, sources.root, settings)
+  return openStatCache(session.home, sources.root, settings, limits)
 }
 
 interface Follow {

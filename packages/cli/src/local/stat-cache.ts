@@ -2,15 +2,15 @@
  * Stat cache for incremental puts, like git's index: a file is not read again while its size, times and inode
  * are unchanged. Files modified too recently for their timestamps to reveal another change are not cached
  * ("racy git"). An entry is used only if the name still retains that file's blocks.
+ * The body has a line of JSON for each file. It stays in buffers, because it can exceed V8's longest string.
  */
 import type { BigIntStats } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseCid, type Root, textOfCid } from '@cairn/blocks'
 import type { Kept, KnownFile } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
+import { trackLimits } from './incremental-limits.ts'
 
-/** The most files cached per tree, at about 400 bytes each on disk and in memory. */
-const FILES_MAX = 200_000
 /**
  * Files modified within this time are not cached, ms. It exceeds the timestamp resolution of every common
  * file system: FAT has two seconds.
@@ -18,6 +18,12 @@ const FILES_MAX = 200_000
 const TIMES_GRANULARITY_MS = 2_500
 const NS_PER_MS = 1_000_000n
 const VERSION = 1
+/** New lines move from the heap to a buffer in batches of about 500 kB. */
+const BATCH_LINES = 1_024
+const NEWLINE = 0x0a
+/** Every line starts with its path. The text after it cannot occur within a JSON string. */
+const BEFORE_PATH = '{"path":'
+const AFTER_PATH = Buffer.from(',"stats":')
 
 interface Line {
   path: string
@@ -41,18 +47,32 @@ export interface StatCache {
 export async function openStatCache(
   home: string,
   path: string,
-  settings: readonly string[]
+  settings: readonly string[],
+  limits = trackLimits()
 ): Promise<StatCache> {
-  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), ...settings]), 'stats')
-  const before = decode(await file.read())
-  const lines: string[] = []
+  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), ...settings]), 'stats', limits)
+  const body = await file.read()
+  const offsets = indexLines(body)
+  const next = createBodyWriter(body)
+  let [files, bytes] = [0, 0]
+  const reserve = (lineBytes: number): boolean => {
+    if (files >= limits.max.files || bytes + lineBytes > limits.max.statBytes) {
+      limits.exceeded.add(files >= limits.max.files ? 'files' : 'statBytes')
+      return false
+    }
+    files++
+    bytes += lineBytes + 1
+    return true
+  }
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
   return {
     unchanged,
     known(parts, stats) {
-      const known = before.get(parts.join('/'))
-      if (known === undefined || known.stats !== statsOf(stats)) return undefined
+      const start = offsets.get(JSON.stringify(parts.join('/')))
+      if (start === undefined) return undefined
+      const known: Line = JSON.parse(body.toString('utf8', start, lineEnd(body, start)))
+      if (known.stats !== statsOf(stats)) return undefined
       const { cid, size, dagSize, digests } = known
       return { cid: parseCid(cid), size, dagSize, ...(digests === undefined ? {} : { digests }) }
     },
@@ -62,14 +82,20 @@ export async function openStatCache(
     },
     onFile(parts, { cid, size, dagSize }, digests) {
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
-      const [stats, known] = [readFiles.get(key), before.get(key)]
-      if (lines.length >= FILES_MAX) return void readFiles.clear()
+      const stats = readFiles.get(key)
       if (stats !== undefined) {
         readFiles.delete(key)
-        lines.push(JSON.stringify({ path: key, stats, cid: text, size, dagSize, digests } satisfies Line))
-      } else if (known?.cid === text) lines.push(known.text)
+        const line = JSON.stringify({ path: key, stats, cid: text, size, dagSize, digests } satisfies Line)
+        if (reserve(Buffer.byteLength(line))) next.add(line)
+        return
+      }
+      const start = offsets.get(JSON.stringify(key))
+      if (start === undefined) return
+      const end = lineEnd(body, start)
+      const isUnchanged = body.toString('latin1', start, end).includes(`"cid":"${text}"`)
+      if (isUnchanged && reserve(end - start)) next.reuse(start, end)
     },
-    save: () => file.write(Buffer.from(lines.join('\n')))
+    save: () => file.write(next.parts())
   }
 }
 
@@ -88,13 +114,41 @@ function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {
   return `${size} ${mtimeNs} ${ctimeNs} ${ino} ${dev}`
 }
 
-/** Each entry has its text, which is saved again if the file is unchanged. */
-function decode(body: Buffer): Map<string, Line & { text: string }> {
-  const entries = new Map<string, Line & { text: string }>()
-  for (const text of body.length === 0 ? [] : body.toString().split('\n')) {
-    const line = JSON.parse(text)
-    line.text = text
-    entries.set(line.path, line)
+function lineEnd(body: Buffer, start: number): number {
+  const end = body.indexOf(NEWLINE, start)
+  return end === -1 ? body.length : end
+}
+
+/** The offset of each line, by the JSON text of its path. */
+function indexLines(body: Buffer): Map<string, number> {
+  const offsets = new Map<string, number>()
+  for (let at = 0; at < body.length; at = lineEnd(body, at) + 1)
+    offsets.set(body.toString('utf8', at + BEFORE_PATH.length, body.indexOf(AFTER_PATH, at)), at)
+  return offsets
+}
+
+/** Collects lines in order. Adjacent lines of the previous body become one view of it, without a copy. */
+function createBodyWriter(previous: Buffer) {
+  const parts: Uint8Array[] = []
+  const separator = Uint8Array.of(NEWLINE)
+  const lines: string[] = []
+  let range: { start: number; end: number } | undefined
+  const flush = (): void => {
+    if (range !== undefined) parts.push(separator, previous.subarray(range.start, range.end))
+    if (lines.length > 0) parts.push(separator, Buffer.from(lines.splice(0).join('\n')))
+    range = undefined
   }
-  return entries
+  return {
+    add(line: string): void {
+      if (lines.push(line) === BATCH_LINES) flush()
+    },
+    reuse(start: number, end: number): void {
+      if (lines.length > 0 || range?.end !== start - 1) flush()
+      range = { start: range?.start ?? start, end }
+    },
+    parts(): Uint8Array[] {
+      flush()
+      return parts.slice(1)
+    }
+  }
 }

@@ -6,9 +6,8 @@ import { resolve } from 'node:path'
 import type { Block } from '@cairn/blocks'
 import type { TreeCache } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
+import { trackLimits } from './incremental-limits.ts'
 
-/** Further blocks are read from the nodes. A small file takes 100 bytes, or 500 if it is encrypted. */
-const BYTES_MAX = 128 * 1024 * 1024
 const VERSION = 1
 /** A record has the lengths of the multihash (1 byte) and of the block (4), and then both. */
 const HEADER_BYTES = 5
@@ -17,51 +16,59 @@ const HEADER_BYTES = 5
 export async function openTreeCache(
   home: string,
   path: string,
-  name: string
+  name: string,
+  limits = trackLimits()
 ): Promise<TreeCache & { save(): Promise<void> }> {
-  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), name]), 'trees')
-  const stored = decode(await file.read())
-  const used = new Map<string, Uint8Array>()
+  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), name]), 'trees', limits)
+  const { max, exceeded } = limits
+  const body = await file.read()
+  // Offsets of records in `body` and in `next`. A view for each block would double the use of the heap.
+  const stored = indexRecords(body)
+  const used = new Map<string, number>()
+  let next = Buffer.alloc(0)
   let usedBytes = 0
   const use = (key: string, bytes: Uint8Array): void => {
-    if (used.has(key) || usedBytes + bytes.length > BYTES_MAX) return
-    used.set(key, bytes)
-    usedBytes += HEADER_BYTES + key.length + bytes.length
+    if (used.has(key)) return
+    const end = usedBytes + HEADER_BYTES + key.length + bytes.length
+    if (used.size >= max.treeBlocks) return void exceeded.add('treeBlocks')
+    if (end > max.treeBytes) return void exceeded.add('treeBytes')
+    if (end > next.length) {
+      const grown = Buffer.alloc(Math.min(2 * Math.max(end, body.length), max.treeBytes))
+      next.copy(grown)
+      next = grown
+    }
+    next.write(key, next.writeUInt32BE(bytes.length, next.writeUInt8(key.length, usedBytes)), 'latin1')
+    next.set(bytes, end - bytes.length)
+    stored.delete(key)
+    used.set(key, usedBytes)
+    usedBytes = end
   }
   return {
     get(cid) {
       const key = keyOf(cid)
-      const bytes = used.get(key) ?? stored.get(key)
+      const bytes = blockAt(next, used.get(key)) ?? blockAt(body, stored.get(key))
       if (bytes !== undefined) use(key, bytes)
       return bytes
     },
-    add: ({ cid, bytes }) => use(keyOf(cid), new Uint8Array(bytes)),
-    save: () => file.write(encode(used, usedBytes))
+    add: ({ cid, bytes }) => use(keyOf(cid), bytes),
+    save: () => file.write([next.subarray(0, usedBytes)])
   }
 }
 
 const keyOf = ({ multihash }: Block['cid']): string => Buffer.from(multihash.bytes).toString('latin1')
 
-function encode(blocks: ReadonlyMap<string, Uint8Array>, length: number): Buffer {
-  const body = Buffer.alloc(length)
-  let at = 0
-  for (const [key, bytes] of blocks) {
-    at = body.writeUInt32BE(bytes.length, body.writeUInt8(key.length, at))
-    at += body.write(key, at, 'latin1')
-    body.set(bytes, at)
-    at += bytes.length
-  }
-  return body
+function blockAt(body: Buffer, at: number | undefined): Uint8Array | undefined {
+  if (at === undefined) return undefined
+  const start = at + HEADER_BYTES + body.readUInt8(at)
+  return new Uint8Array(body.buffer, body.byteOffset + start, body.readUInt32BE(at + 1))
 }
 
-function decode(body: Buffer): Map<string, Uint8Array> {
-  const blocks = new Map<string, Uint8Array>()
+function indexRecords(body: Buffer): Map<string, number> {
+  const offsets = new Map<string, number>()
   for (let at = 0; at < body.length; ) {
     const start = at + HEADER_BYTES + body.readUInt8(at)
-    const length = body.readUInt32BE(at + 1)
-    const bytes = new Uint8Array(body.buffer, body.byteOffset + start, length)
-    blocks.set(body.toString('latin1', at + HEADER_BYTES, start), bytes)
-    at = start + length
+    offsets.set(body.toString('latin1', at + HEADER_BYTES, start), at)
+    at = start + body.readUInt32BE(at + 1)
   }
-  return blocks
+  return offsets
 }

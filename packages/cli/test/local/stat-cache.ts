@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -86,6 +87,38 @@ caches('a damaged cache is ignored, and deleted files are dropped', () =>
     assert.is(last.known(['b'], was), undefined)
     await last.save()
     assert.equal(await readdir(join(home, 'cache')), [], 'version 0.2.0 fails on an empty last line')
+  })
+)
+
+caches('the file has the format of version 0.2.0 after additions, changes and deletions', () =>
+  inFolder(async (home) => {
+    const was = await statsOf(home)
+    const stats = `${was.size} ${was.mtimeNs} ${was.ctimeNs} ${was.ino} ${was.dev}`
+    const all = [
+      'a,"stats":',
+      'b,',
+      'new\nline',
+      'ä\\',
+      '\udc80',
+      ...Array.from({ length: 2_100 }, (_, i) => `${i}`)
+    ]
+    let cached = new Set<string>()
+    for (const paths of [all.filter((_, i) => i % 1_500 !== 9), all, all.filter((_, i) => i % 7 !== 0)]) {
+      const cache = await openStatCache(home, home, HOW)
+      const lines = paths.map((path) => {
+        assert.is(cache.known([path], was) !== undefined, cached.has(path), path)
+        const file = root(path === '50' ? `${paths.length}` : path)
+        if (path === '50' || !cached.has(path)) cache.onRead([path], was, long())
+        cache.onFile([path], file, digests)
+        return JSON.stringify({ path, stats, ...file, cid: `${file.cid}`, digests })
+      })
+      await cache.save()
+      cached = new Set(paths)
+      const text = [JSON.stringify([1, home, ...HOW]), ...lines].join('\n')
+      const [name = ''] = await readdir(join(home, 'cache'))
+      const sum = createHash('sha256').update(text).digest('hex')
+      assert.ok((await readFile(join(home, 'cache', name), 'utf8')) === `${sum}\n${text}`)
+    }
   })
 )
 

@@ -1,0 +1,63 @@
+// limit: 180 s
+/** A put beyond a limit of its caches succeeds, and prints one warning. */
+import { join } from 'node:path'
+import { PassThrough } from 'node:stream'
+import { fileURLToPath } from 'node:url'
+import { Command } from 'commander'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { type PutFlags, putSources } from '../src/commands/put.ts'
+import { type IncrementalLimits, trackLimits } from '../src/local/incremental-limits.ts'
+import { act, type Program } from '../src/session/session.ts'
+import { sourcesOf } from '../src/trees/sources.ts'
+import { inScope, type Scope } from './support/scope.ts'
+
+const test = suite('incremental limits')
+/** Installed files are old enough for the stat cache. New ones would need a wait. */
+const FOLDER = fileURLToPath(new URL('.', import.meta.resolve('commander')))
+
+async function put({ folder, url, node }: Scope, encrypt: boolean, max: Partial<IncrementalLimits>) {
+  const stderr = new PassThrough().setEncoding('utf8')
+  const streams = { stdout: new PassThrough().resume(), stderr } as unknown as Program['streams']
+  const program = { streams, exit: 0 }
+  const flags: PutFlags = { name: 'tree', ack: 'all', encrypt }
+  let root = ''
+  const action = act(program, async (session) => {
+    const { exit, result } = await putSources(session, sourcesOf([FOLDER]), flags, trackLimits(max))
+    root = `${result.cid}`
+    return exit
+  })
+  process.env.CAIRN_TOKEN = node.token
+  await action(new Command().setOptionValue('home', join(folder, 'home')).setOptionValue('node', [url]))
+  delete process.env.CAIRN_TOKEN
+  const text = (await stderr.end().toArray()).join('')
+  assert.is(program.exit, 0, text)
+  return { root, warnings: text.split('\n').filter((line) => line.includes('warning:')) }
+}
+
+const CASES: [Partial<IncrementalLimits>, RegExp][] = [
+  [{ files: 2 }, /file cache is full at 2 files.*separate names/],
+  [{ statBytes: 900 }, /file cache is full at 900 B/],
+  [{ treeBlocks: 1 }, /structure cache is full at 1 block/],
+  [{ treeBytes: 500 }, /structure cache is full at 500 B/],
+  [{ entries: 3 }, /more than 3 files and folders/],
+  [{ entries: 3, files: 2, treeBlocks: 1 }, /more than 3 files and folders/],
+  [{ folders: 0 }, /at most 0 folders.*fewer names/]
+]
+
+for (const encrypt of [false, true]) {
+  test(`every run beyond a limit warns once, and stores the same root: encrypt ${encrypt}`, () =>
+    inScope(async (scope) => {
+      const { root } = await put(scope, encrypt, {})
+      for (const [max, expected] of CASES) {
+        for (let run = 0; run < 2; run++) {
+          const limited = await put(scope, encrypt, max)
+          assert.equal([limited.root, limited.warnings.length], [root, 1], JSON.stringify(max))
+          assert.match(limited.warnings.join(), expected)
+        }
+        assert.equal(await put(scope, encrypt, {}), { root, warnings: [] })
+      }
+    }))
+}
+
+test.run()
