@@ -12,7 +12,7 @@ import { claimsDigest } from '../claims/fingerprint.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import { type Claimed, type ClaimSyncMessage, claimNotices } from './messages.ts'
-import { peerOf, type Reconciler } from './state.ts'
+import { peerOf, type Reconciler, rememberClaims } from './state.ts'
 
 /**
  * The result of merging one block's claims. `revived`: the block is absent and has a live claim. `partly`:
@@ -133,12 +133,13 @@ export function onClaimsTaken(
   if (taking === undefined) return
   const { from, blocks } = taking
   for (const key of blocks.keys()) state.pending.delete(key)
-  const { claims } = peerOf(reconciler, from)
+  const peer = peerOf(reconciler, from)
   for (const [key, { outcome, replicas, merged }] of done.outcomes) {
     const digest = blocks.get(key)
     if (digest === undefined) continue
-    if (outcome === 'taken' && digest !== UNKNOWN_CLAIMS) claims.set(key, { digest, taken: true })
-    if (outcome === 'partly' && merged === digest) claims.set(key, { digest, taken: true })
+    const isMerged =
+      outcome === 'taken' ? digest !== UNKNOWN_CLAIMS : outcome === 'partly' && merged === digest
+    if (isMerged) rememberClaims(peer, key, { digest, taken: true })
     if (outcome !== 'revived' || !mayFetch(holders, reconciler.self, slotOf(key), replicas)) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }

@@ -21,7 +21,7 @@ import {
   type RangeRequest,
   type SlotRequest
 } from './messages.ts'
-import type { ListContext, Listing, Listings, Peer } from './state.ts'
+import { type ListContext, type Listing, type Listings, type Peer, rememberClaims } from './state.ts'
 
 /** Timeout of a page, ms. The same as that of a round. */
 const LISTING_TIMEOUT_MS = 5_000
@@ -272,8 +272,7 @@ function diffPage(peer: Peer, { entries }: Page, found: ReadonlyMap<BlockKey, { 
 function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
   const known = claims.get(theirs.key)
   if (known?.digest === theirs.claims) return !known.taken
-  if (claims.size >= LIMITS.claimsPerMember) claims.clear() // costs one more transfer of each
-  claims.set(theirs.key, { digest: theirs.claims, taken: false })
+  rememberClaims({ claims }, theirs.key, { digest: theirs.claims, taken: false })
   return true
 }
 

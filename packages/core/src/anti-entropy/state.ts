@@ -4,6 +4,7 @@ import type { BlockKey, PeerId } from '../base/block.ts'
 import { putHex } from '../base/bytes.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
 import { FINGERPRINT_BYTES, type FingerprintScheme, type SlotSummary } from '../claims/fingerprint.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
@@ -200,6 +201,16 @@ export function createPeer(id: PeerId): Peer {
     ...{ isLastHope: false, hasOtherScheme: false, foundSome: false, fruitless: 0 },
     ...offers
   }
+}
+
+export function rememberClaims(
+  { claims }: Pick<Peer, 'claims'>,
+  key: BlockKey,
+  known: { digest: string; taken: boolean }
+): void {
+  // Forgetting costs one more transfer of each.
+  if (claims.size >= LIMITS.claimsPerMember && !claims.has(key)) claims.clear()
+  claims.set(key, known)
 }
 
 export interface Reconciler extends LocalSummaries {

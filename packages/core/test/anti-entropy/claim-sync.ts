@@ -68,6 +68,16 @@ claiming('fetches claims that several members report from one, and from another 
   assert.is(claimSyncTick(state).length, 1)
 })
 
+claiming('remembers a bounded number of merged claims, also without any listing', () => {
+  const { state, around } = context()
+  for (let n = 0; n <= LIMITS.claimsPerMember; n++) {
+    claimsDiffer(state, peer(1), [claimed(n)])
+    claimSyncTick(state)
+    onClaimsTaken(state, around, { transfer: n + 1, outcomes: outcome(n, 'taken') }, 0)
+  }
+  assert.equal([...peerOf(around.reconciler, peer(1)).claims.keys()], [keyIn(LIMITS.claimsPerMember)])
+})
+
 claiming('records claims as merged only after a complete transfer', () => {
   for (const [statement, taken] of [
     ['taken', true],
