@@ -13,6 +13,7 @@ import {
   encryptedRoot,
   FOLD_KEY,
   type GetBlock,
+  idOfCid,
   isBucketLeaf,
   isDeltaBlock,
   isEncrypted,
@@ -132,7 +133,8 @@ export function createBucketTrees(
 
   const remember = (cid: CID, bytes: Uint8Array): void => {
     const cache = isBucketLeaf(bytes) ? leaves : nodes
-    if (cache.peek(`${cid}`) === undefined) cache.set(`${cid}`, bytes)
+    const id = idOfCid(cid.bytes)
+    if (cache.peek(id) === undefined) cache.set(id, bytes)
   }
   const read = async (cid: CID, signal?: AbortSignal): Promise<Uint8Array> => {
     const copy = new Uint8Array(await reads.get(cid, signal))
@@ -146,7 +148,7 @@ export function createBucketTrees(
   const getBlock =
     (signal?: AbortSignal): GetBlock =>
     async (cid) => {
-      const id = `${cid}`
+      const id = idOfCid(cid.bytes)
       const known = nodes.get(id) ?? leaves.get(id)
       if (known !== undefined) return known
       if (signal !== undefined) return await read(cid, signal)
