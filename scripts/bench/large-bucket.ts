@@ -248,7 +248,12 @@ async function measureWrites(endpoint: Endpoint): Promise<void> {
   report('rate at the end, of the early one', late.rate / early.rate, 2, '0.8 at 3,000,000')
   report('the same by CPU per PUT', early.seconds / late.seconds, 2)
   reportMemory('writing')
-  if (!bulk) {
+  if (bulk) {
+    const before = cpuSeconds()
+    await untilQuiet(BULK_IDLE_CORES, 0)
+    report('CPU of the PUTs after the load, s', middle.seconds + late.seconds, 0)
+    report('and then until they are folded', cpuSeconds() - before, 0)
+  } else {
     const writeSeconds = warm.seconds + early.seconds + middle.seconds + late.seconds
     report('CPU of the writes, s', writeSeconds, 1)
     const cleanup = await cleanUp(idleCores)
