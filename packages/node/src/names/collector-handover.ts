@@ -63,16 +63,18 @@ export async function handOverUpload(state: State, upload: Omit<Handover, 'roots
 /** Resolves to false if it must be repeated later. A name that retains nothing needs no counts. */
 export async function handOverRoots(state: State, claims: TreeClaims): Promise<boolean> {
   const { id, sequence, roots, except } = claims
-  let answer = state.shell().claimer.shared && except.length > 0 ? true : undefined
-  for (let at = 0; answer === true && at < roots.length; at += BATCH_ROOTS) {
+  const endHere = () => state.tombstones.end(claims).then(() => true)
+  if (!state.shell().claimer.shared || except.length === 0) return await endHere()
+  for (let at = 0; at < roots.length; at += BATCH_ROOTS) {
     const handover = { id, sequence, keys: [], roots: roots.slice(at, at + BATCH_ROOTS) }
-    answer = await askCollector(state, handover).catch((error: unknown) => {
+    const isDone = await askCollector(state, handover).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) throw error
       return false
     })
+    if (isDone === undefined) return await endHere()
+    if (!isDone) return false
   }
-  if (answer === undefined) await state.tombstones.end(claims)
-  return answer ?? true
+  return true
 }
 
 /** Undefined if this node is the collector, or the collector runs an older release. */
