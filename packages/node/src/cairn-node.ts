@@ -320,7 +320,10 @@ function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk'], foldAll: F
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
     gc: (options) =>
-      collectGarbage({ ...shell, purge: disk.purge, foldAll, release: clusterOf(shell).release }, options),
+      collectGarbage(
+        { ...shell, purge: disk.purge, foldAll, release: (waitMs) => clusterOf(shell).release(waitMs) },
+        options
+      ),
     fsck: createFsck(shell)
   }
 }

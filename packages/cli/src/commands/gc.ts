@@ -1,7 +1,7 @@
 /** `cairn gc`: report a node's unreferenced blocks, or run garbage collection now. */
 import type { GcResult } from '@cairn/client'
 import type { Command } from 'commander'
-import { count, plural, size } from '../output/format.ts'
+import { count, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addGc(root: Command, program: Program): void {
@@ -26,7 +26,13 @@ async function gc(session: Session, command: Command): Promise<void> {
   out.result(result, () => [text(result, now === true), ...remainder(result)].join('\n'))
 }
 
-function remainder({ inProgress, uncompactedBytes }: GcResult): string[] {
+function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): string[] {
+  if (failedNodes !== undefined) {
+    return [
+      `Not finished: deleted data may remain, because ${safe(failedNodes.join(', '))} failed or did not ` +
+        'answer. Check cairn status and the logs, then run cairn gc --now again.'
+    ]
+  }
   if (inProgress) return ['Not finished: the work continues in the background. Run cairn gc --now again.']
   if (uncompactedBytes === undefined) return []
   return [
@@ -35,8 +41,8 @@ function remainder({ inProgress, uncompactedBytes }: GcResult): string[] {
   ]
 }
 
-function text({ blocks, bytes, collected, inProgress }: GcResult, now: boolean): string {
-  if (blocks === 0 && inProgress) return 'nothing to collect yet'
+function text({ blocks, bytes, collected, inProgress, failedNodes }: GcResult, now: boolean): string {
+  if (blocks === 0 && (inProgress || failedNodes)) return 'nothing to collect yet'
   if (blocks === 0) return 'nothing to collect: every block on this node is in use'
   const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`

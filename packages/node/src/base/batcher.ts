@@ -30,12 +30,12 @@ export function batched<K, V>(
  * share the next request.
  * @param spacingMs minimum interval between the starts of two requests, if several callers share the second
  */
-export function coalesce<T>(
-  request: (key: string) => Promise<T>,
+export function coalesce<T, K extends string = string>(
+  request: (key: K) => Promise<T>,
   spacingMs = 0
-): (key: string) => Promise<T> {
+): (key: K) => Promise<T> {
   const queues = new Map<string, GroupCommit<void, T>>()
-  const open = (key: string): GroupCommit<void, T> => {
+  const open = (key: K): GroupCommit<void, T> => {
     let beganMs = Number.NEGATIVE_INFINITY
     const queue = createGroupCommit<void, T>({
       fit: (waiting) => waiting.length,

@@ -5,12 +5,13 @@
  */
 import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
 import {
-  bool,
   CairnError,
   DEDUP_KEY,
+  type Decoded,
   fromRefName,
   logMarkOf,
   members,
+  oneOf,
   onlineSlotLearners,
   type RefRecord
 } from '@cairn/core'
@@ -18,7 +19,7 @@ import { CID } from 'multiformats/cid'
 import type { NodeBuckets } from '../api/buckets.ts'
 import { asCairnError } from '../base/errors.ts'
 import { within } from '../base/within.ts'
-import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import { type ClusterProgress, NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import type { Committer } from './committer.ts'
@@ -32,15 +33,21 @@ const WAIT_MS_MAX = 60_000
 const PROBE_MS = 2_000
 /** Delay after a failed fold of an idle bucket, ms. */
 const RETRY_MS = 30_000
-/** Has a node fold the buckets that it leads. The response says whether it has finished. */
-const FOLD = { subject: 'fold-now', request: NO_CONTENT, response: bool, workMs: 2_000 }
+/** Has a node fold the buckets that it leads. */
+const FOLD = {
+  subject: 'fold-now',
+  request: NO_CONTENT,
+  response: oneOf(['running', 'done', 'failed']),
+  workMs: 2_000
+}
+type FoldState = Decoded<typeof FOLD.response>
 
 export interface Folds extends Pick<NodeBuckets, 'folded'> {
   /**
    * Has the leaders fold the logs and deltas of all buckets. Until then, their trees retain the objects that
-   * were deleted or replaced. Resolves to false if a fold continues in the background.
+   * were deleted or replaced.
    */
-  foldAll(): Promise<boolean>
+  foldAll(): Promise<ClusterProgress>
 }
 
 /** Starts folding the idle buckets that this node leads, until the node stops. */
@@ -100,34 +107,37 @@ export function startFolds(
     }, IDLE_MS).unref()
   if (shell.claimer.shared) scanLater()
 
-  const foldLed = async (): Promise<boolean> => {
-    let isComplete = true
+  const foldLed = async (): Promise<FoldState> => {
+    let state: FoldState = 'done'
     for (const { name, root, metadata } of ledBuckets(shell)) {
       try {
         if (logMarkOf(metadata)) await step(name)
         else if (!(await isDelta(CID.decode(root as Uint8Array), AbortSignal.timeout(PROBE_MS)))) continue
-        if ((await foldNow(name)) === undefined) isComplete = false
+        if ((await foldNow(name)) === undefined) state = 'running'
       } catch (error) {
-        if (hasStopped(shell)) return false
+        if (hasStopped(shell)) return 'failed'
         warn(name, error)
+        if (state === 'done') state = 'failed'
       }
     }
-    return isComplete
+    return state
   }
-  let folding: Promise<boolean> | undefined
-  const serveFold = async (): Promise<boolean> => {
+  let folding: Promise<FoldState> | undefined
+  const serveFold = async (): Promise<FoldState> => {
     folding ??= foldLed().finally(() => {
       folding = undefined
     })
-    return (await within(FOLD.workMs, folding)) ?? false
+    return (await within(FOLD.workMs, folding)) ?? 'running'
   }
   if (shell.claimer.shared) serveQuery(shell, FOLD, serveFold)
 
   return {
     async foldAll() {
-      if (!shell.claimer.shared) return true
-      const [own, { answers }] = await Promise.all([serveFold(), queryNodes(shell, FOLD, {})])
-      return own && [...answers.values()].every(Boolean)
+      if (!shell.claimer.shared) return { isComplete: true, failed: [] }
+      const [own, { answers, silent }] = await Promise.all([serveFold(), queryNodes(shell, FOLD, {})])
+      answers.set(shell.id, own)
+      const nodesIn = (state: FoldState) => [...answers.keys()].filter((id) => answers.get(id) === state)
+      return { isComplete: nodesIn('running').length === 0, failed: [...silent, ...nodesIn('failed')] }
     },
     async folded(found) {
       const { owner, name, root, metadata } = found

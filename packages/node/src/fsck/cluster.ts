@@ -1,7 +1,7 @@
 /** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
 import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
 import { otherNodes } from '../blocks/lost-blocks.ts'
-import { callNodes } from '../shell/queries.ts'
+import { type ClusterProgress, callNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { StoredBlock } from './ledger.ts'
 import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, SCAN } from './rpc.ts'
@@ -20,12 +20,13 @@ export interface Cluster {
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
   proofOf(key: BlockKey, claimant: string): Promise<Uint8Array | undefined>
   /** Has all nodes finish their releases. Returns the claimants that are still in use. */
-  release(waitMs: number): Promise<{ inUse: Set<string>; isComplete: boolean }>
+  release(waitMs: number): Promise<ClusterProgress & { inUse: Set<string> }>
 }
 
 export function clusterOf(shell: Shell): Cluster {
   const members = new Set([shell.id, ...(shell.claimer.shared ? otherNodes(shell).online : [])])
   const answering = new Set(members)
+  const unresponsive: PeerId[] = []
   const gaps = new Map<PeerId, string>()
   const addGap = (peer: PeerId, why: string): void => {
     if (!gaps.has(peer)) gaps.set(peer, `${shell.nameOf(peer)} ${why}`)
@@ -45,6 +46,7 @@ export function clusterOf(shell: Shell): Cluster {
       }),
       requests.has(shell.id) ? rpc.serve(shell, requests.get(shell.id) as Q) : undefined
     ])
+    unresponsive.push(...silent)
     for (const peer of peers.filter((one) => !answers.has(one))) {
       addGap(peer, silent.includes(peer) ? 'did not answer' : 'runs an older release')
       answering.delete(peer)
@@ -102,7 +104,11 @@ export function clusterOf(shell: Shell): Cluster {
       const answers = await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: true }), waitMs / 2)
       for (const [peer, { pending }] of answers) if (!pending) addGap(peer, 'did not finish its collection')
       const lists = [...answers.values()].map(({ pending }) => pending)
-      return { inUse: new Set(lists.flatMap((list) => list ?? [])), isComplete: !lists.includes(undefined) }
+      return {
+        inUse: new Set(lists.flatMap((list) => list ?? [])),
+        isComplete: !lists.includes(undefined),
+        failed: [...unresponsive, ...[...answers.keys()].filter((peer) => answers.get(peer)?.hasFailed)]
+      }
     }
   }
 }

@@ -127,15 +127,22 @@ export const PROOF = query({
 export const RELEASE = query({
   subject: 'release-now',
   request: struct({ waitMs: varint, isLast: bool }),
-  response: struct({ pending: optional(list(claimant, PENDING_MAX)) }),
+  response: struct({ pending: optional(list(claimant, PENDING_MAX)), hasFailed: bool }),
   async serve(shell, { waitMs, isLast }) {
-    const pending = await within(waitMs, pendingClaimants(shell, isLast ? 'all' : 'collector'))
-    return { pending: pending !== undefined && pending.length <= PENDING_MAX ? pending : undefined }
+    const { pending, hasFailed = false } =
+      (await within(waitMs, release(shell, isLast ? 'all' : 'collector'))) ?? {}
+    return {
+      pending: pending !== undefined && pending.length <= PENDING_MAX ? pending : undefined,
+      hasFailed
+    }
   }
 })
 
 /** Follows the way of an upload's claims, from its journal to a pin's proposal, so that none is missed. */
-async function pendingClaimants(shell: RpcDeps, scope: 'collector' | 'all'): Promise<string[]> {
+async function release(
+  shell: RpcDeps,
+  scope: 'collector' | 'all'
+): Promise<{ pending: string[]; hasFailed: boolean }> {
   const { claimer, crypto, core, uploads, refs } = shell
   await shell.during(uploads.sweep()).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
@@ -143,18 +150,20 @@ async function pendingClaimants(shell: RpcDeps, scope: 'collector' | 'all'): Pro
   })
   const unswept = await uploads.unswept()
   await shell.drained()
-  const unreleased = new Set(await shell.during(refs.releaseNow(scope)))
+  const names = await shell.during(refs.releaseNow(scope))
+  const unreleased = new Set(names.pending)
   const records = [...core.refs.table.stored].flatMap(([id, { entry }]) => [
     ...entry.rivals,
     ...(entry.best !== undefined && unreleased.has(id) ? [entry.best] : [])
   ])
   const of = (kind: 'ref' | 'upload', id: string) =>
     claimantOf({ kind, owner: claimer.id, id }, crypto.sha256)
-  return [
+  const pending = [
     ...unswept.map((id) => of('upload', id)),
     ...[...unreleased].map((id) => of('ref', id)),
     ...records.flatMap(({ record }) => claimantsOf(shell, record).all)
   ]
+  return { pending, hasFailed: names.hasFailed }
 }
 
 export function serveFsck(shell: RpcDeps): void {

@@ -4,15 +4,19 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import { within } from '../base/within.ts'
+import type { ClusterProgress } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type GcStatusDeps = Pick<Shell, 'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs'> & {
+type GcStatusDeps = Pick<
+  Shell,
+  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs' | 'nameOf'
+> & {
   /** Has the nodes write the tombstones that they have deferred. */
-  release(waitMs: number): Promise<{ isComplete: boolean }>
+  release(waitMs: number): Promise<ClusterProgress>
   /** Compacts the segments that contain deleted blocks. Resolves with the bytes of those that remain. */
   purge(): Promise<number>
-  /** Has the logs and deltas of all buckets folded. Resolves to false while that continues. */
-  foldAll(): Promise<boolean>
+  /** Has the logs and deltas of all buckets folded. */
+  foldAll(): Promise<ClusterProgress>
 }
 
 /** Polling interval, ms. */
@@ -37,11 +41,12 @@ export async function collectGarbage(
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
-  const isReleased = now && (await releaseDeleted(shell, signal))
+  const released = now ? await releaseDeleted(shell, signal) : undefined
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
-  const total = { ...found, collected: 0 }
-  if (!now) return total
+  const total: GcResult = { ...found, collected: 0 }
+  if (released === undefined) return total
+  if (released.failed.length > 0) total.failedNodes = released.failed.map((id) => shell.nameOf(id))
   let left = found
   let movedMs = performance.now()
   shell.dispatch({ type: 'collect-now' })
@@ -67,23 +72,29 @@ export async function collectGarbage(
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
   const uncompactedBytes = await within(PURGE_MS, shell.purge())
-  if (!isReleased || uncompactedBytes === undefined) return { ...total, inProgress: true }
+  if (!released.isComplete || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
 }
 
-/** Has all nodes write the tombstones of deleted data. Resolves to false if that takes too long. */
-async function releaseDeleted(shell: GcStatusDeps, signal: AbortSignal | undefined): Promise<boolean> {
+/** Has all nodes write the tombstones of deleted data, and waits for that up to `RELEASE_MS`. */
+async function releaseDeleted(
+  shell: GcStatusDeps,
+  signal: AbortSignal | undefined
+): Promise<ClusterProgress> {
   const untilMs = performance.now() + RELEASE_MS
-  const complete = async (attempt: () => Promise<boolean>): Promise<boolean> => {
-    while (!(await attempt())) {
-      if (performance.now() >= untilMs) return false
+  const poll = async (request: () => Promise<ClusterProgress>): Promise<ClusterProgress> => {
+    for (;;) {
+      const progress = await request()
+      if (progress.isComplete || performance.now() >= untilMs) return progress
       await wait(POLL_MS)
       signal?.throwIfAborted()
       shell.usable()
     }
-    return true
   }
   await shell.refs.claimForks() // no grace period protects them
-  const isFolded = await complete(shell.foldAll)
-  return (await complete(async () => (await shell.release(RELEASE_REQUEST_MS)).isComplete)) && isFolded
+  const steps = [await poll(shell.foldAll), await poll(() => shell.release(RELEASE_REQUEST_MS))]
+  return {
+    isComplete: steps.every(({ isComplete }) => isComplete),
+    failed: [...new Set(steps.flatMap(({ failed }) => failed))]
+  }
 }

@@ -4,6 +4,7 @@
  */
 import { bestRef, type RefAction, type RefRecord, refId, toReplace, unkeptRefs } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
+import { coalesce } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
@@ -108,7 +109,7 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
     },
     claims,
     uploads,
-    releaseNow: (scope) => releaseNow(state, scope),
+    releaseNow: coalesce((scope) => releaseNow(state, scope)),
     claimForks: () => claimKnownForks(state),
     finalEntry: (id) => finalEntry(state, id, true),
     start() {

@@ -8,10 +8,15 @@ import type { State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
 
 /** See `NodeRefs.releaseNow`. */
-export async function releaseNow(state: State, scope: 'collector' | 'all'): Promise<string[]> {
+export async function releaseNow(
+  state: State,
+  scope: 'collector' | 'all'
+): ReturnType<Shell['refs']['releaseNow']> {
   const { shell, claims } = state
   const { uploads } = shell().refs
+  let hasFailed = false
   const warn = (error: unknown): void => {
+    hasFailed = true
     shell().usable()
     shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
   }
@@ -23,6 +28,7 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
   /** Returns the record if some roots wait for its horizon. */
   const releaseOne = async (id: string, isOwed: boolean): Promise<RefRecord | undefined> => {
     const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
+    hasFailed ||= isOwed && best === undefined // the name has no quorum
     if (best === undefined) return undefined
     const forked = forks.map(({ record }) => record)
     if (isOwed) await release(state, best.record, { expired: false })
@@ -42,7 +48,10 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
       warn(error)
     }
   }
-  return [...new Set([...owed, ...(await claims.due()), ...(await uploads.pending())])]
+  return {
+    pending: [...new Set([...owed, ...(await claims.due()), ...(await uploads.pending())])],
+    hasFailed
+  }
 }
 
 function hasOldRoots({ core }: Shell, record: RefRecord): boolean {

@@ -95,6 +95,7 @@ const garbage = shapeOf<GcResult>()(
     bytes: number,
     collected: number,
     inProgress: z.boolean().optional(),
+    failedNodes: z.array(z.string()).optional(),
     uncompactedBytes: number.optional()
   })
 )

@@ -92,6 +92,14 @@ export interface QueryResult<T> {
   silent: PeerId[]
 }
 
+/** The state of work that all nodes were asked to do. */
+export interface ClusterProgress {
+  /** False while it continues on some node. */
+  isComplete: boolean
+  /** The nodes on which it failed, or which did not answer. */
+  failed: PeerId[]
+}
+
 export function serveQuery<Request, Response>(
   { rpcHandlers }: Pick<Shell, 'rpcHandlers'>,
   { subject, request, response }: RpcQuery<Request, Response>,

@@ -241,8 +241,9 @@ export interface NodeRefs {
   /**
    * Ends unneeded claims at once: those of the names that this node collects or, with `all`, also those that
    * it has made. The latter are cheap once the collectors are done. Returns the refs that may have more.
+   * A failure is logged, and does not stop the other names.
    */
-  releaseNow(scope: 'collector' | 'all'): Promise<string[]>
+  releaseNow(scope: 'collector' | 'all'): Promise<{ pending: string[]; hasFailed: boolean }>
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
   claimForks(): Promise<void>
   /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */

@@ -8,11 +8,12 @@ import type { Store } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readIfExists } from '../../src/base/files.ts'
+import { collectGarbage } from '../../src/health/gc.ts'
 import { createBlockBacklog } from '../../src/home/block-backlog.ts'
 import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
 import { openRefFiles } from '../../src/home/ref-files.ts'
 import { temporary } from '../support/home.ts'
-import { eventually, openNodes, sameBytes } from '../support/nodes.ts'
+import { eventually, openNodes, sameBytes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -49,6 +50,48 @@ gc(
     }
     await eventually(isGone, () => `deleted data is still in ${left.join(', ')}`)
     assert.ok(sameBytes(await (await net.at(0).client.get('photos/retained')).bytes(), retained))
+  })
+)
+
+for (const subject of ['fold-now', 'release-now']) {
+  gc(
+    `it names a node that fails the ${subject} request`,
+    scoped(async (use) => {
+      const net = use(await openNodes(2))
+      assert.is((await net.at(0).gc({ now: true })).failedNodes, undefined)
+      shellOf(net.at(1)).rpcHandlers.set(subject, () => Promise.reject(new CairnError('BUSY', 'injected')))
+      assert.equal((await net.at(0).gc({ now: true })).failedNodes, [net.at(1).name])
+    })
+  )
+}
+
+gc(
+  'it names a collector that cannot write tombstones, and frees the data once that can',
+  scoped(async (use) => {
+    const node = use(await openNodes(1)).at(0)
+    const { uploads } = shellOf(node)
+    const { claim } = uploads
+    await node.buckets.create('photos')
+    await putObjects(node, 'photos', { large: randomBytes(300_000) })
+    uploads.claim = (upload, keys, options) =>
+      options.claim?.live === false
+        ? Promise.reject(new CairnError('DISK_FAILED', 'injected'))
+        : claim(upload, keys, options)
+    await node.buckets.change('photos', [{ key: 'large' }])
+    assert.equal((await node.gc({ now: true })).failedNodes, [node.name])
+    uploads.claim = claim
+    const { failedNodes, bytes } = await node.gc({ now: true })
+    assert.equal([failedNodes, bytes >= 300_000], [undefined, true])
+  })
+)
+
+gc(
+  'it reports the bytes that compaction has left',
+  scoped(async (use) => {
+    const shell = shellOf(use(await openNodes(1)).at(0))
+    const done = async () => ({ isComplete: true, failed: [] })
+    const deps = { ...shell, foldAll: done, release: done, purge: async () => 4_096 }
+    assert.is((await collectGarbage(deps, { now: true })).uncompactedBytes, 4_096)
   })
 )
 
