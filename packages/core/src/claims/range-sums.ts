@@ -40,13 +40,26 @@ export function isInRange(key: BlockKey, { from, to }: KeyRange): boolean {
   return prefix >= from && prefix <= to
 }
 
-/** Adds a block to a slot's sums, or subtracts it. @param digest the block's keyed hash, in hex */
-export function addToRangeSums(sums: string, key: BlockKey, digest: string, sign: 1 | -1): string {
+/** A block's range, and its terms in the two sums there. @param digest the block's keyed hash, in hex */
+export function rangeTermsOf(key: BlockKey, digest: string, sign: 1 | -1) {
   const position = digestPrefixOf(key) % SLOT_POSITIONS
-  const range = Math.floor(position / RANGE_POSITIONS)
-  const term = sign * (1 + (Number.parseInt(digest.slice(-SUM_DIGITS), 16) % (PRIME - 1)))
+  const plain = sign * (1 + (Number.parseInt(digest.slice(-SUM_DIGITS), 16) % (PRIME - 1)))
+  return {
+    range: Math.floor(position / RANGE_POSITIONS),
+    plain,
+    weighted: plain * (position % RANGE_POSITIONS)
+  }
+}
+
+export function addRangeTerm(sum: number, term: number): number {
+  return modulo(sum + term)
+}
+
+/** Adds a block to a slot's sums, or subtracts it. */
+export function addToRangeSums(sums: string, key: BlockKey, digest: string, sign: 1 | -1): string {
+  const { range, ...terms } = rangeTermsOf(key, digest, sign)
   const [plain, weighted] = sumsOfRange(sums, range)
-  const changed = toDigits(plain + term) + toDigits(weighted + term * (position % RANGE_POSITIONS))
+  const changed = toDigits(plain + terms.plain) + toDigits(weighted + terms.weighted)
   // Joined, because V8 would retain the parts of a concatenation, for each of 65,536 slots.
   return [sums.slice(0, range * changed.length), changed, sums.slice((range + 1) * changed.length)].join('')
 }

@@ -35,12 +35,18 @@ export function blockOfRowKey(name: Buffer): BlockKey {
 }
 
 export function slotKey(prefix: Buffer, slot: number): Buffer {
-  return Buffer.from([...prefix, slot >> 8, slot & 0xff])
+  const out = Buffer.allocUnsafe(prefix.length + 2)
+  out.set(prefix)
+  out.writeUInt16BE(slot, prefix.length)
+  return out
 }
 
 /** A secondary key begins with the slot, so that one range has all hash functions. */
 export function secondaryKey(prefix: Buffer, key: BlockKey): Buffer {
-  return Buffer.concat([slotKey(prefix, slotOf(key)), Buffer.from(key, 'hex')])
+  const out = Buffer.allocUnsafe(3 + key.length / 2)
+  out[0] = prefix[0] as number
+  out.write(key, out.writeUInt16BE(slotOf(key), 1), 'hex')
+  return out
 }
 
 export function blockOfSecondaryKey(name: Buffer): BlockKey {

@@ -9,7 +9,6 @@ import {
   FINGERPRINT_BYTES,
   isUnchanged,
   isUnclaimed,
-  slotOf,
   summandText
 } from '@cairn/core'
 import { claimsDigest, type Register } from '../contract/claims.ts'
@@ -39,33 +38,6 @@ export function countedUnder(block: Fingerprinted | undefined): number | undefin
   return block.mirrored === true ? undefined : UNCLAIMED_N
 }
 
-/** A slot's sums after a block was added (1) or removed (-1), ascending by N and without empty ones. */
-export function withBlock(
-  sums: readonly SlotSummary[],
-  block: Fingerprinted | undefined,
-  sign: 1 | -1,
-  secret: string
-): readonly SlotSummary[] {
-  const replicas = countedUnder(block)
-  if (block === undefined || replicas === undefined) return sums
-  const before = sums.find((one) => one.replicas === replicas)
-  const { blocks = 0, bytes = 0 } = before ?? {}
-  const others = sums.filter((one) => one.replicas !== replicas)
-  if (blocks + sign === 0) return others
-  const terms =
-    replicas === UNCLAIMED_N
-      ? { fingerprint: '' }
-      : addToSums(before, block.key, hash('sha256', summandText(secret, block)), sign)
-  const changed = {
-    slot: slotOf(block.key),
-    replicas,
-    blocks: blocks + sign,
-    bytes: bytes + sign * block.size,
-    ...terms
-  }
-  return others.length === 0 ? [changed] : [...others, changed].sort((a, b) => a.replicas - b.replicas)
-}
-
 /** Computes a slot's summaries from all its blocks, which are added in key order. */
 export interface SlotDigest {
   add(block: Fingerprinted): void
@@ -75,12 +47,17 @@ export interface SlotDigest {
 
 export function slotDigest(slot: number, options: SummaryOptions | undefined): SlotDigest {
   if (options?.scheme !== 'sum') return new SortedDigest(slot)
-  let sums: readonly SlotSummary[] = []
+  const sums = new Map<number, SlotSummary>()
   return {
     add(block) {
-      sums = withBlock(sums, block, 1, options.secret)
+      const { key, size, replicas, claims } = block
+      if (isUnclaimed(claims)) return
+      const before = sums.get(replicas)
+      const { blocks = 0, bytes = 0 } = before ?? {}
+      const terms = addToSums(before, key, hash('sha256', summandText(options.secret, block)), 1)
+      sums.set(replicas, { slot, replicas, blocks: blocks + 1, bytes: bytes + size, ...terms })
     },
-    summaries: () => sums.filter(({ replicas }) => replicas !== UNCLAIMED_N)
+    summaries: () => [...sums.values()].sort((a, b) => a.replicas - b.replicas)
   }
 }
 

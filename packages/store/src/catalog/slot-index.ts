@@ -15,7 +15,7 @@ import {
   SLOTS,
   slotOf
 } from '@cairn/core'
-import { type SlotSummary, SPENT_LEAST, type UnclaimedTotal } from '../contract/store.ts'
+import { type SlotSummary, SPENT_LEAST } from '../contract/store.ts'
 import {
   type Batch,
   type Level,
@@ -30,8 +30,9 @@ import {
 import { type OpenCursor, pagesOf, RUN_ROWS, readRun, slotRows } from './index-scans.ts'
 import { translateReadErrors } from './leveldb.ts'
 import { type Row, rowStat } from './row.ts'
-import { countedUnder, type Fingerprinted, UNCLAIMED_N, withBlock } from './slot-digest.ts'
-import { decodeSummaries, encodeSummaries } from './summary-record.ts'
+import { countedUnder, type Fingerprinted, UNCLAIMED_N } from './slot-digest.ts'
+import { decodeSummaries, isIntact } from './summary-record.ts'
+import { EMPTY_SLOT, type SlotRecord, SumsEditor } from './sums-editor.ts'
 import { Unclaimed } from './unclaimed-counts.ts'
 
 interface Progress {
@@ -40,14 +41,6 @@ interface Progress {
   indexed: number
   /** The slots below this also have sums under `secret`. A new secret starts again at 0. */
   summed: number
-}
-
-/** A slot's sums as the index stores them, and their totals. */
-interface SlotRecord {
-  /** In Latin-1; empty for an empty slot. As objects, the sums of all slots would take 40 MB of heap. */
-  encoded: string
-  blocks: number
-  unclaimed: UnclaimedTotal
 }
 
 /** The changes that go into one batch. */
@@ -62,8 +55,6 @@ export interface SlotUpdate {
   relisted: Set<number>
 }
 
-const NONE: readonly SlotSummary[] = []
-const NO_BLOCKS: UnclaimedTotal = { blocks: 0, bytes: 0 }
 const NO_VALUE = Buffer.alloc(0)
 /** LevelDB's sequence number and lengths. */
 const ENTRY_OVERHEAD_BYTES = 11
@@ -72,6 +63,7 @@ export class SlotIndex {
   readonly unclaimed = new Unclaimed()
   readonly #encoded = new Array<string>(SLOTS).fill('')
   readonly #blocks = new Uint32Array(SLOTS)
+  readonly #editor = new SumsEditor()
   #progress: Progress = { secret: '', indexed: 0, summed: 0 }
   #isProgressSaved = false
 
@@ -102,9 +94,8 @@ export class SlotIndex {
     for await (const page of pagesOf(open, rangeOf(SUMS), RUN_ROWS)) {
       for (const [name, value] of page) {
         const slot = name.readUInt16BE(SUMS.length)
-        const sums = decodeSummaries(slot, value)
-        if (sums === undefined) return false
-        this.#set(slot, recordOf(slot, sums, value), true)
+        if (!isIntact(slot, value)) return false
+        this.#set(slot, this.#editor.load(value.toString('latin1')).record(slot), true)
       }
     }
     return true
@@ -113,7 +104,7 @@ export class SlotIndex {
   /** Empties the copy in memory. */
   clear(): void {
     for (const [slot, blocks] of this.#blocks.entries()) {
-      if (blocks > 0) this.#set(slot, recordOf(slot, NONE), true)
+      if (blocks > 0) this.#set(slot, EMPTY_SLOT, true)
     }
   }
 
@@ -142,16 +133,10 @@ export class SlotIndex {
   /** A slot's summaries with `sum` fingerprints. Undefined until it is converted to this secret. */
   summaries(slot: number, secret: string): readonly SlotSummary[] | undefined {
     if (slot >= this.#firstUnsummed(secret)) return undefined
-    return this.#sumsOf(slot).filter(({ replicas }) => replicas !== UNCLAIMED_N)
-  }
-
-  /** @param update a pending update, which may have changed them */
-  #sumsOf(slot: number, update?: SlotUpdate): readonly SlotSummary[] {
-    const encoded = update?.records.get(slot)?.encoded ?? (this.#encoded[slot] as string)
-    if (encoded === '') return NONE
-    const sums = decodeSummaries(slot, Buffer.from(encoded, 'latin1'))
+    const encoded = this.#encoded[slot] as string
+    const sums = encoded === '' ? [] : decodeSummaries(slot, Buffer.from(encoded, 'latin1'))
     if (sums === undefined) throw mismatch(slot)
-    return sums
+    return sums.filter(({ replicas }) => replicas !== UNCLAIMED_N)
   }
 
   /** The update for a batch of rows. @throws CairnError STORE_DAMAGED */
@@ -172,9 +157,10 @@ export class SlotIndex {
       if (slot >= indexed) continue
       // The collector knows what it has deleted.
       if (row?.block !== undefined && (was === UNCLAIMED || is === UNCLAIMED)) update.relisted.add(slot)
-      const rest = withBlock(this.#sumsOf(slot, update), before, -1, secret)
-      if (rest.some(({ blocks, bytes }) => blocks < 0 || bytes < 0)) throw mismatch(slot)
-      update.records.set(slot, recordOf(slot, withBlock(rest, after, 1, secret)))
+      const sums = this.#editor.load(update.records.get(slot)?.encoded ?? (this.#encoded[slot] as string))
+      if (!sums.add(before, -1, secret)) throw mismatch(slot)
+      sums.add(after, 1, secret)
+      update.records.set(slot, sums.record(slot))
     }
     return update
   }
@@ -183,16 +169,17 @@ export class SlotIndex {
   async conversionStep(open: OpenCursor, secret: string): Promise<SlotUpdate> {
     const { slots, end } = await readRun(open, this.#firstUnsummed(secret))
     const update = emptyUpdate({ secret, indexed: Math.max(this.indexed, end), summed: end })
+    const sums = new SumsEditor()
     for (const [slot, rows] of slots) {
-      let sums = NONE
+      sums.load('')
       for await (const [key, row] of rows ?? slotRows(open, slot)) {
         const block = rowStat(key, row)
         const prefix = slot < this.indexed ? undefined : secondaryPrefix(row, block)
         if (prefix !== undefined) update.secondary.push([secondaryKey(prefix, key), true])
         if (prefix === UNCLAIMED) update.relisted.add(slot)
-        sums = withBlock(sums, block, 1, secret)
+        sums.add(block, 1, secret)
       }
-      update.records.set(slot, recordOf(slot, sums))
+      update.records.set(slot, sums.record(slot))
     }
     return update
   }
@@ -227,18 +214,6 @@ export class SlotIndex {
     this.#blocks[slot] = blocks
     this.unclaimed.set(slot, unclaimed)
     if (isRelisted) this.unclaimed.relist(slot)
-  }
-}
-
-function recordOf(
-  slot: number,
-  sums: readonly SlotSummary[],
-  bytes = encodeSummaries(slot, sums)
-): SlotRecord {
-  return {
-    encoded: sums.length === 0 ? '' : bytes.toString('latin1'),
-    blocks: sums.reduce((total, { blocks }) => total + blocks, 0),
-    unclaimed: sums[0]?.replicas === UNCLAIMED_N ? sums[0] : NO_BLOCKS
   }
 }
 
