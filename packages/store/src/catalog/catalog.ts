@@ -225,6 +225,7 @@ export class Catalog {
       if (state) batch.put(STATE_KEY, Buffer.from(JSON.stringify({ ...state, summaries: SUMMARIES_VERSION })))
       const written: Buffer[] = []
       for (const [key, row] of rows) {
+        if (row !== undefined && row === previous?.get(key)) continue // only a deletion marker has moved
         const [name, value] = [rowKey(key), row && encodeRow(row)]
         bytes += 50 + (value?.length ?? 0)
         if (value) batch.put(name, value)
