@@ -18,6 +18,8 @@ import type { SlotSummaries } from './summary-record.ts'
 export const SAVED_BLOCKS_MIN = 4
 /** Slots summarized at a time, which bounds the memory for their unhashed parts. */
 const SLOTS_PER_READ = 256
+/** Beyond this many tracked keys, deletions are not tracked: no holder needs to have their blocks. */
+const TRACKED_DELETIONS_MAX = 1_024
 const EVERY_N = 0xffffffff
 const NO_KEYS: readonly BlockKey[] = []
 
@@ -78,7 +80,8 @@ export class SlotChanges {
     const slot = slotOf(key)
     const bits = (before ? bit(before.replicas) : 0) | (after ? bit(after.replicas) : 0)
     const isTracked = this.#options !== undefined && (this.#source.blocksIn(slot) ?? 0) >= TRACKED_BLOCKS_MIN
-    this.#mark(slot, bits, isTracked ? [key] : undefined)
+    const isMassDeletion = this.#keyCount >= TRACKED_DELETIONS_MAX && countedUnder(after) === UNCLAIMED_N
+    this.#mark(slot, bits, isTracked && !isMassDeletion ? [key] : undefined)
   }
 
   /** Marks every slot that was ever reported as changed. */

@@ -99,6 +99,17 @@ test('a large slot is returned with all keys that changed, or with none', async 
   assert.equal(await changedKeys(), [undefined, [keyIn(2, 100), keyIn(2, 101)], undefined])
 })
 
+test('the keys of a mass deletion are not tracked, but those of later writes are', async () => {
+  const slots = Array.from({ length: 1_100 }, (_, slot) => slot)
+  const { changes, add } = tracking([...slots, 2_000].flatMap((slot) => many(slot, TRACKED_BLOCKS_MIN)))
+  await changes.take(SLOTS, SUM)
+  const claims = [{ claimant: '00', sequence: 1, live: false }]
+  for (const one of slots.map((slot) => block(slot))) changes.changed(one.key, one, { ...one, claims })
+  add(block(2_000, 100))
+  const changedKeys = (await changes.take(SLOTS, SUM)).map((summary) => summary.changedKeys)
+  assert.equal([changedKeys[0], ...changedKeys.slice(-2)], [[keyIn(0, 0)], undefined, [keyIn(2_000, 100)]])
+})
+
 test('a change of scheme returns every slot, and the unchanged ones say so', async () => {
   const { changes, add } = tracking([block(1), block(1, 1, 5), block(2)])
   await changes.take(10)
