@@ -360,9 +360,10 @@ export class Reader {
     return stored
   }
 
-  async #proof(claim: RowClaim): Promise<Uint8Array | undefined> {
+  /** @param loaded its bytes, if the caller has read them already */
+  async #proof(claim: RowClaim, loaded?: Uint8Array): Promise<Uint8Array | undefined> {
     if (claim.length === 0) return new Uint8Array(0)
-    const proof = await this.#bytesAt(claim, claim.length, Buffer.allocUnsafeSlow)
+    const proof = loaded ?? (await this.#bytesAt(claim, claim.length, Buffer.allocUnsafeSlow))
     return proof !== undefined && crc32(proof) === claim.crc ? proof : undefined
   }
 
@@ -402,8 +403,7 @@ export class Reader {
     for (const claim of row.claims.filter(isAffected)) {
       const { claimant, segment, offset } = claim
       const { prove } = this.#context
-      const loaded = copyFrom(extents, claim, claim.length)
-      const first = loaded && crc32(loaded) === claim.crc ? loaded : await this.#proof(claim)
+      const first = await this.#proof(claim, copyFrom(extents, claim, claim.length))
       const proof = first ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
       const unsigned = proof && owner && withoutSignature(proof, owner)
       if (proof !== undefined) proofs.push({ claimant, segment, offset, proof: unsigned || proof })
