@@ -5,7 +5,13 @@
 
 import { restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
-import { invalidateCoverage, onRepaired, onSummaries, reconcileRestart } from './anti-entropy/reconciler.ts'
+import {
+  invalidateCoverage,
+  onRepaired,
+  onSummaries,
+  onWritten,
+  reconcileRestart
+} from './anti-entropy/reconciler.ts'
 import { onAuditListed } from './audits/auditor.ts'
 import { onAuditEvent, onAuditStore } from './audits/audits.ts'
 import { recordRemoved, recordStored } from './audits/prover.ts'
@@ -79,6 +85,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'stored':
       cancelDeletion(core.gc, event.keys)
       recordStored(core.auditing.holding, event.keys)
+      onWritten(reconciler, event.keys)
       return event.keys.flatMap((key) => onWantStored(fetches, key))
     case 'summaries':
       onSummaries(reconciler, holders, event.summaries, dataMs, event.scheme)

@@ -5,7 +5,7 @@
  * itself; nothing is pushed.
  */
 
-import type { BlockKey, PeerId } from '../base/block.ts'
+import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -41,12 +41,16 @@ export function createReconciler(
   nowMs: number
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
-  const lately = { recent: new Map(), shrunk: new Map() }
+  const lately = { recent: new Map(), shrunk: new Map(), unsummarized: new Set<number>() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createLocalSummaries(), listings: createListings() }
   const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
   const scheme = { scheme: 'sorted' as const, sortedOnly: new Set([self]), unconverted: new Set<Partition>() }
   return { self, config, sha256, ...scheme, ...lists, ...maps, ...lately, ...counters, ...schedule }
+}
+
+export function onWritten({ unsummarized }: Reconciler, keys: readonly BlockKey[]): void {
+  for (const key of keys) unsummarized.add(slotOf(key))
 }
 
 /** Applies the store's summaries of changed slots. */
@@ -65,6 +69,7 @@ export function onSummaries(
     const partition = partitionOf(value)
     const group = groupOf(value.slot)
     const before = state.mine.get(partition)
+    state.unsummarized.delete(value.slot)
     for (const peer of state.peers.values()) peer.outdated.add(group)
     if (scheme === state.scheme || value.blocks === 0) state.unconverted.delete(partition)
     else state.unconverted.add(partition)

@@ -6,7 +6,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { NO_FINGERPRINT, type SlotSummary } from '../claims/fingerprint.ts'
+import { NO_FINGERPRINT, type SlotSummary, TRACKED_BLOCKS_MIN } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import {
@@ -41,6 +41,9 @@ const MORE_MS = 1_000
  * reports its changes two seconds late.
  */
 const ENDING_MS = 3_000
+/** The same during a mass deletion, when the holders summarise their changes only every eight seconds. */
+const MASS_ENDING_MS = 15_000
+const MASS_ENDING_PARTITIONS = 1_024
 
 export interface RoundContext {
   state: Reconciler
@@ -243,8 +246,11 @@ function compareOne(context: RoundContext, theirs: SlotSummary): void {
     return
   }
   if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
+  // Our next summary will probably match. Only a new difference waits, so steady writes starve no repair.
+  const mayBeTransient = state.unsummarized.has(theirs.slot) && !peer.differing.has(partition)
   markDiffering(peer, partition, theirs.blocks === 0 ? undefined : theirs)
-  queueMissing(context, theirs)
+  if (mayBeTransient && theirs.blocks >= TRACKED_BLOCKS_MIN) peer.foundSome = true
+  else queueMissing(context, theirs)
 }
 
 /**
@@ -263,8 +269,12 @@ export function queueMissing({ state, holders, peer, nowMs }: RoundContext, thei
     peer.listed.set(partition, { fingerprint, untilMs: nowMs + MORE_MS })
     return
   }
-  const isEnding = nowMs < (state.shrunk.get(partition) ?? Number.NEGATIVE_INFINITY) + ENDING_MS
+  const isEnding = nowMs < (state.shrunk.get(partition) ?? Number.NEGATIVE_INFINITY) + endingMs(state)
   if (isEnding || queueList(peer, { partition, blocks: theirs.blocks }, false)) peer.foundSome = true
+}
+
+function endingMs({ shrunk }: Pick<Reconciler, 'shrunk'>): number {
+  return shrunk.size < MASS_ENDING_PARTITIONS ? ENDING_MS : MASS_ENDING_MS
 }
 
 export function recordShrunk({ shrunk }: Reconciler, partition: Partition, nowMs: number): void {
@@ -274,7 +284,7 @@ export function recordShrunk({ shrunk }: Reconciler, partition: Partition, nowMs
 
 export function expireShrunk({ shrunk }: Reconciler, nowMs: number): void {
   for (const [partition, sinceMs] of shrunk) {
-    if (nowMs < sinceMs + ENDING_MS) return // ordered oldest first
+    if (nowMs < sinceMs + endingMs({ shrunk })) return // ordered oldest first
     shrunk.delete(partition)
   }
 }

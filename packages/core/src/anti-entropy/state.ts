@@ -228,6 +228,8 @@ export interface Reconciler extends LocalSummaries {
   readonly surplusPartitions: Map<Partition, SurplusPartition>
   /** Partitions that changed recently under the current placement, and when, oldest first. */
   readonly recent: Map<Partition, number>
+  /** Slots that were written since their last summary, whose fingerprints are therefore outdated. */
+  readonly unsummarized: Set<number>
   /** Partitions whose local block count recently fell, and when. */
   readonly shrunk: Map<Partition, number>
   /** The last known acting holders of each local partition, used to detect new holders. */

@@ -1,8 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CompareMessage } from '../../src/anti-entropy/messages.ts'
-import { invalidateCoverage } from '../../src/anti-entropy/reconciler.ts'
-import { compareFor, type Node, node, retain } from '../support/anti-entropy.ts'
+import { invalidateCoverage, onWritten } from '../../src/anti-entropy/reconciler.ts'
+import { compareFor, drop, type Node, node, retain } from '../support/anti-entropy.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const first = (nodes: readonly Node[]) => nodes[0] as Node
@@ -74,6 +74,48 @@ rounds('periodically refreshes the known differences', () => {
   const reported = traffic.messages.filter(({ type }) => type === 'slots').length
   assert.ok(reported >= 2 && reported <= 16, `${reported} times`)
   assert.ok(CONFIG.compareIdleMs < 30_000)
+})
+
+/** Two members that agree on one large slot, until the first stores another block. */
+function withNewBlock() {
+  const nodes = two([])
+  const blocks = Array.from({ length: 20 }, (_, i) => ({ key: keyIn(7, i) }))
+  for (const one of nodes) retain(one, blocks)
+  const { nowMs } = compareFor(nodes, 3_000)
+  const key = keyIn(7, 100)
+  const block = { key, claims: '01'.repeat(8) } // test keys are too alike for their marks to differ
+  retain(first(nodes), [block])
+  return { nodes, key, block, fromMs: nowMs }
+}
+
+rounds('does not list a large slot whose pending summary explains the difference', () => {
+  const { nodes, key, block, fromMs } = withNewBlock()
+  onWritten(second(nodes).state, [key])
+  let { traffic, nowMs } = compareFor(nodes, 50, { fromMs })
+  while (!types(traffic.messages).includes('slots'))
+    nowMs = compareFor(nodes, 50, { fromMs: nowMs, traffic }).nowMs
+  retain(second(nodes), [block])
+  compareFor(nodes, 10_000, { fromMs: nowMs, traffic })
+  assert.not.ok(types(traffic.messages).includes('list'))
+})
+
+rounds('repairs a slot whose summary is always pending', () => {
+  const { nodes, key, fromMs } = withNewBlock()
+  onWritten(second(nodes).state, [keyIn(7, 0)])
+  compareFor(nodes, CONFIG.compareIdleMs + 1_000, { fromMs })
+  assert.ok(second(nodes).store.has(key))
+})
+
+rounds('gives the peer longer to follow a mass deletion, and then lists what it still has', () => {
+  const listedAfter = (deleted: number): boolean[] => {
+    const nodes = two([])
+    for (const key of [...second(nodes).store.keys()].slice(0, deleted)) drop(second(nodes), key, 0)
+    return [0, 10_000].map(
+      (fromMs) => compareFor(nodes, 10_000, { fromMs, fetch: false }).traffic.missing.length > 0
+    )
+  }
+  assert.equal(listedAfter(10), [true, true])
+  assert.equal(listedAfter(1_024), [false, true])
 })
 
 rounds.run()

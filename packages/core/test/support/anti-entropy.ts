@@ -72,11 +72,11 @@ export function retain(
   report(to, partitions, nowMs)
 }
 
-export function drop(from: Node, key: BlockKey): void {
+export function drop(from: Node, key: BlockKey, nowMs?: number): void {
   const { replicas } = from.store.get(key) as Kept
   from.store.delete(key)
   from.slots.get(slotOf(key))?.delete(key)
-  report(from, new Set([partitionOf({ slot: slotOf(key), replicas })]))
+  report(from, new Set([partitionOf({ slot: slotOf(key), replicas })]), nowMs)
 }
 
 function report(node: Node, partitions: ReadonlySet<number>, nowMs = Number.NEGATIVE_INFINITY): void {
