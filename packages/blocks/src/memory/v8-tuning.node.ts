@@ -43,6 +43,12 @@ const GROWTH_BYTES = 24 * 1024 * 1024
 /** With a large live heap a full collection is slow, so the growth has a lower bound. */
 const GROWTH_PERCENT_MIN = 25
 const GROWTH_PERCENT_MAX = 100
+/**
+ * Promoted garbage costs full collections, whose time grows with the live heap. From this size on, that of a
+ * node with 100,000 blocks, it pays to let whole batches of blocks die young.
+ */
+const LARGE_HEAP_BYTES = 80 * 1024 * 1024
+const LARGE_SEMI_SPACE_BYTES = 16 * 1024 * 1024
 
 /**
  * Sets the young generation's semi-space size, and opts in to V8 tuning. Call it before loading other
@@ -58,7 +64,9 @@ export function setYoung(semiSpaceBytes: number): void {
   targetBytes = semiSpaceBytes
   grow()
   setFlagsFromString('--no-parallel-scavenge')
-  boundOld()
+  // Otherwise one long batch makes V8 allocate the objects of all later ones in the old generation.
+  setFlagsFromString('--no-allocation-site-pretenuring')
+  adaptToLiveHeap()
 }
 
 /** How much the old generation may grow, in percent of what survived the last full collection. */
@@ -67,9 +75,12 @@ export function growthPercent(survivedBytes: number): number {
   return Math.min(GROWTH_PERCENT_MAX, Math.max(GROWTH_PERCENT_MIN, percent))
 }
 
-/** V8 applies this at the end of the next full collection. */
-function boundOld(): void {
-  setFlagsFromString(`--heap-growing-percent=${growthPercent(getHeapStatistics().used_heap_size)}`)
+/** V8 applies the growth at the end of the next full collection. */
+function adaptToLiveHeap(): void {
+  const liveBytes = getHeapStatistics().used_heap_size
+  setFlagsFromString(`--heap-growing-percent=${growthPercent(liveBytes)}`)
+  if (targetBytes > 0 && liveBytes >= LARGE_HEAP_BYTES)
+    targetBytes = Math.max(targetBytes, LARGE_SEMI_SPACE_BYTES)
 }
 
 function grow(): void {
@@ -94,7 +105,7 @@ function watchCollections(): void {
   const observer = new PerformanceObserver((list) => {
     for (const { startTime, detail } of list.getEntries() as Collected[]) {
       if (detail?.kind === constants.NODE_PERFORMANCE_GC_MINOR) startsMs.push(startTime)
-      if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) boundOld()
+      if (detail?.kind === constants.NODE_PERFORMANCE_GC_MAJOR) adaptToLiveHeap()
     }
     startsMs = startsMs.slice(-BUSY_COLLECTIONS)
     const [first = 0] = startsMs

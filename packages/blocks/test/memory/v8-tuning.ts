@@ -90,6 +90,19 @@ young('the old generation at most doubles, and grows less as the live heap grows
   )
 })
 
+young('the young generation grows further once the live heap is large', async () => {
+  setYoung(4 * MIB)
+  const live = Array.from({ length: 100 }, () => new Array<number>(MIB / 8).fill(0.5))
+  const gc = runInNewContext('gc') as () => void
+  gc()
+  let kept: object[] = []
+  for (const endMs = Date.now() + 20_000; size() < 16; ) {
+    assert.ok(Date.now() < endMs, `${size()} MiB beside ${live.length} MiB of live objects`)
+    kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+})
+
 young('the browser variant does nothing', async () => {
   assert.is(await forcedBy(() => recordOnWeb(100 * MIB)), 0)
 })
