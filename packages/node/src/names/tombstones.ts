@@ -80,7 +80,9 @@ function claimedBlocks(shell: Shell, claims: TreeClaims): ClaimedBlocks {
       return isAllOnline(shell) && (yield* promiseTask(lostAmong(shell, [cidOfKey(key, codec)]))).length > 0
     },
     *tombstone(keys) {
-      yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, { replicas, ack: 'quorum', claim }))
+      // Graceful, or the next collection could ask a holder that lags, and sweep the same trees again.
+      const options = { replicas, ack: 'quorum', graceful: true, claim } as const
+      yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
     }
   }
 }
