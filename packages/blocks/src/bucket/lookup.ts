@@ -5,7 +5,7 @@ import { type DeltaBlock, isDeltaBlock } from './delta-block.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
 import { deltasOf, findInDeltas, openLayers } from './layers.ts'
 import { canBeLost, DELETED_PREFIX, lostKeyError, mayHaveLostRanges } from './lost-ranges.ts'
-import { childPosition, countBefore, type NodePosition, nodeAt } from './node.ts'
+import { childPosition, countBefore, isDecodedLeaf, type NodePosition, nodeAt } from './node.ts'
 import type { StoredObject } from './object.ts'
 import { baseOf, findInBase, hasBase, isRemoved } from './overlay.ts'
 import { contains } from './range.ts'
@@ -71,8 +71,8 @@ async function getFromTree({ cid: root, bytes }: Block, key: string, getBlock: G
   let mayBeInBase = false
   for (;;) {
     const block = position.level === undefined ? bytes : await getBlock(position.cid)
-    if (position.level === 0 && !mayBeInBase && isLeafWithout(block, key, position.from as string))
-      return absent
+    const mayScan = position.level === 0 && !mayBeInBase && !isDecodedLeaf(block)
+    if (mayScan && isLeafWithout(block, key, position.from as string)) return absent
     const node = nodeAt(position, block)
     if (position.level === undefined) {
       mayBeInBase = hasBase(node) && !key.startsWith(HIDDEN)

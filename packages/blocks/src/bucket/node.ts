@@ -74,6 +74,10 @@ const inner = createLru<Uint8Array, TreeNode>({ max: 768 })
 /** Larger nodes are rare and are not cached. */
 const CACHED_NODE_BYTES_MAX = 32 * 1024
 
+export function isDecodedLeaf(bytes: Uint8Array): boolean {
+  return leaves.peek(bytes) !== undefined
+}
+
 /** @throws CairnError BAD_DAG */
 export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
   const cached = inner.get(bytes) ?? leaves.get(bytes)

@@ -20,8 +20,15 @@ import type { S3Request } from './request.ts'
 export const VERSION_HEADER = 'x-amz-version-id'
 export const MARKER_HEADER = 'x-amz-delete-marker'
 
+/** Ids per call of `randomBytes`, which takes 10 µs. A bulk delete needs a thousand. */
+const POOLED_IDS = 256
+let entropy = new Uint8Array()
+
 export function newVersionId({ s3 }: S3Request): string {
-  return createVersionId(s3.now(), randomBytes(VERSION_ID_RANDOM_BYTES))
+  if (entropy.length === 0) entropy = randomBytes(POOLED_IDS * VERSION_ID_RANDOM_BYTES)
+  const id = createVersionId(s3.now(), entropy)
+  entropy = entropy.subarray(VERSION_ID_RANDOM_BYTES)
+  return id
 }
 
 /** @throws S3Error NoSuchVersion if no version can have this id */
