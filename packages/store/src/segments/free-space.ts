@@ -16,8 +16,11 @@ const SEGMENT_BYTES_MAX = 256 * MiB
 const SEGMENT_BYTES_MIN = 4 * MiB
 /** A segment is also full with this many keys, so that compacting it takes seconds even if they are tiny. */
 export const SEGMENT_KEYS_MAX = 65_536
-/** LevelDB's default. */
-const WRITE_BUFFER_BYTES_MAX = 4 * MiB
+/**
+ * Four times LevelDB's default. Lookups of stored blocks trigger its seek compaction, so during a mass
+ * deletion each flush of this buffer rewrites most of the index.
+ */
+const WRITE_BUFFER_BYTES_MAX = 16 * MiB
 const BALLAST_BYTES_MAX = 8 * MiB
 /** Temporary space of one LevelDB compaction, with default file limits. */
 const INDEX_COMPACTION_BYTES_MAX = 64 * MiB
