@@ -107,7 +107,11 @@ async function untilFreed(): Promise<void> {
     console.error(`collecting: ${blocks} blocks left`)
     await (now ? Promise.all([collectNow(), wait(1_000)]) : wait(WINDOW_MS))
   }
-  await collectNow()
+  for (const untilMs = performance.now() + STALL_MS; performance.now() < untilMs; ) {
+    if (!(await collectNow()).some((one) => one.inProgress || one.failedNodes || one.uncompactedBytes)) return
+    console.error(`compacting: ${((await diskBytes()) / MIB).toFixed(0)} MiB on disk`)
+  }
+  throw new Error('the segments are not compacted')
 }
 
 async function coresInWindow(): Promise<number> {
