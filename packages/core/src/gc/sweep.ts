@@ -14,6 +14,8 @@ import type { TombstonedCopy } from './tombstones.ts'
 const WAITING_MAX = LIMITS.endedKnown / 2
 /** After an overflow, the listing resumes at this size of the table. */
 const RESUME_SIZE = 0.75 * LIMITS.endedKnown
+/** Pause after each page of a backlog that must still wait, ms. The rounds collect no faster than that. */
+const BACKLOG_PAGE_MS = 500
 
 /**
  * Members whose recent queries showed the same claims, so that they need not be asked. Blocks that were
@@ -46,8 +48,8 @@ export interface UnclaimedListing {
 export interface Sweep {
   /** Unclaimed blocks in query order. */
   readonly known: Map<BlockKey, UnclaimedBlock>
-  /** Their keys by slot. May include keys that have since been removed. */
-  readonly bySlot: Map<number, readonly BlockKey[]>
+  /** Their keys by slot. */
+  readonly bySlot: Map<number, BlockKey[]>
   /** The token of the pending page, and the keys removed since its request, which it may still contain. */
   listing: number | undefined
   readonly forgotten: Set<BlockKey>
@@ -131,7 +133,8 @@ export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number
   sweep.forgotten.clear()
   sweep.fromSlot = found.next ?? 0
   if (found.next !== undefined) {
-    sweep.nextMs = nowMs // the rest of the sweep need not wait
+    const isThrottled = sweep.hasDeferred && sweep.hurried === 0
+    sweep.nextMs = isThrottled ? Math.min(sweep.nextMs, nowMs + BACKLOG_PAGE_MS) : nowMs
     return
   }
   sweep.since = sweep.version ?? 0
@@ -221,7 +224,17 @@ export function recordAgreement(
 /** Removes a block that was deleted or whose claims changed. */
 export function forgetUnclaimed(sweep: Sweep, key: BlockKey): void {
   if (sweep.listing !== undefined) sweep.forgotten.add(key)
-  sweep.known.delete(key)
+  remove(sweep, key)
+}
+
+/** Returns whether the block was known. */
+function remove({ known, bySlot }: Sweep, key: BlockKey): boolean {
+  if (!known.delete(key)) return false
+  const slot = slotOf(key)
+  const keys = bySlot.get(slot) as BlockKey[]
+  keys.splice(keys.indexOf(key), 1)
+  if (keys.length === 0) bySlot.delete(slot)
+  return true
 }
 
 /** Moves a block to the end of the query order. */
@@ -238,7 +251,7 @@ export function moveToEnd({ known }: Sweep, key: BlockKey): void {
  */
 export function postpone(sweep: Sweep, key: BlockKey): void {
   if (sweep.backlogSinceMs === undefined) moveToEnd(sweep, key)
-  else if (sweep.known.delete(key)) sweep[sweep.hurried > 0 ? 'missed' : 'hasDeferred'] = true
+  else if (remove(sweep, key)) sweep[sweep.hurried > 0 ? 'missed' : 'hasDeferred'] = true
 }
 
 /** All known unclaimed blocks, in query order. */

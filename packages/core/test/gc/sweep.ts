@@ -1,8 +1,18 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
-import { allUnclaimed, createSweep, recordAgreement, recordFound } from '../../src/gc/sweep.ts'
-import { keyIn } from '../support/data.ts'
+import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
+import {
+  allUnclaimed,
+  createSweep,
+  expediteSweep,
+  forgetUnclaimed,
+  isPageDue,
+  postpone,
+  recordAgreement,
+  recordFound
+} from '../../src/gc/sweep.ts'
+import { CONFIG, keyIn } from '../support/data.ts'
 
 const sweeping = suite('sweep')
 
@@ -31,6 +41,31 @@ sweeping('blocks queried together share one record of agreement, which expires',
       { sinceMs: 50, ids: ['second', 'third'] }
     ]
   )
+})
+
+/** A sweep whose first page had more blocks than may wait in memory. */
+function withBacklog({ isHurried }: { isHurried: boolean }) {
+  const sweep = createSweep()
+  const copies = Array.from({ length: LIMITS.endedKnown / 2 + 1 }, (_, i) => {
+    return { key: keyIn(i % 1_000, i), replicas: 3, claims: [], forMs: 0 }
+  })
+  if (isHurried) expediteSweep(sweep, false)
+  assert.ok(isPageDue(sweep, CONFIG, 0))
+  recordFound(sweep, { token: 1, copies, next: 1_000 }, 0, CONFIG.collectGraceMs)
+  return sweep
+}
+
+sweeping('it retains no key of a block that was collected or postponed', () => {
+  const sweep = withBacklog({ isHurried: true })
+  const [first, ...others] = [...allUnclaimed(sweep)].map(({ key }) => key)
+  for (const [i, key] of others.entries()) (i % 2 === 0 ? forgetUnclaimed : postpone)(sweep, key)
+  assert.equal([...sweep.bySlot.values()], [[first]])
+})
+
+sweeping('a backlog is listed with pauses, except for gc --now', () => {
+  const waiting = withBacklog({ isHurried: false })
+  assert.equal([isPageDue(waiting, CONFIG, 0), isPageDue(waiting, CONFIG, 500)], [false, true])
+  assert.ok(isPageDue(withBacklog({ isHurried: true }), CONFIG, 0))
 })
 
 sweeping.run()
