@@ -294,7 +294,7 @@ export interface GcResult {
   collected: number
   /** Some work continues in the background, so another run may free more. */
   inProgress?: boolean
-  /** Names of the nodes that failed to release deleted data, or did not answer. Their logs have the cause. */
+  /** If deleted data may remain: the names of the nodes that failed, did not answer or are offline. */
   failedNodes?: string[]
   /** Bytes of collected blocks that are still on disk, because the run reached a limit on rewriting. */
   uncompactedBytes?: number

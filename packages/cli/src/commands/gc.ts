@@ -48,6 +48,6 @@ function text({ blocks, bytes, collected, inProgress, failedNodes }: GcResult, n
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
   if (left === 0) return `${found}: collected. Any other nodes collect theirs after the grace period.`
-  const rest = `${count(left)} must wait until more of their holders are online`
+  const rest = `${count(left)} must wait for an unfinished upload or download, or for offline holders`
   return `${found}: ${count(collected)} collected; ${rest}`
 }

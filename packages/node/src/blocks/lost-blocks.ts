@@ -61,7 +61,10 @@ export async function isLost(
   return isUnreadable(error) && (await lostAmong(shell, [cid], gone)).length > 0
 }
 
-export function otherNodes({ id, core: { refs, holders } }: Shell): Record<'online' | 'offline', PeerId[]> {
+export function otherNodes({
+  id,
+  core: { refs, holders }
+}: Pick<Shell, 'id' | 'core'>): Record<'online' | 'offline', PeerId[]> {
   if (refs.roster === undefined) return { online: [], offline: [] }
   const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   // A node that is leaving is off the roster, but still has blocks.

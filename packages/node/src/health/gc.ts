@@ -4,12 +4,13 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { GcOptions, GcResult } from '../api/node.ts'
 import { within } from '../base/within.ts'
+import { otherNodes } from '../blocks/lost-blocks.ts'
 import type { ClusterProgress } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<
   Shell,
-  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs' | 'nameOf'
+  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs' | 'nameOf' | 'id' | 'core'
 > & {
   /** Has the nodes write the tombstones that they have deferred. */
   release(waitMs: number): Promise<ClusterProgress>
@@ -46,7 +47,6 @@ export async function collectGarbage(
   const found = shell.store.endedTotal()
   const total: GcResult = { ...found, collected: 0 }
   if (released === undefined) return total
-  if (released.failed.length > 0) total.failedNodes = released.failed.map((id) => shell.nameOf(id))
   let left = found
   let movedMs = performance.now()
   shell.dispatch({ type: 'collect-now' })
@@ -71,6 +71,9 @@ export async function collectGarbage(
     }
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
+  const isDone = released.isComplete && released.failed.length === 0 && left.blocks === 0
+  const failed = new Set(isDone ? [] : [...released.failed, ...otherNodes(shell).offline])
+  if (failed.size > 0) total.failedNodes = [...failed].map((id) => shell.nameOf(id))
   const uncompactedBytes = await within(PURGE_MS, shell.purge())
   if (!released.isComplete || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total

@@ -8,6 +8,7 @@ import type { Store } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { readIfExists } from '../../src/base/files.ts'
+import { otherNodes } from '../../src/blocks/lost-blocks.ts'
 import { collectGarbage } from '../../src/health/gc.ts'
 import { createBlockBacklog } from '../../src/home/block-backlog.ts'
 import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
@@ -82,6 +83,21 @@ gc(
     uploads.claim = claim
     const { failedNodes, bytes } = await node.gc({ now: true })
     assert.equal([failedNodes, bytes >= 300_000], [undefined, true])
+  })
+)
+
+gc(
+  'it names an offline node only if some work remains',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    const shell = shellOf(net.at(0))
+    const { name } = net.at(2)
+    await eventually(async () => shell.core.refs.roster?.nodes.size === 3, 'all nodes are on the roster')
+    await net.at(2).stop()
+    await eventually(async () => otherNodes(shell).offline.length === 1, 'the node is offline')
+    assert.is((await net.at(0).gc({ now: true })).failedNodes, undefined)
+    shellOf(net.at(1)).rpcHandlers.set('fold-now', () => Promise.reject(new CairnError('BUSY', 'injected')))
+    assert.equal((await net.at(0).gc({ now: true })).failedNodes, [net.at(1).name, name])
   })
 )
 
