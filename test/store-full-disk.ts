@@ -21,7 +21,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CairnError } from '@cairn/core'
-import { type DiskStore, openStore } from '@cairn/store'
+import { type DiskStore, dropBallast, openStore } from '@cairn/store'
 import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -142,9 +142,13 @@ if (mayMount()) {
   capacity('begins no write that would take the last space, which a restart after a crash needs', () =>
     onTmpfs('size=8m', async (mount) => {
       const directory = join(mount, 'store')
+      const filling = await openStore({ directory, capacity: CAPACITY_BYTES })
+      const { taken } = await fill(filling, 1).finally(() => filling.close())
+      // Another program takes some of the ballast's space. Otherwise the store recreates it within a second.
+      await dropBallast(directory)
+      writeFileSync(join(mount, 'other'), Buffer.alloc(2 * BLOCK_BYTES))
       const store = await openStore({ directory, capacity: CAPACITY_BYTES })
       try {
-        const { taken } = await fill(store, 1)
         const dead = taken.filter((_, i) => i % 3 === 0)
         await store.delete(dead.map((seed) => sampleBlock(seed, BLOCK_BYTES).key))
         const isRefused = () => store.compactNow().catch((error) => CairnError.is(error, 'FULL'))
