@@ -403,7 +403,8 @@ export class Reader {
     for (const claim of row.claims.filter(isAffected)) {
       const { claimant, segment, offset } = claim
       const { prove } = this.#context
-      const first = await this.#proof(claim, copyFrom(extents, claim, claim.length))
+      const loaded = copyFrom(extents, claim, claim.length)
+      const first = (loaded && (await this.#proof(claim, loaded))) ?? (await this.#proof(claim))
       const proof = first ?? (await this.#proof(claim)) ?? (await prove?.(key, claim))
       const unsigned = proof && owner && withoutSignature(proof, owner)
       if (proof !== undefined) proofs.push({ claimant, segment, offset, proof: unsigned || proof })
