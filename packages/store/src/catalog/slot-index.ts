@@ -31,7 +31,7 @@ import { type OpenCursor, pagesOf, RUN_ROWS, readRun, slotRows } from './index-s
 import { translateReadErrors } from './leveldb.ts'
 import { type Row, rowStat } from './row.ts'
 import { countedUnder, type Fingerprinted, UNCLAIMED_N } from './slot-digest.ts'
-import { decodeSummaries, isIntact } from './summary-record.ts'
+import { decodeSummaries } from './summary-record.ts'
 import { EMPTY_SLOT, type SlotRecord, SumsEditor } from './sums-editor.ts'
 import { Unclaimed } from './unclaimed-counts.ts'
 
@@ -94,8 +94,9 @@ export class SlotIndex {
     for await (const page of pagesOf(open, rangeOf(SUMS), RUN_ROWS)) {
       for (const [name, value] of page) {
         const slot = name.readUInt16BE(SUMS.length)
-        if (!isIntact(slot, value)) return false
-        this.#set(slot, this.#editor.load(value.toString('latin1')).record(slot), true)
+        const encoded = value.toString('latin1')
+        if (encoded === '' || !this.#editor.load(slot, encoded)) return false
+        this.#set(slot, { encoded, ...this.#editor.totals() }, true)
       }
     }
     return true
@@ -157,8 +158,9 @@ export class SlotIndex {
       if (slot >= indexed) continue
       // The collector knows what it has deleted.
       if (row?.block !== undefined && (was === UNCLAIMED || is === UNCLAIMED)) update.relisted.add(slot)
-      const sums = this.#editor.load(update.records.get(slot)?.encoded ?? (this.#encoded[slot] as string))
-      if (!sums.add(before, -1, secret)) throw mismatch(slot)
+      const sums = this.#editor
+      const encoded = update.records.get(slot)?.encoded ?? (this.#encoded[slot] as string)
+      if (!sums.load(slot, encoded) || !sums.add(before, -1, secret)) throw mismatch(slot)
       sums.add(after, 1, secret)
       update.records.set(slot, sums.record(slot))
     }
@@ -171,7 +173,7 @@ export class SlotIndex {
     const update = emptyUpdate({ secret, indexed: Math.max(this.indexed, end), summed: end })
     const sums = new SumsEditor()
     for (const [slot, rows] of slots) {
-      sums.load('')
+      sums.load(slot, '')
       for await (const [key, row] of rows ?? slotRows(open, slot)) {
         const block = rowStat(key, row)
         const prefix = slot < this.indexed ? undefined : secondaryPrefix(row, block)

@@ -13,7 +13,14 @@ import {
 } from '@cairn/core'
 import type { UnclaimedTotal } from '../contract/store.ts'
 import { countedUnder, type Fingerprinted, UNCLAIMED_N } from './slot-digest.ts'
-import { CRC_BYTES, ENTRY_BYTES, ENTRY_BYTES_MAX, HAS_RANGES, withChecksum } from './summary-record.ts'
+import {
+  CRC_BYTES,
+  ENTRY_BYTES,
+  ENTRY_BYTES_MAX,
+  HAS_RANGES,
+  isIntact,
+  withChecksum
+} from './summary-record.ts'
 
 /** A slot's sums as the index stores them, and their totals. */
 export interface SlotRecord {
@@ -34,10 +41,10 @@ export class SumsEditor {
   readonly #bytes = Buffer.alloc(CRC_BYTES + (REPLICAS_MAX + 1) * ENTRY_BYTES_MAX)
   #length = CRC_BYTES
 
-  /** Replaces the content with an intact record. */
-  load(encoded: string): this {
+  /** Replaces the content with a slot's record. Returns false if that is corrupt. */
+  load(slot: number, encoded: string): boolean {
     this.#length = Math.max(CRC_BYTES, this.#bytes.write(encoded, 'latin1'))
-    return this
+    return encoded === '' || isIntact(slot, this.#bytes.subarray(0, encoded.length))
   }
 
   /** Adds a block (1) or removes it (-1). Returns false if a total would become negative. */
@@ -60,13 +67,18 @@ export class SumsEditor {
 
   record(slot: number): SlotRecord {
     if (this.#length === CRC_BYTES) return EMPTY_SLOT
+    const { blocks, unclaimed } = this.totals()
+    return { encoded: withChecksum(slot, this.#bytes, this.#length).toString('latin1'), blocks, unclaimed }
+  }
+
+  totals(): Omit<SlotRecord, 'encoded'> {
     let blocks = 0
     for (let at = CRC_BYTES; at < this.#length; at = this.#endOf(at)) blocks += this.#blocksOf(at)
     const unclaimed =
-      this.#replicasOf(CRC_BYTES) === UNCLAIMED_N
+      blocks > 0 && this.#replicasOf(CRC_BYTES) === UNCLAIMED_N
         ? { blocks: this.#blocksOf(CRC_BYTES), bytes: this.#bytesOf(CRC_BYTES) }
         : NO_BLOCKS
-    return { encoded: withChecksum(slot, this.#bytes, this.#length).toString('latin1'), blocks, unclaimed }
+    return { blocks, unclaimed }
   }
 
   /** The offset of the entry for this N, which is inserted if it is missing. */

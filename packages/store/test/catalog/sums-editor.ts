@@ -30,7 +30,7 @@ for (const [replicasMax, blocksMax] of [
     const held: Fingerprinted[] = []
     let record = EMPTY_SLOT
     const change = (block: Fingerprinted | undefined, sign: 1 | -1): void => {
-      assert.ok(editor.load(record.encoded).add(block, sign, SECRET))
+      assert.ok(editor.load(SLOT, record.encoded) && editor.add(block, sign, SECRET))
       record = editor.record(SLOT)
       if (held.length > 100 && held.length % 500 !== 0) return
       const expected = slotDigest(SLOT, { scheme: 'sum', secret: SECRET })
@@ -55,6 +55,18 @@ for (const [replicasMax, blocksMax] of [
 
 test('it refuses to remove a block from an empty slot', () => {
   assert.not.ok(new SumsEditor().add(randomBlock(seeded(1), 3), -1, SECRET))
+})
+
+test('it refuses a record that is altered, truncated or of another slot', () => {
+  const editor = new SumsEditor()
+  editor.add(randomBlock(seeded(1), 3), 1, SECRET)
+  const { encoded } = editor.record(SLOT)
+  assert.not.ok(editor.load(SLOT + 1, encoded))
+  for (let at = 0; at < encoded.length; at++) {
+    const flipped = String.fromCharCode(encoded.charCodeAt(at) ^ 1)
+    assert.not.ok(editor.load(SLOT, encoded.slice(0, at) + flipped + encoded.slice(at + 1)), `byte ${at}`)
+    if (at > 0) assert.not.ok(editor.load(SLOT, encoded.slice(0, at)), `${at} bytes`)
+  }
 })
 
 test.run()
