@@ -32,17 +32,17 @@ const HURRY_MS = 2_000
 /** Time for one request for the deferred tombstones, ms. It bounds the wait for a node that hangs. */
 const RELEASE_REQUEST_MS = 10_000
 /** Time for folds and tombstones, and for compaction, ms. Both continue in the background afterwards. */
-const RELEASE_MS = 60_000
-const PURGE_MS = 60_000
+const STEP_MS = 60_000
 
 /** Counts unclaimed blocks. With `now` it has them collected, as far as a majority of the holders agrees. */
 export async function collectGarbage(
   shell: GcStatusDeps,
-  { now = false, onProgress, signal }: GcOptions = {}
+  { now = false, onProgress, signal }: GcOptions = {},
+  stepMs = STEP_MS
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
-  const released = now ? await releaseDeleted(shell, signal) : undefined
+  const released = now ? await releaseDeleted(shell, stepMs, signal) : undefined
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
   const total: GcResult = { ...found, collected: 0 }
@@ -74,17 +74,18 @@ export async function collectGarbage(
   const isDone = released.isComplete && released.failed.length === 0 && left.blocks === 0
   const failed = new Set(isDone ? [] : [...released.failed, ...otherNodes(shell).offline])
   if (failed.size > 0) total.failedNodes = [...failed].map((id) => shell.nameOf(id))
-  const uncompactedBytes = await within(PURGE_MS, shell.purge())
+  const uncompactedBytes = await within(stepMs, shell.purge())
   if (!released.isComplete || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
 }
 
-/** Has all nodes write the tombstones of deleted data, and waits for that up to `RELEASE_MS`. */
+/** Has all nodes write the tombstones of deleted data, and waits for that up to `waitMs`. */
 async function releaseDeleted(
   shell: GcStatusDeps,
+  waitMs: number,
   signal: AbortSignal | undefined
 ): Promise<ClusterProgress> {
-  const untilMs = performance.now() + RELEASE_MS
+  const untilMs = performance.now() + waitMs
   const poll = async (request: () => Promise<ClusterProgress>): Promise<ClusterProgress> => {
     for (;;) {
       const progress = await request()

@@ -112,6 +112,21 @@ gc(
 )
 
 gc(
+  'it reports folds, tombstones and compaction that outlast its wait',
+  scoped(async (use) => {
+    const shell = shellOf(use(await openNodes(1)).at(0))
+    const progress = (isComplete: boolean) => async () => ({ isComplete, failed: [] })
+    const deps = { ...shell, foldAll: progress(true), release: progress(true), purge: async () => 0 }
+    const isInProgress = async (slow: Partial<typeof deps>) =>
+      (await collectGarbage({ ...deps, ...slow }, { now: true }, 1)).inProgress
+    assert.is(await isInProgress({}), undefined)
+    assert.is(await isInProgress({ foldAll: progress(false) }), true)
+    assert.is(await isInProgress({ release: progress(false) }), true)
+    assert.is(await isInProgress({ purge: () => new Promise(() => {}) }), true)
+  })
+)
+
+gc(
   'a stored block leaves the write-ahead log although other blocks remain in it',
   scoped(async (use) => {
     const { path } = use(await temporary())
