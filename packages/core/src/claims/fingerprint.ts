@@ -87,18 +87,18 @@ export function addToSum(sum: string, digest: string, sign: 1 | -1): string {
 /** The part of a summary in the `sum` scheme that is derived from the blocks' terms. */
 export type Sums = Pick<SlotSummary, 'fingerprint' | 'rangeSums'>
 
-/** Adds a block to both kinds of sums, or subtracts it. @param digest of its `summandText`, in hex */
-export function addToSums(sums: Sums | undefined, key: BlockKey, digest: string, sign: 1 | -1): Sums {
+/** Adds a block to both kinds of sums. @param digest of its `summandText`, in hex */
+export function addToSums(sums: Sums | undefined, key: BlockKey, digest: string): Sums {
   return {
-    fingerprint: addToSum(sums?.fingerprint ?? '', digest, sign),
-    rangeSums: addToRangeSums(sums?.rangeSums ?? NO_RANGE_SUMS, key, digest, sign)
+    fingerprint: addToSum(sums?.fingerprint ?? '', digest, 1),
+    rangeSums: addToRangeSums(sums?.rangeSums ?? NO_RANGE_SUMS, key, digest, 1)
   }
 }
 
 /** The sums of the blocks of one slot and replication factor. */
 export function sumsOf(items: readonly FingerprintItem[], secret: string, sha256: Crypto['sha256']): Sums {
   return items.reduce<Sums>(
-    (sums, item) => addToSums(sums, item.key, toHex(sha256(toUtf8(summandText(secret, item)))), 1),
+    (sums, item) => addToSums(sums, item.key, toHex(sha256(toUtf8(summandText(secret, item))))),
     { fingerprint: '' }
   )
 }

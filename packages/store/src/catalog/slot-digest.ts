@@ -54,7 +54,7 @@ export function slotDigest(slot: number, options: SummaryOptions | undefined): S
       if (isUnclaimed(claims)) return
       const before = sums.get(replicas)
       const { blocks = 0, bytes = 0 } = before ?? {}
-      const terms = addToSums(before, key, hash('sha256', summandText(options.secret, block)), 1)
+      const terms = addToSums(before, key, hash('sha256', summandText(options.secret, block)))
       sums.set(replicas, { slot, replicas, blocks: blocks + 1, bytes: bytes + size, ...terms })
     },
     summaries: () => [...sums.values()].sort((a, b) => a.replicas - b.replicas)
