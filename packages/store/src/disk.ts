@@ -15,6 +15,7 @@ import {
   type PeerId
 } from '@cairn/core'
 import { createCallOrder } from './blocks/call-order.ts'
+import { HeadReader } from './blocks/head-reader.ts'
 import { mirroredPage } from './blocks/mirror-listing.ts'
 import { type Op, putOp, seconds } from './blocks/operations.ts'
 import { Reader } from './blocks/reader.ts'
@@ -91,6 +92,7 @@ export class DiskStore implements Volume {
   readonly #order = createCallOrder()
   readonly #writer: Writer
   readonly #reader: Reader
+  readonly #heads: HeadReader
   readonly #background: Background
   readonly #isCompressing: DiskOptions['isCompressing']
   readonly #unsignedOwner: () => PeerId | undefined
@@ -138,6 +140,7 @@ export class DiskStore implements Volume {
     this.#unsignedOwner = unsignedOwner
     this.#reader = new Reader({ files, catalog, write, onLost, memory, prove: options.prove, unsignedOwner })
     const [writer, reader] = [this.#writer, this.#reader]
+    this.#heads = new HeadReader(catalog, (key) => reader.isLost(key))
     this.#conversion = new Conversion(catalog.slotIndex, writer, (error) => onError(this.#noticed(error)))
     const { compactBytesPerSecond = COMPACT_BYTES_PER_SECOND } = options
     const parts = { files, catalog, writer, reader, freeSpace, segments, nonce, compactBytesPerSecond }
@@ -260,7 +263,7 @@ export class DiskStore implements Volume {
   }
 
   async heads(keys: readonly BlockKey[]): Promise<(BlockHead | undefined)[]> {
-    return this.#call(() => this.#reader.heads(keys))
+    return this.#call(() => this.#heads.heads(keys))
   }
 
   async known(key: BlockKey): Promise<KnownBlock | undefined> {
@@ -272,7 +275,7 @@ export class DiskStore implements Volume {
   }
 
   async knownHeads(keys: readonly BlockKey[]): Promise<(KnownHead | undefined)[]> {
-    return this.#call(() => this.#reader.knownHeads(keys))
+    return this.#call(() => this.#heads.knownHeads(keys))
   }
 
   async ended(options: UnclaimedOptions): Promise<UnclaimedPage> {
@@ -289,15 +292,15 @@ export class DiskStore implements Volume {
   }
 
   async list(slot: number, { after, limit }: ListOptions): Promise<BlockHead[]> {
-    return this.#call(() => this.#reader.list(this.#catalog.slot(slot, after), limit))
+    return this.#call(() => this.#heads.list(this.#catalog.slot(slot, after), limit))
   }
 
   async lists(slots: readonly number[], limit: number): Promise<Map<number, BlockHead[]>> {
-    return this.#call(() => this.#reader.lists(slots, limit))
+    return this.#call(() => this.#heads.lists(slots, limit))
   }
 
   async listRanges(ranges: readonly KeyRange[], limit: number): Promise<BlockHead[][]> {
-    return this.#call(() => this.#reader.listRanges(ranges, limit))
+    return this.#call(() => this.#heads.listRanges(ranges, limit))
   }
 
   /** The keys of all held blocks, by hash function and then by key. */
@@ -331,7 +334,7 @@ export class DiskStore implements Volume {
   }
 
   async mirroredSizes(keys: readonly BlockKey[], claimant: string): Promise<(number | undefined)[]> {
-    return this.#call(() => this.#reader.mirroredSizes(keys, claimant))
+    return this.#call(() => this.#heads.mirroredSizes(keys, claimant))
   }
 
   async listMirrored(options: MirroredOptions): Promise<MirroredPage> {

@@ -2,7 +2,7 @@
 import { SLOTS } from '@cairn/core'
 import type { Catalog } from '../catalog/catalog.ts'
 import type { MirroredOptions, MirroredPage } from '../contract/store.ts'
-import { isMirroredBy } from './reader.ts'
+import { isMirroredBy } from './head-reader.ts'
 
 /** A page ends at a slot boundary, so it may have more than `limit` blocks. */
 export async function mirroredPage(

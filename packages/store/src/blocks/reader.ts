@@ -9,10 +9,7 @@ import {
   type BlockKey,
   CairnError,
   type HeldClaim,
-  isMirrored,
-  isMirrorsOnly,
   isUnchanged,
-  type KeyRange,
   type PeerId,
   type Register,
   sharedClaims,
@@ -21,7 +18,7 @@ import {
 import type { Catalog } from '../catalog/catalog.ts'
 import { logicalSize, type Row, type RowClaim, type RowPart } from '../catalog/row.ts'
 import { replicasOf } from '../contract/claims.ts'
-import type { BlockHead, BlockStat, HeldBlock, KnownBlock, KnownCopy, KnownHead } from '../contract/store.ts'
+import type { BlockStat, HeldBlock, KnownBlock, KnownCopy } from '../contract/store.ts'
 import { isErrno } from '../segments/disk-errors.ts'
 import { copyFrom, type Extent } from '../segments/extent.ts'
 import type { Files, Lead } from '../segments/files.ts'
@@ -153,6 +150,11 @@ export class Reader {
     })
   }
 
+  /** Whether the copy is corrupt, although the index may still list it. */
+  isLost(key: BlockKey): boolean {
+    return this.#losing.has(key)
+  }
+
   /** Records that these corrupt copies have been deleted. */
   lost(copies: readonly LoseOp[]): void {
     for (const { key, at } of copies) if (this.#losing.get(key)?.at === at) this.#losing.delete(key)
@@ -240,71 +242,6 @@ export class Reader {
       if (claim && lead?.bytes && crc32(lead.bytes) === claim.crc) proofs.set(positionKey(claim), lead.bytes)
       const stat = stored && (await this.#stat(key, row, proofs))
       return stored && stat && { ...stored, claims: stat.claims }
-    })
-  }
-
-  async heads(keys: readonly BlockKey[]): Promise<(BlockHead | undefined)[]> {
-    const rows = await this.#context.catalog.rows(keys)
-    return keys.map((key, i) => this.#head(key, rows[i]))
-  }
-
-  async knownHeads(keys: readonly BlockKey[]): Promise<(KnownHead | undefined)[]> {
-    const rows = await this.#context.catalog.rows(keys)
-    return keys.map((key, i) => {
-      const row = rows[i]
-      if (row === undefined || this.#losing.has(key)) return undefined
-      const claims = sharedClaims(row.claims)
-      return { key, held: row.block !== undefined, replicas: replicasOf(claims), claims }
-    })
-  }
-
-  async list(rows: AsyncIterable<[BlockKey, Row]>, limit: number): Promise<BlockHead[]> {
-    const heads: BlockHead[] = []
-    if (limit <= 0) return heads
-    for await (const [key, row] of rows) {
-      const head = this.#listed(key, row)
-      if (head !== undefined && heads.push(head) >= limit) break
-    }
-    return heads
-  }
-
-  async lists(slots: readonly number[], limit: number): Promise<Map<number, BlockHead[]>> {
-    const lists = new Map(slots.map((slot) => [slot, [] as BlockHead[]]))
-    const ascending = [...lists.keys()].sort((a, b) => a - b)
-    await this.#context.catalog.slots(ascending, (slot, key, row) => {
-      const list = lists.get(slot) as BlockHead[]
-      const head = list.length < limit ? this.#listed(key, row) : undefined
-      if (head !== undefined) list.push(head)
-      return list.length < limit
-    })
-    return lists
-  }
-
-  async listRanges(ranges: readonly KeyRange[], limit: number): Promise<BlockHead[][]> {
-    const lists = await this.#context.catalog.ranges(ranges, limit)
-    return lists.map((rows) => rows.flatMap(([key, row]) => this.#listed(key, row) ?? []))
-  }
-
-  /** Blocks held only for mirrors are not listed in any slot. */
-  #listed(key: BlockKey, row: Row): BlockHead | undefined {
-    return isMirrorsOnly(row.claims) ? undefined : this.#head(key, row)
-  }
-
-  #head(key: BlockKey, row: Row | undefined): BlockHead | undefined {
-    if (row?.block === undefined || this.#losing.has(key)) return undefined
-    const { block } = row
-    const claims = sharedClaims(row.claims)
-    const head = { key, size: logicalSize(block), replicas: replicasOf(claims), claims }
-    return isMirrored(row.claims) ? { ...head, mirrored: true } : head
-  }
-
-  async mirroredSizes(keys: readonly BlockKey[], claimant: string): Promise<(number | undefined)[]> {
-    const rows = await this.#context.catalog.rows(keys)
-    return keys.map((key, i) => {
-      const row = rows[i]
-      return row?.block && !this.#losing.has(key) && isMirroredBy(row, claimant)
-        ? logicalSize(row.block)
-        : undefined
     })
   }
 
@@ -429,11 +366,6 @@ export class Reader {
       }
     )
   }
-}
-
-/** Whether the block is held under a mirror's live claim. */
-export function isMirroredBy(row: Row | undefined, mirror: string): boolean {
-  return row?.block !== undefined && row.claims.some(({ claimant, live }) => live && claimant === mirror)
 }
 
 /**
