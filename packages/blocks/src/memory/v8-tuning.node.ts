@@ -44,8 +44,8 @@ const GROWTH_BYTES = 24 * 1024 * 1024
 const GROWTH_PERCENT_MIN = 25
 const GROWTH_PERCENT_MAX = 100
 /**
- * Promoted garbage costs full collections, whose time grows with the live heap. From this size on, that of a
- * node with 100,000 blocks, it pays to let whole batches of blocks die young.
+ * Promoted garbage costs full collections, whose time grows with the live heap. From this size on, it pays to
+ * let whole batches of blocks die young.
  */
 const LARGE_HEAP_BYTES = 80 * 1024 * 1024
 const LARGE_SEMI_SPACE_BYTES = 16 * 1024 * 1024

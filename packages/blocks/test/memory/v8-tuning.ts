@@ -34,6 +34,16 @@ async function forcedBy(act: () => void): Promise<number> {
   return forced
 }
 
+/** Allocates until a semi-space has this size. */
+async function allocateUntil(mebibytes: number, circumstance: () => string): Promise<void> {
+  let kept: object[] = []
+  for (const endMs = Date.now() + 20_000; size() < mebibytes; ) {
+    assert.ok(Date.now() < endMs, `${size()} MiB ${circumstance()}`)
+    kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+}
+
 young('a minor collection is forced every 4 MiB, however small the pieces', async () => {
   enableV8Tuning()
   recordGarbage(4 * MIB) // after module loading, V8 may turn the first one into a full collection
@@ -57,12 +67,7 @@ young('a young generation that shrank while idle grows again under load', async 
   const gc = runInNewContext('gc') as (options: object) => void // `setYoung` has asked V8 for it
   gc({ type: 'major', flavor: 'last-resort' })
   assert.ok(size() < 4, `${size()} MiB when idle`)
-  let kept: object[] = []
-  for (const endMs = Date.now() + 20_000; size() < 4; ) {
-    assert.ok(Date.now() < endMs, `${size()} MiB in the end`)
-    kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+  await allocateUntil(4, () => 'in the end')
 })
 
 young('a young generation that cannot reach its target is left alone, instead of collected for ever', () => {
@@ -95,12 +100,7 @@ young('the young generation grows further once the live heap is large', async ()
   const live = Array.from({ length: 100 }, () => new Array<number>(MIB / 8).fill(0.5))
   const gc = runInNewContext('gc') as () => void
   gc()
-  let kept: object[] = []
-  for (const endMs = Date.now() + 20_000; size() < 16; ) {
-    assert.ok(Date.now() < endMs, `${size()} MiB beside ${live.length} MiB of live objects`)
-    kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+  await allocateUntil(16, () => `beside ${live.length} MiB of live objects`)
 })
 
 young('the browser variant does nothing', async () => {

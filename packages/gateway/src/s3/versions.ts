@@ -20,7 +20,7 @@ import type { S3Request } from './request.ts'
 export const VERSION_HEADER = 'x-amz-version-id'
 export const MARKER_HEADER = 'x-amz-delete-marker'
 
-/** Ids per call of `randomBytes`, which takes 10 µs. A bulk delete needs a thousand. */
+/** Ids per call of `randomBytes`, which has a high fixed cost. A bulk delete needs a thousand. */
 const POOLED_IDS = 256
 let entropy = new Uint8Array()
 
