@@ -66,6 +66,7 @@ async function outcomeOf({ open }: Site, work: Promise<unknown>): Promise<Operat
     await work
     return 'done'
   } catch (error) {
+    if (error instanceof assert.Assertion) throw error
     if (error instanceof S3ServiceException) {
       const status = error.$metadata.httpStatusCode
       if (status === 412 || error.name === 'NoSuchKey') return 'refused'
@@ -208,6 +209,22 @@ writers('the checker finds a lost write, two winners and a stale read', () => {
   const removed: Operation = { ...b, kind: 'delete', left: '' }
   assert.is(unexplained([a, removed, removed, found('')]), undefined, 'removed twice')
   assert.ok(unexplained([a, removed, found('a')]), 'not removed')
+})
+
+writers('the checker backtracks past many deletes without a response', () => {
+  const put = { kind: 'put', startedMs: 0, endMs: 9, expected: '', outcome: 'done' } as const
+  const remove = { ...put, kind: 'delete', left: '' } as const
+  // Ordering b before a is a dead end, which only the read reveals.
+  const history: Operation[] = [
+    ...Array.from({ length: 40 }, (): Operation => ({ ...remove, expected: 'old', outcome: 'open' })),
+    { ...put, left: 'a' },
+    { ...remove, expected: 'a' },
+    { ...put, left: 'b' },
+    { ...remove, expected: 'b', outcome: 'open' }
+  ]
+  const read = { ...put, kind: 'read', startedMs: 10, endMs: 11, left: '' } as const
+  assert.is(unexplained([...history, { ...read, expected: 'b' }]), undefined)
+  assert.ok(unexplained([...history, { ...read, expected: 'c' }]), 'never written')
 })
 
 writers(

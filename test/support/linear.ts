@@ -21,7 +21,13 @@ interface Order {
   etag: string
 }
 
-/** Returns an operation that fits in no order, or undefined if the history is linearizable. */
+/** Partial orders to try per operation before the search gives up. */
+const ORDERS_PER_OPERATION_MAX = 100
+
+/**
+ * Returns an operation that fits in no order, or undefined if the history is linearizable.
+ * @throws Error if the search reaches its limit
+ */
 export function unexplained(reported: readonly Operation[]): Operation | undefined {
   const all = reported.toSorted((a, b) => a.startedMs - b.startedMs)
   const known = new Set<string>()
@@ -36,6 +42,9 @@ export function unexplained(reported: readonly Operation[]): Operation | undefin
     if (due.length === 0) return undefined
     const next = due.reduce((first, each) => (each.one.endMs < first.one.endMs ? each : first)).one
     if (due.length < furthest.missing) furthest = { missing: due.length, next }
+    if (known.size > ORDERS_PER_OPERATION_MAX * all.length) {
+      throw new Error(`no verdict after ${known.size} orders; stuck at ${JSON.stringify(furthest.next)}`)
+    }
     const possible = left.filter(({ one }) => one.startedMs <= next.endMs && after(one, etag) !== undefined)
     // An operation that changes nothing can be placed greedily without losing a solution.
     const still = possible.find(({ one }) => one.kind === 'read' || one.outcome === 'refused')
@@ -54,6 +63,7 @@ function after({ kind, expected, left, outcome }: Operation, etag: string): stri
   const isExpected = etag === expected
   if (kind === 'read') return isExpected ? etag : undefined
   if (outcome === 'refused') return isExpected ? undefined : etag
-  // In S3, deleting a missing object succeeds.
-  return isExpected || (kind === 'delete' && etag === '') ? left : undefined
+  // In S3, deleting a missing object succeeds. For an open delete that is the same as never taking effect,
+  // and trying both would double the search with each of them.
+  return isExpected || (kind === 'delete' && etag === '' && outcome === 'done') ? left : undefined
 }
