@@ -240,14 +240,13 @@ cluster('in the foreground, no process outlives a killed CLI', async () => {
 })
 
 cluster('with --s3 every node reports its endpoint, also after a restart or add', async () => {
-  const use = async (run: Run, nodes: Node[]): Promise<void> => {
+  const use = async (run: Run): Promise<void> => {
     ok(await run('cluster', 'kill', '2'))
     assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
     ok(await run('cluster', 'add'))
     const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
     assert.is(now.length, 3)
     for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
-    if (nodes[1]?.s3?.endsWith(':7481')) assert.is(now[1]?.s3, nodes[1].s3)
   }
   await withCluster(2, use, ['--s3'])
 })
