@@ -18,6 +18,9 @@ const CACHE_BYTES = 8 * 1024 * 1024
  */
 const OPEN_FILES_MAX = 74
 
+/** The value of a key that only has to exist. classic-level 3.0.0 leaks 32 bytes for each empty value. */
+export const PRESENT = Buffer.of(0)
+
 /** @throws CairnError DISK_FAILED if the native module is missing */
 export function levelDb(): typeof ClassicLevel {
   try {

@@ -2,7 +2,7 @@
 import { mkdir, rm } from 'node:fs/promises'
 import type { ClassicLevel } from 'classic-level'
 import { storeError } from '../segments/disk-errors.ts'
-import { levelDb } from './leveldb.ts'
+import { levelDb, PRESENT } from './leveldb.ts'
 
 /** Entries in memory, at about 300 bytes each. */
 const MEMORY_ENTRIES_MAX = 10_000
@@ -10,7 +10,6 @@ const MEMORY_ENTRIES_MAX = 10_000
 const OPEN_FILES_MAX = 74
 const ENTRIES_PER_READ = 1024
 const ENTRIES_PER_WRITE = 8192
-const NO_VALUE = new Uint8Array()
 
 /** Entries are hexadecimal strings of an even length. Errors are those of a disk, such as FULL. */
 export interface ScratchSet {
@@ -81,7 +80,7 @@ export function createScratchSet(directory: string, memoryEntries = MEMORY_ENTRI
 async function write(level: Level, entries: readonly string[]): Promise<void> {
   for (let at = 0; at < entries.length; at += ENTRIES_PER_WRITE) {
     const batch = level.batch()
-    for (const entry of entries.slice(at, at + ENTRIES_PER_WRITE)) batch.put(entry, NO_VALUE)
+    for (const entry of entries.slice(at, at + ENTRIES_PER_WRITE)) batch.put(entry, PRESENT)
     await batch.write()
   }
 }

@@ -28,7 +28,7 @@ import {
   UNCLAIMED
 } from './index-keys.ts'
 import { type OpenCursor, pagesOf, RUN_ROWS, readRun, slotRows } from './index-scans.ts'
-import { translateReadErrors } from './leveldb.ts'
+import { PRESENT, translateReadErrors } from './leveldb.ts'
 import { type Row, rowStat } from './row.ts'
 import { countedUnder, type Fingerprinted, UNCLAIMED_N } from './slot-digest.ts'
 import { decodeSummaries } from './summary-record.ts'
@@ -55,7 +55,6 @@ export interface SlotUpdate {
   relisted: Set<number>
 }
 
-const NO_VALUE = Buffer.alloc(0)
 /** LevelDB's sequence number and lengths. */
 const ENTRY_OVERHEAD_BYTES = 11
 
@@ -200,7 +199,7 @@ export class SlotIndex {
     for (const [slot, { encoded }] of records) {
       set(slotKey(SUMS, slot), encoded === '' ? undefined : Buffer.from(encoded, 'latin1'))
     }
-    for (const [name, exists] of secondary) set(name, exists ? NO_VALUE : undefined)
+    for (const [name, exists] of secondary) set(name, exists ? PRESENT : undefined)
     return bytes
   }
 
