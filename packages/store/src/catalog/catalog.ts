@@ -379,14 +379,9 @@ export class Catalog {
 
   /** Current size of the index on disk. Ignores files that vanish meanwhile. */
   async diskBytes(): Promise<number> {
-    let bytes = 0
-    for (const name of await readdir(this.directory)) {
-      bytes += await stat(join(this.directory, name)).then(
-        ({ size }) => size,
-        () => 0
-      )
-    }
-    return bytes
+    const names = await readdir(this.directory)
+    const files = await Promise.allSettled(names.map((name) => stat(join(this.directory, name))))
+    return files.reduce((sum, file) => sum + (file.status === 'fulfilled' ? file.value.size : 0), 0)
   }
 }
 

@@ -26,8 +26,12 @@ const BALLAST_BYTES_MAX = 8 * MiB
 const INDEX_COMPACTION_BYTES_MAX = 64 * MiB
 /** Directories, the identity and LevelDB's small files. */
 const FIXED_BYTES = 64 * 1024
-/** The index size is measured again after this many bytes are written to it. */
+/**
+ * The index is measured again after this many bytes are written to it, or this fraction of its size if that
+ * is more. A measurement visits all its files, so a fixed interval would make writes cost more as it grows.
+ */
 const MEASURE_EVERY_BYTES = MiB
+const MEASURE_EVERY_FRACTION = 1 / 32
 const BALLAST_RETRY_MS = 1000
 const BALLAST_NAME = 'ballast'
 /** The ballast also reserves inodes: LevelDB creates about four files when it opens. */
@@ -151,7 +155,7 @@ export class FreeSpace {
   /** The index has grown by this many bytes. Returns whether it should be measured again. */
   indexGrew(bytes: number): boolean {
     this.#unmeasured += bytes
-    return this.#unmeasured >= MEASURE_EVERY_BYTES
+    return this.#unmeasured >= Math.max(MEASURE_EVERY_BYTES, this.#index * MEASURE_EVERY_FRACTION)
   }
 
   indexMeasured(bytes: number): void {

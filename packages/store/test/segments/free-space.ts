@@ -80,6 +80,18 @@ groups('estimated index growth counts until it is measured', () =>
   })
 )
 
+groups('an index of ten times the size is measured a tenth as often', () =>
+  withFreeSpace(2 ** 40, async (capacity) => {
+    const writesUntilDue = (indexMib: number): number => {
+      capacity.indexMeasured(indexMib * 2 ** 20)
+      let writes = 1
+      while (!capacity.indexGrew(2 ** 20)) writes++
+      return writes
+    }
+    assert.is(writesUntilDue(3_200), 10 * writesUntilDue(320))
+  })
+)
+
 groups('the ballast exists until it is released, and is then recreated', () =>
   withFreeSpace(CAPACITY_MIN, async (capacity, directory) => {
     const before = capacity.used
