@@ -6,7 +6,7 @@ import type { BlockKey, CairnError } from '@cairn/core'
 import type { Catalog, CatalogBatch, CatalogState, SegmentRow } from '../catalog/catalog.ts'
 import { isSigned, type Row, rowStat } from '../catalog/row.ts'
 import type { SlotChanges } from '../catalog/slot-changes.ts'
-import { count, countDead, type Totals, weigh } from '../catalog/space-accounting.ts'
+import { count, countGarbage, type Totals, weigh } from '../catalog/space-accounting.ts'
 import { storeError } from '../segments/disk-errors.ts'
 import type { Files } from '../segments/files.ts'
 import type { FreeSpace } from '../segments/free-space.ts'
@@ -152,7 +152,7 @@ export class IndexUpdater {
           const row = segments.get(segment)
           if (row !== undefined) row.live += weight
         })
-        countDead(effect, segments)
+        countGarbage(effect, segments)
         count(effect, totals)
       }
       touched.add(at.segment)

@@ -55,6 +55,8 @@ export interface SegmentRow {
   live: number
   /** Bytes of blocks that were deleted or moved, and are still in the file. Releases up to 0.2.0 omit it. */
   dead?: number
+  /** The part of `live` that awaits collection. Only a hint: a crash or 0.2.0 may leave it outdated. */
+  unclaimed?: number
   /** Number of deletion markers in the segment. */
   deletions?: number
   /** Number of keys in its records, live or not. Releases up to 0.2.0 omit it. */

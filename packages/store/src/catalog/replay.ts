@@ -13,7 +13,7 @@ import { isSigned, type Row, type RowClaim, without } from './row.ts'
 import {
   claimWeight,
   count,
-  countDead,
+  countGarbage,
   DELETION_WEIGHT_BYTES,
   type Totals,
   weigh
@@ -70,7 +70,7 @@ export class Replay {
     for (const [key, after] of changed) {
       const before = this.#rows.get(key)
       weigh({ key, before, after }, at, (segment, weight) => this.#add(segment, weight))
-      countDead({ key, before, after }, this.#segments)
+      countGarbage({ key, before, after }, this.#segments)
       count({ key, before, after }, this.#totals)
       if (after !== undefined && after.block === undefined) this.orphans = true
       this.#rows.set(key, after)

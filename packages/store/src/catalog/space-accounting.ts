@@ -1,5 +1,5 @@
 /** Space accounting: the effect of a row change on each segment's live bytes and on the store's totals. */
-import { type BlockKey, isUnsigned } from '@cairn/core'
+import { type BlockKey, isUnclaimed, isUnsigned } from '@cairn/core'
 import { sectionHeadBytes } from '../segments/format.ts'
 import type { Position } from '../segments/record.ts'
 import { logicalSize, type Row, type RowBlock, type RowClaim } from './row.ts'
@@ -53,14 +53,20 @@ export function weigh(change: RowChange, at: Position, add: (segment: number, we
   if (deletion !== undefined) add(at.segment, DELETION_WEIGHT_BYTES)
 }
 
-/** Adds a block that has left its position to the dead bytes of that segment. */
-export function countDead(
-  { before, after }: RowChange,
-  segments: ReadonlyMap<number, { dead?: number }>
+/** Updates the bytes of blocks that have left their position, and of those that await collection. */
+export function countGarbage(
+  { key, before, after }: RowChange,
+  segments: ReadonlyMap<number, { dead?: number; unclaimed?: number }>
 ): void {
-  const block = before?.block
-  const row = block !== after?.block ? block && segments.get(block.segment) : undefined
-  if (block !== undefined && row !== undefined) row.dead = (row.dead ?? 0) + block.size
+  const from = before?.block && segments.get(before.block.segment)
+  if (from && before?.block) {
+    if (before.block !== after?.block) from.dead = (from.dead ?? 0) + before.block.size
+    if (from.unclaimed && isUnclaimed(before.claims))
+      from.unclaimed = Math.max(0, from.unclaimed - blockWeight(key, before.block.size))
+  }
+  if (after?.block === undefined || !isUnclaimed(after.claims)) return
+  const to = segments.get(after.block.segment)
+  if (to) to.unclaimed = (to.unclaimed ?? 0) + blockWeight(key, after.block.size)
 }
 
 const NONE: readonly RowClaim[] = []

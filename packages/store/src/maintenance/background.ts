@@ -6,9 +6,9 @@ import type { ScrubStatus } from '@cairn/blocks'
 import { CairnError, type PeerId } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
-import { BacklogTrend } from './backlog.ts'
 import { convertOne } from './claim-conversion.ts'
-import { type CompactContext, compactOne, isScarce, purgeSegment, segmentsToPurge } from './compact.ts'
+import { compactOne, purgeSegment, segmentsToPurge } from './compact.ts'
+import type { CompactContext } from './evacuate.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
 import { type ScrubContext, type ScrubReport, scrubSegment } from './scrub.ts'
@@ -49,7 +49,6 @@ export class Background {
   readonly #scrubLimiter: RateLimiter
   readonly #monitorLimiter = new RateLimiter(() => Number.POSITIVE_INFINITY)
   readonly #monitor: SegmentMonitor
-  readonly #backlog = new BacklogTrend()
   readonly #loops: Promise<void>[] = []
   readonly #manualScrubs = new Set<RateLimiter>()
   readonly #report: ScrubReport = { blocks: 0, bytes: 0, lost: [], records: 0 }
@@ -231,14 +230,9 @@ export class Background {
   }
 
   async #compact(): Promise<number> {
-    const { writer, catalog, freeSpace } = this.#context
+    const { writer } = this.#context
     await writer.check()
     if (writer.fenced || writer.stuck) return COMPACT_IDLE_MS
-    const isCollecting = this.#backlog.isShrinking(
-      catalog.slotIndex.unclaimed.total.blocks,
-      performance.now()
-    )
-    if (isCollecting && !isScarce(freeSpace)) return COMPACT_IDLE_MS
     const hasCompacted = await this.#exclusive(() =>
       this.#compactOne({ ...this.#context, limiter: this.#compactLimiter })
     )

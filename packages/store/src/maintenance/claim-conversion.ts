@@ -7,7 +7,8 @@ import { type PeerId, withoutSignature } from '@cairn/core'
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { scanSegment } from '../segments/scan.ts'
-import { type CompactContext, dropSegment, evacuate, isScarce, PURGE_AMPLIFICATION } from './compact.ts'
+import { dropSegment, isScarce, PURGE_AMPLIFICATION } from './compact.ts'
+import { type CompactContext, evacuate } from './evacuate.ts'
 
 /** Converts the oldest segment that may have signed claims. Returns false if none can be converted now. */
 export async function convertOne(context: CompactContext, owner: PeerId): Promise<boolean> {

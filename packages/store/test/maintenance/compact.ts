@@ -7,7 +7,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Op } from '../../src/blocks/operations.ts'
 import { Reader } from '../../src/blocks/reader.ts'
-import { type CompactContext, compactOne, segmentsToPurge } from '../../src/maintenance/compact.ts'
+import { compactOne, segmentsToPurge } from '../../src/maintenance/compact.ts'
+import type { CompactContext } from '../../src/maintenance/evacuate.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 import { Files } from '../../src/segments/files.ts'
 import { SEGMENT_KEYS_MAX } from '../../src/segments/free-space.ts'
@@ -141,6 +142,35 @@ compact('a deletion among tiny blocks rewrites one segment of bounded keys', () 
     })
   )
 )
+
+for (const outcome of ['collected', 'claimed again']) {
+  compact(`a half-dead segment waits until its unclaimed blocks are ${outcome}`, () =>
+    inScratch(async (directory) => {
+      const blocks = Array.from({ length: 4_000 }, (_, i) => entry(i, 200))
+      const claims = [{ ...sampleClaim('01'), sequence: 2, live: false }]
+      const ended = blocks.map(({ key }) => ({ key, claims }))
+      const rest = ended.slice(2_500)
+      const hasFirst = async () => (await segmentNames(directory)).includes('00000001.car')
+      await withStore({ directory }, async (store) => {
+        await store.put(blocks)
+        await store.put(MANY.slice(0, 20)) // seals the segment
+        await store.put(ended)
+        await store.delete(MANY.map(({ key }) => key))
+        await store.collect(ended.slice(0, 2_500))
+      })
+      await withStore({ directory, rebuild: outcome === 'collected' }, async (store) => {
+        await store.compactNow()
+        assert.ok(await hasFirst())
+        // Another backlog does not delay this segment.
+        await store.put(Array.from({ length: 2_000 }, (_, i) => ({ ...entry(10_000 + i, 16), claims })))
+        if (outcome === 'collected') await store.collect(rest)
+        else await store.put(rest.map(({ key }) => ({ key, claims: [sampleClaim('02')] })))
+        await store.compactNow()
+        assert.not.ok(await hasFirst())
+      })
+    })
+  )
+}
 
 compact('a purge of a few blocks in every segment does not rewrite the store', () => {
   const MIB = 2 ** 20
