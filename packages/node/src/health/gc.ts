@@ -51,7 +51,10 @@ export async function collectGarbage(
   let movedMs = performance.now()
   shell.dispatch({ type: 'collect-now' })
   let hurriedMs = movedMs
-  while (left.blocks > 0 && performance.now() - movedMs < STALL_MS) {
+  const untilMs = movedMs + stepMs
+  /** Other deletes may keep adding garbage, and must not prolong the call without limit. */
+  const isOvertaken = () => left.blocks > 0 && performance.now() > untilMs && total.blocks > 2 * found.blocks
+  while (left.blocks > 0 && !isOvertaken() && performance.now() - movedMs < STALL_MS) {
     await wait(POLL_MS)
     signal?.throwIfAborted()
     shell.usable()
@@ -71,11 +74,13 @@ export async function collectGarbage(
     }
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
+  const isUnfinished = !released.isComplete || isOvertaken()
   const isDone = released.isComplete && released.failed.length === 0 && left.blocks === 0
   const failed = new Set(isDone ? [] : [...released.failed, ...otherNodes(shell).offline])
   if (failed.size > 0) total.failedNodes = [...failed].map((id) => shell.nameOf(id))
+  await shell.refs.dropUnusedIndexes()
   const uncompactedBytes = await within(stepMs, shell.purge())
-  if (!released.isComplete || uncompactedBytes === undefined) return { ...total, inProgress: true }
+  if (isUnfinished || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
 }
 

@@ -19,6 +19,7 @@ import { isCollectorOf } from './ref-claims.ts'
 import { readLatest } from './ref-reads.ts'
 import { type ActionOf, ask, type State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
+import type { CollectorOf } from './reference-indexes.ts'
 
 /**
  * The record, or a later one, once it is final. A settlement may supersede any other, and would then need the
@@ -141,13 +142,12 @@ export async function checkClaims(state: State): Promise<void> {
   if (failures.length > 0) throw failures[0]
 }
 
-/** Deletes the reference counts of names that were removed, or that another node collects. */
-export function pruneIndexes(state: State): Promise<void> {
-  return state.indexes.prune((id) => {
+export function collectorsOf(state: State): CollectorOf {
+  return (id) => {
     const best = bestRef(state.shell().core.refs, id)
     if (best !== undefined && best.root === undefined) return 'removed'
     return best !== undefined && isCollectorOf(state.shell(), best) ? 'here' : 'elsewhere'
-  })
+  }
 }
 
 /** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */

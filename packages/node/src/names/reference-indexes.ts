@@ -42,6 +42,8 @@ const UNUSED_MS = 2 * 86_400_000
 /** Conditions of the disk that a rebuild would not cure. */
 const DISK_CONDITIONS = ['FULL', 'READ_ONLY', 'TOO_MANY_FILES']
 
+export type CollectorOf = (id: string) => 'here' | 'elsewhere' | 'removed'
+
 export interface ReferenceIndexes {
   /**
    * Runs `work` alone with a name's index. If the disk fails, it runs again with an index in memory.
@@ -50,7 +52,9 @@ export interface ReferenceIndexes {
   use(id: string, work: (index: ReferenceIndex) => Promise<void>): Promise<void>
   remove(id: string): Promise<void>
   /** Closes idle tables and deletes those that are no longer needed. */
-  prune(collectorOf: (id: string) => 'here' | 'elsewhere' | 'removed'): Promise<void>
+  prune(collectorOf: CollectorOf): Promise<void>
+  /** Deletes the closed tables of names that other nodes collect, without waiting for their expiry. */
+  dropUnused(collectorOf: CollectorOf): Promise<void>
   close(): Promise<void>
 }
 
@@ -98,6 +102,11 @@ export function openReferenceIndexes(
         pruning = undefined
       })
       return pruning
+    },
+    async dropUnused(collectorOf) {
+      for (const id of [...(await state.stored())]) {
+        if (collectorOf(id) !== 'here' && !state.open.has(id)) await serial(id, () => removeIndex(state, id))
+      }
     },
     async close() {
       await Promise.all([...state.open.keys()].map((id) => serial(id, () => closeTable(state, id))))
@@ -208,7 +217,7 @@ async function removeIndex(state: Indexes, id: string): Promise<void> {
   stored.delete(id)
 }
 
-async function pruneOne(state: Indexes, id: string, collector: 'here' | 'elsewhere' | 'removed') {
+async function pruneOne(state: Indexes, id: string, collector: ReturnType<CollectorOf>) {
   const open = state.open.get(id)
   if (collector === 'removed') await removeIndex(state, id)
   else if (open !== undefined) {

@@ -17,7 +17,7 @@ import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, withClosedLog } from './open-logs.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, claimForks, claimKnownForks, collectRef, finalEntry, pruneIndexes } from './ref-gc.ts'
+import { checkClaims, claimForks, claimKnownForks, collectorsOf, collectRef, finalEntry } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
@@ -110,6 +110,7 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
     claims,
     uploads,
     releaseNow: coalesce((scope) => releaseNow(state, scope)),
+    dropUnusedIndexes: () => state.indexes.dropUnused(collectorsOf(state)),
     claimForks: () => claimKnownForks(state),
     finalEntry: (id) => finalEntry(state, id, true),
     start() {
@@ -192,5 +193,5 @@ function scan(state: State): void {
     state.checking = undefined
   })
   background(state, state.checking)
-  background(state, pruneIndexes(state))
+  background(state, state.indexes.prune(collectorsOf(state)))
 }

@@ -244,6 +244,8 @@ export interface NodeRefs {
    * A failure is logged, and does not stop the other names.
    */
   releaseNow(scope: 'collector' | 'all'): Promise<{ pending: string[]; hasFailed: boolean }>
+  /** Deletes the reference counts that are left from names that another node collects now. */
+  dropUnusedIndexes(): Promise<void>
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
   claimForks(): Promise<void>
   /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */

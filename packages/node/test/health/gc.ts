@@ -112,7 +112,7 @@ gc(
 )
 
 gc(
-  'it reports folds, tombstones and compaction that outlast its wait',
+  'it reports folds, tombstones, new garbage and compaction that outlast its wait',
   scoped(async (use) => {
     const shell = shellOf(use(await openNodes(1)).at(0))
     const progress = (isComplete: boolean) => async () => ({ isComplete, failed: [] })
@@ -122,6 +122,11 @@ gc(
     assert.is(await isInProgress({}), undefined)
     assert.is(await isInProgress({ foldAll: progress(false) }), true)
     assert.is(await isInProgress({ release: progress(false) }), true)
+    let blocks = 0
+    const growing = Object.assign(Object.create(shell.store), {
+      endedTotal: () => ({ blocks: ++blocks, bytes: 0 })
+    })
+    assert.is(await isInProgress({ store: growing }), true)
     assert.is(await isInProgress({ purge: () => new Promise(() => {}) }), true)
   })
 )

@@ -154,4 +154,19 @@ indexes(
   })
 )
 
+indexes(
+  'on demand, the table of a former collector is deleted before it expires',
+  scoped(async (use) => {
+    const home = await openHome(use)
+    const tablesAfter = async (collector: 'here' | 'elsewhere') => {
+      await home.indexes().dropUnused(() => collector)
+      return await home.tables()
+    }
+    await home.collect(20, 1)
+    assert.is(await tablesAfter('elsewhere'), 1, 'it is in use')
+    await home.restart()
+    assert.equal([await tablesAfter('here'), await tablesAfter('elsewhere')], [1, 0])
+  })
+)
+
 indexes.run()
