@@ -44,6 +44,7 @@ const PUT: Known<PutOptions> = {
   hash: true,
   chunker: true,
   parent: true,
+  onParentTooLarge: true,
   digests: true,
   expect: true,
   kept: true,
@@ -52,7 +53,7 @@ const PUT: Known<PutOptions> = {
   encrypt: true
 }
 /** A CAR is imported unchanged, so it is neither encrypted nor chunked. */
-const { encrypt: _, chunker: _chunker, parent: _parent, ...CAR } = PUT
+const { encrypt: _, chunker: _chunker, parent: _parent, onParentTooLarge: _onTooLarge, ...CAR } = PUT
 const GET: Known<GetOptions> = { ...SIGNAL, range: true, verify: true, reuse: true }
 const REF: Known<RefOptions> = { ...SIGNAL, owner: true }
 const REF_SET: Known<RefSetOptions> = {

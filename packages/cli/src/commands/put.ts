@@ -6,7 +6,12 @@ import { type DigestName, parseDigestNames, textOfCid } from '@cairn/blocks'
 import type { Client, Put, PutResult, Ref, RefUpdate } from '@cairn/client'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
-import { type LimitTracker, limitWarnings, trackLimits } from '../local/incremental-limits.ts'
+import {
+  type LimitTracker,
+  limitWarnings,
+  PARENT_TOO_LARGE,
+  trackLimits
+} from '../local/incremental-limits.ts'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
 import { openTreeCache } from '../local/tree-cache.ts'
@@ -193,6 +198,7 @@ async function begin({
     signal,
     encrypt,
     ...omitUndefined({ hash, chunker: flags.chunker, parent: flags.parent }),
+    onParentTooLarge: () => out.warn(PARENT_TOO_LARGE),
     ...(digests === undefined ? {} : { digests }),
     ...(expect === undefined ? {} : { expect: await expectedOf(expect, path) }),
     ...(receipts === undefined ? {} : { onReceipt: receipts.add }),

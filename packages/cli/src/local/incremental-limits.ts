@@ -18,6 +18,10 @@ export const INCREMENTAL_LIMITS = {
   folders: 32
 }
 
+export const PARENT_TOO_LARGE =
+  'the previous version is too large to reuse all its fixed-size chunks, so some unchanged files may be ' +
+  'stored again once. Their old copies are freed with that version.'
+
 export type IncrementalLimits = Readonly<typeof INCREMENTAL_LIMITS>
 
 /** The limits of one put, and those that it has exceeded. */

@@ -17,10 +17,11 @@ export interface ChunkingRequest {
   signal: AbortSignal | undefined
   /** The root that the upload replaces, if any. */
   parentOf(): Promise<CID | undefined>
+  onParentTooLarge: (() => void) | undefined
 }
 
 export function contentDefined(
-  { reader, signal, parentOf }: ChunkingRequest,
+  { reader, signal, parentOf, onParentTooLarge }: ChunkingRequest,
   { secret, hash = 'sha2-256' }: { secret: Uint8Array | undefined; hash: HashName | undefined }
 ): Pick<TreeOptions, 'chunkerFor'> & Pick<SealerOptions, 'compresses'> {
   const cdc = createCdc({ key: secret && keyFor(secret, 'chunks') })
@@ -30,7 +31,7 @@ export function contentDefined(
     const head = root && (await reader.head(root, { signal }))
     return (secret === undefined ? head === undefined : head?.hasVersion1Leaves) ? root : undefined
   }
-  const parent = parentTree(reusableRoot, (cid) => reader.fetchBlock(cid, { signal }))
+  const parent = parentTree(reusableRoot, (cid) => reader.fetchBlock(cid, { signal }), onParentTooLarge)
   return {
     async chunkerFor({ path, size }) {
       const isLarge = size === undefined || size > CHUNK_BYTES

@@ -27,6 +27,8 @@ export interface PutOptions extends UploadOptions {
   chunker?: 'fixed' | 'cdc'
   /** With `cdc`: an earlier root whose fixed chunks are reused where they still match. Default: the ref's. */
   parent?: CID
+  /** Called if the parent has too many files or fixed chunks to reuse them all. */
+  onParentTooLarge?: () => void
   /**
    * Digests to compute for each file and store beside it, without changing its CID. Default: all four on
    * Node; none in browsers, where they cost seconds per 20 MB.
@@ -109,13 +111,14 @@ export function putTree(
 /** Undefined for fixed chunks. @throws TypeError */
 function cdcRequest(
   { refs, reader }: PutDependencies,
-  options: UploadOptions & { [K in 'chunker' | 'parent']: PutOptions[K] }
+  options: UploadOptions &
+    Pick<PutOptions, 'onParentTooLarge'> & { [K in 'chunker' | 'parent']: PutOptions[K] }
 ): ChunkingRequest | undefined {
-  const { chunker = 'fixed', parent, ref, signal } = options
+  const { chunker = 'fixed', parent, ref, signal, onParentTooLarge } = options
   if (chunker === 'fixed') return undefined
   if (chunker !== 'cdc') throw new TypeError(`chunker must be 'fixed' or 'cdc', not ${String(chunker)}`)
   const parentOf = async () => parent ?? (ref && (await currentRef(refs, ref.name, signal))?.root)
-  return { reader, signal, parentOf }
+  return { reader, signal, parentOf, onParentTooLarge }
 }
 
 /** A name with encrypted content stays encrypted unless the put itself has `encrypt: false`. */

@@ -20,8 +20,7 @@ import type { CID } from 'multiformats/cid'
 import { READ_AHEAD_BLOCKS } from '../download/get.ts'
 
 /** The most large files and leaves that are remembered, at about 400 and 30 bytes each. */
-const FILES_MAX = 1_000_000
-const LEAVES_MAX = 10_000_000
+const LIMITS = { files: 1_000_000, leaves: 10_000_000 }
 
 export interface ParentTree {
   /** Reads the files of this path or size. Returns whether one of them begins with a fixed-size leaf. */
@@ -32,13 +31,30 @@ export interface ParentTree {
   hasVersion1Leaf(cid: CID): Promise<boolean>
 }
 
-export function parentTree(rootOf: () => Promise<CID | undefined>, fetchBlock: GetBlock): ParentTree {
+/** @param onTooLarge called once if the tree exceeds a limit */
+export function parentTree(
+  rootOf: () => Promise<CID | undefined>,
+  fetchBlock: GetBlock,
+  onTooLarge?: () => void,
+  limits = LIMITS
+): ParentTree {
   const fixedLeaves = new Set<number>()
   const version1Leaves = new Set<number>()
   const byPath = new Map<string, CID>()
   const bySize = new Map<number, { unread: CID[]; hasFixed: boolean }>()
   let indexed: Promise<unknown> | undefined
+  let isTooLarge = false
 
+  const fits = (size: number, max: number): boolean => {
+    if (size < max) return true
+    if (!isTooLarge) onTooLarge?.()
+    isTooLarge = true
+    return false
+  }
+  const add = (leaves: Set<number>, cid: CID): void => {
+    const prefix = prefixOf(cid)
+    if (!leaves.has(prefix) && fits(leaves.size, limits.leaves)) leaves.add(prefix)
+  }
   const getBlock: GetBlock = async (cid) => {
     const bytes = await fetchBlock(cid)
     for (const { cid: child } of linksOf(cid, bytes)) {
@@ -52,7 +68,7 @@ export function parentTree(rootOf: () => Promise<CID | undefined>, fetchBlock: G
     if (root === undefined) return
     const options = { readAhead: READ_AHEAD_BLOCKS, onUnreadable() {}, onLeftOut() {} }
     for await (const entry of walk(root, getBlock, options)) {
-      if (entry.type !== 'file' || entry.size <= CHUNK_BYTES || byPath.size === FILES_MAX) continue
+      if (entry.type !== 'file' || entry.size <= CHUNK_BYTES || !fits(byPath.size, limits.files)) continue
       byPath.set(entry.path.join('/'), entry.cid)
       const group = bySize.get(entry.size) ?? { unread: [], hasFixed: false }
       group.unread.push(entry.cid)
@@ -105,10 +121,6 @@ async function* leavesOf(
     if (child.code === CODECS.raw) yield { cid: child, size: node.sizes[i] as number }
     else yield* leavesOf(child, getBlock, depth + 1)
   }
-}
-
-function add(leaves: Set<number>, cid: CID): void {
-  if (leaves.size < LEAVES_MAX) leaves.add(prefixOf(cid))
 }
 
 /** 48 bits of the hash. A false match only costs deduplication. */
