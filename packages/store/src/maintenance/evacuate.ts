@@ -39,6 +39,16 @@ interface EvacuateOptions {
   claimsOnly?: boolean
 }
 
+interface Evacuation extends EvacuateOptions {
+  readonly context: CompactContext
+  readonly moves: Moves
+  /** The operations of the next write, and their size. */
+  readonly ops: Op[]
+  bytes: number
+  /** Keys that must have left the segment after that write, and are not verified yet. */
+  readonly moved: Set<BlockKey>
+}
+
 /** Returns false if some live data remains, after a stop or a failure. */
 export async function evacuate(
   context: CompactContext,
@@ -48,11 +58,13 @@ export async function evacuate(
   const moves: Moves = (part) => part.segment === victim && (!options.claimsOnly || isSigned(part))
   const { files, nonce, segments } = context
   const { size } = segments.get(victim) as SegmentRow
+  const job: Evacuation = { ...options, context, moves, ops: [], bytes: 0, moved: new Set() }
   let covered = ALIGN_BYTES
   for await (const groups of inWindows(scanSegment({ files, nonce, segment: victim, from: covered, size }))) {
-    if (!(await evacuateGroups(context, groups, moves, options))) return false
+    if (!(await evacuateGroups(job, groups))) return false
     for (const { record } of groups) covered += record.length
   }
+  if (!(await write(job)) || !(await verifyMoved(job))) return false
   return covered === size || (await evacuateByIndex(context, moves))
 }
 
@@ -69,26 +81,13 @@ async function* inWindows(groups: AsyncIterable<ScannedGroup>): AsyncGenerator<S
   yield window.groups
 }
 
-async function evacuateGroups(
-  context: CompactContext,
-  groups: readonly ScannedGroup[],
-  moves: Moves,
-  { isThrottled, claimsOnly }: EvacuateOptions
-): Promise<boolean> {
-  const { segments, reader, writer, limiter, freeSpace } = context
+async function evacuateGroups(job: Evacuation, groups: readonly ScannedGroup[]): Promise<boolean> {
+  const { context, moves, claimsOnly, ops, moved } = job
+  const { segments, reader, limiter, freeSpace } = context
   const bytesMax = Math.min(MOVE_BYTES_MAX, freeSpace.segmentBytesMax / 2)
-  const keys = groups.flatMap(({ record }) => record.keys)
+  const keys = groups.flatMap(({ record }) => record.keys.filter((key) => !moved.has(key)))
   // A row may change before its turn. The writer skips the parts that are no longer where they were.
   const pending = await rowsToMove(context, keys, moves)
-  const moved = [...pending.keys()]
-  const ops: Op[] = []
-  let bytes = 0
-  const write = async (): Promise<boolean> => {
-    if (ops.length > 0) await writer.submit(ops.splice(0), true)
-    if (isThrottled) await limiter.spend(bytes)
-    bytes = 0
-    return !limiter.stopped
-  }
   for (const group of groups) {
     const { record } = group
     if (limiter.stopped) return false
@@ -97,16 +96,31 @@ async function evacuateGroups(
     const extents = await readExtents(context, group, claimsOnly ? [] : rows)
     for (const key of record.keys) {
       const row = pending.get(key)
-      pending.delete(key) // one operation moves all its parts
+      if (pending.delete(key)) moved.add(key) // one operation moves all its parts
       const op = row && (await reader.moveOp(key, row, moves, extents))
       if (op !== undefined) {
         ops.push(op)
-        bytes += bytesOf(op)
+        job.bytes += bytesOf(op)
       }
-      if ((bytes >= bytesMax || ops.length >= MOVE_OPS_MAX) && !(await write())) return false
+      if ((job.bytes >= bytesMax || ops.length >= MOVE_OPS_MAX) && !(await write(job))) return false
     }
   }
-  return (await write()) && (await rowsToMove(context, moved, moves)).size === 0
+  return true
+}
+
+/** Returns false after a stop, or if a moved row is still in the segment. */
+async function write(job: Evacuation): Promise<boolean> {
+  const { writer, limiter } = job.context
+  if (job.ops.length > 0) await writer.submit(job.ops.splice(0), true)
+  if (job.isThrottled) await limiter.spend(job.bytes)
+  job.bytes = 0
+  return !limiter.stopped && (job.moved.size < WINDOW_KEYS || (await verifyMoved(job)))
+}
+
+async function verifyMoved({ context, moved, moves }: Evacuation): Promise<boolean> {
+  const remaining = await rowsToMove(context, [...moved], moves)
+  moved.clear()
+  return remaining.size === 0
 }
 
 async function rowsToMove(
