@@ -23,7 +23,7 @@ const SHORT_MAX = 8
  * million markers.
  */
 const DELETIONS_MAX = 1 / 32
-/** Compaction waits only for a backlog of garbage collection of this size. Downloads may hold a few blocks. */
+/** Compaction waits only if this many blocks await collection. Downloads may hold a few for long. */
 const BACKLOG_BLOCKS_MIN = 1_024
 /** Live bytes that a purge may always rewrite: about ten seconds of a spinning disk. */
 const PURGE_BYTES = 512 * 1024 * 1024
