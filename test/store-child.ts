@@ -12,6 +12,7 @@ import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 
 const [directory = '', seed = '1', rounds = '8'] = process.argv.slice(2)
 const CAPACITY_BYTES = 32 * 1024 * 1024
+const RESUMES = process.env.CAIRN_TEST_RESUME !== undefined
 /** Enough for at least ten seconds. */
 const RESUME_ATTEMPTS = 500
 
@@ -54,13 +55,14 @@ class Use {
   /** After a rejection, checks that the store still serves reads and keeps rejecting writes. */
   async afterRefusal(cause: unknown): Promise<void> {
     report(`refused ${CairnError.is(cause) ? cause.code : cause}`)
+    // At once: compaction may have met the other injected errors, so that the next write succeeds.
+    if (RESUMES && this.#store.usage().readOnly) report('read-only')
     for (const block of this.#held.slice(0, 3)) {
       const bytes = await this.#store.get(this.#block(block).key)
       report(bytes === undefined ? 'unread' : 'read')
     }
     await this.#put().catch((again) => report(`refused ${CairnError.is(again) ? again.code : again}`))
-    if (process.env.CAIRN_TEST_RESUME === undefined) return
-    if (this.#store.usage().readOnly) report('read-only')
+    if (!RESUMES) return
     for (let attempt = 1; attempt <= RESUME_ATTEMPTS; attempt++) {
       const taken = await this.#put().then(
         () => true,
