@@ -79,7 +79,7 @@ export const DATA_DEFAULTS = {
   uploadIdleFullMs: 3_600_000,
   /** Interval between garbage collection sweeps and rounds. An estimate. */
   collectIntervalMs: 2_000,
-  /** Interval between rounds during `gc --now`. Four queries a round stay below `questionsPerSecond`. */
+  /** The same in a backlog and during `gc --now`. Four queries a round stay below `questionsPerSecond`. */
   collectHurryMs: 250,
   /** Timeout of a garbage collection round. */
   collectTimeoutMs: 10_000,

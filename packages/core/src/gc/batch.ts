@@ -64,6 +64,13 @@ export function copiesIn(groups: readonly Group[]): Required<QueriedCopy>[] {
 /** The unanswered batches of the current round, by part number. */
 export type PendingBatches = Map<number, { to: PeerId; keys: readonly BlockKey[] }>
 
+/** The highest number of batches to one member. */
+export function mostBatches(parts: PendingBatches): number {
+  const counts = new Map<PeerId, number>()
+  for (const { to } of parts.values()) counts.set(to, (counts.get(to) ?? 0) + 1)
+  return Math.max(0, ...counts.values())
+}
+
 /** The blocks on which a member has the same claims. Undefined for an unsolicited or duplicate reply. */
 export function agreedIn(
   parts: PendingBatches,

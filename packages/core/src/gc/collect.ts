@@ -23,7 +23,7 @@ import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { covers, isUnchanged, type Register } from '../claims/claim.ts'
 import type { Holders } from '../placement/holders.ts'
-import { agreedIn, copiesIn, inParts, type PendingBatches, type QueriedCopy } from './batch.ts'
+import { agreedIn, copiesIn, inParts, mostBatches, type PendingBatches, type QueriedCopy } from './batch.ts'
 import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
 import type { Copy } from './release.ts'
 import { type Network, type RoundState, selectRound } from './round.ts'
@@ -48,6 +48,9 @@ import {
   recordCollected
 } from './tombstone-broadcast.ts'
 import type { SyncContext } from './tombstones.ts'
+
+/** Time per query to one member during `gc --now`, ms. It leaves half of the member's rate limit unused. */
+const QUERY_GAP_MS = Math.ceil(2_000 / LIMITS.questionsPerSecond)
 
 /** A peer's query, with the blocks on which our claims are already known to match. */
 interface Query {
@@ -195,20 +198,25 @@ function sendQueries(
   )
 }
 
-/** Starts a round if none is running. Blocks without a quorum are queried again later. */
+/**
+ * Starts a round if none is running. Blocks without a quorum are queried again later. Full rounds follow each
+ * other quickly while they free something, so that collection keeps up with a mass deletion.
+ */
 function beginRound(state: Collector, network: Network, nowMs: number): CollectAction[] {
   if (nowMs >= state.roundUntilMs) endRound(state)
   if (nowMs < state.nextRoundMs || state.queried.size > 0) return []
   const { collectIntervalMs, collectHurryMs, collectTimeoutMs } = state.config
   const { queries, alone } = selectRound(state, network, nowMs)
+  const isDraining = state.hasGained && state.queried.size >= LIMITS.collectMany
   state.isHurried &&= state.hasGained || state.sweep.hurried > 0
   state.hasGained = alone.length > 0
-  state.nextRoundMs = nowMs + (state.isHurried ? collectHurryMs : collectIntervalMs)
+  state.nextRoundMs = nowMs + (state.isHurried || isDraining ? collectHurryMs : collectIntervalMs)
   if (state.queried.size === 0) return []
   state.roundUntilMs = nowMs + collectTimeoutMs
   state.readyUntilMs = nowMs + collectHurryMs
   state.pending.clear()
   const actions = sendQueries(state, queries, ++state.round)
+  if (state.isHurried && isDraining) state.nextRoundMs = nowMs + QUERY_GAP_MS * mostBatches(state.pending)
   state.isStuck = actions.length > 0
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
 }

@@ -64,7 +64,8 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
   }
   const isBlocked = passed.length >= LIMITS.collectAsked && state.queried.size < LIMITS.collectPerMember
   if (isBlocked) for (const key of passed) moveToEnd(state.sweep, key)
-  if (state.queried.size > 0 && !state.isStuck) return round
+  // In a backlog, each holder is at another position, so the first holder's query may be far away.
+  if (state.queried.size > 0 && !state.isStuck && state.sweep.backlogSinceMs === undefined) return round
   for (const unclaimed of later) add(state, round, network, { unclaimed, nowMs })
   return round
 }

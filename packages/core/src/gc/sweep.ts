@@ -14,7 +14,7 @@ import type { TombstonedCopy } from './tombstones.ts'
 const WAITING_MAX = LIMITS.endedKnown / 2
 /** After an overflow, the listing resumes at this size of the table. */
 const RESUME_SIZE = 0.75 * LIMITS.endedKnown
-/** Pause after each page of a backlog that must still wait, ms. The rounds collect no faster than that. */
+/** Pause after a page of a backlog whose blocks must mostly still wait, ms. */
 const BACKLOG_PAGE_MS = 500
 
 /**
@@ -129,11 +129,13 @@ export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number
   }
   const isCovered = (slot: number): boolean => slot >= sweep.fromSlot && slot < (found.next ?? SLOTS)
   const slots = found.slots ?? [...[...sweep.bySlot.keys()].filter(isCovered), ...bySlot.keys()]
+  const knownBefore = sweep.known.size
   for (const slot of new Set(slots)) recordSlot(sweep, slot, bySlot.get(slot) ?? [], { nowMs, graceMs })
   sweep.forgotten.clear()
   sweep.fromSlot = found.next ?? 0
   if (found.next !== undefined) {
-    const isThrottled = sweep.hasDeferred && sweep.hurried === 0
+    const isMostlyDeferred = sweep.hasDeferred && sweep.known.size - knownBefore < found.copies.length / 2
+    const isThrottled = isMostlyDeferred && sweep.hurried === 0
     sweep.nextMs = isThrottled ? Math.min(sweep.nextMs, nowMs + BACKLOG_PAGE_MS) : nowMs
     return
   }

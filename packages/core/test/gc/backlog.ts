@@ -10,6 +10,7 @@ import { isUnchanged, type Register } from '../../src/claims/claim.ts'
 import { copiesIn } from '../../src/gc/batch.ts'
 import {
   type CollectAction,
+  collectDeadline,
   collectTick,
   createCollector,
   expediteCollection,
@@ -34,6 +35,7 @@ function createBacklog(clockJumpMs = 0) {
     Array.from({ length: BLOCKS / SLOTS_USED }, (_, i) => keyIn(slot, i))
   )
   const store = { keys: new Set<BlockKey>(slots.flat()), claims: tombstone(1), listed: 0 }
+  const queriesBySecond: number[] = []
   let nowMs = 0
   const perform = (action: CollectAction): CollectAction[] => {
     if (action.type === 'collect') {
@@ -56,6 +58,8 @@ function createBacklog(clockJumpMs = 0) {
       return [...actions, ...collectTick(state, HOLDERS, nowMs)]
     } else if (action.type === 'send' && action.message.type === 'gc-query-batch') {
       const { runId, round, part, groups } = action.message
+      const second = Math.floor(nowMs / 1_000)
+      if (action.to === peer(1)) queriesBySecond[second] = (queriesBySecond[second] ?? 0) + 1
       const same = bitsOf(copiesIn(groups), ({ claims }) => isUnchanged(claims, store.claims))
       return onCollectMessage(state, action.to, { type: 'gc-agree-batch', runId, round, part, same }, nowMs)
     }
@@ -65,10 +69,11 @@ function createBacklog(clockJumpMs = 0) {
     while (nowMs < untilMs && store.keys.size > 0) {
       const actions = collectTick(state, HOLDERS, nowMs)
       for (const action of actions) actions.push(...perform(action))
-      nowMs += actions.length > 0 ? CONFIG.collectIntervalMs : IDLE_TICK_MS
+      const isWaiting = nowMs < GRACE_MS && actions.length === 0 && !state.isHurried
+      nowMs = Math.min(untilMs, Math.max(collectDeadline(state), nowMs + (isWaiting ? IDLE_TICK_MS : 1)))
     }
   }
-  return { state, store, runTo }
+  return { state, store, queriesBySecond, runTo }
 }
 
 const backlog = suite('backlog of unclaimed blocks')
@@ -95,5 +100,19 @@ backlog('is collected although its tombstones are replaced while the table is fu
   runTo(GRACE_MS)
   assert.is(store.keys.size, 0)
 })
+
+for (const [mode, startMs, blocksPerSecond] of [
+  ['in the background', GRACE_MS, 3_000],
+  ['by gc --now', 0, 12_000]
+] as const) {
+  backlog(`is collected ${mode} in full rounds, although the first holders send no queries`, () => {
+    const { state, store, queriesBySecond, runTo } = createBacklog()
+    if (startMs === 0) expediteCollection(state)
+    runTo(startMs)
+    runTo(startMs + (1_000 * BLOCKS) / blocksPerSecond)
+    assert.is(store.keys.size, 0)
+    assert.ok(queriesBySecond.every((count) => count <= LIMITS.questionsPerSecond / 2))
+  })
+}
 
 backlog.run()

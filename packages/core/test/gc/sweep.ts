@@ -43,15 +43,18 @@ sweeping('blocks queried together share one record of agreement, which expires',
   )
 })
 
-/** A sweep whose first page had more blocks than may wait in memory. */
+/** A sweep whose first page had all the blocks that may wait in memory, and whose second had another. */
 function withBacklog({ isHurried }: { isHurried: boolean }) {
   const sweep = createSweep()
-  const copies = Array.from({ length: LIMITS.endedKnown / 2 + 1 }, (_, i) => {
+  const copies = Array.from({ length: LIMITS.endedKnown / 2 }, (_, i) => {
     return { key: keyIn(i % 1_000, i), replicas: 3, claims: [], forMs: 0 }
   })
   if (isHurried) expediteSweep(sweep, false)
   assert.ok(isPageDue(sweep, CONFIG, 0))
   recordFound(sweep, { token: 1, copies, next: 1_000 }, 0, CONFIG.collectGraceMs)
+  assert.ok(isPageDue(sweep, CONFIG, 0))
+  const more = [{ key: keyIn(1_000), replicas: 3, claims: [], forMs: 0 }]
+  recordFound(sweep, { token: 2, copies: more, next: 1_001 }, 0, CONFIG.collectGraceMs)
   return sweep
 }
 
