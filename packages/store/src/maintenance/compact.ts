@@ -27,6 +27,8 @@ const DELETIONS_MAX = 1 / 32
 const BACKLOG_BLOCKS_MIN = 1_024
 /** Live bytes that a purge may always rewrite: about ten seconds of a spinning disk. */
 const PURGE_BYTES = 512 * 1024 * 1024
+/** What moving a key counts for, beyond its bytes. With tiny blocks, the index rows take most of the time. */
+const KEY_COST_BYTES = 1024
 /** Further bytes that it may rewrite per byte that it frees. */
 export const PURGE_AMPLIFICATION = 9
 
@@ -46,21 +48,25 @@ export async function compactOne(context: CompactContext): Promise<boolean> {
 }
 
 /**
- * The segments with deleted blocks, cheapest to free first. Their live bytes are limited, because a few
+ * The segments with deleted blocks, cheapest to free first. Their total cost is limited, because a few
  * deletions in each segment would otherwise rewrite the whole store.
  */
 export function segmentsToPurge(segments: ReadonlyMap<number, SegmentRow>): number[] {
   const candidates = [...segments]
-    .flatMap(([segment, { live, dead = 0 }]) => (dead > 0 ? [{ segment, live, dead }] : []))
-    .sort((a, b) => a.live / a.dead - b.live / b.dead)
+    .flatMap(([segment, row]) => (row.dead ? [{ segment, cost: rewriteCost(row), dead: row.dead }] : []))
+    .sort((a, b) => a.cost / a.dead - b.cost / b.dead)
   let budget = PURGE_BYTES
   const chosen: number[] = []
-  for (const { segment, live, dead } of candidates) {
-    budget += PURGE_AMPLIFICATION * dead - live
+  for (const { segment, cost, dead } of candidates) {
+    budget += PURGE_AMPLIFICATION * dead - cost
     if (budget < 0) break
     chosen.push(segment)
   }
   return chosen
+}
+
+function rewriteCost({ size, live, keys = 0 }: SegmentRow): number {
+  return live + (KEY_COST_BYTES * keys * live) / size
 }
 
 /** Compacts a segment however live it is, and seals it first if it is active. */

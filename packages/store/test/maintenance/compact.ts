@@ -185,6 +185,16 @@ compact('a purge of a few blocks in every segment does not rewrite the store', (
   assert.equal(segmentsToPurge(segments), [7, 0, 1])
 })
 
+compact('a purge limits the keys that it moves, unless their segments are mostly dead', () => {
+  const purged = (deadShare: number): number => {
+    const size = 256 * SEGMENT_KEYS_MAX
+    const row = { size, live: (1 - deadShare) * size, dead: deadShare * size, keys: SEGMENT_KEYS_MAX }
+    const rows = Array.from({ length: 100 }, () => ({ ...row, sealed: true, scrubbedAtMs: 0 }))
+    return segmentsToPurge(new Map(rows.entries())).length
+  }
+  assert.equal([purged(0.001), purged(0.5)], [6, 100])
+})
+
 /** A sealed segment of twenty blocks, five of them live. */
 function withVictim(work: (context: CompactContext) => Promise<void>): Promise<void> {
   return withWriter(async (parts) => {
