@@ -18,7 +18,7 @@ const EXITS: Record<FsckReport['verdict'], number> = {
 
 const PENDING_CAUSES =
   'a write, a collection or the conversion after an upgrade is in progress, or an upload was interrupted ' +
-  'in the last day'
+  'in the last day. No action is needed.'
 
 export function addFsck(root: Command, program: Program): void {
   root
@@ -27,7 +27,7 @@ export function addFsck(root: Command, program: Program): void {
     .description(
       'Walks every name and pin of a private network, and compares their blocks with the claims on all ' +
         'nodes. Writes may continue meanwhile. Exits with 7 if a problem remains, and with 6 if the check ' +
-        'was incomplete, as when a node is offline.'
+        'was incomplete, as when a node is offline. Its totals include internal names, unlike cairn usage.'
     )
     .option('--repair', 'claim unclaimed blocks, and end leaked claims')
     .action(act(program, fsck))
@@ -48,7 +48,7 @@ function fsckText(report: FsckReport, repair: boolean): string {
   const columns = ['NAME', '>MISSING', '>UNCLAIMED', '>LEAKED']
   const unrepaired = unclaimed + leaked - repaired
   const found = `${count(missing)} missing, ${count(unclaimed)} unclaimed, ${count(leaked)} leaked`
-  const clean = verdict === 'consistent' ? 'no problems found' : 'the check is INCOMPLETE'
+  const clean = verdict === 'consistent' ? 'no problems found' : 'INCOMPLETE, no problems so far'
   const result = report.problems.length === 0 ? clean : found
   const remedy = repair ? 'try again when all nodes are online' : 'run cairn fsck --repair'
   return [
@@ -59,7 +59,8 @@ function fsckText(report: FsckReport, repair: boolean): string {
     missing > 0 && 'No node has the missing blocks. Store the data again, or run cairn recover --yes.',
     pending > 0 && `${plural(pending, 'claim')} skipped: ${PENDING_CAUSES}`,
     ...report.obstacles.map((obstacle) => `incomplete: ${safe(obstacle)}`),
-    unverified > 0 && `${plural(unverified, 'difference')} could not be checked or repaired`
+    unverified > 0 && `${plural(unverified, 'difference')} could not be checked or repaired`,
+    verdict === 'incomplete' && 'Run it again when all nodes are online and healthy.'
   ]
     .filter((line) => line !== false)
     .join('\n')

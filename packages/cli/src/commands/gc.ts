@@ -4,6 +4,9 @@ import type { Command } from 'commander'
 import { count, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
+const OTHER_NODES =
+  'Any other nodes collect theirs after the grace period, or at once with cairn --home DIR gc --now.'
+
 export function addGc(root: Command, program: Program): void {
   root
     .command('gc')
@@ -23,7 +26,8 @@ async function gc(session: Session, command: Command): Promise<void> {
   const { now } = command.opts<{ now?: boolean; dryRun?: boolean }>()
   const client = await session.client()
   const result = await client.gc({ signal, now: now === true })
-  out.result(result, () => [text(result, now === true), ...remainder(result)].join('\n'))
+  const notes = now ? remainder(result) : ['Recent deletes may not be counted yet.']
+  out.result(result, () => [text(result, now === true), ...notes].join('\n'))
 }
 
 function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): string[] {
@@ -47,7 +51,7 @@ function text({ blocks, bytes, collected, inProgress, failedNodes }: GcResult, n
   const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
-  if (left === 0) return `${found}: collected. Any other nodes collect theirs after the grace period.`
+  if (left === 0) return `${found}: collected. ${OTHER_NODES}`
   const rest = `${count(left)} must wait for an unfinished upload or download, or for offline holders`
   return `${found}: ${count(collected)} collected; ${rest}`
 }

@@ -14,7 +14,8 @@ export function addUsage(root: Command, program: Program): void {
     .description(
       'Show storage use, counting each block once regardless of copies. SIZE is everything a name or pin ' +
         'references. OWN is the part that nothing else references, which removing it would free. The ' +
-        'last lines show what deduplication and compression save.'
+        'last lines show what deduplication and compression save. The figures of a busy bucket are ' +
+        'approximate until its recent writes are merged.'
     )
     .action(act(program, usage))
 }
@@ -69,11 +70,12 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
     size(one.own.bytes),
     String(one.replicas)
   ])
-  const owners = byOwner(names).map((one) => {
-    const what = `${count(one.names)} listed, ${size(one.bytes)}`
-    return `…${one.owner.slice(-OWNER_CHARS)}: ${what}, of which ${size(one.own)} not shared`
-  })
-  const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}`
+  const owners = byOwner(names).map(
+    ({ owner, names, bytes, own }) =>
+      `…${owner.slice(-OWNER_CHARS)}: ${plural(names, 'row')}, ` +
+      `SIZE adds up to ${size(bytes)}, OWN to ${size(own)}`
+  )
+  const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}, counting shared blocks once`
   const waiting = garbage?.blocks
     ? [`awaiting collection on this node: ${size(garbage.bytes)}; to free it: cairn gc --now`]
     : []
