@@ -4,57 +4,24 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { mock } from 'node:test'
 import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
-import { type Cost, costOf, excessCost, quiet } from '../packages/node/test/support/cost.ts'
-import { eventually, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
+import { assertScales, type Measured, measure } from '../packages/node/test/support/cluster-cost.ts'
+import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
 
 const test = suite('cost of backups')
-const [FEW, MANY] = [200, 2_000]
+const CASES = [
+  { files: 200, flags: [] },
+  // The block set of a smaller tree has so few directories that the changed blocks share them. With a fixed
+  // key and no times, those blocks fall into the same directories in every run.
+  { files: 2_000, flags: ['--encrypt', '--no-preserve'] }
+]
 const FILES_PER_FOLDER = 20
 /** Files that changed more recently are read again by the next backup. */
 const RACY_MS = 2_600
-/** Work that depends on timing: rounds of anti-entropy, padded group commits, and a periodic sweep. */
-const SLACK = {
-  ...{ blocksRead: 30, indexRowsRead: 200, indexRowsWritten: 30, bytesAppended: 80_000 },
-  ...{ messagesSent: 80, messageBytesSent: 40_000, signaturesMade: 10, signaturesVerified: 20 }
-}
-/**
- * A changed block rewrites two random paths of an encrypted tree's block set, and the states count each link
- * on them: 128 links for the few files, whose set has 4 directories, and 303 for the many, whose set has 64.
- * That grows with the logarithm of the tree. Each link is one row that is written, and read twice.
- */
-const EXCESS_LINKS = 303 - 1.5 * 128
-const ENCRYPTED_SLACK = {
-  ...SLACK,
-  indexRowsRead: SLACK.indexRowsRead + 2 * EXCESS_LINKS,
-  indexRowsWritten: SLACK.indexRowsWritten + EXCESS_LINKS
-}
-/**
- * A round of anti-entropy that overtakes a write lists the write's slots. The index reads through short gaps
- * between them, so each costs up to this many rows, in a store of any size.
- */
-const ROWS_PER_LISTED_SLOT = 128
-const LISTED_SLOTS_MAX = 200
-
-interface Measured {
-  cost: Cost
-  listedSlots: number
-}
-
-async function measure({ nodes }: Nodes, operation: () => Promise<unknown>): Promise<Measured> {
-  await quiet(nodes)
-  const spies = nodes.map((node) => mock.method(shellOf(node).store, 'lists'))
-  const cost = await costOf(nodes, operation)
-  const listedSlots = spies.flatMap((spy) => spy.mock.calls.flatMap((call) => call.arguments[0])).length
-  mock.restoreAll()
-  assert.ok(listedSlots <= LISTED_SLOTS_MAX, `${listedSlots} slots were listed`)
-  return { cost, listedSlots }
-}
 
 const pathOf = (tree: string, i: number) =>
   join(tree, `${i % 15}`, `${Math.floor(i / 15 / FILES_PER_FOLDER)}`, `${i}`)
@@ -98,26 +65,18 @@ async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' |
   }
 }
 
-test('plain and encrypted', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'cairn-backup-cost-'))
-  try {
-    await Promise.all([writeTree(join(folder, 'few'), FEW), writeTree(join(folder, 'many'), MANY)])
-    // With a fixed key and no times, the changed blocks fall into the same set directories in every run.
-    for (const flags of [[], ['--encrypt', '--no-preserve']]) {
-      const [few, many] = [
-        await costsOf(join(folder, 'few'), flags),
-        await costsOf(join(folder, 'many'), flags)
-      ]
-      const slack = flags.length > 0 ? ENCRYPTED_SLACK : SLACK
-      for (const step of ['backup', 'removal'] as const) {
-        const indexRowsRead = slack.indexRowsRead + ROWS_PER_LISTED_SLOT * many[step].listedSlots
-        const excess = excessCost(few[step].cost, many[step].cost, { ...slack, indexRowsRead })
-        assert.equal(excess, [], `${step} ${flags}`)
-      }
+for (const { files, flags } of CASES) {
+  test(`${files} files and ten times as many ${flags.join(' ')}`, async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'cairn-backup-cost-'))
+    try {
+      await Promise.all([writeTree(join(folder, 'few'), files), writeTree(join(folder, 'many'), 10 * files)])
+      const few = await costsOf(join(folder, 'few'), flags)
+      const many = await costsOf(join(folder, 'many'), flags)
+      for (const step of ['backup', 'removal'] as const) assertScales(few[step], many[step], step)
+    } finally {
+      await rm(folder, { recursive: true, force: true })
     }
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-})
+  })
+}
 
 test.run()

@@ -10,10 +10,16 @@ import { encodeDirectory } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { HASH_BYTES, uint32 } from './access.ts'
 
-/** Mean entries per directory, at most. A changed block rewrites its directory and those above it. */
-const ENTRIES_MAX = 64
-/** Bits of the hash that select a subdirectory. The top level takes what remains. */
-const LEVEL_BITS = 6
+/**
+ * Bits of the hash that select a subdirectory. The top level takes what remains. A changed block rewrites its
+ * directory and those above it, at one index row per link and about 14 per directory. That sum is lowest at a
+ * fan-out between 8 and 16.
+ */
+const LEVEL_BITS = 4
+/** Mean entries per directory, at most. */
+const ENTRIES_MAX = 2 ** LEVEL_BITS
+/** A set of up to this many blocks is a single directory. */
+const FLAT_MAX = 64
 /** Maximum blocks per tree, at 36 bytes of memory each. */
 const BLOCKS_MAX = 10_000_000
 const RECORD_BYTES = HASH_BYTES + 4
@@ -81,7 +87,7 @@ export function* splitSetBlocks(
   entries: readonly Uint8Array[],
   index: ReadonlySet<string>
 ): Generator<Block, Root> {
-  if (entries.length <= ENTRIES_MAX || index.size === 0) return yield* setBlocks(entries)
+  if (entries.length <= FLAT_MAX || index.size === 0) return yield* setBlocks(entries)
   const parts = { data: [] as Uint8Array[], index: [] as Uint8Array[] }
   for (const entry of entries) parts[index.has(toHex(hashIn(entry))) ? 'index' : 'data'].push(entry)
   const links: Link[] = []
@@ -97,7 +103,7 @@ export function* splitSetBlocks(
 /** Yields the directory's blocks, its root last. @param entries sorted */
 export function setBlocks(entries: readonly Uint8Array[]): Generator<Block, Root> {
   let bits = 0
-  while (entries.length > ENTRIES_MAX * 2 ** bits) bits++
+  while (entries.length > FLAT_MAX && entries.length > ENTRIES_MAX * 2 ** bits) bits++
   return directoryBlocks(entries, 0, bits)
 }
 

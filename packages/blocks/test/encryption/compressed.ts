@@ -171,7 +171,8 @@ test('a change deep in a large tree replaces few directories of the block set', 
   }
   const before = new Set(await directoriesOf(1))
   const added = (await directoriesOf(2)).filter((cid) => !before.has(cid))
-  assert.ok(added.length <= 6, `${added.length}`)
+  // The root, the set, its two parts, and two levels on the paths of the old and the new file.
+  assert.ok(added.length <= 8, `${added.length}`)
 })
 
 test.run()

@@ -143,7 +143,7 @@ test('changing one of thousands of files costs its own blocks and a few director
   const after = await put(sorted.with(2_000, file(sorted[2_000]?.path.join('/') as string, noise(20))))
   const fresh = [...after.blocks.all].filter(([key]) => !before.blocks.all.has(key))
   const bytes = fresh.reduce((sum, [, block]) => sum + block.length, 0)
-  assert.ok(fresh.length < 16 && bytes < 50_000, `${fresh.length} blocks, ${bytes} bytes`)
+  assert.ok(fresh.length < 24 && bytes < 35_000, `${fresh.length} blocks, ${bytes} bytes`)
 })
 
 test('a link opens only until it expires, and only with its own secret', async () => {
