@@ -26,8 +26,8 @@ async function gc(session: Session, command: Command): Promise<void> {
   const { now } = command.opts<{ now?: boolean; dryRun?: boolean }>()
   const client = await session.client()
   const result = await client.gc({ signal, now: now === true })
-  const notes = now ? remainder(result) : ['Recent deletes may not be counted yet.']
-  out.result(result, () => [text(result, now === true), ...notes].join('\n'))
+  const caveats = now ? remainder(result) : ['Recent deletes may not be counted yet.']
+  out.result(result, () => [text(result, now === true), ...caveats].join('\n'))
 }
 
 function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): string[] {
