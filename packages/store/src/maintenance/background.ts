@@ -7,7 +7,7 @@ import { CairnError, type PeerId } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { convertOne } from './claim-conversion.ts'
-import { compactOne, purgeSegment, segmentsToPurge } from './compact.ts'
+import { compactOne, purgeSegments } from './compact.ts'
 import type { CompactContext } from './evacuate.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
@@ -181,17 +181,11 @@ export class Background {
    */
   async purge(): Promise<number> {
     const last = this.#context.writer.segment
-    await this.#unthrottled(async (context) => {
-      const { writer, segments, limiter } = context
-      try {
-        for (const segment of segmentsToPurge(segments)) {
-          if (limiter.stopped || writer.readOnly || writer.stuck) return
-          await purgeSegment(context, segment)
-        }
-      } catch (cause) {
-        if (!CairnError.is(cause, 'FULL')) throw cause
-      }
-    })
+    try {
+      await this.#unthrottled(purgeSegments)
+    } catch (cause) {
+      if (!CairnError.is(cause, 'FULL')) throw cause
+    }
     return [...this.#context.segments].reduce((sum, [id, { dead = 0 }]) => (id <= last ? sum + dead : sum), 0)
   }
 

@@ -25,11 +25,11 @@ const SHORT_MAX = 8
 const DELETIONS_MAX = 1 / 32
 /** Compaction waits only if this many blocks await collection. Downloads may hold a few for long. */
 const BACKLOG_BLOCKS_MIN = 1_024
-/** Live bytes that a purge may always rewrite: about ten seconds of a spinning disk. */
+/** The rewrite cost that a purge may always spend: about ten seconds of a spinning disk. */
 const PURGE_BYTES = 512 * 1024 * 1024
 /** What moving a key counts for, beyond its bytes. With tiny blocks, the index rows take most of the time. */
 const KEY_COST_BYTES = 1024
-/** Further bytes that it may rewrite per byte that it frees. */
+/** Further cost that a purge may spend per byte that it frees. */
 export const PURGE_AMPLIFICATION = 9
 
 export function isScarce({ full, free, capacity }: FreeSpace): boolean {
@@ -69,11 +69,16 @@ function rewriteCost({ size, live, keys = 0 }: SegmentRow): number {
   return live + (KEY_COST_BYTES * keys * live) / size
 }
 
-/** Compacts a segment however live it is, and seals it first if it is active. */
-export async function purgeSegment(context: CompactContext, segment: number): Promise<void> {
-  if (segment === context.writer.segment) await context.writer.seal()
-  if (context.segments.get(segment)?.doomed || (await evacuate(context, segment, { isThrottled: false })))
-    await dropSegment(context, segment)
+/** Compacts the segments with deleted blocks however live they are, the active one included. */
+export async function purgeSegments(context: CompactContext): Promise<void> {
+  const { writer, segments, limiter } = context
+  const victims = segmentsToPurge(segments)
+  for (const segment of victims) {
+    if (limiter.stopped || writer.readOnly || writer.stuck) return
+    if (victims.includes(writer.segment)) await writer.seal() // before any move, or data would move twice
+    if (segments.get(segment)?.doomed || (await evacuate(context, segment, { isThrottled: false })))
+      await dropSegment(context, segment)
+  }
 }
 
 /** Removes a segment that has no live data. */

@@ -3,6 +3,7 @@ import type { BlockKey } from '@cairn/core'
 import type { Op } from '../blocks/operations.ts'
 import type { SegmentRow } from '../catalog/catalog.ts'
 import { isSigned, partsOf, type Row, type RowPart } from '../catalog/row.ts'
+import { DELETION_WEIGHT_BYTES } from '../catalog/space-accounting.ts'
 import type { Extent } from '../segments/extent.ts'
 import { ALIGN_BYTES, LARGE_BLOCK_BYTES } from '../segments/format.ts'
 import type { FreeSpace } from '../segments/free-space.ts'
@@ -45,8 +46,6 @@ interface Evacuation extends EvacuateOptions {
   /** The operations of the next write, and their size. */
   readonly ops: Op[]
   bytes: number
-  /** Keys that must have left the segment after that write, and are not verified yet. */
-  readonly moved: Set<BlockKey>
 }
 
 /** Returns false if some live data remains, after a stop or a failure. */
@@ -56,21 +55,24 @@ export async function evacuate(
   options: EvacuateOptions
 ): Promise<boolean> {
   const moves: Moves = (part) => part.segment === victim && (!options.claimsOnly || isSigned(part))
-  const { files, nonce, segments } = context
-  const { size } = segments.get(victim) as SegmentRow
-  const job: Evacuation = { ...options, context, moves, ops: [], bytes: 0, moved: new Set() }
+  const job: Evacuation = { ...options, context, moves, ops: [], bytes: 0 }
   let covered = ALIGN_BYTES
-  for await (const groups of inWindows(scanSegment({ files, nonce, segment: victim, from: covered, size }))) {
+  for await (const groups of windowsOf(context, victim)) {
     if (!(await evacuateGroups(job, groups))) return false
     for (const { record } of groups) covered += record.length
   }
-  if (!(await write(job)) || !(await verifyMoved(job))) return false
-  return covered === size || (await evacuateByIndex(context, moves))
+  if (!(await write(job))) return false
+  const { size, live, deletions = 0 } = context.segments.get(victim) as SegmentRow
+  if (covered !== size) return evacuateByIndex(context, moves)
+  // The index updater counts the live bytes independently. If only markers are left, no row needs a check.
+  return live === deletions * DELETION_WEIGHT_BYTES || !(await hasRowsToMove(context, victim, moves))
 }
 
-async function* inWindows(groups: AsyncIterable<ScannedGroup>): AsyncGenerator<ScannedGroup[]> {
+async function* windowsOf(context: CompactContext, segment: number): AsyncGenerator<ScannedGroup[]> {
+  const { files, nonce, segments } = context
+  const { size } = segments.get(segment) as SegmentRow
   let window = { groups: [] as ScannedGroup[], keys: 0, bytes: 0 }
-  for await (const group of groups) {
+  for await (const group of scanSegment({ files, nonce, segment, from: ALIGN_BYTES, size })) {
     window.groups.push(group)
     window.keys += group.record.keys.length
     window.bytes += group.record.length
@@ -82,10 +84,11 @@ async function* inWindows(groups: AsyncIterable<ScannedGroup>): AsyncGenerator<S
 }
 
 async function evacuateGroups(job: Evacuation, groups: readonly ScannedGroup[]): Promise<boolean> {
-  const { context, moves, claimsOnly, ops, moved } = job
+  const { context, moves, claimsOnly, ops } = job
   const { segments, reader, limiter, freeSpace } = context
   const bytesMax = Math.min(MOVE_BYTES_MAX, freeSpace.segmentBytesMax / 2)
-  const keys = groups.flatMap(({ record }) => record.keys.filter((key) => !moved.has(key)))
+  const queued = new Set(ops.filter(({ type }) => type !== 'bury').map(({ key }) => key))
+  const keys = groups.flatMap(({ record }) => record.keys.filter((key) => !queued.has(key)))
   // A row may change before its turn. The writer skips the parts that are no longer where they were.
   const pending = await rowsToMove(context, keys, moves)
   for (const group of groups) {
@@ -96,7 +99,7 @@ async function evacuateGroups(job: Evacuation, groups: readonly ScannedGroup[]):
     const extents = await readExtents(context, group, claimsOnly ? [] : rows)
     for (const key of record.keys) {
       const row = pending.get(key)
-      if (pending.delete(key)) moved.add(key) // one operation moves all its parts
+      pending.delete(key) // one operation moves all its parts
       const op = row && (await reader.moveOp(key, row, moves, extents))
       if (op !== undefined) {
         ops.push(op)
@@ -108,19 +111,24 @@ async function evacuateGroups(job: Evacuation, groups: readonly ScannedGroup[]):
   return true
 }
 
-/** Returns false after a stop, or if a moved row is still in the segment. */
+/** Returns false after a stop. */
 async function write(job: Evacuation): Promise<boolean> {
   const { writer, limiter } = job.context
   if (job.ops.length > 0) await writer.submit(job.ops.splice(0), true)
   if (job.isThrottled) await limiter.spend(job.bytes)
   job.bytes = 0
-  return !limiter.stopped && (job.moved.size < WINDOW_KEYS || (await verifyMoved(job)))
+  return !limiter.stopped
 }
 
-async function verifyMoved({ context, moved, moves }: Evacuation): Promise<boolean> {
-  const remaining = await rowsToMove(context, [...moved], moves)
-  moved.clear()
-  return remaining.size === 0
+/** Also true if a record cannot be read this time, because its rows are then unknown. */
+async function hasRowsToMove(context: CompactContext, victim: number, moves: Moves): Promise<boolean> {
+  let covered = ALIGN_BYTES
+  for await (const groups of windowsOf(context, victim)) {
+    const keys = groups.flatMap(({ record }) => record.keys)
+    if ((await rowsToMove(context, keys, moves)).size > 0) return true
+    for (const { record } of groups) covered += record.length
+  }
+  return covered !== context.segments.get(victim)?.size
 }
 
 async function rowsToMove(

@@ -10,6 +10,7 @@ import { Reader } from '../../src/blocks/reader.ts'
 import { compactOne, segmentsToPurge } from '../../src/maintenance/compact.ts'
 import type { CompactContext } from '../../src/maintenance/evacuate.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
+import { createStoreCounters } from '../../src/segments/counters.ts'
 import { Files } from '../../src/segments/files.ts'
 import { SEGMENT_KEYS_MAX } from '../../src/segments/free-space.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
@@ -254,6 +255,35 @@ compact('a segment stays while the index references it', () =>
     assert.ok((await segmentNames(files.directory)).includes('00000001.car'))
     assert.ok(await compactOne(context))
     assert.not((await segmentNames(files.directory)).includes('00000001.car'))
+  })
+)
+
+compact('a segment whose live bytes are miscounted is compacted after a check of its rows', () =>
+  withVictim(async (context) => {
+    const row = context.segments.get(1)
+    assert.ok(row)
+    row.live += 1_000
+    assert.ok(await compactOne(context))
+    assert.not(context.segments.has(1))
+    const { key, bytes } = entry(17, 100_000)
+    assert.equal(await context.reader.get(key), bytes)
+  })
+)
+
+compact('a purge that includes the active segment moves each block once, with two lookups', () =>
+  inScratch((directory) => {
+    const counters = createStoreCounters()
+    return withStore({ directory, counters }, async (store) => {
+      const blocks = Array.from({ length: 20 }, (_, seed) => entry(seed, 300_000))
+      for (const one of blocks) await store.put([one])
+      assert.is((await segmentNames(directory)).length, 2)
+      await store.delete([0, 1, 2, 3, 19].map((seed) => entry(seed, 300_000).key))
+      const before = { ...counters }
+      assert.is(await store.purge(), 0)
+      assert.is(counters.blocksRead - before.blocksRead, 15)
+      const rows = counters.indexRowsRead - before.indexRowsRead
+      assert.ok(rows <= 2 * (20 + 5), `${rows} rows for 20 blocks and 5 markers`)
+    })
   })
 )
 
