@@ -49,7 +49,7 @@ import {
 } from './tombstone-broadcast.ts'
 import type { SyncContext } from './tombstones.ts'
 
-/** Time per query to one member during `gc --now`, ms. It leaves half of the member's rate limit unused. */
+/** Time per query to one member, at least, ms. It leaves half of the member's rate limit unused. */
 const QUERY_GAP_MS = Math.ceil(2_000 / LIMITS.questionsPerSecond)
 
 /** A peer's query, with the blocks on which our claims are already known to match. */
@@ -205,20 +205,25 @@ function sendQueries(
 function beginRound(state: Collector, network: Network, nowMs: number): CollectAction[] {
   if (nowMs >= state.roundUntilMs) endRound(state)
   if (nowMs < state.nextRoundMs || state.queried.size > 0) return []
-  const { collectIntervalMs, collectHurryMs, collectTimeoutMs } = state.config
+  const { collectHurryMs, collectTimeoutMs } = state.config
   const { queries, alone } = selectRound(state, network, nowMs)
   const isDraining = state.hasGained && state.queried.size >= LIMITS.collectMany
   state.isHurried &&= state.hasGained || state.sweep.hurried > 0
   state.hasGained = alone.length > 0
-  state.nextRoundMs = nowMs + (state.isHurried || isDraining ? collectHurryMs : collectIntervalMs)
+  state.pending.clear()
+  const actions = state.queried.size === 0 ? [] : sendQueries(state, queries, ++state.round)
+  state.nextRoundMs = nowMs + pauseMs(state, isDraining)
   if (state.queried.size === 0) return []
   state.roundUntilMs = nowMs + collectTimeoutMs
   state.readyUntilMs = nowMs + collectHurryMs
-  state.pending.clear()
-  const actions = sendQueries(state, queries, ++state.round)
-  if (state.isHurried && isDraining) state.nextRoundMs = nowMs + QUERY_GAP_MS * mostBatches(state.pending)
   state.isStuck = actions.length > 0
   return alone.length === 0 ? actions : [...actions, { type: 'collect', copies: alone }]
+}
+
+/** The time until the next round. While a backlog drains, the peers' rate limit bounds it from below. */
+function pauseMs({ config, isHurried, pending }: Collector, isDraining: boolean): number {
+  if (!isDraining) return isHurried ? config.collectHurryMs : config.collectIntervalMs
+  return Math.max(isHurried ? 0 : config.collectHurryMs, QUERY_GAP_MS * mostBatches(pending))
 }
 
 /** Emits the deletion of the blocks that have a quorum. */
