@@ -1,26 +1,16 @@
 /** On three nodes, requests cost the same in a bucket of ten times the size, anti-entropy included. */
 // limit: 600 s
 // beside others
-import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { markAt } from '../packages/node/test/support/bucket-log.ts'
 import { assertScales, measure } from '../packages/node/test/support/cluster-cost.ts'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
-import { putObjects } from '../packages/node/test/support/objects.ts'
+import { loadObjects, putAt, putObjects } from '../packages/node/test/support/objects.ts'
 import { scoped } from '../packages/node/test/support/scope.ts'
 
 const test = suite('cost of a replicated bucket')
-const LOAD_OBJECTS = 1_250
-
-const keyAt = (i: number): string => `${i}`.padStart(5, '0')
-
-function changeAt(i: number) {
-  const bytes = Buffer.from(keyAt(i))
-  const object = { cid: cidOf(bytes), size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
-  return { key: keyAt(i), bytes, object }
-}
 
 test(
   'a DELETE with its collection, a PUT, a page of a listing, and status',
@@ -28,15 +18,11 @@ test(
     const net = use(await openNodes(3))
     const node = net.at(0)
     await node.buckets.create('b')
-    let objects = 0
-    const costsAt = async (count: number) => {
-      for (; objects < count; objects += LOAD_OBJECTS) {
-        const changes = Array.from({ length: LOAD_OBJECTS }, (_, i) => changeAt(objects + i))
-        await node.buckets.change('b', changes)
-      }
+    const costsAt = async (stored: number, count: number) => {
+      await loadObjects(node, 'b', stored, count)
       await eventually(async () => markAt(node) === undefined, 'the bucket has no log')
       await Promise.all(net.nodes.map((one) => one.scrub())) // otherwise its first pass could begin meanwhile
-      const { key, object } = changeAt(count / 2)
+      const { key, object } = putAt(count / 2)
       const deletion = await measure(net, () => node.buckets.change('b', [{ key }]))
       assert.equal(await node.sizes([object.cid]), [undefined])
       const write = await measure(net, () => putObjects(node, 'b', { [key]: Buffer.alloc(4_096, key) }))
@@ -46,7 +32,7 @@ test(
       const status = await measure(net, async () => assert.ok((await node.status()).blocks > count))
       return { deletion, write, page, status }
     }
-    const [small, large] = [await costsAt(2_500), await costsAt(25_000)]
+    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, 25_000)]
     for (const step of ['deletion', 'write', 'page', 'status'] as const)
       assertScales(small[step], large[step], step)
     await assertConsistent(node)

@@ -6,26 +6,16 @@ import { join } from 'node:path'
 import { cidOf, type TreeEntry } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Change } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import { markAt } from '../support/bucket-log.ts'
 import { type Cost, costOf, excessCost, quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
-import { putObjects } from '../support/objects.ts'
+import { keyAt, LOAD_OBJECTS, loadObjects, putAt, putObjects } from '../support/objects.ts'
 import { scoped } from '../support/scope.ts'
 
 const cost = suite('cost of collection')
 const OPTIONS = { create: { open: false, replicas: 1 } }
-const LOAD_OBJECTS = 1_250
-
-const keyAt = (i: number): string => `${i}`.padStart(5, '0')
-
-function put(i: number): Change {
-  const bytes = Buffer.from(keyAt(i))
-  const object = { cid: cidOf(bytes), size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
-  return { key: keyAt(i), bytes, object }
-}
 
 /** Runs an operation that must free exactly this many blocks. */
 async function costOfFreeing(net: Nodes, blocks: number, operation: () => Promise<unknown>): Promise<Cost> {
@@ -54,12 +44,8 @@ cost(
       await node.scrub() // otherwise its first pass could begin at any moment
       return node
     }
-    let objects = 0
-    const costsAt = async (count: number) => {
-      for (; objects < count; objects += LOAD_OBJECTS) {
-        const changes = Array.from({ length: LOAD_OBJECTS }, (_, i) => put(objects + i))
-        await net.at(0).buckets.change('b', changes)
-      }
+    const costsAt = async (stored: number, count: number) => {
+      await loadObjects(net.at(0), 'b', stored, count)
       await eventually(async () => markAt(net.at(0)) === undefined, 'the bucket has no log')
       await quiet(net.nodes)
       const key = keyAt(count / 2)
@@ -74,7 +60,7 @@ cost(
       const write = await costOf(net.nodes, () => putObjects(net.at(0), 'b', { [key]: content }))
       return { page, deletion, write }
     }
-    const [small, large] = [await costsAt(2_500), await costsAt(25_000)]
+    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, 25_000)]
     for (const operation of ['page', 'deletion', 'write'] as const) {
       assert.ok(small[operation].blocksRead > 0, operation)
       assert.equal(excessCost(small[operation], large[operation]), [], operation)
@@ -115,9 +101,9 @@ cost(
   scoped(async (use) => {
     const net = use(await openNodes(3))
     await net.at(0).buckets.create('b')
-    const changes = Array.from({ length: 2 * LOAD_OBJECTS }, (_, i) => put(i))
+    const changes = Array.from({ length: 2 * LOAD_OBJECTS }, (_, i) => putAt(i))
     // The object `twin` shares the block of the first object.
-    await net.at(0).buckets.change('b', [...changes, { ...put(0), key: 'twin' }])
+    await net.at(0).buckets.change('b', [...changes, { ...putAt(0), key: 'twin' }])
     await quiet(net.nodes)
     const collector = net.nodes.findIndex((_, i) => existsSync(join(net.home(i), 'references')))
     assert.ok(collector >= 0, 'a node has counts')

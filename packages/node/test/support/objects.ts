@@ -1,5 +1,26 @@
 /** Bucket writes as the S3 gateway makes them. */
+import { cidOf } from '@cairn/blocks'
 import type { CairnNode } from '../../src/api/node.ts'
+
+/** Objects per commit of `loadObjects`. */
+export const LOAD_OBJECTS = 1_250
+
+export const keyAt = (i: number): string => `${i}`.padStart(5, '0')
+
+/** The put of a tiny object that contains its key. */
+export function putAt(i: number) {
+  const bytes = Buffer.from(keyAt(i))
+  const object = { cid: cidOf(bytes), size: bytes.length, etag: '0'.repeat(32), modifiedMs: 1 }
+  return { key: keyAt(i), bytes, object }
+}
+
+/** Stores the objects from index `from` up to, but excluding, `to`. */
+export async function loadObjects(node: CairnNode, bucket: string, from: number, to: number): Promise<void> {
+  for (let first = from; first < to; first += LOAD_OBJECTS) {
+    const changes = Array.from({ length: Math.min(LOAD_OBJECTS, to - first) }, (_, i) => putAt(first + i))
+    await node.buckets.change(bucket, changes)
+  }
+}
 
 /** Stores the objects in one commit. Small ones travel with it. */
 export async function putObjects(
