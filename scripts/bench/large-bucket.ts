@@ -6,10 +6,11 @@
  * Linux only.
  *
  * Run: npm run bench -- large-bucket [--objects 120000] [--clients 32] [--bulk] [--now] [--keep]
- *                                    [--homes DIR] [--pause 0]
+ *                                    [--homes DIR] [--pause 0] [--single]
  * `--now` skips the grace period of garbage collection, and `--keep` the deletion. `--homes` leaves the
  * nodes' data in a directory. After a run with `--keep`, another one there performs only the deletion.
- * `--pause` is the time between two pages of the listing client, ms.
+ * `--pause` is the time between two pages of the listing client, ms. `--single` also times how long the space
+ * of one object in the full bucket takes to come back.
  */
 import { hash, randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
@@ -25,14 +26,15 @@ import { flagsOf } from './flags.ts'
 import { BUCKET, type Endpoint, send, sign } from './s3-client.ts'
 import { cairn, cli, startNode } from './systems/cairn.ts'
 
-const { objects, clients, keep, now, bulk, homes, pause } = flagsOf({
+const { objects, clients, keep, now, bulk, homes, pause, single } = flagsOf({
   objects: 120_000,
   clients: 32,
   keep: false,
   now: false,
   bulk: false,
   homes: undefined,
-  pause: 0
+  pause: 0,
+  single: false
 })
 /** Objects per timed phase, at most, and per commit of the bulk load. */
 const PHASE_OBJECTS = bulk ? 8_000 : 50_000
@@ -41,6 +43,7 @@ const BULK_OBJECT_BYTES = 256
 /** The grace period of garbage collection, and a minute for the last tombstones. */
 const GRACE_MS = 660_000
 const OBJECT_BYTES = 4_096
+const LARGE_OBJECT_BYTES = 20_000_000
 const MIB = 2 ** 20
 const HOMES = ['0', '1', '2']
 /** The nodes are quiet after this many windows in a row with little more CPU than before the writes. */
@@ -83,6 +86,12 @@ async function diskBytes(): Promise<number> {
   return Math.max(...text.split('\n').map((line) => Number.parseInt(line, 10)))
 }
 
+/** The segments of all nodes, bytes. The size of the indexes varies by more than one object. */
+async function segmentBytes(): Promise<number> {
+  const sizes = await run('find', [directory, '-ignore_readdir_race', '-name', '*.car', '-printf', '%s '])
+  return sizes.split(' ').reduce((sum, size) => sum + Number(size), 0)
+}
+
 async function clientOf(name: string): Promise<Client> {
   const read = (file: string) => readFile(join(directory, name, file), 'utf8')
   return createClient({
@@ -107,6 +116,10 @@ async function untilFreed(): Promise<void> {
     console.error(`collecting: ${blocks} blocks left`)
     await (now ? Promise.all([collectNow(), wait(1_000)]) : wait(WINDOW_MS))
   }
+  await untilCompacted()
+}
+
+async function untilCompacted(): Promise<void> {
   for (const untilMs = performance.now() + STALL_MS; performance.now() < untilMs; ) {
     if (!(await collectNow()).some((one) => one.inProgress || one.failedNodes || one.uncompactedBytes)) return
     console.error(`compacting: ${((await diskBytes()) / MIB).toFixed(0)} MiB on disk`)
@@ -199,6 +212,11 @@ async function keysAfter(endpoint: Endpoint, after: string): Promise<string[]> {
   return [...page.matchAll(/<Key>(\w+)<\/Key>/g)].map(([, key]) => key as string)
 }
 
+async function deleteKeys(endpoint: Endpoint, keys: readonly string[]): Promise<void> {
+  const listed = keys.map((key) => `<Object><Key>${key}</Key></Object>`).join('')
+  await ask(endpoint, 'POST', 'delete=', `<Delete><Quiet>true</Quiet>${listed}</Delete>`)
+}
+
 /**
  * Deletes page by page, as `aws s3 rm --recursive` does, while a second client lists again and again.
  * @returns the deletes per second in each share of the objects
@@ -213,8 +231,7 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
   const remove = async (): Promise<void> => {
     let deleted = 0
     for (let keys = await keysAfter(endpoint, '0'); keys.length > 0; ) {
-      const listed = keys.map((key) => `<Object><Key>${key}</Key></Object>`).join('')
-      await ask(endpoint, 'POST', 'delete=', `<Delete><Quiet>true</Quiet>${listed}</Delete>`)
+      await deleteKeys(endpoint, keys)
       deleted += keys.length
       if (deleted - share.deleted >= objects / RATE_SHARES || deleted === objects) {
         rates.push((1_000 * (deleted - share.deleted)) / (performance.now() - share.atMs))
@@ -274,6 +291,21 @@ async function measureWrites(endpoint: Endpoint): Promise<void> {
   await writeFile(filledPath, `${emptyDisk}`)
 }
 
+/** Frees older garbage first. Then times `gc --now` on all nodes after one large object was deleted. */
+async function measureOneDeletion(endpoint: Endpoint): Promise<void> {
+  const seconds = async (): Promise<number> => {
+    const startedMs = performance.now()
+    await untilCompacted()
+    return (performance.now() - startedMs) / 1_000
+  }
+  await send(endpoint, 'PUT', 'large', randomBytes(LARGE_OBJECT_BYTES))
+  report('gc --now of the garbage of the writes, s', await seconds(), 0)
+  const before = await segmentBytes()
+  await deleteKeys(endpoint, ['large'])
+  report('gc --now after deleting one object of 20 MB, s', await seconds(), 1, '60')
+  report('  freed per node, MB', (before - (await segmentBytes())) / HOMES.length / 1e6, 1)
+}
+
 async function measureDeletion(endpoint: Endpoint): Promise<void> {
   const emptyDisk = Number(await readFile(filledPath, 'utf8'))
   const fullDisk = await diskBytes()
@@ -298,6 +330,7 @@ const sampling = setInterval(async () => {
 try {
   const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
   if (!existsSync(filledPath)) await measureWrites(endpoint)
+  if (single) await measureOneDeletion(endpoint)
   if (!keep) await measureDeletion(endpoint)
 } finally {
   clearInterval(sampling)
