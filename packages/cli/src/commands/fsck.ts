@@ -48,7 +48,7 @@ function fsckText(report: FsckReport, repair: boolean): string {
   const columns = ['NAME', '>MISSING', '>UNCLAIMED', '>LEAKED']
   const unrepaired = unclaimed + leaked - repaired
   const found = `${count(missing)} missing, ${count(unclaimed)} unclaimed, ${count(leaked)} leaked`
-  const clean = verdict === 'consistent' ? 'no problems found' : 'INCOMPLETE, no problems so far'
+  const clean = verdict === 'consistent' ? 'no problems found' : 'INCOMPLETE, no confirmed problems'
   const result = report.problems.length === 0 ? clean : found
   const remedy = repair ? 'try again when all nodes are online' : 'run cairn fsck --repair'
   return [
