@@ -12,8 +12,8 @@ import { HASH_BYTES, uint32 } from './access.ts'
 
 /**
  * Bits of the hash that select a subdirectory. The top level takes what remains. A changed block rewrites its
- * directory and those above it, at one index row per link and about 14 per directory. That sum is lowest at a
- * fan-out between 8 and 16.
+ * directory and those above it, at one index row per link, so a wider fan-out writes more rows and a narrower
+ * one reads more blocks.
  */
 const LEVEL_BITS = 4
 /** Mean entries per directory, at most. */
