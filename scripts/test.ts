@@ -1,9 +1,10 @@
 /**
- * The test runner. `npm test` runs the formatter, the linter, the type checker, fifty simulator seeds and
+ * The test runner. `npm test` runs the formatter, the linter, the type checker, ten simulator seeds and
  * every quick test; `npm run test:all` adds the long tests. No test is retried. The last line is the total.
  *
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test; only those that `npm test` leaves out
+ * --release                        the campaigns in full, of which every other run plays a fixed sample
  * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
  * --core                           core only: its types, its tests and twenty seeds
  * --node PATH                      the Node.js binary that runs the test files
@@ -16,18 +17,20 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { makeCommand } from './made.mjs'
 import { changedSince, seers } from './test/changed.ts'
-import { ALL_CHECKS, CORE_CHECKS, runChecks } from './test/check.ts'
+import { ALL_CHECKS, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
-import { lastLine, report, sum } from './test/report.ts'
-import { type Outcome, runFile } from './test/run.ts'
+import { lastLine, report, slowest, sum } from './test/report.ts'
+import { type Outcome, runFiles } from './test/run.ts'
 import { runJobs, watchCpus } from './test/schedule.ts'
 import { withSkipsAsFailures } from './test/skips.ts'
 
 /** Number of test files that run concurrently. More start while these leave the CPU idle. */
 const AT_ONCE = availableParallelism() + 1
-const AT_ONCE_MAX = AT_ONCE + availableParallelism()
+const AT_ONCE_MAX = AT_ONCE + 2 * availableParallelism()
+/** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
+const EXTENDED_LIMIT_MS = 1_800_000
 
 /** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
@@ -63,31 +66,36 @@ const chosen =
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
   makeCommand(process.execPath, process.execArgv)
 
+if (choice === 'release') process.env.CAIRN_RELEASE = '1'
 const request = filters.length > 0 ? [] : checks
-await runAll(request.filter(({ isLong }) => !isLong))
-// Longest first, so that no slow file runs alone at the end.
-const together = (filters.length > 0 ? chosen : batched(chosen, AT_ONCE))
-  .filter(({ exclusive }) => !exclusive)
-  .sort((a, b) => b.limitMs - a.limitMs)
-  .map((file) => () => runOne(file))
-const longChecks = () => runAll(request.filter(({ isLong }) => isLong))
-await runJobs([longChecks, ...together], { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus })
-for (const file of chosen.filter(({ exclusive }) => exclusive)) await runOne(file)
+const exclusive = chosen.filter((file) => file.exclusive)
+const untimed = chosen.filter((file) => file.untimed && !file.exclusive)
+const others = chosen.filter((file) => !file.untimed && !file.exclusive)
+const concurrency = { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus }
+// Files that only compute come last, and use the CPU while the last of the others wait.
+if (exclusive.length === 0) {
+  await runJobs([() => runAll(request), ...jobsOf(others), ...jobsOf(untimed)], concurrency)
+} else {
+  await runJobs([() => runAll(request), ...jobsOf(others)], concurrency)
+  const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
+  await Promise.all([
+    runJobs(jobsOf(exclusive), fixed(1)),
+    runJobs(jobsOf(untimed, { background: true }), fixed(availableParallelism()))
+  ])
+}
 finish()
 
 async function runAll(some: typeof ALL_CHECKS): Promise<void> {
   for await (const outcome of runChecks(root, some)) show(outcome)
 }
 
-async function runOne(file: TestFile): Promise<void> {
-  let owner: Owner | undefined
-  const onStart = (started: Owner): void => {
-    owner = started
-    running.add(started)
-  }
-  const outcome = await runFile(file, { root, node, onStart })
-  show(noSkips ? withSkipsAsFailures(outcome) : outcome)
-  if (owner !== undefined) running.delete(owner)
+function jobsOf(files: readonly TestFile[], { background = false } = {}): (() => Promise<void>)[] {
+  const isExtended = background || choice === 'release'
+  return batched(files).map((batch) => async () => {
+    const limited = batch.map((file) => (isExtended ? { ...file, limitMs: EXTENDED_LIMIT_MS } : file))
+    for await (const outcome of runFiles(limited, { root, node, running, background }))
+      show(noSkips ? withSkipsAsFailures(outcome) : outcome)
+  })
 }
 
 function show(outcome: Outcome): void {
@@ -96,6 +104,7 @@ function show(outcome: Outcome): void {
 }
 
 function finish(): void {
+  if (filters.length === 0) process.stdout.write(`\n${slowest(outcomes, process.uptime())}\n`)
   const failing = outcomes.filter(({ problems }) => problems.length > 0)
   if (failing.length > 0) {
     process.stdout.write(`\nfailed:\n${failing.map(({ name }) => `  ${name}\n`).join('')}`)
@@ -124,6 +133,7 @@ function options(): Options {
         'no-check': { type: 'boolean', default: false },
         all: { type: 'boolean', default: false },
         rest: { type: 'boolean', default: false },
+        release: { type: 'boolean', default: false },
         changed: { type: 'boolean', default: false },
         core: { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
@@ -135,8 +145,8 @@ function options(): Options {
     const none = values['no-check'] || values.rest || values.changed
     return {
       node: path,
-      checks: none ? [] : values.core ? CORE_CHECKS : ALL_CHECKS,
-      choice: values.all ? 'all' : values.rest ? 'rest' : values.core ? 'core' : 'quick',
+      checks: none ? [] : values.release ? RELEASE_CHECKS : values.core ? CORE_CHECKS : ALL_CHECKS,
+      choice: (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick',
       changed: values.changed ? values.base : undefined,
       noSkips: values['no-skips'],
       filters: positionals
@@ -148,7 +158,7 @@ function options(): Options {
 
 function wrong(message: string): never {
   process.stderr.write(
-    `error: ${message}\nhint: npm test -- [--all | --rest | --changed | --core] [PART OF A PATH ...]\n`
+    `error: ${message}\nhint: npm test -- [--all | --rest | --release | --changed | --core] [PATH ...]\n`
   )
   process.exit(2)
 }

@@ -2,6 +2,7 @@
  * A data directory on a USB stick. exFAT has no hard links or file modes, and renumbers inodes on each mount.
  * After a remount the node keeps its identity and data, and it warns that the files are readable by others.
  */
+// beside others
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

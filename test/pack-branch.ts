@@ -1,4 +1,5 @@
 /** `npm run pack -- --branch NAME`: the prebuilt branch that git URLs can install. */
+// beside others
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

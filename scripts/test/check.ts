@@ -1,28 +1,19 @@
 /** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
 import { spawn } from 'node:child_process'
-import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { Outcome } from './run.ts'
-
-const CORES = availableParallelism()
 
 interface Check {
   name: string
   /** A command in `node_modules/.bin`. */
   command: string
   args: readonly string[]
-  /** Whether it runs concurrently with the tests, which mostly wait. */
-  isLong?: true
 }
 
-const seeds = (count: number, threads: number): Check => ({
-  name: `check: ${count} simulator seeds`,
-  isLong: true,
+const simulate = (args: string): Check => ({
+  name: `check: simulate ${args}`,
   command: 'node',
-  args: [
-    ...['--conditions=cairn-src', 'packages/simulator/src/main.ts'],
-    ...['--seeds', `${count}`, '--nodes', '7', '--threads', `${threads}`]
-  ]
+  args: [...process.execArgv, 'packages/simulator/src/main.ts', ...args.split(' ')]
 })
 
 export const ALL_CHECKS: readonly Check[] = [
@@ -33,12 +24,18 @@ export const ALL_CHECKS: readonly Check[] = [
   },
   { name: 'check: tsc -b', command: 'tsc', args: ['-b', '--pretty', 'false'] },
   { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', '--pretty', 'false'] },
-  seeds(50, Math.ceil(CORES / 2)) // leaves CPU for the tests that run nodes
+  simulate('--seeds 10 --nodes 7 --threads 1')
 ]
 
 export const CORE_CHECKS: readonly Check[] = [
   { name: 'check: core types', command: 'tsc', args: ['-b', 'packages/core', '--pretty', 'false'] },
-  seeds(20, CORES)
+  simulate('--seeds 20 --nodes 7')
+]
+
+/** The simulator's campaigns. `--ci` plays seeds of one hour, checks determinism and tests every mutant. */
+export const RELEASE_CHECKS: readonly Check[] = [
+  simulate('--seeds 50 --nodes 7'),
+  simulate('--ci --seeds 60')
 ]
 
 export async function* runChecks(root: string, checks: readonly Check[]): AsyncGenerator<Outcome> {

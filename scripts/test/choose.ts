@@ -1,35 +1,34 @@
 /**
  * Test selection and batching. `npm test` runs the files that declare no time limit, which finish in seconds.
- * Slower files, such as cluster tests, run only in `test:all`.
+ * The files of a batch share a process, because loading and optimizing a node's code takes longer than most
+ * tests. Batches follow from the list of files alone, never from timings.
  */
 import type { TestFile } from './find.ts'
-import { isInMemory } from './pure.ts'
 
-/** Directories whose quick tests share a process. */
-const TOGETHER = ['packages/core/test/', 'packages/blocks/test/dag/', 'packages/blocks/test/bucket/']
-/** Time limit of one batch, in ms. They take about 25 s on one core. */
-const BATCH_LIMIT_MS = 240_000
+/** Directories whose files share processes. Most other files in test/ only start further processes. */
+const SHARING = /^(?:packages\/\w+|test\/(?:client|structure))\//
+/** Files in a batch. Larger batches would leave a core idle at the end of a run. */
+const BATCH_FILES_MAX = { quick: 30, long: 5 }
 
-export type Choice = 'quick' | 'rest' | 'all' | 'core'
+export type Choice = 'quick' | 'rest' | 'all' | 'core' | 'release'
 
 export function choose(files: readonly TestFile[], choice: Choice): TestFile[] {
   if (choice === 'all') return [...files]
+  if (choice === 'release') return files.filter(({ campaign }) => campaign)
   if (choice === 'core') return files.filter(({ path, quick }) => quick && path.startsWith('packages/core/'))
   return files.filter(({ quick }) => quick === (choice === 'quick'))
 }
 
-/** Groups the pure tests into one batch per worker. The runner treats each batch as one file. */
-export function batched(files: readonly TestFile[], workers: number): TestFile[] {
-  const isPure = ({ path, quick }: TestFile): boolean =>
-    quick && (TOGETHER.some((start) => path.startsWith(start)) || isInMemory(path))
-  const pure = files.filter(isPure)
-  const batches = Array.from({ length: Math.min(workers, pure.length) }, (_, i) =>
-    pure.filter((_, at) => at % workers === i)
-  )
-  const asFiles = batches.map((batch, i): TestFile => {
-    const name = `pure tests, ${i + 1} of ${batches.length} (${batch.length} files)`
-    const paths = batch.map(({ path }) => path)
-    return { path: name, paths, limitMs: BATCH_LIMIT_MS, exclusive: false, quick: true }
+/** Groups the files into batches, those with the highest time limits first. */
+export function batched(files: readonly TestFile[]): TestFile[][] {
+  const groups = Map.groupBy(files, ({ path, quick, ownProcess }) => {
+    const directory = SHARING.exec(path)?.[0]
+    return ownProcess || directory === undefined ? path : `${directory} ${quick}`
   })
-  return [...asFiles, ...files.filter((file) => !isPure(file))]
+  const batches = [...groups.values()].flatMap((group) => {
+    const count = Math.ceil(group.length / BATCH_FILES_MAX[group[0]?.quick ? 'quick' : 'long'])
+    return [...Map.groupBy(group, (_, i) => Math.floor((i * count) / group.length)).values()]
+  })
+  const limitOf = (batch: TestFile[]) => batch.reduce((sum, { limitMs }) => sum + limitMs, 0)
+  return batches.sort((a, b) => limitOf(b) - limitOf(a))
 }

@@ -6,24 +6,29 @@
 import { type Dirent, readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 
-/** Default time limit of a file. A guess: ten times the duration of the slowest unit test. */
-const LIMIT_DEFAULT_S = 60
+/** Default time limit of a file. It only ends a hang: a quick file takes seconds. */
+const LIMIT_DEFAULT_S = 120
 /** Highest limit that a file may declare, so that one hang cannot use up the time of a whole run. */
 const LIMIT_MAX_S = 600
 /** Only the start of a file is searched for directives. */
 const HEAD_CHARS = 2_000
 const NEVER_SEARCHED = new Set(['node_modules', 'fixtures', 'dist', 'node24', 'node26'])
+const UNTIMED = /^(?:packages\/(?:core|simulator)|test\/model)\//
 
 export interface TestFile {
   /** Relative to the root, with forward slashes. */
   path: string
-  /** The files of a batch, which run in one process. */
-  paths?: readonly string[]
   limitMs: number
   /** True if the file declares no time limit and is therefore expected to take seconds. */
   quick: boolean
-  /** True if the file must run alone, because it is an integration test that starts node processes. */
+  /** True if the file needs the machine's cores, so that only files at the lowest priority run beside it. */
   exclusive: boolean
+  /** True if the file only computes, and therefore passes at any speed. */
+  untimed: boolean
+  /** True if the file measures or changes state of its whole process. */
+  ownProcess: boolean
+  /** True if the file runs a fixed sample of a campaign, and all of it when `CAIRN_RELEASE` is set. */
+  campaign: boolean
   /** The reason why the file is invalid. */
   problem?: string
 }
@@ -51,14 +56,23 @@ export function importsUvu(source: string): boolean {
 
 /**
  * Reads a test's directives, each on its own line near the top. `// limit: 300 s` raises the time limit. `//
- * beside others` lets a file in test/ run concurrently with other files.
+ * beside others` lets a file in test/ run concurrently with other files. `// own process` keeps a file out of
+ * batches, and `// campaign` includes it in `npm run test:release`.
  */
 export function describe(root: string, path: string): TestFile {
   const head = readFileSync(join(root, path), 'utf8').slice(0, HEAD_CHARS)
   const declared = /^\/\/ limit: (\d+) s$/m.exec(head)?.[1]
   const seconds = Number(declared ?? LIMIT_DEFAULT_S)
-  const exclusive = path.startsWith('test/') && !/^\/\/ beside others$/m.test(head)
-  const file = { path, limitMs: seconds * 1_000, exclusive, quick: declared === undefined }
+  const declares = (directive: string) => new RegExp(`^// ${directive}$`, 'm').test(head)
+  const file = {
+    path,
+    limitMs: seconds * 1_000,
+    quick: declared === undefined,
+    exclusive: path.startsWith('test/') && !declares('beside others'),
+    untimed: UNTIMED.test(path),
+    ownProcess: declares('own process'),
+    campaign: declares('campaign')
+  }
   if (seconds <= LIMIT_MAX_S) return file
   return {
     ...file,

@@ -60,14 +60,19 @@ export function killAll(left: readonly Left[]): void {
   }
 }
 
-function fromProc(owner: Owner): Left[] {
+/** The ids of the test's live processes, on Linux. */
+export function pidsOf(owner: Owner): number[] {
   return readdirSync('/proc')
-    .filter((name) => /^\d+$/.test(name) && belongs(Number(name), owner))
-    .map((name) => ({ pid: Number(name), command: commandOf(Number(name)), ports: portsOf(Number(name)) }))
+    .map(Number)
+    .filter((pid) => Number.isInteger(pid) && belongs(pid, owner))
+}
+
+function fromProc(owner: Owner): Left[] {
+  return pidsOf(owner).map((pid) => ({ pid, command: commandOf(pid), ports: portsOf(pid) }))
 }
 
 /** The fields of /proc/PID/stat that follow the command: state, parent, group, session and so on. */
-function statOf(pid: number): string[] {
+export function statOf(pid: number): string[] {
   const stat = readProc(`${pid}/stat`)
   return stat.slice(stat.lastIndexOf(')') + 2).split(' ')
 }
@@ -75,6 +80,7 @@ function statOf(pid: number): string[] {
 function belongs(pid: number, owner: Owner): boolean {
   const [state, , group, session] = statOf(pid)
   if (state === undefined || state === '' || state === 'Z' || state === 'X') return false
+  if (session === '0') return false // a kernel thread
   if (Number(group) === owner.pid || Number(session) === owner.pid) return true
   const tmp = /(?:^|\0)TMPDIR=([^\0]*)/.exec(readProc(`${pid}/environ`))?.[1]
   return tmp === owner.tmp || tmp?.startsWith(`${owner.tmp}/`) === true // or a subdirectory of it

@@ -1,14 +1,15 @@
 /**
- * Runs one test file in its own process and decides whether it passed. The exit code is not enough: uvu 0.5.6
+ * Runs test files in a worker process and decides whether each passed. The exit code is not enough: uvu 0.5.6
  * exits with 0 when a hook throws or `.run()` is missing, and hangs on an open handle. A file passes only if
- * it exits by itself with 0, prints one summary with Passed = Total > 0 and no skips, and leaks no process,
- * port or file.
+ * it ends by itself with 0, prints one summary with Passed = Total > 0 and no skips, and leaks no process,
+ * port or file. The next file gets the same worker only after such an end.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { constants, setPriority, tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { measureCpu } from './cpu-time.ts'
 import type { TestFile } from './find.ts'
 import {
   describeLeft,
@@ -19,6 +20,7 @@ import {
   type Owner,
   processesOf
 } from './leaks.ts'
+import { type Assignment, END_LINE } from './protocol.ts'
 
 export interface RunOptions {
   root: string
@@ -26,8 +28,10 @@ export interface RunOptions {
   node: string
   /** How long a file may keep running after uvu's summary. */
   lingerMs?: number
-  /** Called when the process starts, so that an interrupted run can kill it. */
-  onStart?: (owner: Owner) => void
+  /** Runs the files at the lowest CPU priority. */
+  background?: boolean
+  /** Holds the files that are running, so that an interrupted run can kill them. */
+  running?: Set<Owner>
 }
 
 export interface Outcome {
@@ -37,6 +41,8 @@ export interface Outcome {
   /** The reason for each skipped test. */
   skipped: string[]
   seconds: number
+  /** Including child processes and daemons, where it is measured. */
+  cpuSeconds?: number
   /** Reasons for failure; empty if the file passed. */
   problems: string[]
   output: string
@@ -57,9 +63,8 @@ const SETTLE_STEP_MS = 25
  */
 const CODE = 'node_modules/.cache/cairn'
 /** Variables that replay or extend a test run. All other `CAIRN_` variables are user settings. */
-const FOR_TESTS = /^CAIRN_(?:SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS)$/
-/** Runs several files in one process. */
-const BATCH = 'scripts/test/batch.ts'
+const FOR_TESTS = /^CAIRN_(?:RELEASE|SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS)$/
+const WORKER = 'scripts/test/worker.ts'
 /** Seeds the property tests. It is in core, where fast-check can be imported. */
 const SEEDED = 'packages/core/test/seeded.ts'
 /** Number of trailing characters of a file's output that are kept. */
@@ -76,6 +81,8 @@ interface End {
   left: Left[]
   /** Addresses on which the main process was listening when it was killed. */
   ports: string[]
+  cpuSeconds: number
+  isWorkerKept: boolean
 }
 
 /** Leaked resources other than processes. */
@@ -84,22 +91,38 @@ interface Traces {
   namespaces: string[]
 }
 
-export async function runFile(file: TestFile, options: RunOptions): Promise<Outcome> {
-  const startedMs = performance.now()
-  const tmp = mkdtempSync(join(tmpdir(), 'cairn-t-'))
-  const output = { text: '' }
-  const child = start(file, options, tmp)
-  const owner = { pid: child.pid ?? 0, tmp }
-  options.onStart?.(owner)
-  const end = await ending(child, owner, output, file.limitMs, options.lingerMs ?? LINGER_MS)
-  const files = emptied(tmp)
-  // Tests run concurrently, so namespaces are attributed by the pid in their name.
-  const made = networkNamespaces().filter((name) => name.match(/\d+/)?.[0] === `${owner.pid}`)
-  const seconds = (performance.now() - startedMs) / 1_000
-  return judge(file, end, { files, namespaces: made }, output.text, seconds)
+interface Worker {
+  child: ChildProcess
+  /** The output of the current file. */
+  output: string
+  onOutput?: () => void
+  exited: Promise<Pick<End, 'code' | 'signal'>>
+  closed: Promise<unknown>
 }
 
-function start(file: TestFile, { node, root }: RunOptions, tmp: string): ChildProcess {
+/** Runs the files in order, each with its own TMPDIR, environment and time limit. */
+export async function* runFiles(files: readonly TestFile[], options: RunOptions): AsyncGenerator<Outcome> {
+  let worker: Worker | undefined
+  for (const [index, file] of files.entries()) {
+    const startedMs = performance.now()
+    const tmp = mkdtempSync(join(tmpdir(), 'cairn-t-'))
+    const assignment = assignmentOf(file, options, tmp)
+    worker ??= startWorker(options, assignment.env)
+    const owner = { pid: worker.child.pid ?? -1, tmp }
+    options.running?.add(owner)
+    const limits = { limitMs: file.limitMs, lingerMs: options.lingerMs ?? LINGER_MS }
+    const end = await runOn(worker, assignment, { owner, ...limits, isLast: index === files.length - 1 })
+    // Tests run concurrently, so namespaces are attributed by the pid in their name.
+    const namespaces = networkNamespaces().filter((name) => name.match(/\d+/)?.[0] === `${owner.pid}`)
+    const traces = { files: emptied(tmp), namespaces }
+    options.running?.delete(owner)
+    const output = worker.output.replace(END_LINE, '')
+    if (!end.isWorkerKept) worker = undefined
+    yield judge(file, end, traces, output, (performance.now() - startedMs) / 1_000)
+  }
+}
+
+function assignmentOf(file: TestFile, { node, root }: RunOptions, tmp: string): Assignment {
   const env: NodeJS.ProcessEnv = {}
   for (const [name, value] of Object.entries(process.env)) {
     // User settings must not affect a test, and colour codes would break parsing of the summary.
@@ -110,27 +133,57 @@ function start(file: TestFile, { node, root }: RunOptions, tmp: string): ChildPr
   env.NODE_COMPILE_CACHE = join(root, CODE) // otherwise npm leaves its cache in TMPDIR
   env.TMPDIR = tmp
   env.CAIRN_HOME = join(tmp, 'no-home-was-given') // never the user's data directory
-  const run = file.paths === undefined ? [file.path] : [BATCH, ...file.paths]
-  const draws = (file.paths ?? [file.path]).some((path) => {
-    return /^import .* from 'fast-check'$/m.test(readFileSync(join(root, path), 'utf8'))
-  })
-  const seeded = draws ? ['--import', join(root, SEEDED)] : []
-  return spawn(node, [...process.execArgv, ...seeded, ...run], {
+  const path = join(root, file.path)
+  const draws = /^import .* from 'fast-check'$/m.test(readFileSync(path, 'utf8'))
+  return { path, preloads: draws ? [join(root, SEEDED)] : [], env }
+}
+
+function startWorker({ node, root, background }: RunOptions, env: NodeJS.ProcessEnv): Worker {
+  const child = spawn(node, [...process.execArgv, WORKER], {
     cwd: root,
     env,
     detached: true, // its own process group, so that all of it can be killed
-    stdio: ['ignore', 'pipe', 'pipe']
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc']
   })
+  const append = (text: string): void => {
+    worker.output = (worker.output + text).slice(-OUTPUT_CHARS_MAX)
+    worker.onOutput?.()
+  }
+  const worker: Worker = {
+    child,
+    output: '',
+    closed: new Promise((resolve) => child.once('close', resolve)),
+    exited: new Promise((resolve) => {
+      child.once('exit', (code, signal) => resolve({ code, signal }))
+      child.on('error', (error) => {
+        append(`${error.message}\n`)
+        resolve({ code: null, signal: null })
+      })
+    })
+  }
+  child.stdout?.setEncoding('utf8').on('data', append)
+  child.stderr?.setEncoding('utf8').on('data', append)
+  if (background === true && child.pid !== undefined) lowerPriority(child.pid)
+  return worker
 }
 
-async function ending(
-  child: ChildProcess,
-  owner: Owner,
-  output: { text: string },
-  limitMs: number,
-  lingerMs: number
+/** Where Linux schedules by session (autogroup), the worker's session needs the priority too. */
+function lowerPriority(pid: number): void {
+  const [lowest, session] = [constants.priority.PRIORITY_LOW, `/proc/${pid}/autogroup`]
+  setPriority(pid, lowest)
+  try {
+    if (existsSync(session)) writeFileSync(session, `${lowest}`)
+  } catch (error) {
+    process.stderr.write(`warning: a background test keeps its priority: ${(error as Error).message}\n`)
+  }
+}
+
+async function runOn(
+  worker: Worker,
+  assignment: Assignment,
+  { owner, limitMs, lingerMs, isLast }: { owner: Owner; limitMs: number; lingerMs: number; isLast: boolean }
 ): Promise<End> {
-  const end: End = { code: null, signal: null, left: [], ports: [] }
+  const end: End = { code: 0, signal: null, left: [], ports: [], cpuSeconds: 0, isWorkerKept: false }
   let linger: NodeJS.Timeout | undefined
   const stop = (why: 'limit' | 'linger'): void => {
     end.stopped = why
@@ -143,31 +196,42 @@ async function ending(
     if (isWorking(owner.pid)) linger = setTimeout(stopIfAsleep, LINGER_STEP_MS)
     else stop('linger')
   }
-  const append = (text: string): void => {
-    output.text = (output.text + text).slice(-OUTPUT_CHARS_MAX)
-    if (linger === undefined && summaries(output.text).length > 0) linger = setTimeout(stopIfAsleep, lingerMs)
+  const ended = Promise.withResolvers<number>()
+  worker.output = ''
+  worker.onOutput = () => {
+    if (linger === undefined && summaries(worker.output).length > 0)
+      linger = setTimeout(stopIfAsleep, lingerMs)
+    const code = END_LINE.exec(worker.output)?.[1]
+    if (code !== undefined) ended.resolve(Number(code))
   }
-  child.stdout?.setEncoding('utf8').on('data', append)
-  child.stderr?.setEncoding('utf8').on('data', append)
   const limit = setTimeout(stop, limitMs, 'limit')
-  const closed = new Promise<void>((resolve) => child.once('close', () => resolve()))
-  await new Promise<void>((resolve) => {
-    child.once('error', (error) => {
-      append(`${error.message}\n`)
-      resolve()
-    })
-    child.once('exit', (code, signal) => {
-      Object.assign(end, { code, signal })
-      resolve()
-    })
-  })
+  const cpuSeconds = measureCpu(owner)
+  worker.child.send(assignment)
+  const first = await Promise.race([ended.promise, worker.exited])
+  end.cpuSeconds = cpuSeconds()
+  end.isWorkerKept = first === 0 && !isLast && isClean(worker, owner)
+  if (!end.isWorkerKept) {
+    // What is left may still go with the process, through an exit handler or a closed pipe.
+    if (typeof first === 'number') worker.child.send('exit')
+    Object.assign(end, await worker.exited)
+  }
+  delete worker.onOutput
   clearTimeout(limit)
   clearTimeout(linger)
-  if (child.pid === undefined) return end
+  if (end.isWorkerKept || worker.child.pid === undefined) return end
   const left = await settled(owner)
   if (end.stopped === undefined) end.left = left
-  await Promise.race([closed, delay(SETTLE_MS, undefined, { ref: false })])
+  await Promise.race([worker.closed, delay(SETTLE_MS, undefined, { ref: false })])
   return end
+}
+
+function isClean({ output }: Worker, owner: Owner): boolean {
+  return (
+    whatItReported(summaries(output)).length === 0 &&
+    existsSync(owner.tmp) &&
+    readdirSync(owner.tmp).length === 0 &&
+    processesOf(owner).every(({ pid }) => pid === owner.pid)
+  )
 }
 
 /** Waits briefly for the test's processes to exit, then kills and returns those that remain. */
@@ -219,6 +283,7 @@ function judge(file: TestFile, end: End, traces: Traces, output: string, seconds
     failed,
     skipped,
     seconds,
+    cpuSeconds: end.cpuSeconds,
     problems,
     output
   }

@@ -42,7 +42,7 @@ export function runJobs(
   return promise.finally(stop)
 }
 
-/** Time at low priority counts as idle, because the simulator runs there in CI and yields to tests. */
+/** Time at low priority counts as idle, because such processes yield to tests. */
 export function watchCpus(onSample: (idleCores: number) => void): () => void {
   // A container may see cores that it cannot use, whose idle time says nothing about its own load.
   if (cpus().length !== availableParallelism()) return () => {}

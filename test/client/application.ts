@@ -1,4 +1,5 @@
 /** Standard library behaviour of the client: promises, input types, option validation and iteration. */
+// beside others
 import { runInNewContext } from 'node:vm'
 import { type Client, createClient, type PutOptions, type Source } from '@cairn/client'
 import { CairnError } from '@cairn/core'

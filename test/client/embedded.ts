@@ -1,4 +1,5 @@
 /** An embedded node has the same API and results as a node reached over HTTP. */
+// beside others
 import { existsSync } from 'node:fs'
 import { type Client, createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'

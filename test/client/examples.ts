@@ -1,4 +1,5 @@
 /** Runs every `@example` of the client's API and checks each `call // value` line. */
+// beside others
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createNode } from '@cairn/node'

@@ -1,4 +1,5 @@
 // limit: 240 s
+// beside others
 import { carOf, cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'

@@ -1,4 +1,5 @@
 /** Slow responses: keep-alive lines let a node work for longer than the client's idle timeout. */
+// beside others
 import { createClient, type UsageReport, type WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'

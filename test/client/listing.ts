@@ -1,4 +1,5 @@
 /** Listing cost: requests grow with the number of lists, not with the number of names or nodes. */
+// beside others
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
 import { suite } from 'uvu'

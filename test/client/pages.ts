@@ -1,4 +1,5 @@
 /** Cross-origin browser clients, which the node recognises by the Origin header. */
+// beside others
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'

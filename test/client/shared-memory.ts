@@ -1,6 +1,8 @@
 /**
  * Downloads into memory shared with hashing threads return the same bytes and still reject corrupt blocks.
  */
+// beside others
+// own process
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,4 +1,5 @@
 /** Uploading a tree that contains unreadable files. */
+// beside others
 import { digestsOf, type TreeEntry } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,4 +1,5 @@
 /** Every API reports a name exactly as the user typed it. */
+// beside others
 import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

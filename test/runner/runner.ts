@@ -1,4 +1,4 @@
-// limit: 120 s
+// limit: 240 s
 // beside others
 /**
  * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner
@@ -12,8 +12,8 @@ import * as assert from 'uvu/assert'
 import { seers } from '../../scripts/test/changed.ts'
 import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
-import { lastLine, lineOf, report, sum } from '../../scripts/test/report.ts'
-import { type Outcome, runFile } from '../../scripts/test/run.ts'
+import { lastLine, lineOf, report, slowest, sum } from '../../scripts/test/report.ts'
+import { type Outcome, runFiles } from '../../scripts/test/run.ts'
 import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
@@ -24,11 +24,16 @@ const LINGER_MS = 30_000
 const STAYS_MS = 1_500
 const STAYS = ['leaked-port', 'slow-exit']
 
-function run(fixture: string): Promise<Outcome> {
-  const file = describe(root, `test/runner/fixtures/${fixture}.ts`)
-  const lingerMs = STAYS.includes(fixture) ? STAYS_MS : LINGER_MS
-  return runFile(file, { root, node: process.execPath, lingerMs })
+async function runBatch(...names: string[]): Promise<Outcome[]> {
+  const files = names.map((name) => describe(root, `test/runner/fixtures/${name}.ts`))
+  const lingerMs = names.some((name) => STAYS.includes(name)) ? STAYS_MS : LINGER_MS
+  const outcomes: Outcome[] = []
+  for await (const outcome of runFiles(files, { root, node: process.execPath, lingerMs }))
+    outcomes.push(outcome)
+  return outcomes
 }
+
+const run = async (fixture: string) => (await runBatch(fixture))[0] as Outcome
 
 /** Each broken fixture and the problem that must be reported for it. */
 const BROKEN: Record<string, RegExp> = {
@@ -51,7 +56,7 @@ const BROKEN: Record<string, RegExp> = {
   'early-exit': /it ended before its last test/,
   'limit-too-long': /the maximum is 600 s/
 }
-const GOOD = ['good', 'skips', 'slow-exit']
+const GOOD = ['changes-state', 'reads-state', 'good', 'skips', 'slow-exit']
 const FORMAT = 'packages/cli/test/output/format.ts'
 
 const runner = suite('runner')
@@ -63,8 +68,10 @@ runner('a file in test/ runs alone unless it declares otherwise', () => {
 })
 
 for (const [fixture, why] of Object.entries(BROKEN)) {
-  runner(`${fixture} fails`, async () => {
-    const outcome = await run(fixture)
+  runner(`${fixture} fails, and its neighbours in a batch pass`, async () => {
+    const [before, outcome, after] = await runBatch('changes-state', fixture, 'good')
+    assert.equal([before?.problems, after?.problems, after?.passed], [[], [], 2])
+    assert.ok(outcome)
     assert.match(outcome.problems.join('\n'), why, report(outcome))
     assert.ok(outcome.failed >= 1)
     assert.match(lineOf(outcome), /^FAIL /)
@@ -73,6 +80,23 @@ for (const [fixture, why] of Object.entries(BROKEN)) {
 
 runner('a file that is still working after its last test is given time to exit', async () => {
   assert.equal((await run('slow-exit')).problems, [])
+})
+
+runner('the files of a batch share a process, but not their environment', async () => {
+  const outcomes = await runBatch('changes-state', 'reads-state')
+  assert.equal(sum(outcomes), { passed: 2, failed: 0, skipped: 0 }, outcomes.map(report).join('\n'))
+})
+
+runner('a file that declares its own process is alone in its batch', () => {
+  const own = batched(findTests(root)).filter((batch) => batch.some(({ ownProcess }) => ownProcess))
+  assert.equal([...new Set(own.map(({ length }) => length))], [1])
+})
+
+runner('the slowest files are listed first, with wall and CPU time', async () => {
+  const good = await run('good')
+  if (process.platform === 'linux') assert.ok(good.cpuSeconds)
+  const outcomes = [1, 5].map((seconds) => ({ ...good, name: `${seconds}.ts`, seconds, cpuSeconds: 2 }))
+  assert.match(slowest(outcomes, 7), /5.0 +2.0 +5.ts\n +1.0 +2.0 +1.ts\n +7.0 +4.0 +the whole run$/)
 })
 
 runner('a good file passes', async () => {
@@ -103,7 +127,9 @@ runner('a quick run omits exactly the files that declare a limit', () => {
   const [quick, rest] = [choose(files, 'quick'), choose(files, 'rest')]
   assert.is(quick.length + rest.length, files.length)
   assert.ok(rest.some(({ path }) => path === 'test/memory.ts') && quick.some(({ path }) => path === FORMAT))
-  const run = batched(quick, 2).flatMap(({ path, paths }) => paths ?? [path])
+  const run = batched(quick)
+    .flat()
+    .map(({ path }) => path)
   assert.equal(run.sort(), quick.map(({ path }) => path).sort(), 'a batch loses none')
 })
 

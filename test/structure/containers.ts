@@ -1,4 +1,5 @@
 /** Container files, which no test can run: the flags that their networks depend on. */
+// beside others
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'

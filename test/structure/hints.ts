@@ -1,4 +1,5 @@
 /** Error hints in libraries are read by programmers, so each CLI command in one must translate to a call. */
+// beside others
 import { hintAsCall } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,3 +1,4 @@
+// own process
 import { createHash, hash } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'

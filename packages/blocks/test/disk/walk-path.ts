@@ -1,3 +1,4 @@
+// own process
 import { execFileSync } from 'node:child_process'
 import {
   appendFile,

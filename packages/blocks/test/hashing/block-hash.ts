@@ -1,3 +1,4 @@
+// own process
 import { hash, randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

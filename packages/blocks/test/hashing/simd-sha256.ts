@@ -1,3 +1,4 @@
+// own process
 import { hash } from 'node:crypto'
 import fc from 'fast-check'
 import { suite } from 'uvu'

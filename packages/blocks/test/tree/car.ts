@@ -1,4 +1,5 @@
 // limit: 180 s
+// own process
 import { BLOCK_BYTES_MAX, CairnError, concat, pick, seeded } from '@cairn/core'
 import { CarReader, CarWriter } from '@ipld/car'
 import fc from 'fast-check'

@@ -1,4 +1,5 @@
 // limit: 180 s
+// own process
 import { seeded } from '@cairn/core'
 import fc from 'fast-check'
 import { suite } from 'uvu'

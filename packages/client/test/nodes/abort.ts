@@ -1,4 +1,5 @@
 /** Streamed calls against a server that never ends its response, or redirects. */
+// own process
 import { once } from 'node:events'
 import { createServer, type RequestListener } from 'node:http'
 import type { AddressInfo } from 'node:net'

@@ -1,3 +1,4 @@
+// own process
 import { cachedDataVersionTag } from 'node:v8'
 import { isV8TuningEnabled } from '@cairn/blocks'
 import { suite } from 'uvu'

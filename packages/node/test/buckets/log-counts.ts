@@ -1,5 +1,6 @@
 // limit: 300 s
 /** The work that one write to a busy bucket causes, and that of one read. */
+// own process
 import { randomBytes } from 'node:crypto'
 import { cidOf, keyOf } from '@cairn/blocks'
 import { actingHolders, slotOf } from '@cairn/core'

@@ -1,4 +1,5 @@
 /** Long files in batches, with holders that answer when the test says so. */
+// own process
 import { type Block, cidOf, type Root } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

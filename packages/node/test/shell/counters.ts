@@ -1,4 +1,5 @@
 // limit: 180 s
+// own process
 import { randomBytes } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
