@@ -153,7 +153,13 @@ client(
         phase
       )
     }
-    assert.equal(seen.at(-1), { phase: 'sending', bytes: 30 * MIB, total: 30 * MIB, replicas: 1 })
+    assert.equal(seen.at(-1), {
+      phase: 'sending',
+      bytes: 30 * MIB,
+      storedBytes: 30 * MIB,
+      total: 30 * MIB,
+      replicas: 1
+    })
   })
 )
 

@@ -17,7 +17,7 @@ import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
 import { openTreeCache } from '../local/tree-cache.ts'
 import { measure } from '../local/tree-size.ts'
 import type { Output } from '../output/output.ts'
-import { meter, putLine } from '../output/progress.ts'
+import { meter, putLine, REDRAW_MS } from '../output/progress.ts'
 import { encryptionFor } from '../session/encryption-choice.ts'
 import { expectedOf } from '../session/expected-digests.ts'
 import { parseAck, type parseChunker, parseHash, parseName } from '../session/parse.ts'
@@ -129,7 +129,7 @@ export async function putSources(
     encrypt,
     limits
   })
-  const following = follow(upload, { out, total, wanted: flags.replicas ?? 3 })
+  const following = follow(upload, out, total)
   const result = await upload.then(undefined, async (error) => {
     await receipts?.close() // receipts that came before the failure stay valid
     throw error
@@ -274,29 +274,27 @@ async function cacheFor(
   return openStatCache(session.home, sources.root, settings, limits)
 }
 
-interface Follow {
-  out: Output
-  total: Promise<number | undefined>
-  wanted: number
-}
-
-async function follow(upload: Put, { out, total, wanted }: Follow): Promise<void> {
+/** Draws the progress, also between confirmations, which are far apart on a slow line. */
+async function follow(upload: Put, out: Output, measured: Promise<number | undefined>): Promise<void> {
   const speed = meter()
-  let known: number | undefined
-  total.then((bytes) => {
-    known = bytes
+  const startedMs = performance.now()
+  let stored = 0
+  let total: number | undefined
+  measured.then((bytes) => {
+    total ??= bytes
   })
-  let hashed = 0
-  let sent = 0
-  let replicas = 0
-  for await (const progress of upload.progress()) {
-    if (progress.phase === 'hashing') hashed = progress.bytes
-    else sent = progress.bytes
-    replicas = progress.replicas
-    speed.add(sent, performance.now())
-    const total = known ?? progress.total
+  const draw = (): void => {
+    const nowMs = performance.now()
+    speed.add(stored, nowMs)
     out.live.show(() =>
-      putLine({ hashed, sent, total: total, replicas, wanted, perSecond: speed.perSecond() })
+      putLine({ stored, total, perSecond: speed.perSecond(), elapsedMs: nowMs - startedMs })
     )
   }
+  const timer = setInterval(draw, REDRAW_MS).unref()
+  for await (const progress of upload.progress()) {
+    stored = progress.storedBytes
+    total = progress.total ?? total // exact, without the files that were unchanged
+    draw()
+  }
+  clearInterval(timer)
 }

@@ -1,12 +1,13 @@
-/**
- * Progress line: pure formatters, and a writer that draws only on a terminal's stderr. A put shows two
- * phases, because bytes sent are not yet confirmed replicas.
- */
+/** Progress line: pure formatters, and a writer that draws only on a terminal's stderr. */
 import { duration, rate, size, width } from './format.ts'
 
 const BAR_CELLS = 10
 /** Rates cover only the last few seconds, so that a stall is visible. */
 const RATE_WINDOW_MS = 5_000
+/** On a slow line the window extends over this many steps, because a single block takes longer. */
+const RATE_STEPS_MIN = 8
+/** The rate is 0 once nothing has moved for a window, and for this multiple of the longest recent step. */
+const STALL_FACTOR = 3
 /** Ten redraws per second look smooth and cost little. */
 const DRAW_MIN_MS = 100
 
@@ -28,50 +29,43 @@ export interface Meter {
 }
 
 export function meter(): Meter {
-  const readings: { done: number; atMs: number }[] = []
+  /** The readings at which the total changed, each with the time since the previous one. */
+  const steps: { done: number; atMs: number; gapMs: number }[] = []
+  let latestMs = 0
   return {
     add(done, nowMs) {
-      readings.push({ done, atMs: nowMs })
-      while (readings.length > 2 && (readings[1] as { atMs: number }).atMs <= nowMs - RATE_WINDOW_MS) {
-        readings.shift()
+      latestMs = nowMs
+      const last = steps.at(-1)
+      if (done !== last?.done) steps.push({ done, atMs: nowMs, gapMs: nowMs - (last?.atMs ?? nowMs) })
+      while (steps.length > RATE_STEPS_MIN && (steps[1] as { atMs: number }).atMs <= nowMs - RATE_WINDOW_MS) {
+        steps.shift()
       }
     },
     perSecond() {
-      const first = readings[0]
-      const last = readings.at(-1)
+      const first = steps[0]
+      const last = steps.at(-1)
       if (first === undefined || last === undefined || last.atMs <= first.atMs) return 0
+      const stallMs = steps.reduce((max, { gapMs }) => Math.max(max, STALL_FACTOR * gapMs), RATE_WINDOW_MS)
+      if (latestMs - last.atMs > stallMs) return 0
       return ((last.done - first.done) * 1_000) / (last.atMs - first.atMs)
     }
   }
 }
 
 export interface PutState {
-  hashed: number
-  sent: number
+  /** File bytes that are durable. */
+  stored: number
   /** Unknown while the directory is still being measured, and for stdin. */
   total: number | undefined
-  /** The mean number of receipts per acknowledged block. */
-  replicas: number
-  wanted: number
   perSecond: number
+  elapsedMs: number
 }
 
-/**
- * `hashing ██████████ 1.2/1.2 GB   replicas ███████░░░ 2.4/3`
- * and `· 88 MB/s · ETA 9 s`, in one line.
- */
-export function putLine(state: PutState): string {
-  const { hashed, sent, total, replicas, wanted, perSecond } = state
-  const hashing =
-    total === undefined
-      ? `hashing ${size(hashed)}`
-      : `hashing ${bar(hashed, total)} ${size(hashed)}/${size(total)}`
-  // Average over all bytes: unsent ones have no replica.
-  const confirmed = total === undefined || total === 0 ? replicas : (replicas * sent) / total
-  const kept = `replicas ${bar(confirmed, wanted)} ${confirmed.toFixed(1)}/${wanted}`
-  return [`${hashing}   ${kept}`, ...tail(total === undefined ? undefined : total - sent, perSecond)].join(
-    ' · '
-  )
+/** `stored █████░░░░░ 600 MB/1.2 GB in 6.0 s · 100 MB/s · ETA 6.0 s`. */
+export function putLine({ stored, total, perSecond, elapsedMs }: PutState): string {
+  const amount = total === undefined ? size(stored) : `${bar(stored, total)} ${size(stored)}/${size(total)}`
+  const left = total === undefined ? undefined : total - stored
+  return [`stored ${amount} in ${duration(elapsedMs)}`, ...tail(left, perSecond)].join(' · ')
 }
 
 export interface GetState {
@@ -113,8 +107,8 @@ export function fit(line: string, columns: number): string {
 export interface LiveLine {
   /** False if the line is never drawn. */
   readonly isSeen: boolean
-  /** Draws the line, at most once per redraw interval. */
-  show(render: () => string): void
+  /** Draws the line, at most once per redraw interval. A fallback does not replace a line that is updated. */
+  show(render: () => string, options?: { isFallback: boolean }): void
   /** Erases the line. Call it before printing anything else. */
   clear(): void
 }
@@ -123,10 +117,13 @@ export interface LiveLine {
 export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine {
   let shownMs = 0
   let visible = false
+  let reservedUntilMs = 0
   return {
     isSeen: enabled,
-    show(render) {
+    show(render, options) {
       const nowMs = performance.now()
+      if (options?.isFallback !== true) reservedUntilMs = nowMs + 2 * REDRAW_MS
+      else if (nowMs < reservedUntilMs) return
       if (!enabled || (shownMs > 0 && nowMs - shownMs < DRAW_MIN_MS)) return
       shownMs = nowMs
       visible = true
@@ -140,7 +137,7 @@ export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine
 }
 
 /** Redraw interval of the elapsed time, ms. */
-const REDRAW_MS = 1_000
+export const REDRAW_MS = 1_000
 
 /** Shows the elapsed time while `work` runs. */
 export async function during<T>(live: LiveLine, what: string, work: () => Promise<T>): Promise<T> {

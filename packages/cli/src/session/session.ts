@@ -160,7 +160,7 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
       const direct = globals.direct !== false && process.env.CAIRN_DIRECT !== '0'
       const sinceMs = performance.now()
       const onProgress = (progress: WorkProgress): void =>
-        out.live.show(() => workLine(progress, performance.now() - sinceMs))
+        out.live.show(() => workLine(progress, performance.now() - sinceMs), { isFallback: true })
       const secret = await readSecret(home)
       const secrets = [secret, link?.secret].filter((one) => one !== undefined)
       const targets = await session.targets().catch((error: unknown) => {

@@ -14,15 +14,22 @@ progress('a bar is full only when all is done', () => {
   assert.is(bar(0, 0), '░░░░░░░░░░')
 })
 
-progress('put averages replicas over all bytes, not only those sent', () => {
-  const state = { hashed: 1.2e9, sent: 0.6e9, total: 1.2e9, replicas: 3, wanted: 3, perSecond: 100e6 }
-  const all = 'hashing ██████████ 1.2 GB/1.2 GB'
-  assert.is(putLine(state), `${all}   replicas █████░░░░░ 1.5/3 · 100 MB/s · ETA 6.0 s`)
+progress('put shows the durable bytes, their rate and the remaining time', () => {
+  const state = { stored: 0.6e9, total: 1.2e9, perSecond: 100e6, elapsedMs: 7_000 }
+  assert.is(putLine(state), 'stored █████░░░░░ 600 MB/1.2 GB in 7.0 s · 100 MB/s · ETA 6.0 s')
 })
 
-progress('put of unknown length has no bar of bytes and no ETA', () => {
-  const state = { hashed: 5e6, sent: 1e6, total: undefined, replicas: 3, wanted: 3, perSecond: 1e6 }
-  assert.is(putLine(state), 'hashing 5.0 MB   replicas ██████████ 3.0/3 · 1.0 MB/s')
+progress('put of unknown length has no bar and no ETA', () => {
+  const state = { stored: 5e6, total: undefined, perSecond: 1e6, elapsedMs: 5_000 }
+  assert.is(putLine(state), 'stored 5.0 MB in 5.0 s · 1.0 MB/s')
+})
+
+progress('the rate is steady when a block takes half a minute', () => {
+  const speed = meter()
+  for (let second = 0; second < 600; second++) {
+    speed.add(Math.floor(second / 30) * 900_000, second * 1_000)
+    assert.is(speed.perSecond(), second < 30 ? 0 : 30_000)
+  }
 })
 
 progress('get shows the position at which it resumed', () => {

@@ -11,6 +11,8 @@ export interface Progress {
   phase: 'hashing' | 'sending'
   /** File bytes hashed so far, or confirmed so far, depending on the phase. */
   bytes: number
+  /** File bytes that are durable at the requested `ack` level, in either phase. */
+  storedBytes: number
   /** Total file bytes, once known. */
   total?: number
   /** Mean number of confirmed replicas per byte, from 0 to the replication factor. */
@@ -127,6 +129,7 @@ function newMeter(known: number | undefined): Meter {
     return {
       phase: allHashed ? 'sending' : 'hashing',
       bytes: allHashed ? confirmedBytes : hashedBytes,
+      storedBytes: confirmedBytes,
       ...(total === undefined ? {} : { total }),
       replicas: allBytes === 0 ? 0 : copiedBytes / allBytes
     }

@@ -44,8 +44,7 @@ export async function uploadInto(
   let bytesSent = 0
   const upload = async ({ path, file }: Dropped): Promise<void> => {
     const put = bucket.put(keyOf(folder, path), file)
-    for await (const { phase, bytes } of put.progress()) {
-      if (phase !== 'sending') continue
+    for await (const { storedBytes: bytes } of put.progress()) {
       bytesSent += bytes - (sent.get(path) ?? 0)
       sent.set(path, bytes)
       report(`Uploading file ${sent.size} of ${files.length}…`, bytesSent / (total || 1))

@@ -19,8 +19,8 @@ export function put(dropped: readonly Dropped[], into?: string): Promise<void> {
     const files = stripTopFolder(dropped).map(({ path, file }) => ({ path, content: file }))
     const to = connected()
     const upload = isFile ? to.put(first.file, options) : to.putDir(files, { ...options, total })
-    for await (const { phase, bytes } of upload.progress())
-      if (phase === 'sending') report(`Uploading ${name}: ${sized(bytes)} of ${sized(total)}`, bytes / total)
+    for await (const { storedBytes: bytes } of upload.progress())
+      report(`Uploading ${name}: ${sized(bytes)} of ${sized(total)}`, bytes / (total || 1))
     const { replicas, wanted } = await upload
     await loadNames()
     const rest = replicas < wanted ? ` of ${wanted}. The other copies follow automatically` : ''
