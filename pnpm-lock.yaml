@@ -145,6 +145,9 @@ importers:
       '@scure/bip39':
         specifier: 2.4.0
         version: 2.4.0
+      it-pipe:
+        specifier: 3.0.1
+        version: 3.0.1
       multiformats:
         specifier: 14.0.5
         version: 14.0.5
@@ -276,6 +279,9 @@ importers:
       ipaddr.js:
         specifier: 2.5.0
         version: 2.5.0
+      it-pipe:
+        specifier: 3.0.1
+        version: 3.0.1
       libp2p:
         specifier: 3.3.11
         version: 3.3.11

@@ -1,75 +1,82 @@
 /** Concurrent batch sender. Blocks that are already stored are claimed instead of sent. */
 import { CODECS } from '@cairn/blocks'
 import { concat } from '@cairn/core'
-import type { NodeAt } from '../nodes/nodes.ts'
+import { pipe } from 'it-pipe'
+import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import { addBlock, type Batch, carBody, createBuffers, isFull, newBatch } from './batch.ts'
 import { withFailover } from './failover.ts'
 import { addOutcomes, checkCopies } from './outcome.ts'
 import { claimForName, claimStored, sendCar } from './requests.ts'
+import { inBatches, sendWindowed } from './stages.ts'
 import type { Upload } from './state.ts'
+import { createUploadWindow, type UploadWindow } from './window.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3
 /** A put below this size is sent without a deduplication check, which would cost a round trip. */
 const DEDUP_BYTES_MIN = 64 * 1024
-/** After a check finds nothing stored, only one batch in this many is checked. */
+/** After a check finds nothing of a full batch stored, only one batch in this many is checked. */
 const DEDUP_EVERY = 8
+/** So many new blocks are as good a sample as a full batch. */
+const DEDUP_SAMPLE_BLOCKS = 256
+
+/** The window of each client. */
+const windows = new WeakMap<Nodes, UploadWindow>()
+
+/** A batch, and the upload that claims its blocks. */
+type OwnedBatch = Batch & { owner: Upload }
 
 interface Sending {
+  /** The source's first result, which has been requested already. */
+  first: ReturnType<UploadBlocks['next']>
   failed: AbortController
   /** Called if a put has only one batch. Returns true if it has stored the batch itself. */
   createInline(batch: Batch, root: UploadRoot): Promise<boolean>
 }
 
-/** Fills and sends batches, `BATCHES_MAX` at a time. The first error aborts the rest. */
+/** Fills and sends batches as fast as they are confirmed. The first error aborts the rest. */
 export async function sendAll(
   upload: Upload,
   blocks: UploadBlocks,
-  { failed, createInline }: Sending
+  { first, failed, createInline }: Sending
 ): Promise<UploadRoot> {
   const buffers = createBuffers()
-  const source = abortable(upload.signal, blocks)
-  const inFlight = new Set<Promise<void>>()
-  const launch = (part: Upload, batch: Batch): void => {
-    const sending = send(part, batch)
-      .catch((error) => failed.abort(error))
-      .finally(() => {
-        inFlight.delete(sending)
+  const window = windows.get(upload.nodes) ?? createUploadWindow()
+  windows.set(upload.nodes, window)
+  const ownerOf = (block: UploadBlock): Upload => (block.beside && upload.auxiliary) || upload
+  let root: UploadRoot | undefined
+  let opened = 0
+  await pipe(
+    async function* () {
+      let next = await first
+      for (; next.done !== true; next = await blocks.next()) yield next.value
+      root = next.value
+    },
+    inBatches<UploadBlock, OwnedBatch>({
+      keyOf: ownerOf,
+      async open(block) {
+        opened++
+        return { ...(await newBatch(buffers)), owner: ownerOf(block) }
+      },
+      add: (batch, block) => add(upload, batch, block),
+      isFull: (batch) => isFull(batch) || batch.bytes >= window.batchBytes()
+    }),
+    sendWindowed<OwnedBatch>({
+      async send(batch) {
+        const isOnly = opened === 1 && batch.owner === upload
+        if (!(isOnly && root !== undefined && (await createInline(batch, root))))
+          await send(batch.owner, batch)
         buffers.give(batch.buffer)
-      })
-    inFlight.add(sending)
-  }
-  try {
-    const filling = new Map<Upload, Batch>()
-    for (;;) {
-      const next = await source.next()
-      if (next.done === true) {
-        const only = upload.batches === 0 && filling.size === 1 ? filling.get(upload) : undefined
-        if (only === undefined || !(await createInline(only, next.value)))
-          for (const [part, batch] of filling) launch(part, batch)
-        await Promise.all(inFlight)
-        upload.signal.throwIfAborted()
-        return next.value
-      }
-      const part = (next.value.beside && upload.auxiliary) || upload
-      const batch = filling.get(part) ?? (await newBatch(buffers))
-      filling.set(part, batch)
-      add(upload, batch, next.value)
-      if (!isFull(batch)) continue
-      filling.delete(part)
-      launch(part, batch)
-      while (inFlight.size >= BATCHES_MAX) await Promise.race(inFlight)
-      upload.signal.throwIfAborted()
-    }
-  } catch (error) {
-    failed.abort(error)
-    await Promise.all(inFlight)
-    throw error
-  } finally {
-    source.end()
-  }
+      },
+      hasMemory: ({ batches }) => batches < BATCHES_MAX,
+      window,
+      failed,
+      signal: upload.signal
+    })
+  )
+  return root as UploadRoot
 }
 
 function add(upload: Upload, batch: Batch, block: UploadBlock): void {
@@ -121,27 +128,11 @@ async function sendTo(
   if (!checksStored) return [await sendCar(upload, node, carBody(batch))]
   const claimed = await claimStored(upload, node, batch.cids)
   const absent = new Set(claimed.absent.map(String))
-  upload.isAllNew = absent.size > 0 && claimed.absent.length === claimed.blocks
+  const isNew = absent.size > 0 && claimed.absent.length === claimed.blocks
+  upload.isAllNew = isNew && (isFull(batch) || batch.cids.length >= DEDUP_SAMPLE_BLOCKS)
   upload.first.resolve()
   if (absent.size === 0) return [claimed]
-  const sent = await sendCar(upload, node, carBody(batch, upload.isAllNew ? undefined : absent))
+  const sent = await sendCar(upload, node, carBody(batch, isNew ? undefined : absent))
   // blocks that are not absent have N replicas; the counts from `keep` include the absent ones
-  return upload.isAllNew ? [sent] : [{ ...claimed, replicas: claimed.wanted, short: [] }, sent]
-}
-
-/** Wraps the block source so that the signal aborts a pending `next`, which might never settle. */
-function abortable(signal: AbortSignal, blocks: UploadBlocks) {
-  let fail = (_reason: unknown): void => {}
-  const abort = (): void => fail(signal.reason)
-  signal.addEventListener('abort', abort, { once: true })
-  return {
-    next(): ReturnType<UploadBlocks['next']> {
-      signal.throwIfAborted()
-      return new Promise((resolve, reject) => {
-        fail = reject
-        blocks.next().then(resolve, reject)
-      })
-    },
-    end: () => signal.removeEventListener('abort', abort)
-  }
+  return isNew ? [sent] : [{ ...claimed, replicas: claimed.wanted, short: [] }, sent]
 }

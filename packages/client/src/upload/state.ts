@@ -54,6 +54,6 @@ export interface Upload {
   batches: number
   /** Resolves once the first batch has been checked for deduplication, or has ended. */
   readonly first: PromiseWithResolvers<void>
-  /** Whether the last deduplication check found nothing stored. */
+  /** Whether the last deduplication check found nothing of a full batch stored. */
   isAllNew: boolean
 }

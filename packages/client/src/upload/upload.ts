@@ -15,7 +15,6 @@ import { withFailover } from './failover.ts'
 import { newTally, type Tally } from './outcome.ts'
 import { reclaimOn } from './reclaim.ts'
 import { POST } from './requests.ts'
-import { confirm, sendAll } from './send.ts'
 import { type PointDependencies, pointNew, pointRef, type RefSetResult, type RefToPoint } from './set-name.ts'
 import type { Upload, UploadWatcher } from './state.ts'
 
@@ -101,6 +100,11 @@ export async function upload(
   }
   if (ref?.backup === true) upload.auxiliary = auxiliaryOf(upload)
   try {
+    upload.signal.throwIfAborted()
+    // The source is started first: the error of a Node stream that nobody reads would end the process.
+    const first = blocks.next()
+    first.catch(() => {}) // `sendAll` awaits it
+    const { confirm, sendAll } = await import('./send.ts') // a page that only reads does not load it
     let named: RefWithReceipts | undefined
     const isPlain =
       retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas && !ref?.backup
@@ -115,7 +119,7 @@ export async function upload(
       named = created.ref
       return true
     }
-    const root = await sendAll(upload, blocks, { failed, createInline: tryInline })
+    const root = await sendAll(upload, blocks, { first, failed, createInline: tryInline })
     if (named !== undefined) return { ...upload.tally, root, pin: undefined, ref: named }
     if (retainRoot !== undefined) {
       await withFailover(upload, (node) => reclaimOn(upload, node))

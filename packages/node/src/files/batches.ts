@@ -1,5 +1,7 @@
-/** Pipelined upload of a large file's blocks, in batches bounded by the file's memory share. */
+/** Pipelined upload of a large file's blocks, in batches bounded by its memory share and the upload window. */
 import type { Block, Root } from '@cairn/blocks'
+import { inBatches, sendWindowed, type UploadWindow } from '@cairn/client/parts'
+import { pipe } from 'it-pipe'
 import type { MemoryShare } from './memory-share.ts'
 
 /**
@@ -11,6 +13,12 @@ const BATCH_BLOCKS = 512
 export interface Batches {
   put(blocks: readonly Block[]): Promise<unknown>
   memory: Pick<MemoryShare, 'bytes'>
+  window: UploadWindow
+}
+
+interface Batch {
+  blocks: Block[]
+  bytes: number
 }
 
 /**
@@ -19,56 +27,29 @@ export interface Batches {
  */
 export async function putInBatches(
   first: readonly Block[],
-  blocks: AsyncIterator<Block, Root>,
-  { put, memory }: Batches
+  blocks: AsyncGenerator<Block, Root>,
+  { put, memory, window }: Batches
 ): Promise<Root> {
-  const inFlight = new Set<Promise<void>>()
-  const failed = Promise.withResolvers<never>()
-  let isDone = false
-  let inFlightBytes = 0
-  const send = (batch: readonly Block[]): void => {
-    const bytes = sizeOf(batch)
-    inFlightBytes += bytes
-    const fail = (error: unknown): void => {
-      isDone = true
-      failed.reject(error)
-    }
-    const sending: Promise<void> = put(batch)
-      .then(() => {}, fail)
-      .finally(() => {
-        inFlightBytes -= bytes
-        inFlight.delete(sending)
-      })
-    inFlight.add(sending)
-  }
-  const sendAll = async (): Promise<Root> => {
-    let batch = [...first]
-    for (;;) {
-      const next = await blocks.next()
-      if (isDone) return await failed.promise
-      if (next.done === true) {
-        if (batch.length > 0) send(batch)
-        await Promise.all(inFlight)
-        return next.value
-      }
-      batch.push(next.value)
-      const limit = Math.min(BATCH_BYTES, memory.bytes() / 2)
-      if (sizeOf(batch) < limit && batch.length < BATCH_BLOCKS) continue
-      send(batch)
-      batch = []
-      while (inFlightBytes > 0 && inFlightBytes + limit > memory.bytes()) await Promise.race(inFlight)
-    }
-  }
-  try {
-    // One race for the whole file: a pending promise retains the result of every race that it was in.
-    return await Promise.race([sendAll(), failed.promise])
-  } catch (error) {
-    isDone = true
-    await Promise.all(inFlight)
-    throw error
-  }
-}
-
-function sizeOf(blocks: readonly Block[]): number {
-  return blocks.reduce((sum, { bytes }) => sum + bytes.length, 0)
+  const batchBytes = (): number => Math.min(BATCH_BYTES, memory.bytes() / 2, window.batchBytes())
+  let root: Root | undefined
+  await pipe(
+    async function* () {
+      yield* first
+      root = yield* blocks
+    },
+    inBatches<Block, Batch>({
+      open: () => ({ blocks: [], bytes: 0 }),
+      add(batch, block) {
+        batch.blocks.push(block)
+        batch.bytes += block.bytes.length
+      },
+      isFull: (batch) => batch.bytes >= batchBytes() || batch.blocks.length >= BATCH_BLOCKS
+    }),
+    sendWindowed<Batch>({
+      send: (batch) => put(batch.blocks),
+      hasMemory: ({ bytes }) => bytes + batchBytes() <= memory.bytes(),
+      window
+    })
+  )
+  return root as Root
 }

@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import {
   type Block,
+  CHUNK_BYTES,
   CODECS,
   createOpener,
   isEncrypted,
@@ -14,6 +15,7 @@ import {
   readFile,
   sealFile
 } from '@cairn/blocks'
+import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
 import { blockBuffers } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { FileOptions, Files, PutFileOptions, StoredFile } from '../api/files.ts'
@@ -32,6 +34,9 @@ import { grouped, type Release, type StoreBlocks } from './small-files.ts'
 const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
+
+/** The window of each node, for its plain and its encrypted files. */
+const windows = new WeakMap<Shell, UploadWindow>()
 
 /** Ends an upload. Its claims are released in the background. */
 export async function endUpload(shell: Shell, id: string): Promise<void> {
@@ -61,6 +66,8 @@ interface StoreFileOptions extends PutFileOptions {
 
 /** @param secret encrypts every file, for use in an encrypted bucket */
 export function createFiles(shell: Shell, secret?: Uint8Array): Files {
+  const window = windows.get(shell) ?? createUploadWindow()
+  windows.set(shell, window)
   /** Starts an upload, which claims its blocks until it is released. */
   const openUpload = ({ bucket, ...options }: PutFileOptions) => {
     const upload = bucket === undefined ? openOwnUpload(shell) : shell.refs.uploads.open(bucket)
@@ -91,11 +98,15 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
 
   const storeLarge = async (
     first: readonly Block[],
-    blocks: AsyncIterator<Block, Root>,
+    blocks: AsyncGenerator<Block, Root>,
     { memory, ...options }: StoreFileOptions
   ): Promise<Omit<StoredFile, 'md5'>> => {
     const { put, abort, release } = openUpload(options)
-    return uploadedFile(await putInBatches(first, blocks, { memory, put }).catch(abort), release, options)
+    return uploadedFile(
+      await putInBatches(first, blocks, { memory, put, window }).catch(abort),
+      release,
+      options
+    )
   }
 
   const storeAll = async (
@@ -129,7 +140,13 @@ export function createFiles(shell: Shell, secret?: Uint8Array): Files {
   const putAny: Files['put'] = async (source, options = {}) => {
     const memory = acquireMemoryShare()
     const { beside } = options
-    const { blocks: plain, md5 } = chunkFile(source, { memory, onChunk: beside, reuse: secret !== undefined })
+    // On a slow line, chunks that are read ahead only lengthen the client's wait for its response.
+    const maxHashing = () => Math.min(memory.maxHashing(), Math.ceil(window.batchBytes() / CHUNK_BYTES))
+    const { blocks: plain, md5 } = chunkFile(source, {
+      memory: { grow: memory.grow, maxHashing },
+      onChunk: beside,
+      reuse: secret !== undefined
+    })
     const blocks = secret === undefined ? plain : sealFile(secret, plain)
     try {
       return { ...(await storeAll(blocks, { ...options, memory })), md5: await md5() }

@@ -1,6 +1,7 @@
 /** Long files in batches, with holders that answer when the test says so. */
 // own process
 import { type Block, cidOf, type Root } from '@cairn/blocks'
+import { createUploadWindow } from '@cairn/client/parts'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { putInBatches } from '../../src/files/batches.ts'
@@ -9,6 +10,8 @@ import { liveBytes } from '../support/live-bytes.ts'
 
 const MIB = 1024 * 1024
 const { cid } = { cid: cidOf(new Uint8Array(1)) }
+/** The window of a fast line, however slow this machine is. */
+const window = { ...createUploadWindow(Number.POSITIVE_INFINITY), record() {} }
 const batches = suite('putInBatches')
 
 async function* blocksOf(count: number, make = () => new Uint8Array(MIB)): AsyncGenerator<Block, Root> {
@@ -37,7 +40,7 @@ async function mostOnTheWay(files: number, blocks: number): Promise<number> {
     const { size } = await putInBatches(
       [],
       blocksOf(blocks, () => bytes),
-      { put, memory: position }
+      { put, window, memory: position }
     )
     assert.is(size, blocks * MIB)
     position.release()
@@ -66,7 +69,7 @@ batches('a batch that fails ends the file at once, though its source has stopped
   }
   const put = () => Promise.reject(new Error('no disk'))
   try {
-    await putInBatches([], stuck(), { put, memory: { bytes: () => 24 * MIB } })
+    await putInBatches([], stuck(), { put, window, memory: { bytes: () => 24 * MIB } })
     assert.unreachable()
   } catch (error) {
     assert.is((error as Error).message, 'no disk')
@@ -81,7 +84,7 @@ batches('stored batches are released before the file ends', async () => {
     return new Uint8Array(MIB)
   }
   const put = () => Promise.resolve()
-  await putInBatches([], blocksOf(600, make), { put, memory: { bytes: () => 24 * MIB } })
+  await putInBatches([], blocksOf(600, make), { put, window, memory: { bytes: () => 24 * MIB } })
   assert.ok(most < 100 * MIB, `${Math.round(most / MIB)} MiB`)
 })
 
