@@ -7,6 +7,8 @@ import { isolated } from './bench/network.ts'
 const BENCHMARKS: Readonly<Record<string, string>> = {
   compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
   s3: 'by size, beside MinIO [--kib 4,64] [--seconds S] [--rounds N] [--only NAME] [--uncompressed] [--docs]',
+  sites:
+    'over slow links, beside Garage [--rows NAMES] [--only NAMES] [--scale X] [--rtt MS] [--loss PERCENT]',
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
@@ -18,7 +20,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const COMPARISONS = ['compare', 's3']
+const COMPARISONS = ['compare', 's3', 'sites']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')

@@ -14,6 +14,13 @@ export interface System {
   startCli?(directory: string, daemons: Daemons): Promise<Cli>
 }
 
+/** A machine on which a server or client runs. */
+export interface Host {
+  address: string
+  /** The command that runs a program there. */
+  command(program: string, args: readonly string[]): [string, readonly string[]]
+}
+
 export interface Cli {
   /** Stores a file or a directory, and returns its CID. */
   add(path: string): Promise<string>

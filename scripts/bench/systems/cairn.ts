@@ -9,7 +9,7 @@ import { type System, versionIn } from '../system.ts'
 
 const command = madeCommand('launch')
 
-function argsOf(...args: string[]): string[] {
+export function argsOf(...args: string[]): string[] {
   if (command === undefined) throw new Error('the CLI is not built: start this with `npm run bench`')
   return [command, ...args]
 }
