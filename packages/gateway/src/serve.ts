@@ -33,7 +33,7 @@ import { sendPage, wantsPage } from './routes/web-ui.ts'
 import { keyRingOf } from './s3/access-keys.ts'
 import { requestTotalsOf } from './s3/request-records.ts'
 
-/** Timeout of a whole request, ms: 64 MiB at 1 Mbit/s. A stalled body ends much sooner (STALL_MS). */
+/** Timeout of a JSON body, ms: 16 MiB at 256 kbit/s. An upload ends only if it stalls (STALL_MS). */
 const REQUEST_MS = 600_000
 /** Keep-alive timeout, ms. Above a client's pause between batches. */
 const KEEP_ALIVE_MS = 30_000
@@ -145,7 +145,7 @@ async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   const { route, params } = match
   const startedMs = performance.now()
   res.once('close', () => server.metrics.observe(route.name, performance.now() - startedMs))
-  if (route.body !== 'file') limitBody(req)
+  if (route.body !== 'file' && route.body !== 'car') limitBody(req)
   const principal = await guard.authorize(req, match)
   if (res.destroyed) return // the client left during a quorum read, and no route would notice
   if (route.name === 'hint' && wantsPage(req)) return sendPage(context)

@@ -28,23 +28,25 @@ const V2_PRAGMA = Uint8Array.of(0xa1, 0x67, 0x76, 0x65, 0x72, 0x73, 0x69, 0x6f, 
 const V2_HEADER_BYTES = 40
 const V2_PRAGMA_BYTES = 1 + V2_PRAGMA.length
 
-/** Encodes a version 1 CAR as a stream. */
+type Section = Block & { flush?: true }
+
+/** Encodes a version 1 CAR as a stream. A block with `flush` is not held back for coalescing. */
 export async function* carOf(
   roots: readonly CID[],
-  blocks: AsyncIterable<Block> | Iterable<Block>
+  blocks: AsyncIterable<Section> | Iterable<Section>
 ): AsyncGenerator<Uint8Array> {
   if (roots.length > CAR_ROOTS_MAX) throw new RangeError(`${roots.length} roots`)
   const header = encodeHeader(roots)
   let parts: Uint8Array[] = [varintBytes(header.length), header]
   let buffered = header.length
-  for await (const { cid, bytes } of blocks) {
+  for await (const { cid, bytes, flush } of blocks) {
     const prefix = [varintBytes(cid.bytes.length + bytes.length), cid.bytes]
     parts.push(...prefix)
     buffered += cid.bytes.length
     if (bytes.length < COALESCE_BYTES) {
       parts.push(bytes)
       buffered += bytes.length
-      if (buffered < COALESCE_BYTES) continue
+      if (buffered < COALESCE_BYTES && flush !== true) continue
     }
     yield concat(parts)
     parts = []

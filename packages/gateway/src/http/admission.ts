@@ -11,7 +11,13 @@ const WAITING_MAX = 1_024
 /** Idle time is counted in polls of this many ms, so that a busy event loop makes no client look idle. */
 const POLL_MS = 100
 
+/** A client on a slow line may be idle for this multiple of its longest pause so far, up to a limit in ms. */
+const PAUSE_FACTOR = 4
+const IDLE_MS_MAX = 20_000
+
 export interface Transfer {
+  /** The longest wait for the client that ended in progress, ms. */
+  longestPauseMs?(): number
   /** A number that changes when the client makes progress. Undefined unless the transfer waits for it. */
   progress(): number | undefined
   /** Must end the transfer, and so release its permit. */
@@ -51,9 +57,11 @@ export function createAdmission(
   const running = new Map<Transfer, { progress: number | undefined; idleMs: number }>()
   let stopPolling: (() => void) | undefined
 
+  const limitOf = ({ longestPauseMs }: Transfer): number =>
+    Math.max(idleMs, Math.min(IDLE_MS_MAX, PAUSE_FACTOR * (longestPauseMs?.() ?? 0)))
   const evictIdle = (count: number): void => {
     const idle = [...running].filter(
-      ([transfer, seen]) => seen.idleMs >= idleMs && transfer.progress() === seen.progress
+      ([transfer, seen]) => seen.idleMs >= limitOf(transfer) && transfer.progress() === seen.progress
     )
     for (const [transfer] of idle.sort(([, a], [, b]) => b.idleMs - a.idleMs).slice(0, count)) {
       running.delete(transfer)
@@ -97,10 +105,13 @@ export interface TrackedTransfer extends Transfer {
   resume(): void
 }
 
-export function trackTransfer(evict: () => void): TrackedTransfer {
+export function trackTransfer(evict: () => void, clock = SYSTEM_CLOCK): TrackedTransfer {
   let waits = 0
   let isWaiting = false
+  let sinceMs = 0
+  let longestMs = 0
   return {
+    longestPauseMs: () => longestMs,
     progress: () => (isWaiting ? waits : undefined),
     evict() {
       isWaiting = false // it may hold another permit, and must be evicted only once
@@ -108,9 +119,11 @@ export function trackTransfer(evict: () => void): TrackedTransfer {
     },
     awaitClient() {
       waits++
+      sinceMs = clock.nowMs()
       isWaiting = true
     },
     resume() {
+      if (isWaiting) longestMs = Math.max(longestMs, clock.nowMs() - sinceMs)
       isWaiting = false
     }
   }

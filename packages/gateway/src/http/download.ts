@@ -3,6 +3,7 @@ import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError } from '@cairn/core'
 import { blockBuffers, createSemaphore, type Range } from '@cairn/node'
+import { type Trickling, trickleWhileIdle } from './idle-filler.ts'
 import { write } from './streams.ts'
 
 export interface Head {
@@ -47,9 +48,14 @@ const socketMemory = createSemaphore(16 * MIB)
 const SLICE_BYTES = 64 * 1024
 /** After so many bytes a download lets waiting ones go first, or widens its read-ahead. */
 const BURST_BYTES = 8 * MIB
-/** How long a write may block before the read-ahead is dropped, ms: while others wait, and otherwise. */
+/**
+ * How long a write may block before the read-ahead is dropped, ms: while others wait, while a wide one leaves
+ * no memory for another, and otherwise. The last is above one block at 256 kbit/s, because what is dropped
+ * must be fetched again.
+ */
 const CONTENDED_MS = 25
-const PAUSED_MS = 1_000
+const SCARCE_MS = 1_000
+const PAUSED_MS = 45_000
 
 /** Event of a response that bounds its own memory from now on, and so needs no admission slot. */
 export const SELF_LIMITED = Symbol('self-limited')
@@ -89,45 +95,59 @@ export async function sendRange(res: ServerResponse, download: Download): Promis
   for (let start = range.start, wasStalled = false; start <= range.end; ) {
     const memoryFor = (blocks: number): number =>
       size <= SLICE_BYTES ? 0 : Math.min(size, range.end - start + MIB, (blocks + 2) * MIB)
-    const isWide: boolean =
-      !wasStalled && readAheadMemory.free - memoryFor(WIDE_BLOCKS) >= READ_AHEAD_BYTES / 4
+    const isWide: boolean = !wasStalled && isPlentiful(memoryFor(WIDE_BLOCKS))
     const blocks = isWide ? WIDE_BLOCKS : NARROW_BLOCKS
     const release = size <= SLICE_BYTES ? undefined : await readAheadMemory.acquire(memoryFor(blocks), signal)
-    const read = () => download.read({ start, end: range.end }, blocks)
+    const read = () =>
+      trickleWhileIdle(download.read({ start, end: range.end }, blocks), range.end + 1 - start)
     const burst: Burst = await sendBurst(res, read, download, isWide).finally(() => release?.())
     if (burst.sent === 0) throw shorterThanRecorded()
     start += burst.sent
     wasStalled = burst.blocked !== undefined
     await burst.blocked
+    if (burst.rest === undefined) continue
+    await write(res, burst.rest, { signal })
+    start += burst.rest.length
   }
   res.end()
 }
+
+const isPlentiful = (bytes: number): boolean => readAheadMemory.free - bytes >= READ_AHEAD_BYTES / 4
 
 interface Burst {
   sent: number
   /** The write on which the client stalled. */
   blocked?: Promise<void>
+  /** The unsent end of the last block, which saves reading that block again. */
+  rest?: Uint8Array
 }
 
 /** Opens the source itself, so that nothing refers to its blocks while the caller waits for the client. */
 async function sendBurst(
   res: ServerResponse,
-  read: () => AsyncIterable<Uint8Array>,
+  read: () => Trickling,
   { status, headers, signal }: Download,
   isWide: boolean
 ): Promise<Burst> {
   let sent = 0
-  for await (const piece of read()) {
+  let blockedMs = 0
+  const { pieces, held } = read()
+  for await (const piece of pieces) {
     if (!res.headersSent) res.writeHead(status, headers)
     for (let at = 0; at < piece.length; ) {
       const { bytes, onFlushed } = socketPiece(res, piece, at)
       at += bytes.length
       sent += bytes.length
       const blocked = write(res, bytes, { signal, onFlushed })
+      const sinceMs = performance.now()
       if (!res.writableNeedDrain) await blocked
-      else if (await stalls(blocked)) return { sent, blocked }
+      else if (await stalls(blocked, isWide))
+        return { sent, blocked, ...(at === piece.length && { rest: held() }) }
+      blockedMs += performance.now() - sinceMs
     }
-    if (sent >= BURST_BYTES && (!isWide || readAheadMemory.waiting > 0)) break
+    const shouldWiden = !isWide && blockedMs < (SCARCE_MS * sent) / BURST_BYTES // a slow client gains nothing
+    if (sent + held().length >= BURST_BYTES && (shouldWiden || readAheadMemory.waiting > 0))
+      return { sent, rest: held() }
   }
   return { sent }
 }
@@ -160,11 +180,12 @@ function socketPiece(
   }
 }
 
-function stalls(writing: Promise<void>): Promise<boolean> {
+function stalls(writing: Promise<void>, isWide: boolean): Promise<boolean> {
   const sinceMs = performance.now()
   const { promise, resolve, reject } = Promise.withResolvers<boolean>()
   const timer = setInterval(() => {
-    if (readAheadMemory.waiting > 0 || performance.now() - sinceMs >= PAUSED_MS) resolve(true)
+    const limitMs = isWide && !isPlentiful((WIDE_BLOCKS + 2) * MIB) ? SCARCE_MS : PAUSED_MS
+    if (readAheadMemory.waiting > 0 || performance.now() - sinceMs >= limitMs) resolve(true)
   }, CONTENDED_MS)
   writing.then(() => resolve(false), reject)
   return promise.finally(() => clearInterval(timer))

@@ -10,9 +10,9 @@ import { CairnError } from '@cairn/core'
 import { isWildcard, LOOPBACK, reachableAddress } from './host.ts'
 import { createTlsAcceptor, type TlsCertificate } from './tls.ts'
 
-/** Timeout for request headers, ms. They fit in a packet or two; this stops slowloris clients. */
-const HEADERS_TIMEOUT_MS = 10_000
-/** Interval of node:http's timeout check, ms. Its default of 30 s would defeat HEADERS_TIMEOUT_MS. */
+/** Timeout for request headers, against slowloris clients, ms. It allows for retransmissions. */
+const HEADERS_TIMEOUT_MS = 30_000
+/** Interval of node:http's timeout check, ms. Its default of 30 s would double HEADERS_TIMEOUT_MS. */
 const CHECK_MS = 2_000
 /** Connection limit. A guess: below the usual 4,096 file descriptors, leaving enough for the store. */
 const CONNECTIONS_MAX = 2_000

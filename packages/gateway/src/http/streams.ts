@@ -8,13 +8,14 @@ import { CairnError, type ErrorCode } from '@cairn/core'
 import { toJson } from '@cairn/node'
 import { retryAfterMs } from './retry-queue.ts'
 
-/** A client that neither sends nor reads for this long is disconnected, ms. A guess. */
-export const STALL_MS = 30_000
+/** A client that sends nothing for this long is disconnected, ms: four retransmissions on a full line. */
+export const STALL_MS = 60_000
 /**
- * Minimum that a client must read per STALL_MS. A larger write gets proportionally more time, because only
- * its completion is visible.
+ * A client must read one slice in this time, ms. Only the completion of a write is visible, so larger writes
+ * are sliced. That allows 9 kbit/s for each connection.
  */
-const STALL_BYTES = 256 * 1024
+const WRITE_STALL_MS = 120_000
+const SLICE_BYTES = 128 * 1024
 /** A client is slow once a write has blocked this long, ms. Also the interval of `onSlow`. A guess. */
 const SLOW_MS = 500
 
@@ -86,8 +87,26 @@ export interface WriteOptions {
   onSlow?: () => void
 }
 
+/** Connections whose last large write was quick. Slices would only cost them CPU time. */
+const fastSockets = new WeakSet<object>()
+
 /** Writes with backpressure. @throws TIMEOUT if the client reads too slowly */
 export async function write(
+  res: ServerResponse,
+  bytes: Uint8Array | string,
+  options: WriteOptions
+): Promise<void> {
+  if (typeof bytes === 'string' || bytes.length <= SLICE_BYTES) return await writeAtOnce(res, bytes, options)
+  const { socket } = res.req
+  const { onFlushed: _, ...untilLast } = options
+  const step = fastSockets.delete(socket) ? bytes.length : SLICE_BYTES
+  const startedMs = performance.now()
+  for (let at = 0; at < bytes.length; at += step)
+    await writeAtOnce(res, bytes.subarray(at, at + step), at + step < bytes.length ? untilLast : options)
+  if (performance.now() - startedMs < SLOW_MS) fastSockets.add(socket)
+}
+
+async function writeAtOnce(
   res: ServerResponse,
   bytes: Uint8Array | string,
   { signal, onFlushed, onSlow }: WriteOptions
@@ -96,7 +115,7 @@ export async function write(
   if (res.write(bytes, (error) => error ?? onFlushed?.())) return
   const slow = onSlow && setInterval(onSlow, SLOW_MS)
   try {
-    await awaitEvent(res, signal, (resolve) => {
+    await awaitEvent(signal, (resolve) => {
       res.once('drain', resolve)
       return () => res.off('drain', resolve)
     })
@@ -107,7 +126,7 @@ export async function write(
 
 /** Waits until everything written has been flushed. @throws TIMEOUT as `write` does */
 export async function flushed(res: ServerResponse, signal: AbortSignal): Promise<void> {
-  await awaitEvent(res, signal, (resolve) => {
+  await awaitEvent(signal, (resolve) => {
     // This callback runs after all earlier writes. Below the high-water mark no `drain` would come.
     res.write(NOTHING, () => resolve())
     return () => {}
@@ -160,6 +179,19 @@ export async function* readBody(
 /** The most bytes queued for a reader. With less, pausing the socket slows puts down. */
 const QUEUED_BYTES_MAX = 1024 * 1024
 
+/** The queue between a request's socket and the consumer of its body. */
+export interface BodyQueue {
+  /** Bytes that the consumer has taken. */
+  consumed(): number
+  /** Lets the queue hold so many more bytes. */
+  extend(bytes: number): void
+}
+
+const bodyQueues = new WeakMap<IncomingMessage, BodyQueue>()
+
+/** Undefined unless the body is being read. */
+export const bodyQueueOf = (req: IncomingMessage): BodyQueue | undefined => bodyQueues.get(req)
+
 /**
  * Yields the body's pieces unchanged. The stream's own iterator concatenates all buffered pieces, which costs
  * a slow consumer an extra copy of every byte.
@@ -167,13 +199,13 @@ const QUEUED_BYTES_MAX = 1024 * 1024
 async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
   const pieces: Uint8Array[] = []
   let [isFinished, failure] = [false, undefined as Error | null | undefined]
-  let [queued, consumed] = [0, 0]
+  let [queued, consumed, extra] = [0, 0, 0]
   let wake = (): void => {}
   const enqueue = (piece: Uint8Array): void => {
     pieces.push(piece)
     queued += piece.length
     // The queue grows with what was consumed, so a request that waits for admission holds little.
-    if (queued >= Math.min(QUEUED_BYTES_MAX, consumed / 4)) req.pause()
+    if (queued >= extra + Math.min(QUEUED_BYTES_MAX, consumed / 4)) req.pause()
     wake()
   }
   const stopWatching = finished(req, { writable: false }, (error) => {
@@ -182,12 +214,20 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
     wake()
   })
   req.on('data', enqueue)
+  bodyQueues.set(req, {
+    consumed: () => consumed,
+    extend(bytes) {
+      extra += bytes
+      req.resume()
+    }
+  })
   try {
     for (;;) {
       const piece = pieces.shift()
       if (piece !== undefined) {
         queued -= piece.length
         consumed += piece.length
+        if (queued < extra) req.resume()
         yield piece
       } else if (failure) throw failure
       else if (isFinished) return
@@ -199,6 +239,7 @@ async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
       }
     }
   } finally {
+    bodyQueues.delete(req)
     stopWatching()
     req.off('data', enqueue)
     req.pause()
@@ -268,13 +309,8 @@ export function disconnectSignal(res: ServerResponse): AbortSignal {
  * Waits for the event that `listen` subscribes to; `listen` returns its unsubscribe function. Uses plain
  * listeners, because a composite signal per write caused a sixth of the old-generation garbage.
  */
-function awaitEvent(
-  res: ServerResponse,
-  signal: AbortSignal,
-  listen: (resolve: () => void) => () => void
-): Promise<void> {
+function awaitEvent(signal: AbortSignal, listen: (resolve: () => void) => () => void): Promise<void> {
   return new Promise((resolve, reject) => {
-    const limitMs = STALL_MS * Math.max(1, res.writableLength / STALL_BYTES)
     const end = (settle: () => void): void => {
       clearTimeout(timer)
       signal.removeEventListener('abort', onAbort)
@@ -283,8 +319,10 @@ function awaitEvent(
     }
     const onAbort = (): void => end(() => reject(signal.reason))
     const timer = setTimeout(() => {
-      end(() => reject(new CairnError('TIMEOUT', `the client read too slowly for ${limitMs / 1_000} s`)))
-    }, limitMs)
+      end(() =>
+        reject(new CairnError('TIMEOUT', `the client read too slowly for ${WRITE_STALL_MS / 1_000} s`))
+      )
+    }, WRITE_STALL_MS)
     signal.addEventListener('abort', onAbort)
     const unlisten = listen(() => end(resolve))
   })

@@ -1,14 +1,16 @@
 /** Block download route: streams the requested blocks as a CAR, with read-ahead in bounded memory. */
 
-import { type Block, carLength, carOf, parseCid } from '@cairn/blocks'
+import { type Block, carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
 import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
-import { blockBuffers, type CairnNode, type Semaphore } from '@cairn/node'
+import { blockBuffers, type CairnNode, type Semaphore, toJson } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'
-import { CONTENT_TYPES, disconnectSignal, flushed, readJson, write } from '../http/streams.ts'
+import { fillWhileIdle } from '../http/idle-filler.ts'
+import { CONTENT_TYPES, disconnectSignal, flushed, readJson, toCairnError, write } from '../http/streams.ts'
 import { NEXT_BLOCK_BYTES } from '../http/upload-memory.ts'
+import { prefetchRemote } from './block-prefetch.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
 /** Limit on the CIDs of a request, and so on the blocks of its response. */
@@ -40,7 +42,13 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
     verify: z
       .enum(['node', 'reader'])
       .optional()
-      .describe('reader: local blocks are sent unverified; repeat without it if one is corrupt')
+      .describe('reader: local blocks are sent unverified; repeat without it if one is corrupt'),
+    heartbeat: z
+      .enum(['1'])
+      .optional()
+      .describe(
+        '1: while it waits, the node inserts raw blocks of JSON: {"type":"heartbeat"}, or {"error":…}'
+      )
   }),
   body: BODY,
   response: { contentType: CONTENT_TYPES.car },
@@ -48,10 +56,21 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
     // Readers are identified by their connection, which usually stays open across retries.
     const { remoteAddress, remotePort } = request.req.socket
     return request.server.bulk.admit(`${remoteAddress} ${remotePort}`, request, (transfer) =>
-      sendBlocks(request, transfer, request.query.verify === 'reader')
+      sendBlocks(request, transfer, {
+        skipVerify: request.query.verify === 'reader',
+        heartbeats: request.query.heartbeat === '1'
+      })
     )
   }
 })
+
+/** A message to the client, in the form of a block that it has not requested. */
+function messageBlock(message: object) {
+  const bytes = new TextEncoder().encode(toJson(message))
+  return { cid: cidOf(bytes), bytes, flush: true } as const
+}
+
+const HEARTBEAT = messageBlock({ type: 'heartbeat' })
 
 type Blocks = ReturnType<typeof parseBody>
 
@@ -65,7 +84,7 @@ function parseBody(body: unknown) {
 async function sendBlocks(
   { node, server, req, res }: ServerContext,
   transfer: TrackedTransfer,
-  skipVerify: boolean
+  { skipVerify, heartbeats }: { skipVerify: boolean; heartbeats: boolean }
 ) {
   const signal = disconnectSignal(res)
   const memory = server.bulk.downloadMemory
@@ -73,15 +92,26 @@ async function sendBlocks(
   const request = parseBody(await readJson(req, BODY_BYTES_MAX))
   transfer.resume()
   signal.throwIfAborted() // a listener handles later aborts
-  const { blocks, dropReadAhead } = readAhead(node, request, { memory, signal, skipVerify })
+  const { blocks: fetched, dropReadAhead } = readAhead(node, request, { memory, signal, skipVerify })
+  const { heartbeat, onBug } = server.heartbeat
+  let length: number | undefined
+  const filler = () => (length === undefined ? [HEARTBEAT] : [])
+  const blocks = heartbeats ? fillWhileIdle<Block>(fetched, heartbeat.signMs, filler) : fetched
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
-    const length = first.done === true ? undefined : await lengthOf(node, request.cids, first.value)
+    if (first.done !== true && first.value !== HEARTBEAT)
+      length = await lengthOf(node, request.cids, first.value)
     const lengthHeader = length === undefined ? {} : { 'content-length': length }
     res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...lengthHeader })
     const failure: { error?: unknown } = {}
-    for await (const bytes of carOf([], untilError(first, blocks, failure))) {
+    async function* sections(): AsyncGenerator<Block> {
+      yield* untilError(first, blocks, failure)
+      if (!('error' in failure) || first.value !== HEARTBEAT) return
+      yield messageBlock({ error: toCairnError(failure.error, onBug) }) // in place of the error response
+      delete failure.error
+    }
+    for await (const bytes of carOf([], sections())) {
       transfer.awaitClient()
       await write(res, bytes, { signal, onFlushed: () => blockBuffers.give(bytes), onSlow: dropReadAhead })
       transfer.resume()
@@ -123,10 +153,14 @@ function readAhead(
   let lastReservation: Promise<unknown> = Promise.resolve()
   let next = 0
   let ownWaiters = 0
+  let isAwaitingBlock = false
   let windowSize = READ_AHEAD_BLOCKS
   let controller = new AbortController()
   const onAbort = (): void => controller.abort(signal.reason)
   signal.addEventListener('abort', onAbort)
+  const getBlock = (cid: CID, signal: AbortSignal) =>
+    node.get(cid, { signal, ref, lent: true, asItIs: skipVerify })
+  const remote = prefetchRemote(node, cids, getBlock, signal)
 
   const prefetch = (cid: CID): void => {
     const prefetchSignal = controller.signal
@@ -139,7 +173,7 @@ function readAhead(
     lastReservation = permit.catch(() => {}) // its own waiter below gets the error
     const fetched = permit.then(async (release) => {
       try {
-        const bytes = await node.get(cid, { signal: prefetchSignal, ref, lent: true, asItIs: skipVerify })
+        const bytes = await remote.get(cid, prefetchSignal)
         release(Math.max(0, NEXT_BLOCK_BYTES - bytes.length))
         return { block: { cid, bytes }, release }
       } catch (error) {
@@ -167,7 +201,9 @@ function readAhead(
     try {
       while (next < cids.length || fetching.length > 0) {
         while (fetching.length < windowSize && next < cids.length) prefetch(cids[next++] as CID)
+        isAwaitingBlock = true
         const { block, release } = await (fetching.shift() as Promise<Fetched>)
+        isAwaitingBlock = false
         try {
           yield block
         } finally {
@@ -178,11 +214,13 @@ function readAhead(
     } finally {
       signal.removeEventListener('abort', onAbort)
       discardPrefetched()
+      remote.end()
     }
   }
   return {
     blocks: blocks(),
     dropReadAhead() {
+      if (isAwaitingBlock) return // a heartbeat is being written, and that block's read must go on
       if (memory.waiting <= ownWaiters) return // no other request is waiting for memory
       next -= fetching.length
       discardPrefetched()

@@ -15,6 +15,7 @@ import { authenticate } from './authentication.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
+import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { authorizeOptimistically } from './optimistic-put.ts'
 import { sandboxResponse } from './public-access.ts'
@@ -35,7 +36,7 @@ const COPIES_MAX = 8
 const WAITING_MAX = 1_024
 /** Keep-alive timeout, ms. Clients reuse connections for a minute, and fail on one that just closed. */
 const KEEP_ALIVE_MS = 70_000
-/** Socket timeout, ms. Above the longest wait for a response. */
+/** Timeout of a silent socket on which no request is being processed, ms. */
 const INACTIVITY_MS = 300_000
 /** Limit on background releases of files. Beyond it, new requests wait. */
 const RELEASING_MAX = 256
@@ -63,7 +64,7 @@ export interface ServeS3Options extends ListenOptions {
   ready?: Readiness
   /** Called for each finished request. Must not throw. */
   onRequest?: RecordSink
-  /** After how long a slow copy starts its response and sends keep-alive bytes, ms. */
+  /** Interval of the keep-alive measures for slow requests, ms. */
   heartbeatMs?: number
   /** Ms since 1970. */
   now?: () => number
@@ -108,6 +109,9 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     async respond(req, res) {
       const requestId = nextRequestId()
       if (options.onRequest) recordRequest(req, res, { atMs: now(), requestId, report: options.onRequest })
+      keepAliveIfImpatient(req, res, heartbeatMs)
+      // Until the response has ended, silence may be the node's. Reads and writes detect a stalled client.
+      res.on('timeout', () => res.writableEnded && res.destroy())
       if (releases.isFull()) await releases.any()
       res.setHeader(REQUEST_ID, requestId)
       await dispatch(state, req, res)

@@ -26,12 +26,13 @@ export async function* withAdmission(
   let release: (() => void) | undefined
   try {
     for await (const piece of body) {
+      transfer.resume()
       length += piece.length
       if (length <= FREE_BYTES) {
         buffered.push(new Uint8Array(piece))
+        transfer.awaitClient()
         continue
       }
-      transfer.resume()
       if (release === undefined) {
         if (res.destroyed) throw new S3Error('IncompleteBody', 'The client has disconnected.')
         release = await admission.acquire(transfer, disconnectSignal(res))

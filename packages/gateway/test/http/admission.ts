@@ -14,7 +14,7 @@ function script(capacity: number) {
     const transfer = trackTransfer(() => {
       evicted.push(id)
       release()
-    })
+    }, clock)
     const release = await acquire(transfer, signal)
     return transfer
   }
@@ -65,6 +65,21 @@ admission('a full queue refuses, and an aborted request leaves the queue', async
   assert.is(await aborted, 'gone')
   running.awaitClient()
   clock.advance(2 * IDLE_MS)
+  await waiting
+})
+
+admission('a client that has paused before may be idle for longer', async () => {
+  const { clock, evicted, start } = script(1)
+  const slow = await start('slow')
+  slow.awaitClient()
+  clock.advance(3_000)
+  slow.resume()
+  slow.awaitClient()
+  const waiting = start('next')
+  clock.advance(11_000)
+  assert.equal(evicted, [])
+  clock.advance(2_000)
+  assert.equal(evicted, ['slow'])
   await waiting
 })
 
