@@ -211,7 +211,7 @@ fetching(
       blocks.map(([first]) => first)
     )
     // Four concurrent requests, after at most five slow-start requests of 1, 2, 4, 8 and 16 blocks.
-    const requests = way.paths.filter((path) => path === '/v1/blocks').length
+    const requests = way.paths.filter((path) => path.startsWith('/v1/blocks')).length
     assert.ok(requests <= 9, `${requests} requests`)
   })
 )

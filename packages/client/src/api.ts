@@ -63,7 +63,7 @@ export interface ClientOptions {
   trust?: string | readonly string[]
   /** Used in place of the global `fetch`. It is called with the URL as text. */
   fetch?: Fetch
-  /** How long a node may stall on a block before the next node is tried, ms. */
+  /** How long a node may stall on a block before the next node is tried, ms. A slow line lengthens it. */
   stallMs?: number
   /**
    * The key that signs this client's refs, instead of the first node's. The private key never leaves the

@@ -2,7 +2,7 @@
 
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
+import { type ServeOptions, serveNode } from '@cairn/gateway'
 import * as assert from 'uvu/assert'
 import { type Lone, loneNode } from '../../../packages/gateway/test/support/lone.ts'
 import { someBytes } from '../../support/data.ts'
@@ -10,7 +10,7 @@ import { type BadProxy, type Fault, startProxy } from './proxy.ts'
 
 export interface World {
   /** A node and its url. */
-  node(): Promise<{ node: Lone; url: string; close: () => Promise<void> }>
+  node(options?: Partial<ServeOptions>): Promise<{ node: Lone; url: string; close: () => Promise<void> }>
   proxy(upstream: string, fault: Fault, only?: RegExp): Promise<BadProxy>
 }
 
@@ -20,9 +20,9 @@ export function withWorld(body: (world: World) => Promise<void>): () => Promise<
     const open: (() => Promise<void>)[] = []
     try {
       await body({
-        async node() {
+        async node(options) {
           const node = loneNode()
-          const { url, close } = await serveNode(node, { onStop: () => {} })
+          const { url, close } = await serveNode(node, { onStop: () => {}, ...options })
           open.push(close)
           return { node, url, close }
         },

@@ -1,19 +1,37 @@
 /** Block fetching from a node's file gateway, as share links use it: no token, and every block verified. */
 import { loadHashOf, verifyBlock } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { BLOCK_BYTES_MAX, CairnError, concat } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import type { Fetch } from '../nodes/nodes.ts'
-import { reasonOf } from '../nodes/responses.ts'
+import { piecesOf, reasonOf } from '../nodes/responses.ts'
+import { guardProgress, type ProgressGuard } from '../nodes/stall-guard.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 
-/** Timeout of a request, ms. It is long because the node may have to search for the block. */
-const TIMEOUT_MS = 30_000
+/**
+ * Timeout without progress on any request, ms: with a fallback, and without. The server is silent while it
+ * fetches a block over its own line.
+ */
+const STALL_MS = 30_000
+const LAST_STALL_MS = 300_000
 
 /** @param next the fallback for blocks that the server does not return, if any */
 export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | undefined): FetchBlock {
   let isUnreachable = false
-  const fetchFromServer: FetchBlock = async (cid, { signal } = {}) => {
-    const limit = AbortSignal.timeout(TIMEOUT_MS)
-    const own = signal === undefined ? limit : AbortSignal.any([signal, limit])
+  /** The requests share a line, and a browser queues most of them, so the progress of one counts for all. */
+  const guards = new Set<ProgressGuard>()
+  const extendAll = (): void => {
+    for (const guard of guards) guard.extend()
+  }
+  const fetchFromServer: FetchBlock = (cid, { signal } = {}) => {
+    const guard = guardProgress({ url: server }, () => (next ? STALL_MS : LAST_STALL_MS), extendAll)
+    guards.add(guard)
+    return fetchGuarded(cid, guard, signal).finally(() => {
+      guards.delete(guard)
+      guard.stop()
+    })
+  }
+  const fetchGuarded = async (cid: CID, guard: ProgressGuard, signal: AbortSignal | undefined) => {
+    const own = signal === undefined ? guard.signal : AbortSignal.any([signal, guard.signal])
     const answer = await fetch(`${server}/ipfs/${cid}?format=raw`, { signal: own }).catch((cause) => {
       signal?.throwIfAborted()
       isUnreachable = next !== undefined
@@ -25,7 +43,15 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
         hint: 'the link may have expired or been revoked: ask for a new one'
       })
     }
-    const bytes = new Uint8Array(await answer.arrayBuffer())
+    const pieces: Uint8Array[] = []
+    let length = 0
+    for await (const piece of guard.watch(piecesOf(answer))) {
+      pieces.push(piece)
+      length += piece.length
+      if (length > BLOCK_BYTES_MAX) break // it fails verification
+    }
+    guard.progress()
+    const bytes = concat(pieces)
     await loadHashOf(cid)
     verifyBlock(cid, bytes)
     return bytes

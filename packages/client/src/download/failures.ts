@@ -8,9 +8,9 @@ import type { PendingBlock, Queue } from './pending-blocks.ts'
 /** Retries of one block on a busy node. */
 const BUSY_RETRIES_MAX = 20
 
-/** The kind of failure: an error response, unreachable, stalled, truncated, or wrong content. */
-interface Failure {
-  readonly type: 'refused' | 'unreachable' | 'stalled' | 'torn' | 'wrong'
+/** An error response, unreachable, stalled, still fetching, truncated, or wrong content. */
+export interface Failure {
+  readonly type: 'refused' | 'unreachable' | 'stalled' | 'slow' | 'torn' | 'wrong'
   readonly error: CairnError
 }
 
@@ -101,6 +101,7 @@ export function recordFailure(
 
 /** How many of the undelivered blocks must not be requested from this node again. */
 function blamedCount(type: Failure['type'], isPerBlock: boolean, delivered: number): number {
+  if (type === 'slow') return 0 // it gets more time if the other nodes are no faster
   // Truncated after some progress: retry, so that the node can report the error for the next block.
   if (type === 'torn' && delivered > 0) return 0
   return isPerBlock || type === 'wrong' || delivered > 0 ? 1 : Number.POSITIVE_INFINITY

@@ -12,17 +12,17 @@ import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import { guardProgress } from '../nodes/stall-guard.ts'
 import type { Source } from './direct.ts'
 import { failureOf, recordFailure, requeue } from './failures.ts'
+import { watchHeartbeats } from './heartbeats.ts'
 import { hedgeWhenSlow } from './hedge.ts'
 import { addPending, deliver, type PendingBlock, type Queue } from './pending-blocks.ts'
 import { type Batch, FIRST_BLOCKS, fastestSource, sourcesFor, takeBatch } from './source-selection.ts'
+import { createTimeouts } from './timeouts.ts'
 import { deliverVerified } from './verified.ts'
 
 const BLOCKS_PATH = '/v1/blocks'
 
-/** Stall timeout after which the next node is tried, ms. */
+/** Shortest stall timeout after which the next node is tried, ms. */
 export const STALL_MS = 5_000
-/** Timeout multiplier for the last remaining node, which may be searching for the block itself. */
-const LAST_NODE_TIMEOUT_FACTOR = 6
 /** The blocks over which their size is averaged. */
 const SIZE_SAMPLES = 8
 
@@ -47,7 +47,7 @@ export function createFetchBlock(
   const queue: Queue = {
     nodes,
     direct: direct ? createDirect(nodes, () => schedule(queue)) : undefined,
-    stallMs,
+    timeouts: createTimeouts(stallMs),
     waiting: [],
     blockBytes: BLOCK_BYTES_MAX,
     bySignal: new Map(),
@@ -112,12 +112,17 @@ function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): voi
   source.requests += by
 }
 
+function guardOf({ nodes, direct, timeouts }: Queue, { node, source, isLastNode }: Batch) {
+  const limitMs = (gapMs: number): number =>
+    source && direct ? timeouts.ofHolder(direct.lateMs, gapMs) : timeouts.ofNode(isLastNode)
+  return guardProgress(node, limitMs, nodes.all.includes(node) ? timeouts.recordGap : undefined)
+}
+
 /** Runs one request to one node: delivers the blocks that arrive and requeues the rest. */
 async function request(queue: Queue, batch: Batch): Promise<void> {
   const { node, source, blocks, isLastNode, isHedge } = batch
-  const timeoutMs = isLastNode ? LAST_NODE_TIMEOUT_FACTOR * queue.stallMs : queue.stallMs
-  const lateMs = Math.min(queue.direct?.lateMs ?? timeoutMs, queue.stallMs)
-  const guard = guardProgress(node, source === undefined ? timeoutMs : lateMs)
+  const guard = guardOf(queue, batch)
+  const heartbeats = source === undefined ? watchHeartbeats(node, queue.timeouts, isLastNode) : undefined
   let startedMs = performance.now()
   let delivered = 0
   let hasResponse = false
@@ -137,14 +142,17 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   try {
     const { pieces, lasts } = await queue.nodes.pieces(node, {
       // A holder may skip verification, since it happens here. A configured node must verify.
-      path: source === undefined ? BLOCKS_PATH : `${BLOCKS_PATH}?verify=reader`,
+      path: `${BLOCKS_PATH}?${source === undefined ? 'heartbeat=1' : 'verify=reader'}`,
       body: JSON.stringify({ cids: blocks.map(({ cid }) => textOfCid(cid.bytes)), ref: blocks[0]?.ref }),
       signal: guard.signal
     })
     hasResponse = true
     startedMs = performance.now() // exclude the fixed request latency from the time per block
     await deliverVerified({ pieces: guard.watch(pieces), isStable: lasts }, (block) => {
-      check(node, block, blocks[delivered])
+      if (!block.cid.equals(blocks[delivered]?.cid)) {
+        if (heartbeats?.accept(block, delivered)) return guard.extend()
+        throw unexpectedBlock(node, block, blocks[delivered])
+      }
       const one = blocks[delivered++] as PendingBlock
       queue.blockBytes += (block.bytes.length - queue.blockBytes) / SIZE_SAMPLES
       if (!one.settled) receiveBuffers.share(block.bytes)
@@ -158,7 +166,8 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
   } catch (cause) {
     const undelivered = blocks.slice(delivered)
     if (undelivered.length > 0 && undelivered.every(({ settled }) => settled)) return
-    const failure = failureOf(node, cause, { hasResponse, stalled: guard.signal.aborted })
+    const failure =
+      heartbeats?.failure ?? failureOf(node, cause, { hasResponse, stalled: guard.signal.aborted })
     if (source === undefined) recordFailure(queue, { node, failure, undelivered, delivered })
     else {
       const [bad] = undelivered
@@ -175,13 +184,13 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
 
 /** Requests the block again with verification, so that the holder detects and repairs its corrupt copy. */
 async function triggerReadRepair(
-  { nodes, stallMs }: Queue,
+  { nodes, timeouts }: Queue,
   node: NodeAt,
   { cid }: PendingBlock
 ): Promise<void> {
   try {
     const body = JSON.stringify({ cids: [`${cid}`] })
-    const signal = AbortSignal.timeout(stallMs)
+    const signal = AbortSignal.timeout(Math.ceil(timeouts.ofNode(false)))
     const { pieces } = await nodes.pieces(node, { path: BLOCKS_PATH, body, signal })
     for await (const _ of pieces) {
       // drain the response, so that the connection can be reused
@@ -215,12 +224,11 @@ function recordEnd(
   source.msPerBlock = msPerBlock + (elapsedMs / delivered - msPerBlock) / 4
 }
 
-function check(node: NodeAt, block: Block, requested: PendingBlock | undefined): void {
-  if (requested !== undefined && block.cid.equals(requested.cid)) return
+function unexpectedBlock(node: NodeAt, block: Block, requested: PendingBlock | undefined): CairnError {
   const hint = 'try another node; this node or a proxy in front of it is faulty'
   if (requested === undefined)
-    throw new CairnError('BAD_CAR', `${node.url} sent more blocks than requested`, { hint })
-  throw new CairnError('BLOCK_CORRUPT', `${node.url} sent ${block.cid} instead of ${requested.cid}`, {
+    return new CairnError('BAD_CAR', `${node.url} sent more blocks than requested`, { hint })
+  return new CairnError('BLOCK_CORRUPT', `${node.url} sent ${block.cid} instead of ${requested.cid}`, {
     hint
   })
 }

@@ -3,6 +3,7 @@ import type { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Direct, Source } from './direct.ts'
+import type { Timeouts } from './timeouts.ts'
 
 export interface PendingBlock {
   readonly cid: CID
@@ -27,7 +28,7 @@ export interface PendingBlock {
 export interface Queue {
   readonly nodes: Nodes
   readonly direct: Direct | undefined
-  readonly stallMs: number
+  readonly timeouts: Timeouts
   readonly waiting: PendingBlock[]
   /** Pending blocks by abort signal, so that a signal shared by thousands needs only one listener. */
   readonly bySignal: Map<AbortSignal, AbortGroup>

@@ -3,15 +3,12 @@
  * failure is a CairnError that names the node.
  */
 import { CairnError, type ErrorCode } from '@cairn/core'
+import { probeLiveness } from './liveness.ts'
 import { errorOf, JSON_ACCEPTED, jsonOf, piecesOf, type RawResponse, reasonOf } from './responses.ts'
 import type { WorkProgress } from './types.ts'
 
 /** A failed node is ranked last for this long, ms: about one restart. */
 export const AVOID_MS = 30_000
-/** Time without a response before the node's liveness is probed, ms. */
-const PROBE_MS = 5_000
-/** Failed probes after which the node counts as down. One may be lost behind bulk data on a slow link. */
-const PROBE_FAILURES_MAX = 2
 /**
  * Called at least once a second while a node works on a request. The progress is empty if it is not
  * measurable.
@@ -138,7 +135,8 @@ export function createNodes(
     ask: (signal: AbortSignal) => Promise<T>
   ): Promise<T> => {
     request.signal?.throwIfAborted()
-    const watch = request.unwatched === true ? undefined : probeLiveness(node, fetch)
+    const probe = (signal: AbortSignal) => fetch(`${node.url}/healthz`, { signal, cache: 'no-store' })
+    const watch = request.unwatched === true ? undefined : probeLiveness(probe)
     const signals = [request.signal, watch?.signal].filter((signal) => signal !== undefined)
     const signal = signals.length === 1 ? (signals[0] as AbortSignal) : AbortSignal.any(signals)
     try {
@@ -288,38 +286,6 @@ function initOf(node: NodeAt, request: Call, signal: AbortSignal): RequestInit {
 
 function isRedirect({ type, status }: Response): boolean {
   return type === 'opaqueredirect' || [301, 302, 303, 307, 308].includes(status)
-}
-
-/** Probes a silent node's liveness: a suspended process keeps its sockets open. */
-function probeLiveness(node: NodeAt, fetch: Fetch): { signal: AbortSignal; stop: () => void } {
-  const unresponsive = new AbortController()
-  const stopped = new AbortController() // separate from `unresponsive`, which also aborts the response body
-  let failures = 0
-  let timer: ReturnType<typeof setTimeout>
-  const check = async (): Promise<void> => {
-    try {
-      const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(PROBE_MS)])
-      const response = await fetch(`${node.url}/healthz`, { signal, cache: 'no-store' })
-      await response.body?.cancel()
-      failures = 0
-    } catch {
-      failures++ // any failure counts as silence
-    }
-    if (stopped.signal.aborted) return
-    if (failures >= PROBE_FAILURES_MAX) {
-      unresponsive.abort(
-        new CairnError('TIMEOUT', `no response or heartbeat for ${(2 * PROBE_MS * failures) / 1_000} s`)
-      )
-    } else timer = setTimeout(check, PROBE_MS)
-  }
-  timer = setTimeout(check, PROBE_MS)
-  return {
-    signal: unresponsive.signal,
-    stop: () => {
-      clearTimeout(timer)
-      stopped.abort()
-    }
-  }
 }
 
 function unreachable(node: NodeAt, cause: unknown): CairnError {

@@ -2,7 +2,7 @@
 import { CairnError, errorsOf, isError } from '@cairn/core'
 import type { WorkProgress } from './types.ts'
 
-const ERROR_BYTES_MAX = 64 * 1024
+export const ERROR_BYTES_MAX = 64 * 1024
 /** Size limit of other JSON responses. `keep` lists at most 8,192 CIDs, and `peers` thousands of nodes. */
 const JSON_BYTES_MAX = 16 * 1024 * 1024
 /** Length limit of a line in a streaming response. */
@@ -61,7 +61,7 @@ function recordRetryAfter(error: CairnError, hint: unknown): void {
   if (seconds >= 0) retryDelays.set(error, Math.min(1_000 * seconds, BUSY_MS_MAX))
 }
 
-function parseError(text: string): CairnError | undefined {
+export function parseError(text: string): CairnError | undefined {
   try {
     return errorIn(JSON.parse(text))
   } catch {

@@ -13,21 +13,28 @@ export interface ProgressGuard {
   readonly gapMs: number
   readonly idleMs: number
   progress(): void
+  /** Restarts the timeout, without counting the wait as a gap. */
+  extend(): void
   watch(pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array>
   stop(): void
 }
 
 /**
- * Aborts after `ms` without progress. One timer checks the last progress time, instead of being reset for
- * each piece.
+ * Aborts after `limitMs()` without progress. One timer checks the last progress time, instead of being
+ * reset for each piece.
  */
-export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
+export function guardProgress(
+  node: Pick<NodeAt, 'url'>,
+  limitMs: (gapMs: number) => number,
+  onGap?: (ms: number) => void
+): ProgressGuard {
   const controller = new AbortController()
   let atMs = performance.now()
   let bytes = 0
   let hasGrace = true
   let timer: ReturnType<typeof setTimeout>
   const check = (): void => {
+    const ms = limitMs(gapMs)
     const leftMs = atMs + ms - performance.now()
     if (leftMs > 0 || hasGrace) {
       hasGrace = leftMs > 0
@@ -37,11 +44,12 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
         new CairnError('TIMEOUT', `${node.url} made no progress for ${Math.round(ms / 100) / 10} s`)
       )
   }
-  timer = setTimeout(check, ms)
   let gapMs = 0
+  timer = setTimeout(check, limitMs(gapMs))
   const progress = (): void => {
     const now = performance.now()
     gapMs = Math.max(gapMs, now - atMs)
+    onGap?.(now - atMs)
     atMs = now
     bytes = 0
   }
@@ -54,6 +62,9 @@ export function guardProgress(node: NodeAt, ms: number): ProgressGuard {
       return performance.now() - atMs
     },
     progress,
+    extend() {
+      atMs = performance.now()
+    },
     async *watch(pieces) {
       const { signal } = controller
       const { promise: aborted, reject } = Promise.withResolvers<never>()

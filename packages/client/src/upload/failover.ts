@@ -15,16 +15,17 @@ const ROUND_MS = 250
 const ROUND_MS_MAX = 4_000
 /** Retries on a busy node before failing over, if there is another node. */
 const BUSY_WAITS_MAX = 5
-/** How long a batch waits for nodes that are merely busy, ms. */
-const BUSY_RETRY_MS = 600_000
+/** How long a batch waits for nodes that are merely busy, ms: above 64 blocks at 256 kbit/s. */
+const BUSY_RETRY_MS = 3_600_000
 
 /**
  * Runs `work` on the upload's node, failing over on node errors. All nodes are retried for a limited time,
  * and for longer if they are only busy.
  */
 export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Promise<T>): Promise<T> {
-  const startedMs = performance.now()
-  let lastAliveMs = startedMs // a BUSY response proves that the node is alive
+  // Both count from the first failure, because on a slow line the attempt before it may have taken minutes.
+  let startedMs: number | undefined
+  let lastAliveMs: number | undefined // a BUSY response proves that the node is alive
   const failures = new Map<NodeAt, CairnError>()
   let busy = 0
   for (let round = 0; ; ) {
@@ -34,6 +35,8 @@ export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Pr
     } catch (error) {
       upload.signal.throwIfAborted()
       if (!CairnError.is(error) || !shouldFailOver(error)) throw error
+      startedMs ??= performance.now()
+      lastAliveMs ??= startedMs
       if (error.code === 'BUSY') {
         lastAliveMs = performance.now()
         if (lastAliveMs - startedMs > BUSY_RETRY_MS) throw error
@@ -46,7 +49,7 @@ export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Pr
       failOver(upload, node)
       if (failures.size < upload.nodes.all.length) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
-      if (performance.now() - lastAliveMs > retryLimitMs(upload, all))
+      if (performance.now() - lastAliveMs >= retryLimitMs(upload, all))
         throw allFailed(all, 'no node accepted the blocks')
       failures.clear()
       busy = 0

@@ -4,16 +4,29 @@ import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
 import type { NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
+import { wait } from '../nodes/wait.ts'
 import type { Upload } from './state.ts'
 
 /** All upload requests are idempotent under the upload's id. */
 export const POST = { method: 'POST', repeatable: true } as const
 
+/** A browser opens six connections to a node. If uploads took all, its liveness probes would never leave. */
+const CARS_MAX = 'location' in globalThis ? 3 : Number.POSITIVE_INFINITY
+/** Interval at which a further batch checks for a free connection, ms. */
+const CAR_POLL_MS = 25
+let carsInFlight = 0
+
 export async function sendCar(upload: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
   const path = `/v1/uploads/${upload.id}/blocks${upload.query}`
   const { signal } = upload
   const request = { path, type: 'application/vnd.ipld.car', body, signal } as const
-  return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
+  while (carsInFlight >= CARS_MAX) await wait(CAR_POLL_MS, signal)
+  carsInFlight++
+  try {
+    return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
+  } finally {
+    carsInFlight--
+  }
 }
 
 export async function claimStored(upload: Upload, node: NodeAt, cids: readonly CID[]): Promise<Outcome> {

@@ -1,4 +1,4 @@
-/** Pipelined upload of a large file's blocks, in batches bounded by its memory share and the upload window. */
+/** Pipelined upload of a large file's blocks, in batches bounded by its memory share and window. */
 import type { Block, Root } from '@cairn/blocks'
 import { inBatches, sendWindowed, type UploadWindow } from '@cairn/client/parts'
 import { pipe } from 'it-pipe'
