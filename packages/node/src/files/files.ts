@@ -35,6 +35,8 @@ const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
 
+/** Before the line is measured, a usual S3 part of 8 MiB still takes a single round trip. */
+const INITIAL_WINDOW_BYTES = 9 * CHUNK_BYTES
 /** The window of each node, for its plain and its encrypted files. */
 const windows = new WeakMap<Shell, UploadWindow>()
 
@@ -66,7 +68,7 @@ interface StoreFileOptions extends PutFileOptions {
 
 /** @param secret encrypts every file, for use in an encrypted bucket */
 export function createFiles(shell: Shell, secret?: Uint8Array): Files {
-  const window = windows.get(shell) ?? createUploadWindow()
+  const window = windows.get(shell) ?? createUploadWindow(INITIAL_WINDOW_BYTES)
   windows.set(shell, window)
   /** Starts an upload, which claims its blocks until it is released. */
   const openUpload = ({ bucket, ...options }: PutFileOptions) => {
