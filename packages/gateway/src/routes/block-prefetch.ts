@@ -12,6 +12,8 @@ import type { CID } from 'multiformats/cid'
 const memory = createSemaphore(16 * 1024 * 1024)
 /** Clients request so many blocks at once only if they are small. */
 const CIDS_MIN = 12
+/** No prefetch begins after a block of this size: with such blocks, ordered read-ahead fills the line. */
+const LARGE_BYTES = 512 * 1024
 /** The prefetch begins when no block has been requested for this long, ms. On a LAN it would gain nothing. */
 const WAIT_MS = 20
 
@@ -60,7 +62,9 @@ export function prefetchRemote(
       prefetched.delete(cid)
       const block = await pending
       block?.release()
-      return block?.bytes ?? (await getBlock(cid, signal))
+      const bytes = block?.bytes ?? (await getBlock(cid, signal))
+      if (bytes.length >= LARGE_BYTES) clearTimeout(timer)
+      return bytes
     },
     end() {
       clearTimeout(timer)
