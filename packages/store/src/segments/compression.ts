@@ -20,6 +20,8 @@ const LEVELS = { small: 6, large: 3 }
 /** The sample that decides whether compression is tried: 1 KiB, in runs that are spread over the block. */
 const SAMPLE_RUNS = 32
 const SAMPLE_RUN_BYTES = 32
+/** Shifts each run within its stride. Evenly spaced runs would all hit the headers of a file's pages. */
+const GOLDEN_RATIO = (Math.sqrt(5) - 1) / 2
 /**
  * Equal bytes in the sample, as a multiple of those in random data, from which compression is tried. Media
  * files and archives are near 1.1, base64 is at 4, and text above 10.
@@ -51,7 +53,8 @@ export function isWorthCompressing(bytes: Uint8Array): boolean {
   const stride = Math.floor(bytes.length / runs)
   counts.fill(0)
   let collisions = 0
-  for (let from = 0; from < runs * stride; from += stride) {
+  for (let run = 0; run < runs; run++) {
+    const from = run * stride + Math.floor((((run + 1) * GOLDEN_RATIO) % 1) * (stride - SAMPLE_RUN_BYTES))
     for (let i = from; i < from + SAMPLE_RUN_BYTES; i++) {
       const byte = bytes[i] as number
       const count = counts[byte] as number

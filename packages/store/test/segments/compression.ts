@@ -80,4 +80,14 @@ compression('decompression stops at the stated size, which is at most that of a 
   )
 })
 
+compression('random pages with a short header are not tried, whatever the page size', () => {
+  const random = noise(2 ** 20, 256)
+  for (const pageBytes of [1_024, 2_048, 4_096, 8_192, 16_384, 32_768, 65_536]) {
+    const bytes = random.slice()
+    for (let at = 0; at < bytes.length; at += pageBytes) bytes.fill(0, at, at + 16)
+    for (const size of [2 ** 17, 2 ** 18, 2 ** 20])
+      assert.not(isWorthCompressing(bytes.subarray(0, size)), `${size} bytes in pages of ${pageBytes}`)
+  }
+})
+
 compression.run()
