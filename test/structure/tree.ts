@@ -32,6 +32,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'placement',
     'seats',
     'refs/rules',
+    'uplink',
     'transfer',
     'anti-entropy',
     'mirrors',

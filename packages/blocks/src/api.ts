@@ -171,6 +171,8 @@ export interface LendingStatus {
   sentInDay: number
   hourBytes?: number | undefined
   dayBytes?: number | undefined
+  /** The limit on the upload rate, if there is one. */
+  bytesPerSecond?: number | undefined
 }
 
 /** A node's disk usage. */
@@ -378,6 +380,8 @@ export interface AuditState {
 export interface PeerInfo extends Omit<Member, 'signature'> {
   /** The round trip of control messages, ms. Absent before the first one. */
   rttMs?: number | undefined
+  /** The rate of the latest transfers to it. Absent before the first large one. */
+  bytesPerSecond?: number | undefined
   connected: boolean
   self: boolean
   /** Time since the peer was last online, ms. Absent while it is online, or if it was never seen. */

@@ -33,8 +33,9 @@ import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
 import { cancelRead, onFetchEnd, onFetched, onWantStored, want } from './transfer/fetch.ts'
+import { onFetchProgress } from './transfer/fetch-progress.ts'
 import { recordServed } from './transfer/repair-throttle.ts'
-import { cancelPut, onAnswered, onSendEnd, startPut } from './transfer/write.ts'
+import { cancelPut, onAnswered, onSendEnd, onSendProgress, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
 import { refContext, restorePersisted, seatContext, surveyContext, viewOf } from './views.ts'
 import { REASON_CHARS_MAX } from './wire.ts'
@@ -61,6 +62,12 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return cancelPut(writes, event.put)
     case 'answered':
       return onAnswered(writes, holders, event, dataMs)
+    case 'send-progress':
+      onSendProgress(writes, event, dataMs)
+      return []
+    case 'fetch-progress':
+      onFetchProgress(fetches, holders, event, dataMs)
+      return []
     case 'send-finished':
       return onSendEnd(writes, holders, event, dataMs)
     case 'want':
@@ -171,7 +178,11 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
 }
 
 /** Requests blocks for a reader. Mirrors of the ref are candidates like the holders, by latency. */
-function onWant(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' }, nowMs: number): void {
+function onWant(
+  core: Core,
+  { keys, replicas, ref, forwarder }: CoreEvent & { type: 'want' },
+  nowMs: number
+): void {
   onServed(core, nowMs)
   if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
   const advertised = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
@@ -179,7 +190,7 @@ function onWant(core: Core, { keys, replicas, ref }: CoreEvent & { type: 'want' 
     (peer) => peer !== core.self && core.holders.standing.get(peer)?.online === true
   )
   for (const key of keys) {
-    const request = { key, replicas, purpose: 'read', notBeforeMs: nowMs } as const
+    const request = { key, replicas, forwarder, purpose: 'read', notBeforeMs: nowMs } as const
     want(core.fetches, request, nowMs)
     for (const source of online) want(core.fetches, { ...request, source }, nowMs)
   }

@@ -23,6 +23,7 @@ import { members, deadline as membershipDeadline, step as membershipStep } from 
 import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { applyMember, removeExpiredMembers, vacancyDeadline } from './placement/holders.ts'
+import { hasFeature } from './refs/features.ts'
 import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
@@ -37,6 +38,7 @@ import { forgetMember, observeMember, roundsDeadline, roundsTick } from './seats
 import { fetchDeadline, fetchForget, fetchTick } from './transfer/fetch.ts'
 import { writesDeadline, writesForget, writesTick } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
+import { setReporting } from './uplink/uplink.ts'
 import {
   membersKnown,
   mirrorContext,
@@ -148,7 +150,7 @@ function compareTick(core: Core, dataMs: number): CompareAction[] {
  * rounds that find no difference.
  */
 function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' {
-  if (event.type === 'tick' || event.type === 'served') return 'nothing'
+  if (event.type === 'tick' || event.type === 'served' || event.type === 'fetch-progress') return 'nothing'
   if (event.type !== 'message') return 'all'
   if (isGossip(event.message)) return 'nothing'
   const { type } = event.message
@@ -178,6 +180,11 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
+  setReporting(
+    core.uplink,
+    member.id,
+    isOnline(member.state) && hasFeature(member.version, 'delivery-reports')
+  )
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))
   if (isOnline(member.state)) {
     if (core.incarnations.get(member.id) !== member.incarnation) {

@@ -6,6 +6,7 @@ import type { PeerId } from './base/block.ts'
 import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
 import { createGc } from './gc/gc.ts'
+import { roundTripMs } from './membership/round-trips.ts'
 import { ownMember } from './membership/state.ts'
 import { createMembership } from './membership/swim.ts'
 import { createMirrorDirectory } from './mirrors/discovery.ts'
@@ -19,6 +20,7 @@ import { createRounds } from './seats/state.ts'
 import { createFetches } from './transfer/fetch.ts'
 import { createWrites } from './transfer/write.ts'
 import type { Core, CoreOptions } from './types.ts'
+import { createUplink, type Lines } from './uplink/uplink.ts'
 import { updateScheme } from './views.ts'
 
 /** Placeholder network id for a node without refs. Nothing is signed for it. */
@@ -52,13 +54,16 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
   if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
+  const { uplink = createUplink() } = options
+  const lines: Lines = { uplink, roundTripMs: (peer) => roundTripMs(membership.probing.roundTrips, peer) }
   return {
     self: id,
     config,
     membership,
     holders,
-    writes: createWrites(id, config),
-    fetches: createFetches(id, config),
+    uplink,
+    writes: createWrites(id, config, lines),
+    fetches: createFetches(id, config, lines),
     reconciler,
     surveys: createSurveys(id, tokens),
     gc: createGc(id, life, config),

@@ -325,6 +325,27 @@ export type { FetchPurpose } from './transfer/transfers.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'
 export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
+export { COPY_UNDER_WAY, isCopyUnderWay } from './transfer/write-state.ts'
 export type { Core, CoreAction, CoreEvent, CoreOptions } from './types.ts'
+export {
+  closeSendFlow,
+  DELIVERY_REPORT_MS,
+  type DeliveryReport,
+  onDeliveryReport,
+  scheduleSend,
+  UPLINK_TICK_MS,
+  uplinkTick
+} from './uplink/scheduler.ts'
+export {
+  createSendFlow,
+  createUplink,
+  deliveryBytesPerSecond,
+  isConstrained,
+  type SendFlow,
+  type SendPriority,
+  SMALL_REQUEST_BYTES,
+  type Uplink,
+  unscheduledBytesMax
+} from './uplink/uplink.ts'
 export { leaseHereMs, logView } from './views.ts'
 export * from './wire.ts'

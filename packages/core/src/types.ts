@@ -24,8 +24,10 @@ import type { SeatAction, SeatEvent } from './seats/messages.ts'
 import type { SeatRules } from './seats/rules.ts'
 import type { Rounds } from './seats/state.ts'
 import type { FetchAction, Fetches } from './transfer/fetch.ts'
+import type { FetchProgress } from './transfer/fetch-progress.ts'
 import type { FetchOutcome } from './transfer/want-list.ts'
 import type { PutRequest, SendOutcome, WriteAction, Writes } from './transfer/write.ts'
+import type { Uplink } from './uplink/uplink.ts'
 import type { Message } from './wire.ts'
 
 export type CoreEvent =
@@ -43,9 +45,16 @@ export type CoreEvent =
       transfer: number
       items: readonly { key: BlockKey; outcome: SendOutcome; reason?: string }[]
     }
+  /** A `send-blocks` is moving, or only waits for this node's uplink. */
+  | { type: 'send-progress'; transfer: number; writtenBytes: number }
   | { type: 'send-finished'; transfer: number; reason: string }
-  /** A request to read blocks that are not stored locally. `ref`: the ref that points to them. */
-  | { type: 'want'; keys: readonly BlockKey[]; replicas: number; ref?: string }
+  /**
+   * A request to read blocks that are not stored locally. `ref`: the ref that points to them. `forwarder`:
+   * they belong to a write, and only this member is asked.
+   */
+  | { type: 'want'; keys: readonly BlockKey[]; replicas: number; ref?: string; forwarder?: PeerId }
+  /** A block is arriving slowly. */
+  | ({ type: 'fetch-progress' } & FetchProgress)
   /** Cancels the read of a block. */
   | { type: 'unwant'; key: BlockKey }
   /** This node is serving a client. Need not be sent for every request. */
@@ -94,6 +103,8 @@ export interface CoreOptions extends Omit<MembershipOptions, 'config' | 'isPubli
   seats?: SeatRules
   /** Whether this member is founding the network, and so takes the first seat. */
   founds?: boolean
+  /** The send scheduler, which the transport drives. Without it, bandwidth counts as free. */
+  uplink?: Uplink
 }
 
 export interface Core {
@@ -101,6 +112,7 @@ export interface Core {
   readonly config: Config
   readonly membership: Membership
   readonly holders: Holders
+  readonly uplink: Uplink
   readonly writes: Writes
   readonly fetches: Fetches
   readonly reconciler: Reconciler

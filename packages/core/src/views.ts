@@ -7,6 +7,7 @@ import type { PeerId } from './base/block.ts'
 import type { LogView } from './buckets/log/ports.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
+import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
@@ -35,6 +36,7 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     holders,
     nowMs,
     isStarting,
+    slackMs: requestSlackMs(membership.probing.roundTrips),
     supports: (peer, feature) => hasFeature(membership.table.known.get(peer)?.member.version ?? '', feature),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
@@ -48,6 +50,7 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
   return {
     self: refs.table.self,
     isOnline: isUp,
+    slackMs: () => requestSlackMs(core.membership.probing.roundTrips),
     voters(name) {
       const voters = knownRef(refs.table, idOf(name))?.entry.best?.record.electorate ?? []
       // A leaving node has resigned before its votes move.
@@ -106,6 +109,7 @@ export function surveyContext(core: Core, nowMs: number): SurveyContext {
   return {
     others: () => onlineMembers(core.holders).filter((id) => id !== core.self),
     nowMs,
+    slackMs: requestSlackMs(core.membership.probing.roundTrips),
     tallyOf: (without) => ownTally(core, nowMs, without),
     atRiskOf: (without) => atRiskPartitions(core, new Set(without))
   }

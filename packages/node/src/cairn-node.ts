@@ -146,8 +146,11 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     nodeUsages: () => nodeUsages(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()
-      return { diskBytes, capacity, ...shell.egress.usage(Date.now()) }
+      const { limitBytesPerSecond: bytesPerSecond } = transport.uplink
+      const rate = Number.isFinite(bytesPerSecond) && { bytesPerSecond }
+      return { diskBytes, capacity, ...shell.egress.usage(Date.now()), ...rate }
     },
+    setUploadRate: shell.setUploadRate,
     refused: home.refused,
     outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
     flow: () => flowOf(shell),

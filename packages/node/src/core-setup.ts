@@ -49,6 +49,7 @@ export function coreOf(parts: CoreParts): Core {
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),
       crypto,
+      uplink: transport.uplink,
       refs
     },
     monotonicMs()

@@ -15,10 +15,7 @@ import type { TransportEvents } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-type TransportEventsDeps = Pick<
-  Shell,
-  'core' | 'refs' | 'roundTrips' | 'expediteSummaries' | 'beforeCompare' | 'fail'
->
+type TransportEventsDeps = Pick<Shell, 'core' | 'refs' | 'expediteSummaries' | 'beforeCompare' | 'fail'>
 
 const DUPLICATE_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
@@ -39,6 +36,7 @@ export function transportEvents(to: {
   let received = false
   let duplicateTimer: NodeJS.Timeout | undefined
   return {
+    fetchProgress: (from, bytes) => dispatch({ type: 'fetch-progress', from, bytes }),
     message(from, bytes) {
       received = true
       clearTimeout(duplicateTimer)
@@ -47,7 +45,6 @@ export function transportEvents(to: {
       if (runsFirstRelease(from, message)) throw outdatedPeer(from)
       const shell = to.shell()
       if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
-      shell?.roundTrips.onMessage(from, message, monotonicMs())
       const error = shell && duplicate.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
         const receive = (): void => dispatch({ type: 'message', from, message })

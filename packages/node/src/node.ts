@@ -45,6 +45,7 @@ import {
   stableListen,
   warnIfIgnored
 } from './home/startup-settings.ts'
+import { openUploadRate } from './home/upload-rate.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
@@ -215,6 +216,7 @@ async function start(
     sync: syncLedgers(privateAdmission.gatekeeper, transport, rpcHandlers)
   }
   notices.push(...transport.notes)
+  const setUploadRate = await openUploadRate(home.path, transport.uplink, notices)
   // Without a network id, whichever network answers at a seed would be joined.
   const contacts = [...input, ...(expected.hasNetworkId ? otherSeeds(settings.seeds, transport) : [])]
   const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts
@@ -242,6 +244,7 @@ async function start(
 
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
+    setUploadRate,
     core,
     crypto,
     counters,

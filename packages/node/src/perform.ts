@@ -10,7 +10,6 @@ import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { updateForgotten } from './health/forget.ts'
 import { isolationText } from './health/status-text.ts'
-import { monotonicMs } from './shell/loop.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
 
 /** Performs an action. Shutdown waits for asynchronous ones. */
@@ -26,10 +25,7 @@ const ofMirrors = ({ mirrors }: Shell, action: Parameters<Shell['mirrors']['perf
   mirrors.perform(action)
 
 const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction & { type: T }) => unknown } = {
-  send({ roundTrips, send: transmit }, { to, message }) {
-    roundTrips.sent(to, message, monotonicMs())
-    transmit(to, message)
-  },
+  send: ({ send }, { to, message }) => send(to, message),
   dial({ transport }, { addresses, peer }) {
     // Failures are not reported: the core notices the silence and retries.
     transport.dial(addresses, peer).catch(() => undefined)

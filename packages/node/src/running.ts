@@ -3,7 +3,6 @@ import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, type CoreAction, isError, trustedHeaders } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
 import { asCairnError } from './base/errors.ts'
-import { roundTrips } from './base/round-trips.ts'
 import type { Shutdown } from './base/shutdown.ts'
 import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
@@ -39,6 +38,7 @@ export interface ShellParts
     | 'counters'
     | 'home'
     | 'egress'
+    | 'setUploadRate'
     | 'network'
     | 'compression'
     | 'privateNetwork'
@@ -113,7 +113,6 @@ export function runningShell({
       log,
       nowMs: monotonicMs
     }),
-    roundTrips: roundTrips(),
     clocks: createClockSkewMonitor({
       nameOf: (peer) => getShell().nameOf(peer),
       log,

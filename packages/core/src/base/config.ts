@@ -13,7 +13,7 @@ export const DATA_DEFAULTS = {
   standInAfterMs: 1_500,
   /** Initial backoff before a broken transfer is retried when no other member is left; doubles each time. */
   resendAfterMs: 1_000,
-  /** Timeout of a put. The error names the blocks that lack receipts. */
+  /** A put fails after this time without progress. The error names the blocks that lack receipts. */
   putTimeoutMs: 60_000,
   /** Silence from a member after which a read also asks the next one. */
   hedgeAfterMs: 400,
@@ -22,11 +22,11 @@ export const DATA_DEFAULTS = {
    * of `fetchTimeoutMs`. Above a group commit on a stalled disk.
    */
   repairHedgeMs: 2_000,
-  /** Timeout of a read. */
+  /** A read fails after this time without progress. */
   readTimeoutMs: 30_000,
   /**
    * A fetch without progress is cancelled after this. The transport notices a stall much earlier; this
-   * catches what it misses. 2 MiB at 256 kbit/s take 66 s.
+   * catches what it misses.
    */
   fetchTimeoutMs: 120_000,
   /** Delay before repair fetches a missing block, which the writer may still be sending. */

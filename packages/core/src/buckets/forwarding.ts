@@ -43,7 +43,8 @@ export interface Forwarder<Request> {
 
 export function createForwarder<Request>(
   runtime: Runtime,
-  transport: BatchTransport<Request>
+  transport: BatchTransport<Request>,
+  slackMs = () => 0
 ): Forwarder<Request> {
   const bypassed = createLru<PeerId, { state: LinkState; probeAtMs: number }>({ max: BYPASSED_MAX })
   const record = (peer: PeerId, state: LinkState): void => {
@@ -60,7 +61,7 @@ export function createForwarder<Request>(
       cancel()
       done(state)
     }
-    const cancel = runtime.after(PING_TIMEOUT_MS, () => end('silent'))
+    const cancel = runtime.after(PING_TIMEOUT_MS + slackMs(), () => end('silent'))
     startTask(transport.ping(peer), end, () => end('silent'))
   }
   return {

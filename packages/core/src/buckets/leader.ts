@@ -6,6 +6,8 @@
 import type { PeerId } from '../base/block.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
+import { requestSlackMs } from '../membership/round-trips.ts'
+import type { Membership } from '../membership/state.ts'
 import type { Holders } from '../placement/holders.ts'
 import { quorumCount } from '../refs/quorum-count.ts'
 import { compareRefs, refId } from '../refs/rules/record.ts'
@@ -26,6 +28,8 @@ const STAMPS_MAX = 3
 
 /** A node's view of the cluster, by gossip. */
 export interface LeaderView {
+  /** What to add to timeouts because the nodes are far apart. */
+  slackMs?(): number
   readonly self: PeerId
   /** The nodes that may lead the bucket, in order of preference. */
   candidates(name: string): readonly PeerId[]
@@ -35,11 +39,15 @@ export interface LeaderView {
 }
 
 /** @param owner the key that owns the buckets */
-export function leaderView(core: { refs: Refs; holders: Holders }, owner: PeerId): LeaderView {
+export function leaderView(
+  core: { refs: Refs; holders: Holders; membership?: Membership },
+  owner: PeerId
+): LeaderView {
   const { table } = core.refs
   const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
   return {
     self: table.self,
+    slackMs: () => (core.membership ? requestSlackMs(core.membership.probing.roundTrips) : 0),
     candidates(name) {
       // A node whose disk is full, read-only or hung may be unable to log a proposal.
       const isFull = (peer: PeerId) => Number(core.holders.standing.get(peer)?.full === true)
@@ -75,7 +83,7 @@ export interface BucketLeader<Request> {
 
 export function createBucketLeader<Request>(ports: LeaderPorts<Request>): BucketLeader<Request> {
   const { runtime, traits, view, committer } = ports
-  const forwarder = createForwarder(runtime, ports.transport)
+  const forwarder = createForwarder(runtime, ports.transport, ports.view.slackMs)
   /** Only buckets with work in flight have a queue. */
   const queues = new Map<string, WriteQueue<Request>>()
   const versions = createLru<string, RefVersion>({ max: VERSIONS_MAX })

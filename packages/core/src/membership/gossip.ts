@@ -286,5 +286,6 @@ export function ensureCapacity(state: Membership, id: PeerId): boolean {
 export function forget(state: Membership, id: PeerId): void {
   clearSuspicion(state, id)
   remove(state.table, id)
+  state.probing.roundTrips.byPeer.delete(id)
   state.out.push({ type: 'forget', id })
 }

@@ -11,6 +11,7 @@ import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
+import { createRoundTrips, recordAck, recordProbe, roundTripMs } from './round-trips.ts'
 import { type Membership, onlineCount, type Probe, type Probing, probeSoon, send } from './state.ts'
 import { digestOf, draw, sampleIds } from './table.ts'
 
@@ -23,6 +24,7 @@ export function createProbing(random: Random, nowMs: number): Probing {
     retryDueMs: nowMs,
     probes: new Map(),
     relays: new Map(),
+    roundTrips: createRoundTrips(),
     urgent: new Set()
   }
 }
@@ -30,7 +32,7 @@ export function createProbing(random: Random, nowMs: number): Probing {
 export function probingDueMs(probing: Probing): number {
   let due = Math.min(probing.dueMs, probing.retryDueMs)
   for (const probe of probing.probes.values()) due = Math.min(due, probe.dueMs)
-  for (const relay of probing.relays.values()) return Math.min(due, relay.dueMs) // the oldest is due first
+  for (const relay of probing.relays.values()) due = Math.min(due, relay.dueMs)
   return due
 }
 
@@ -42,7 +44,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
     else fail(state, probe, nowMs)
   }
   for (const [seq, relay] of probing.relays) {
-    if (nowMs < relay.dueMs) break
+    if (nowMs < relay.dueMs) continue
     probing.relays.delete(seq)
     send(state, relay.requester, { type: 'probed', seq: relay.seq, reached: false })
   }
@@ -60,8 +62,9 @@ export function tickProbing(state: Membership, nowMs: number): void {
 }
 
 /** Handles an ack of our own probe or of an indirect one. */
-export function onAck(state: Membership, from: PeerId, seq: number): void {
-  const { probes, relays } = state.probing
+export function onAck(state: Membership, from: PeerId, seq: number, nowMs: number): void {
+  const { probes, relays, roundTrips } = state.probing
+  recordAck(roundTrips, from, seq, nowMs)
   const relay = relays.get(seq)
   if (relay?.target === from) {
     relays.delete(seq)
@@ -88,7 +91,7 @@ export function relay(
   const { probing, config } = state
   if (probing.relays.size >= GOSSIP_LIMITS.relays || request.target === state.self) return
   const seq = nextSeq(probing)
-  const dueMs = nowMs + 0.8 * config.probeTimeoutMs
+  const dueMs = nowMs + 0.8 * (config.probeTimeoutMs + distanceMs(state, request.target))
   probing.relays.set(seq, { target: request.target, requester, seq: request.seq, dueMs })
   ping(state, request.target, seq)
 }
@@ -121,6 +124,11 @@ export function discardProbes(state: Membership, nowMs: number): void {
   probing.relays.clear()
   probing.dueMs = nowMs + config.probeTimeoutMs
   probing.retryDueMs = Math.max(probing.retryDueMs, nowMs)
+}
+
+/** What a distant member needs beyond the probe timeout: that lasts at least three of its round trips. */
+function distanceMs({ probing, config }: Membership, target: PeerId): number {
+  return Math.max(0, 3 * roundTripMs(probing.roundTrips, target) - config.probeTimeoutMs)
 }
 
 function healthFactor(state: Membership): number {
@@ -162,8 +170,10 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   for (const probe of probing.probes.values()) if (probe.target === target) return
   const seq = nextSeq(probing)
   const factor = healthFactor(state)
-  const dueMs = nowMs + config.probeTimeoutMs * factor
-  const endMs = nowMs + config.probeIntervalMs * factor
+  const extraMs = distanceMs(state, target)
+  const dueMs = nowMs + config.probeTimeoutMs * factor + extraMs
+  const endMs = nowMs + config.probeIntervalMs * factor + 2 * extraMs
+  recordProbe(probing.roundTrips, target, seq, nowMs)
   probing.probes.set(seq, { seq, target, helpers: undefined, nacks: 0, dueMs, endMs })
   ping(state, target, seq)
 }

@@ -7,6 +7,7 @@ import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random } from '../base/random.ts'
 import type { Member, MemberState } from './member.ts'
 import type { Gossip } from './messages.ts'
+import type { RoundTrips } from './round-trips.ts'
 import type { Rumours } from './rumour.ts'
 import type { Suspicion } from './suspicion.ts'
 import type { Table } from './table.ts'
@@ -128,6 +129,7 @@ export interface Probing {
   retryDueMs: number
   readonly probes: Map<number, Probe>
   readonly relays: Map<number, Relay>
+  readonly roundTrips: RoundTrips
   /** Members to probe out of turn, because they were accused or disconnected. */
   readonly urgent: Set<PeerId>
 }

@@ -272,7 +272,7 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
       return
     }
     case 'ack':
-      onAck(state, from, message.seq)
+      onAck(state, from, message.seq, nowMs)
       syncIfDifferent(state, from, message.digest, nowMs)
       return
     case 'probe':

@@ -25,7 +25,9 @@ const FEATURES = {
   'collection-horizon': 'h',
   'unsigned-claims': 'p',
   'lost-objects': 'l',
-  compression: 'z'
+  compression: 'z',
+  // The last character that fits. It stands for the whole protocol of 0.4.0.
+  'delivery-reports': '4'
 } as const
 export type Feature = keyof typeof FEATURES
 

@@ -5,6 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { type Uplink, unscheduledBytesMax } from '../uplink/uplink.ts'
 import { allNodesSupport } from './features.ts'
 import type { RefMessage } from './messages.ts'
 import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX, inlineBytes } from './rules/inline.ts'
@@ -17,7 +18,7 @@ const NODES_MAX = 256
 /** Bytes of all inline proposals in flight. They share the connection with failure detection. */
 const IN_FLIGHT_BYTES_MAX = 1024 * 1024
 
-type Node = Parameters<typeof allNodesSupport>[0] & { refs: Refs; holders: Holders }
+type Node = Parameters<typeof allNodesSupport>[0] & { refs: Refs; holders: Holders; uplink?: Uplink }
 type Blocks = readonly { bytes: Uint8Array }[]
 
 function isSupported(node: Node): boolean {
@@ -26,6 +27,7 @@ function isSupported(node: Node): boolean {
 
 /** Whether these blocks can travel with a proposal now. If not, they must be stored before it. */
 export function mayInline(node: Node, blocks: Blocks): boolean {
+  if (node.uplink !== undefined && inlineBytes(blocks) > unscheduledBytesMax(node.uplink)) return false
   // A proposer stores the blocks of each lost race, so the handover of a leaving one would never end.
   const isLeaving = !node.holders.standing.has(node.refs.table.self)
   return !isLeaving && isSupported(node) && fitsInline(node.refs, node.holders, blocks)

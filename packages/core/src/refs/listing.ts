@@ -77,6 +77,8 @@ export interface Listings {
 }
 
 export interface ListContext {
+  /** What to add to timeouts because the nodes are far apart. */
+  slackMs?: number
   holders: Holders
   nowMs: number
   /** Whether a record has expired by this node's clock. It is still carried, but not listed. */
@@ -97,7 +99,7 @@ export function startListing(
   const others = onlineMembers(holders).filter((peer) => peer !== table.self)
   const silent = state.listings.size < LISTS_MAX ? [] : others
   const queried = silent.length === 0 ? others : []
-  const waiting = new Map(queried.map((peer) => [peer, nowMs + LIST_MS]))
+  const waiting = new Map(queried.map((peer) => [peer, nowMs + LIST_MS + (context.slackMs ?? 0)]))
   const listing: Listing = {
     request,
     owner,
@@ -221,7 +223,7 @@ export function onListed(
     addListed(listing, { ...listed, bytes: record })
   }
   if (next !== undefined) {
-    listing.waiting.set(from, context.nowMs + LIST_MS)
+    listing.waiting.set(from, context.nowMs + LIST_MS + (context.slackMs ?? 0))
     const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
     return [{ type: 'send', to: from, message }]
   }

@@ -87,7 +87,7 @@ export function advanceUpdate(refs: Refs, context: LoopbackContext, update: Upda
   for (const [peer, receipt] of knownRecord?.receipts ?? []) update.receipts.set(peer, receipt)
   const write = refs.inline.writes.get(request)
   const { retryAtMs } = update
-  const targets = votersToSend(update, context.nowMs)
+  const targets = votersToSend(update, context.nowMs, context.slackMs)
   if (write !== undefined && update.retryAtMs !== retryAtMs) {
     const proposal = proposalOf(update)
     const { self } = refs.table

@@ -138,7 +138,7 @@ function startQuorumRead(
   const times = {
     retryAtMs: nowMs + READ_RETRY_MS,
     startedMs: nowMs,
-    untilMs: nowMs + READ_TIMEOUT_MS,
+    untilMs: nowMs + READ_TIMEOUT_MS + (context.slackMs ?? 0),
     widenAtMs: options.latest ? nowMs + rtoMs(refs.rto, WIDEN_MIN_MS, READ_RETRY_MS) : undefined
   }
   const { entry } = knownRef(refs.table, options.id) ?? {}

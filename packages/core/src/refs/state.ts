@@ -175,6 +175,8 @@ export interface Refs {
 export interface RefContext {
   holders: Holders
   nowMs: number
+  /** What to add to timeouts because the nodes are far apart. */
+  slackMs?: number
   /** Other nodes exist, but none has been reached since the start. */
   isIsolated: boolean
   /** This node has just started, and may not know all other nodes yet. */

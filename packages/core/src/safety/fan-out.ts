@@ -51,7 +51,7 @@ interface Progress<Context, Action> {
 /** The open queries by token. */
 export type Queries<Context, Action> = Map<number, Progress<Context, Action>>
 
-export function startQuery<C extends { nowMs: number }, A, Answer>(
+export function startQuery<C extends { nowMs: number; slackMs?: number }, A, Answer>(
   open: Queries<C, A>,
   context: C,
   token: number,
@@ -61,7 +61,8 @@ export function startQuery<C extends { nowMs: number }, A, Answer>(
   const nodes = query.nodes(context)
   const alike = [...open.values()].filter((one) => one.query.subject === subject)
   if (alike.length >= QUERIES_MAX) return [query.result(new Map(), [...nodes])]
-  const timeoutMs = QUERY_TIMEOUT_MS + CONNECT_MS * Math.max(0, nodes.length - 1 - CONNECTED_NODES)
+  const timeoutMs =
+    QUERY_TIMEOUT_MS + (context.slackMs ?? 0) + CONNECT_MS * Math.max(0, nodes.length - 1 - CONNECTED_NODES)
   const [resends, atOnce] = answeredBy === 'rpc' ? [0, RPCS_MAX] : [ATTEMPTS - 1, nodes.length]
   open.set(token, {
     query,

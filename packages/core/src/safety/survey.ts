@@ -105,6 +105,8 @@ export interface Surveys {
 
 /** The sources of this node's own answers, and the peers to query. */
 export interface SurveyContext {
+  /** What to add to timeouts because the nodes are far apart. */
+  slackMs?: number
   others(): readonly PeerId[]
   nowMs: number
   tallyOf(without: readonly PeerId[]): Tally

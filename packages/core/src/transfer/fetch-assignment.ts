@@ -5,13 +5,15 @@
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
+import { lastProgressMs } from './fetch-progress.ts'
 import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
 import { recordHedge, recordPrimary } from './hedge.ts'
 import { chargeLimit, limitedUntilMs, windowFor } from './repair-throttle.ts'
 import { selectReplica } from './replica-selection.ts'
+import { recordBytes } from './throughput.ts'
 import { beginTransfer, type FetchPurpose, reserveWindow } from './transfers.ts'
-import { isInFlight, removeFromReady, type Want, wakeWants } from './want-list.ts'
+import { isForwarded, isInFlight, removeFromReady, type Want, wakeWants } from './want-list.ts'
 
 interface FetchRoute {
   from: PeerId
@@ -32,6 +34,8 @@ export function assignWants(fetches: Fetches, holders: Holders, nowMs: number): 
   wakeWants(wants, nowMs)
   const pass: AssignmentPass = { batches: new Map(), actions, nowMs }
   for (const want of [...wants.reads]) {
+    if (nowMs >= want.deadlineMs)
+      want.deadlineMs = lastProgressMs(fetches, holders, want) + fetches.config.readTimeoutMs
     if (nowMs >= want.deadlineMs) actions.push(...timeOutRead(fetches, want, nowMs))
     else assign(fetches, holders, want, pass)
     if (want.read) fetches.wakeMs = Math.min(fetches.wakeMs, want.deadlineMs)
@@ -102,14 +106,14 @@ function assign(fetches: Fetches, holders: Holders, want: Want, pass: Assignment
     }
     return // all candidates are busy, so wait for the next reply
   }
-  if (read) countRequest(fetches, want)
-  else chargeLimit(fetches.throttle, want.size, fetches.config.repairBytesPerSecond, pass.nowMs)
+  if (!read) chargeLimit(fetches.throttle, want.size, fetches.config.repairBytesPerSecond, pass.nowMs)
+  else if (!isForwarded(want)) countRequest(fetches, want)
   requestedFrom.add(from)
   removeFromReady(fetches.wants, want)
-  const purpose = repair ? 'repair' : 'read'
+  const purpose = repair && !isForwarded(want) ? 'repair' : 'read'
   reserveWindow(fetches, { from, purpose, bytes: want.size }, pass.nowMs)
   const yields = repair && !read && knownReplicasOf(fetches, holders, want, pass.nowMs) > 1
-  const id = `${purpose} ${yields} ${from}`
+  const id = `${purpose} ${read} ${yields} ${from}`
   const batch = pass.batches.get(id)
   if (batch === undefined) pass.batches.set(id, { from, purpose, yields, wants: [want] })
   else batch.wants.push(want)
@@ -146,6 +150,16 @@ function fetchFrom(
 ): FetchAction {
   const keys = new Map(wants.map(({ key, size }) => [key, size]))
   const transfer = beginTransfer(fetches, { from, purpose, keys }, nowMs)
+  if (purpose === 'repair') recordBytes(fetches.repaired, 0, nowMs) // the first block's time counts too
   for (const want of wants) want.pending.set(from, transfer)
-  return { type: 'fetch-blocks', transfer: transfer.id, from, keys: [...keys.keys()], purpose, yields }
+  const isBackground = wants.every(({ read }) => !read)
+  return {
+    type: 'fetch-blocks',
+    transfer: transfer.id,
+    from,
+    keys: [...keys.keys()],
+    purpose,
+    yields,
+    isBackground
+  }
 }

@@ -13,7 +13,11 @@ import { adaptWindow } from './read-window.ts'
 import { recordGap } from './rto.ts'
 import { recordBytes, restartMeter } from './throughput.ts'
 import { leaveWindow, releaseWindow, type Transfer } from './transfers.ts'
-import { type FetchOutcome, queueWant, type Tried, type Want } from './want-list.ts'
+import { type FetchOutcome, isForwarded, queueWant, type Tried, type Want } from './want-list.ts'
+import { COPY_UNDER_WAY } from './write-state.ts'
+
+/** How long a repair waits for a copy that a put has queued, ms: 64 MiB at 20 Mbit/s. */
+const EXPECTED_MS = 30_000
 
 export function onFetched(
   fetches: Fetches,
@@ -32,7 +36,10 @@ export function onFetched(
     adaptWindow(load.window, { elapsedMs, inFlight: load.reading }, LIMITS.fetchWindow, nowMs)
   }
   if (transfer.purpose === 'repair')
-    recordGap(fetches.rto, nowMs - (transfer.lastReplyMs ?? transfer.startedMs))
+    recordGap(
+      fetches.rto,
+      nowMs - Math.max(transfer.lastReplyMs ?? transfer.startedMs, transfer.progressMs ?? 0)
+    )
   transfer.lastReplyMs = nowMs
   load.lastReplyMs = nowMs
   const want = release(fetches, transfer, reply.key, nowMs)
@@ -40,6 +47,11 @@ export function onFetched(
   if (reply.outcome === 'held') return onDelivered(fetches, want, transfer, nowMs)
   want.tried.push({ peer: transfer.from, outcome: reply.outcome, reason: reply.reason })
   want.sources.delete(transfer.from)
+  if (reply.reason === COPY_UNDER_WAY && !want.read && want.expectedUntilMs === undefined) {
+    want.expectedUntilMs = nowMs + EXPECTED_MS
+    want.notBeforeMs = want.expectedUntilMs
+    want.resting = true
+  }
   queueWant(fetches.wants, want, nowMs)
   fetches.wakeMs = nowMs
   return []
@@ -48,7 +60,8 @@ export function onFetched(
 /** Handles a delivered block. A read transfer hands the bytes to the reader without storing them. */
 function onDelivered(fetches: Fetches, want: Want, transfer: Transfer, nowMs: number): FetchAction[] {
   if (transfer.purpose === 'repair') recordBytes(fetches.repaired, want.size, nowMs)
-  if (transfer.purpose === 'repair' || !want.repair) {
+  // A forwarded block is stored by the write that asked for it.
+  if (transfer.purpose === 'repair' || !want.repair || isForwarded(want)) {
     const actions = endWant(fetches, want, true)
     if (fetches.repairing === 0 && fetches.wants.ready.every(({ size }) => size === 0))
       restartMeter(fetches.repaired)

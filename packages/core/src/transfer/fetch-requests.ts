@@ -19,6 +19,8 @@ export interface WantRequest {
   /** A member that reported the block, and the size that it reported. */
   source?: PeerId
   size?: number
+  /** For a forwarded write: the member that has the block. */
+  forwarder?: PeerId | undefined
   notBeforeMs: number
 }
 
@@ -35,15 +37,19 @@ export function want(fetches: Fetches, request: WantRequest, nowMs: number): voi
       identity.size = Math.min(request.size ?? identity.size, BLOCK_BYTES_MAX)
     // A member that already failed us cannot shorten the backoff by reporting the block again.
     const isNew = source === undefined || !identity.requestedFrom.has(source)
-    if (isNew) identity.notBeforeMs = Math.min(identity.notBeforeMs, request.notBeforeMs)
+    if (isNew && nowMs >= (identity.expectedUntilMs ?? nowMs))
+      identity.notBeforeMs = Math.min(identity.notBeforeMs, request.notBeforeMs)
   } else if (!identity.read) {
     identity.read = true
     identity.notBeforeMs = nowMs
     identity.deadlineMs = nowMs + fetches.config.readTimeoutMs
     identity.requestedFrom = new Set(identity.pending.keys())
+    identity.forwarder = request.forwarder
+    // An earlier request may have reached the forwarder before the block did.
+    if (request.forwarder !== undefined) identity.requestedFrom.delete(request.forwarder)
     identity.resting = false
     identity.tried = []
-  }
+  } else if (request.forwarder === undefined) identity.forwarder = undefined
   queueWant(fetches.wants, identity, nowMs)
   fetches.wakeMs = Math.min(fetches.wakeMs, identity.notBeforeMs)
 }

@@ -1,6 +1,7 @@
 /** State of the fetch scheduler, and the actions that it emits. */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
+import { type Lines, localLines } from '../uplink/uplink.ts'
 import { createHedge, type Hedge } from './hedge.ts'
 import { createRepairThrottle, type RepairThrottle } from './repair-throttle.ts'
 import { createRtoEstimator, type RtoEstimator } from './rto.ts'
@@ -11,7 +12,7 @@ import { createWants, type Tried, type Wants } from './want-list.ts'
 export type FetchAction =
   /**
    * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-finished`.
-   * `yields`: the source may give its clients priority.
+   * `yields`: the source may give its clients priority. `isBackground`: no reader waits for the blocks.
    */
   | {
       type: 'fetch-blocks'
@@ -20,6 +21,7 @@ export type FetchAction =
       keys: BlockKey[]
       purpose: FetchPurpose
       yields: boolean
+      isBackground?: boolean
     }
   | { type: 'cancel-fetch'; transfer: number }
   /** A read has ended: the reader got the bytes, or no member delivered them. */
@@ -28,6 +30,7 @@ export type FetchAction =
 export interface Fetches extends Transfers {
   readonly config: DataConfig
   readonly self: PeerId
+  readonly lines: Lines
   readonly wants: Wants
   /** Repair throughput. */
   readonly repaired: Meter
@@ -42,7 +45,7 @@ export interface Fetches extends Transfers {
   wakeMs: number
 }
 
-export function createFetches(self: PeerId, config: DataConfig): Fetches {
+export function createFetches(self: PeerId, config: DataConfig, lines = localLines()): Fetches {
   const rates = { repaired: createMeter(), rto: createRtoEstimator(), throttle: createRepairThrottle() }
   const hedging = {
     hedge: createHedge(),
@@ -50,5 +53,5 @@ export function createFetches(self: PeerId, config: DataConfig): Fetches {
     requestCounts: { first: 0, hedged: 0, again: 0 }
   }
   const wakeMs = Number.POSITIVE_INFINITY
-  return { config, self, wants: createWants(), ...createTransfers(), ...rates, ...hedging, wakeMs }
+  return { config, self, lines, wants: createWants(), ...createTransfers(), ...rates, ...hedging, wakeMs }
 }

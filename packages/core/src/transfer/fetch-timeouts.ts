@@ -4,18 +4,23 @@
  * transfers.
  */
 import type { DataConfig } from '../base/config.ts'
+import { distanceAllowanceMs, type Lines } from '../uplink/uplink.ts'
 import { type Hedge, hedgeAfter } from './hedge.ts'
-import type { Loads } from './peer-load.ts'
+import { type Loads, slowRateOf } from './peer-load.ts'
 import { type RtoEstimator, rtoMs } from './rto.ts'
 import type { Transfer } from './transfers.ts'
 
 /** The fields of a transfer that timeouts depend on. */
-export type TransferTiming = Pick<Transfer, 'from' | 'purpose' | 'startedMs' | 'lastReplyMs'> & {
+export type TransferTiming = Pick<
+  Transfer,
+  'from' | 'purpose' | 'startedMs' | 'lastReplyMs' | 'progressMs'
+> & {
   keys: { size: number }
 }
 
 /** The current timeouts, ms. */
 export interface FetchTimeouts {
+  readonly lines: Lines
   readonly loads: Loads
   readonly hedge: Hedge
   /** The gap between replies after which a member counts as silent. */
@@ -28,6 +33,7 @@ export interface FetchTimeouts {
 
 interface TimeoutInputs {
   readonly config: DataConfig
+  readonly lines: Lines
   readonly loads: Loads
   readonly hedge: Hedge
   /** Estimators of the gap between replies, for reads and for repairs. */
@@ -39,10 +45,11 @@ interface TimeoutInputs {
 const BUSY_FACTOR = 5
 
 /** Computes the current timeouts, which change with every reply. */
-export function currentTimeouts({ config, loads, hedge, readRto, rto }: TimeoutInputs): FetchTimeouts {
+export function currentTimeouts({ config, lines, loads, hedge, readRto, rto }: TimeoutInputs): FetchTimeouts {
   const { hedgeAfterMs, readTimeoutMs, repairHedgeMs, fetchTimeoutMs } = config
   const unknown = readRto.meanMs === undefined
   return {
+    lines,
     loads,
     hedge,
     readMs: unknown ? hedgeAfterMs : rtoMs(readRto, hedgeAfterMs, readTimeoutMs / 4),
@@ -57,13 +64,16 @@ export function quietSinceMs(loads: Loads, { from, startedMs }: TransferTiming):
   return Math.max(startedMs, loads.get(from)?.lastReplyMs ?? 0)
 }
 
-/** When to ask another member too. A read without any reply yet may be hedged sooner. */
+/** When to ask another member too. A read without any reply yet may be hedged sooner, except on a slow line. */
 export function silentAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): number {
-  const { purpose, lastReplyMs, keys } = transfer
+  const { purpose, lastReplyMs, progressMs, keys } = transfer
   const failedMs = failedAtMs(timeouts, transfer)
-  if (purpose !== 'read' || lastReplyMs !== undefined) return failedMs
+  if (purpose !== 'read' || (lastReplyMs ?? progressMs) !== undefined) return failedMs
   const waitMs = hedgeAfter(timeouts.hedge, keys.size)
-  return waitMs === undefined ? failedMs : Math.min(failedMs, quietSinceMs(timeouts.loads, transfer) + waitMs)
+  if (waitMs === undefined || slowRateOf(timeouts, transfer.from, transfer.startedMs) !== undefined)
+    return failedMs
+  const allowanceMs = distanceAllowanceMs(timeouts.lines, transfer.from)
+  return Math.min(failedMs, quietSinceMs(timeouts.loads, transfer) + waitMs + allowanceMs)
 }
 
 /** When the member counts as silent. If all members are slow, as on a slow link, this is later. */
@@ -78,13 +88,14 @@ export function lateAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): num
 }
 
 export function abandonAtMs(
-  { abandonMs }: FetchTimeouts,
-  { startedMs, lastReplyMs }: TransferTiming
+  { abandonMs, loads }: FetchTimeouts,
+  { from, startedMs, lastReplyMs = startedMs }: TransferTiming
 ): number {
-  return (lastReplyMs ?? startedMs) + abandonMs
+  return Math.max(lastReplyMs, loads.get(from)?.aliveMs ?? lastReplyMs) + abandonMs
 }
 
-function waitUntilMs({ loads }: FetchTimeouts, transfer: TransferTiming, waitMs: number): number {
-  const { startedMs, lastReplyMs } = transfer
-  return Math.min(quietSinceMs(loads, transfer) + waitMs, (lastReplyMs ?? startedMs) + BUSY_FACTOR * waitMs)
+function waitUntilMs({ loads, lines }: FetchTimeouts, transfer: TransferTiming, waitMs: number): number {
+  const { from, startedMs, lastReplyMs = startedMs, progressMs = startedMs } = transfer
+  const busyUntilMs = Math.max(lastReplyMs, progressMs) + BUSY_FACTOR * waitMs
+  return Math.min(quietSinceMs(loads, transfer) + waitMs, busyUntilMs) + distanceAllowanceMs(lines, from)
 }

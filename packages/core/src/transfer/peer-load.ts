@@ -3,6 +3,7 @@
  * outstanding blocks. A timeout or broken transfer raises a peer's latency until it responds faster.
  */
 import type { PeerId } from '../base/block.ts'
+import type { Lines } from '../uplink/uplink.ts'
 import { createWindow, type Window } from './read-window.ts'
 
 interface Load {
@@ -14,6 +15,11 @@ interface Load {
   readonly window: Window
   /** The time of its last reply, or of the request that ended its idle period. */
   lastReplyMs: number
+  /** When it last showed that it is working on a request that takes long. */
+  aliveMs: number
+  /** Its latest run of slowly arriving blocks, and their smoothed rate (`fetch-progress.ts`). */
+  arrival?: { firstMs: number; lastMs: number; bytes: number; elapsedMs: number }
+  bytesPerMs?: number
   /** Smoothed time from a request to its first block, ms (RFC 6298's 1/8). Undefined before the first. */
   latencyMs: number | undefined
   /** Queued repairs that it reported, counted against its share of the repair queue. */
@@ -26,7 +32,7 @@ export function loadOf(loads: Loads, peer: PeerId): Load {
   let load = loads.get(peer)
   if (load === undefined) {
     const none = { pending: 0, reading: 0, lastReplyMs: 0, latencyMs: undefined, reported: 0 }
-    load = { ...none, window: createWindow() }
+    load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, window: createWindow() }
     loads.set(peer, load)
   }
   return load
@@ -53,6 +59,20 @@ export function latencyScore(loads: Loads, peer: PeerId): number {
   const load = loads.get(peer)
   if (load?.latencyMs === undefined) return load?.pending ?? 0
   return load.latencyMs * (1 + load.pending / DOUBLING_PENDING)
+}
+
+/** A measured rate is used for this long, ms. After that a slow member is tried again. */
+const RATE_LIFETIME_MS = 60_000
+
+/** The rate of a member whose line has recently limited its blocks, bytes per ms. */
+export function slowRateOf(
+  { loads, lines }: { loads: Loads; lines: Lines },
+  peer: PeerId,
+  nowMs: number
+): number | undefined {
+  const load = loads.get(peer)
+  const isRecent = load?.arrival !== undefined && nowMs < load.arrival.lastMs + RATE_LIFETIME_MS
+  return isRecent && !lines.uplink.isLocal(peer) ? load.bytesPerMs : undefined
 }
 
 /** Discards the statistics of a member that died or left. */

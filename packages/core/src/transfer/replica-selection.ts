@@ -7,12 +7,17 @@ import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, readOrder } from '../placement/holders.ts'
-import { type Loads, latencyScore } from './peer-load.ts'
-import type { Want } from './want-list.ts'
+import { distanceAllowanceMs, type Lines } from '../uplink/uplink.ts'
+import { type Loads, latencyScore, slowRateOf } from './peer-load.ts'
+import { isForwarded, type Want } from './want-list.ts'
+
+/** Among members whose backlogs differ by less than this factor, latency decides. */
+const BACKLOG_FACTOR = 1.25
 
 interface Requester {
   readonly self: PeerId
   readonly config: DataConfig
+  readonly lines: Lines
   readonly loads: Loads
 }
 
@@ -26,6 +31,12 @@ export interface Selected {
 }
 
 export function selectReplica(requester: Requester, holders: Holders, want: Want, nowMs: number): Selected {
+  if (isForwarded(want)) {
+    const { forwarder } = want
+    // No window applies, because the writer limits what it has forwarded.
+    const isExhausted = want.requestedFrom.has(forwarder) || want.pending.has(forwarder)
+    return { from: isExhausted ? undefined : forwarder, busyUntilMs: undefined, isExhausted }
+  }
   const { sources, acting } = candidatesFor(requester, holders, want)
   const preferred = [...sources, ...acting]
   // While a holder can be expected to answer, members after the first N are not asked.
@@ -33,7 +44,8 @@ export function selectReplica(requester: Requester, holders: Holders, want: Want
   const busyUntilMs = untilMs > nowMs ? untilMs : undefined
   const fallbacks =
     want.read && busyUntilMs === undefined ? fallbackMembers(requester, holders, want, preferred) : []
-  const nearestOf = (peers: readonly PeerId[]) => nearestFree(requester, want, peers)
+  const nearestOf = (peers: readonly PeerId[]) =>
+    nearestFree(requester, want, withoutBacklogged(requester, peers, nowMs))
   const from =
     (want.read ? nearestOf(preferred) : (nearestOf(sources) ?? nearestOf(acting))) ??
     fallbacks.find((peer) => hasWindow(requester, peer, want))
@@ -66,6 +78,22 @@ function fallbackMembers(
   return readOrder(holders, slotOf(want.key)).filter(isUntried)
 }
 
+/**
+ * Omits the members whose lines would deliver another block much later than that of a responsive member. One
+ * whose blocks never arrived slowly is taken to be as fast as the fastest.
+ */
+function withoutBacklogged(requester: Requester, peers: readonly PeerId[], nowMs: number): readonly PeerId[] {
+  const { loads } = requester
+  const rateOf = (peer: PeerId) => slowRateOf(requester, peer, nowMs)
+  if (peers.every((peer) => rateOf(peer) === undefined)) return peers
+  const fastest = Math.max(...peers.map((peer) => rateOf(peer) ?? 0))
+  const pendingAt = (peer: PeerId) => loads.get(peer)?.pending ?? 0
+  const backlogOf = (peer: PeerId) => (pendingAt(peer) + 1) / (rateOf(peer) ?? fastest)
+  const responsive = peers.filter((peer) => pendingAt(peer) === 0 || answersUntilMs(requester, peer) > nowMs)
+  const least = Math.min(...responsive.map(backlogOf))
+  return peers.filter((peer) => backlogOf(peer) <= BACKLOG_FACTOR * least)
+}
+
 /** The lowest-latency member with window space. Not sorted, because most calls find none. */
 function nearestFree(requester: Requester, want: Want, peers: readonly PeerId[]): PeerId | undefined {
   let nearest: PeerId | undefined
@@ -81,8 +109,8 @@ function nearestFree(requester: Requester, want: Want, peers: readonly PeerId[])
 }
 
 /** Until when a member counts as still working on its outstanding requests. */
-function answersUntilMs({ loads, config }: Requester, peer: PeerId): number {
-  return (loads.get(peer)?.lastReplyMs ?? 0) + config.hedgeAfterMs
+function answersUntilMs({ loads, config, lines }: Requester, peer: PeerId): number {
+  return (loads.get(peer)?.lastReplyMs ?? 0) + config.hedgeAfterMs + distanceAllowanceMs(lines, peer)
 }
 
 /** Reads and repairs each have their own window, so that neither can starve the other. */

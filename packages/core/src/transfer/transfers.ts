@@ -17,6 +17,8 @@ export interface Transfer {
   startedMs: number
   /** The time of its last reply. Undefined before the first. */
   lastReplyMs: number | undefined
+  /** When bytes of an unfinished block last arrived at an acceptable rate. */
+  progressMs?: number
   /** It was silent for so long that its reads were also sent to another member. */
   silent: boolean
   /** That happened before the timeout, so it counts as a hedge. */

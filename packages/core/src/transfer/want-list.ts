@@ -32,6 +32,8 @@ export interface Want {
   size: number
   /** Members that reported it: its known replicas. */
   sources: Set<PeerId>
+  /** The only member to ask, while the block is read for a forwarded write alone. */
+  forwarder?: PeerId | undefined
   /** When it was first wanted. */
   readonly sinceMs: number
   /** The first member that reported it, whose share of the repair queue it uses. */
@@ -41,6 +43,8 @@ export interface Want {
   tried: Tried[]
   /** Earliest fetch time: the block may still be in flight, or its last holder may return. */
   notBeforeMs: number
+  /** Until when its repair waits for a put that has announced it. Set once, so no member can prolong it. */
+  expectedUntilMs?: number
   /** In backoff after all candidates failed. */
   resting: boolean
   deadlineMs: number
@@ -86,6 +90,10 @@ export function queueWant(wants: Wants, want: Want, nowMs: number): void {
   for (let i = wants.ready.length; i <= rank; i++) wants.ready[i] = new Set()
   want.rank = rank
   wants.ready[rank]?.add(want)
+}
+
+export function isForwarded(want: Want): want is Want & { forwarder: PeerId } {
+  return want.read && want.forwarder !== undefined
 }
 
 /** Whether the block is in a transfer that is not late. */

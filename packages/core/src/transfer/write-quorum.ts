@@ -23,6 +23,10 @@ export interface BlockWrite {
   absent: boolean
   /** Whether the bytes are sent with the claim. If so, `absent` is not a valid reply. */
   bytes: boolean
+  /** The bytes to send for each copy; 0 if there are none, or their number is unknown. */
+  size: number
+  /** A forwarder has failed it, so the writer sends its remaining copies itself. */
+  isDirect: boolean
   /** Cached write targets, and the placement version that they are for. */
   targets: readonly PeerId[]
   targetsVersion: number

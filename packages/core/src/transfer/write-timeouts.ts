@@ -1,9 +1,11 @@
 /**
  * Adaptive write timeouts, which trigger the sloppy quorum. A member counts as silent when it exceeds the
- * estimated timeout (`rto.ts`) while others respond, or after `standInAfterMs`.
+ * estimated timeout (`rto.ts`) while others respond, or after `standInAfterMs`. The time counts from the last
+ * progress, so neither a slow line nor this node's own queue makes a member silent.
  */
 import type { PeerId } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
+import { distanceAllowanceMs, type Lines } from '../uplink/uplink.ts'
 import { createRtoEstimator, type RtoEstimator, recordGap, rtoMs } from './rto.ts'
 
 /**
@@ -20,6 +22,7 @@ const SILENT_MS = 5_000
 
 export interface WriteTimeouts {
   readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs'>
+  readonly lines: Lines
   /** Each member's last reply to any transfer. A member working through a backlog is not silent. */
   readonly lastReplyMs: Map<PeerId, number>
   /** The last reply from any remote member. */
@@ -33,15 +36,16 @@ export interface WriteTimeouts {
   readonly bypassed: Map<PeerId, number>
 }
 
-/** The recipient and start time of a transfer. */
+/** The recipient of a transfer, its start, and its last progress. */
 export interface Awaited {
   to: PeerId
   startedMs: number
+  progressMs: number
 }
 
-export function createWriteTimeouts(config: WriteTimeouts['config']): WriteTimeouts {
+export function createWriteTimeouts(config: WriteTimeouts['config'], lines: Lines): WriteTimeouts {
   const maps = { lastReplyMs: new Map(), peakMs: new Map(), bypassed: new Map() }
-  return { config, ...maps, lastRemoteReplyMs: 0, medianPeakMs: 0, rto: createRtoEstimator() }
+  return { config, lines, ...maps, lastRemoteReplyMs: 0, medianPeakMs: 0, rto: createRtoEstimator() }
 }
 
 /**
@@ -82,11 +86,12 @@ export function silentAtMs(timeouts: WriteTimeouts, awaited: Awaited, isLast: bo
   const sinceMs = quietSinceMs(timeouts, awaited)
   const mayBeLocalFault = !isLast && timeouts.lastRemoteReplyMs <= sinceMs
   const waitMs = mayBeLocalFault ? standInAfterMs : rtoMs(timeouts.rto, standInLeastMs, standInAfterMs)
-  return sinceMs + Math.max(waitMs, Math.min(SLOW_FACTOR * timeouts.medianPeakMs, SLOW_MAX_MS))
+  const slowMs = Math.min(SLOW_FACTOR * timeouts.medianPeakMs, SLOW_MAX_MS)
+  return sinceMs + Math.max(waitMs, slowMs) + distanceAllowanceMs(timeouts.lines, awaited.to)
 }
 
-function quietSinceMs({ lastReplyMs }: WriteTimeouts, { to, startedMs }: Awaited): number {
-  return Math.max(startedMs, lastReplyMs.get(to) ?? 0)
+function quietSinceMs({ lastReplyMs }: WriteTimeouts, { to, progressMs }: Awaited): number {
+  return Math.max(progressMs, lastReplyMs.get(to) ?? 0)
 }
 
 function recordPeak(timeouts: WriteTimeouts, peer: PeerId, elapsedMs: number): void {

@@ -1,106 +1,47 @@
 /**
- * Write coordinator with a sloppy quorum. Each block is sent to all its holders in parallel. If one is down,
- * full or silent (`write-timeouts.ts`), the next member in the preference list stands in and later hands the
- * block off. Success is counted in receipts, never in bytes sent.
+ * Write coordinator with a sloppy quorum. Each block goes to all its holders, directly or through a forwarder
+ * (`write-routing.ts`). If one is down, full or silent (`write-timeouts.ts`), the next member in the
+ * preference list stands in and later hands the block off. Success is counted in receipts, never in bytes
+ * sent, and a put fails only when it stops making progress.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
-import type { DataConfig } from '../base/config.ts'
 import { type Holders, isWriteTarget } from '../placement/holders.ts'
+import { BYTES_PER_MS_MIN, isConstrained, pathBytesPerMs } from '../uplink/uplink.ts'
 import {
   type Ack,
   type BlockWrite,
   countOf,
   failureOf,
   neededFor,
-  type PutMode,
   shortfallReason,
   verdict,
   writeTargets
 } from './write-quorum.ts'
+import { admitPut, mustQueue, reroute, routeCopies } from './write-routing.ts'
 import {
-  type Awaited,
-  createWriteTimeouts,
-  forgetWriteTimeouts,
-  isBypassed,
-  markBypassed,
-  recordReply,
-  silentAtMs,
-  type WriteTimeouts
-} from './write-timeouts.ts'
+  dropTransfer,
+  type Put,
+  queueCopy,
+  startTransfer,
+  type Transfer,
+  unansweredBlocks,
+  unqueueCopy,
+  type WriteAction,
+  type Writes
+} from './write-state.ts'
+import { forgetWriteTimeouts, isBypassed, markBypassed, recordReply, silentAtMs } from './write-timeouts.ts'
+
+export { createWrites, type SettledBlock, type WriteAction, type Writes } from './write-state.ts'
 
 /** A member's reply for one block. */
 export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
 
-export type WriteAction =
-  /** Send these blocks, or only their claims if the put has no bytes for them. Reply with `answered`. */
-  | { type: 'send-blocks'; transfer: number; put: number; to: PeerId; keys: BlockKey[] }
-  /**
-   * The put's result is final, though transfers may continue. Its bytes can be released after `put-finished`.
-   */
-  | { type: 'put-settled'; put: number; blocks: SettledBlock[] }
-  | { type: 'put-finished'; put: number; late: number[] }
-
-export interface SettledBlock {
-  key: BlockKey
-  receipts: PeerId[]
-  wanted: number
-  needed: number
-  /** A member was sent only the claim and does not have the block. */
-  absent: boolean
-  /** The reason for missing receipts. Undefined if none is missing. */
-  reason: string | undefined
-}
-
 /** Grace period of a graceful put, ms. */
 const GRACE_MS = 1_000
-
-interface Put extends PutMode {
-  graceful: boolean
-  /** End of the grace period. Infinite until `ack` is met. */
-  graceUntilMs: number
-  id: number
-  blocks: Map<BlockKey, BlockWrite>
-  /** Blocks that have fewer receipts than `ack` requires. */
-  unacknowledged: Set<BlockKey>
-  transfers: Set<number>
-  settled: boolean
-  deadlineMs: number
-  /** When broken transfers are retried. */
-  resendAtMs: number
-  /** The placement version at which its blocks were last checked. */
-  viewVersion: number
-}
-
-interface Transfer extends Awaited {
-  put: number
-  keys: Set<BlockKey>
-  /** A fallback was asked for its remaining blocks. */
-  hasFallback: boolean
-}
-
-export interface Writes {
-  readonly self: PeerId
-  readonly config: Pick<DataConfig, 'standInLeastMs' | 'standInAfterMs' | 'putTimeoutMs' | 'resendAfterMs'>
-  readonly puts: Map<number, Put>
-  readonly transfers: Map<number, Transfer>
-  /** Nodes that missed a grace period and have not answered since. Graceful puts do not wait for them. */
-  readonly lagging: Set<PeerId>
-  readonly timeouts: WriteTimeouts
-  nextTransfer: number
-}
-
-export function createWrites(self: PeerId, config: Writes['config']): Writes {
-  const timeouts = createWriteTimeouts(config)
-  return {
-    self,
-    config,
-    puts: new Map(),
-    transfers: new Map(),
-    lagging: new Set(),
-    timeouts,
-    nextTransfer: 1
-  }
-}
+/** A copy that needs more time on its line than this and a round trip is not awaited in that period, ms. */
+const PROMPT_MS = 50
+/** A slower transfer makes no progress, or a hostile holder could delay a put for ever. */
+const TRICKLE_BYTES_PER_MS = BYTES_PER_MS_MIN / 32
 
 export interface PutRequest {
   put: number
@@ -112,7 +53,7 @@ export interface PutRequest {
   /** The blocks lead to free space, so full holders receive them too. */
   reserve?: boolean
   /** `bytes`: the bytes are sent to each holder. Without them members can only claim what they have. */
-  entries: readonly { key: BlockKey; replicas: number; bytes?: boolean }[]
+  entries: readonly { key: BlockKey; replicas: number; bytes?: boolean; size?: number }[]
 }
 
 export function startPut(
@@ -122,10 +63,12 @@ export function startPut(
   nowMs: number
 ): WriteAction[] {
   const blocks = new Map<BlockKey, BlockWrite>()
-  for (const { key, replicas, bytes = false } of request.entries) {
+  let totalBytes = 0
+  for (const { key, replicas, bytes = false, size = 0 } of request.entries) {
+    totalBytes += size
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
     const none = { attempts: new Map(), failures: [], absent: false, targets: [], targetsVersion: -1 }
-    blocks.set(key, { key, wanted, bytes, ...none })
+    blocks.set(key, { key, wanted, bytes, size, isDirect: false, ...none })
   }
   const put: Put = {
     id: request.put,
@@ -138,13 +81,34 @@ export function startPut(
     unacknowledged: new Set(blocks.keys()),
     transfers: new Set(),
     settled: false,
-    deadlineMs: nowMs + writes.config.putTimeoutMs,
+    queued: new Map(),
+    ...admitPut(writes, totalBytes),
+    progressMs: nowMs,
     resends: 0,
     resendAtMs: Number.POSITIVE_INFINITY,
     viewVersion: holders.version
   }
   writes.puts.set(put.id, put)
   return advance(writes, holders, put, [...blocks.values()], nowMs)
+}
+
+/** Handles a report that a transfer is moving, or is only waiting for this node's uplink. */
+export function onSendProgress(
+  writes: Writes,
+  progress: { transfer: number; writtenBytes: number },
+  nowMs: number
+): void {
+  const transfer = writes.transfers.get(progress.transfer)
+  if (transfer === undefined) return
+  if (progress.writtenBytes === 0 && transfer.forwarder === undefined) transfer.startedMs = nowMs
+  if (nowMs > transfer.startedMs + writes.config.putTimeoutMs + transfer.bytes / TRICKLE_BYTES_PER_MS) return
+  transfer.writtenBytes = progress.writtenBytes
+  recordProgress(writes, transfer, nowMs)
+}
+
+function recordProgress(writes: Writes, transfer: Transfer, nowMs: number): void {
+  for (const one of [transfer, writes.puts.get(transfer.put) as Put, writes]) one.progressMs = nowMs
+  writes.needsRouting = true
 }
 
 /** Handles a member's replies for some blocks of a transfer. */
@@ -158,11 +122,17 @@ export function onAnswered(
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
   recordReply(writes.timeouts, transfer, transfer.to === writes.self, nowMs)
-  writes.lagging.delete(transfer.to)
+  recordProgress(writes, transfer, nowMs)
+  if (nowMs < put.graceUntilMs) writes.lagging.delete(transfer.to)
+  if (transfer.forwarder !== undefined) writes.forwardedMs.set(transfer.forwarder, nowMs)
   const touched: BlockWrite[] = []
   for (const { key, outcome, reason } of answer.items) {
     const block = put.blocks.get(key)
     if (block === undefined || !transfer.keys.delete(key)) continue
+    if (transfer.forwarder !== undefined && outcome === 'absent') {
+      reroute(writes, put, block, transfer, nowMs)
+      continue
+    }
     block.attempts.set(transfer.to, outcome === 'held' ? 'held' : 'failed')
     if (outcome === 'absent' && !block.bytes) block.absent = true
     else if (outcome !== 'held') block.failures.push(failureOf(transfer.to, reason ?? outcome))
@@ -182,7 +152,7 @@ export function onSendEnd(
   const transfer = writes.transfers.get(result.transfer)
   const put = transfer && writes.puts.get(transfer.put)
   if (transfer === undefined || put === undefined) return []
-  const unanswered = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
+  const unanswered = unansweredBlocks(put, transfer)
   for (const block of unanswered) {
     block.attempts.set(transfer.to, 'broken')
     block.failures.push(failureOf(transfer.to, result.reason))
@@ -195,8 +165,19 @@ export function onSendEnd(
 export function writesForget(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
   const dead = [...writes.transfers].filter(([, { to }]) => to === peer).map(([transfer]) => transfer)
   forgetWriteTimeouts(writes.timeouts, peer)
-  writes.lagging.delete(peer)
-  return dead.flatMap((transfer) => onSendEnd(writes, holders, { transfer, reason: 'died' }, nowMs))
+  for (const byPeer of [writes.lagging, writes.avoided, writes.forwardedMs]) byPeer.delete(peer)
+  const actions = dead.flatMap((transfer) => onSendEnd(writes, holders, { transfer, reason: 'died' }, nowMs))
+  return [...actions, ...retargetQueued(writes, holders, peer, nowMs)]
+}
+
+/** Chooses the recipients again for the copies that are queued for a dead or silent member. */
+function retargetQueued(writes: Writes, holders: Holders, peer: PeerId, nowMs: number): WriteAction[] {
+  writes.needsRouting = true
+  return [...writes.puts.values()].flatMap((put) => {
+    const blocks = [...put.queued.keys()].filter((block) => unqueueCopy(put, block, peer))
+    for (const { attempts } of blocks) attempts.delete(peer)
+    return blocks.length === 0 ? [] : advance(writes, holders, put, blocks, nowMs)
+  })
 }
 
 /** Cancels a put. No further member is asked, and its bytes can be released. */
@@ -204,23 +185,28 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
   const put = writes.puts.get(id)
   if (put === undefined) return []
   const late = [...put.transfers]
-  for (const transfer of late) writes.transfers.delete(transfer)
+  for (const transfer of late) dropTransfer(writes, put, transfer)
   writes.puts.delete(id)
   return [{ type: 'put-finished', put: id, late }]
 }
 
-/** Starts fallbacks for silent members, retries broken transfers and expires puts. */
+/** Starts fallbacks for silent members, retries broken transfers, expires puts and starts queued copies. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
   const wasLast = oneIsAwaited(writes)
   const actions = startFallbacks(writes, holders, wasLast, nowMs)
   // After that, a single remaining member may be silent under the shorter timeout for the last one.
   if (!wasLast && oneIsAwaited(writes)) actions.push(...startFallbacks(writes, holders, true, nowMs))
   for (const put of [...writes.puts.values()]) {
-    if (nowMs >= put.deadlineMs) actions.push(...expire(writes, holders, put))
+    if (nowMs >= expiresAtMs(writes, put)) actions.push(...expire(writes, holders, put))
     else if (!put.settled && nowMs >= put.graceUntilMs) actions.push(...endGrace(writes, holders, put))
     else if (!put.settled) actions.push(...reevaluatePut(writes, holders, put, nowMs))
   }
-  return actions
+  return writes.puts.size === 0 ? actions : [...actions, ...routeCopies(writes, nowMs)]
+}
+
+/** A put that is queued behind others lives as long as they make progress. */
+function expiresAtMs(writes: Writes, { progressMs, queued }: Put): number {
+  return Math.max(progressMs, queued.size > 0 ? writes.progressMs : progressMs) + writes.config.putTimeoutMs
 }
 
 function startFallbacks(writes: Writes, holders: Holders, isLast: boolean, nowMs: number): WriteAction[] {
@@ -231,8 +217,8 @@ function startFallbacks(writes: Writes, holders: Holders, isLast: boolean, nowMs
       continue
     transfer.hasFallback = true
     markBypassed(writes.timeouts, transfer.to, nowMs)
-    const unanswered = [...transfer.keys].map((key) => put.blocks.get(key) as BlockWrite)
-    actions.push(...advance(writes, holders, put, unanswered, nowMs))
+    actions.push(...advance(writes, holders, put, unansweredBlocks(put, transfer), nowMs))
+    actions.push(...retargetQueued(writes, holders, transfer.to, nowMs))
   }
   return actions
 }
@@ -253,8 +239,16 @@ function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number
   return advance(writes, holders, put, unacknowledged, nowMs)
 }
 
-function awaitedPeers(writes: Writes, put: Put): PeerId[] {
-  return [...put.transfers].map((id) => (writes.transfers.get(id) as Transfer).to)
+/** The members whose receipts are expected soon enough to wait for them in a grace period. */
+function awaitedPeers({ transfers, lagging, lines }: Writes, put: Put): PeerId[] {
+  const isPrompt = ({ to, bytes, forwarder }: Transfer): boolean => {
+    if (!isConstrained(lines.uplink, to)) return true
+    return (
+      forwarder === undefined && bytes / pathBytesPerMs(lines.uplink, to) <= PROMPT_MS + lines.roundTripMs(to)
+    )
+  }
+  const running = [...put.transfers].map((id) => transfers.get(id) as Transfer)
+  return running.filter((transfer) => !lagging.has(transfer.to) && isPrompt(transfer)).map(({ to }) => to)
 }
 
 function endGrace(writes: Writes, holders: Holders, put: Put): WriteAction[] {
@@ -264,8 +258,8 @@ function endGrace(writes: Writes, holders: Holders, put: Put): WriteAction[] {
 
 function expire(writes: Writes, holders: Holders, put: Put): WriteAction[] {
   const late = [...put.transfers]
-  for (const id of late) writes.transfers.delete(id)
-  put.transfers.clear()
+  for (const id of late) dropTransfer(writes, put, id)
+  put.queued.clear()
   for (const block of put.blocks.values()) {
     for (const [peer, state] of block.attempts) {
       if (state !== 'pending') continue
@@ -282,8 +276,9 @@ export function writesDeadline(writes: Writes): number {
   for (const transfer of writes.transfers.values()) {
     if (!transfer.hasFallback) next = Math.min(next, silentAtMs(writes.timeouts, transfer, isLast))
   }
-  for (const { deadlineMs, resendAtMs, graceUntilMs, settled } of writes.puts.values()) {
-    next = Math.min(next, deadlineMs, settled ? deadlineMs : Math.min(resendAtMs, graceUntilMs))
+  for (const put of writes.puts.values()) {
+    next = Math.min(next, expiresAtMs(writes, put))
+    if (!put.settled) next = Math.min(next, put.resendAtMs, put.graceUntilMs)
   }
   return next
 }
@@ -299,11 +294,6 @@ function oneIsAwaited({ self, transfers }: Writes): boolean {
   return true
 }
 
-function dropTransfer(writes: Writes, put: Put, id: number): void {
-  writes.transfers.delete(id)
-  put.transfers.delete(id)
-}
-
 /** Sends the blocks to as many more members as they need, then settles the put if it is done. */
 function advance(
   writes: Writes,
@@ -312,23 +302,17 @@ function advance(
   blocks: readonly BlockWrite[],
   nowMs: number
 ): WriteAction[] {
-  const byPeer = new Map<PeerId, BlockKey[]>()
+  const byPeer = new Map<PeerId, BlockWrite[]>()
   for (const block of blocks) {
     for (const peer of nextTargets(writes, holders, { put, block, nowMs })) {
       block.attempts.set(peer, 'pending')
-      const keys = byPeer.get(peer)
-      if (keys === undefined) byPeer.set(peer, [block.key])
-      else keys.push(block.key)
+      const batch = byPeer.get(peer)
+      if (mustQueue(writes, put, block, peer)) queueCopy(writes, put, block, peer)
+      else if (batch === undefined) byPeer.set(peer, [block])
+      else batch.push(block)
     }
   }
-  const actions: WriteAction[] = []
-  for (const [to, keys] of byPeer) {
-    const transfer = writes.nextTransfer++
-    const hasFallback = isBypassed(writes.timeouts, to, nowMs)
-    writes.transfers.set(transfer, { put: put.id, to, keys: new Set(keys), startedMs: nowMs, hasFallback })
-    put.transfers.add(transfer)
-    actions.push({ type: 'send-blocks', transfer, put: put.id, to, keys })
-  }
+  const actions = [...byPeer].map(([to, batch]) => startTransfer(writes, put, { to, blocks: batch }, nowMs))
   for (const block of put.settled ? [] : blocks) {
     const next = verdict(holders, put, block)
     if (next === 'done') put.unacknowledged.delete(block.key)
@@ -337,7 +321,7 @@ function advance(
   }
   if (put.graceful && !put.settled && put.unacknowledged.size === 0) {
     put.graceUntilMs = Math.min(put.graceUntilMs, nowMs + GRACE_MS)
-    if (awaitedPeers(writes, put).some((peer) => !writes.lagging.has(peer))) return actions
+    if (awaitedPeers(writes, put).length > 0) return actions
   }
   return [...actions, ...settle(writes, holders, put, [], false)]
 }
@@ -388,7 +372,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
     }))
     actions.push({ type: 'put-settled', put: put.id, blocks })
   }
-  if (put.settled && put.transfers.size === 0) {
+  if (put.settled && put.transfers.size === 0 && put.queued.size === 0) {
     writes.puts.delete(put.id)
     actions.push({ type: 'put-finished', put: put.id, late })
   }

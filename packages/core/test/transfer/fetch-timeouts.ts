@@ -12,6 +12,7 @@ import {
 import { createHedge, recordFirstReply, recordPrimary } from '../../src/transfer/hedge.ts'
 import { type Loads, loadOf } from '../../src/transfer/peer-load.ts'
 import { createRtoEstimator, recordGap } from '../../src/transfer/rto.ts'
+import { localLines } from '../../src/uplink/uplink.ts'
 import { CONFIG, peer } from '../support/data.ts'
 
 const lateness = suite('fetch timeouts')
@@ -27,6 +28,7 @@ const fresh = () => {
   const loads: Loads = new Map()
   return {
     config: CONFIG,
+    lines: localLines(),
     loads,
     hedge: createHedge(),
     readRto: createRtoEstimator(),

@@ -425,7 +425,7 @@ writing('every put settles and ends exactly once, for any sequence of events', (
         take(writesTick(writes, holders, nowMs))
         assert.ok(writesDeadline(writes) > nowMs, 'no tick is due at once again')
       }
-      take(writesTick(writes, holders, CONFIG.putTimeoutMs))
+      take(writesTick(writes, holders, nowMs + CONFIG.putTimeoutMs))
       for (const type of ['put-settled', 'put-finished']) {
         assert.is(seen.filter((action) => action.type === type).length, 1, type)
       }

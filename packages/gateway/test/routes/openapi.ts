@@ -125,6 +125,7 @@ const SAMPLES: Samples = (reported) => ({
   'forget-peer': { path: { id: 'unknown' }, status: 404 },
   'limited-invite': { body: { lifetimeMs: 1_000 } },
   'revoke-invites': {},
+  'upload-rate': { body: { bytesPerSecond: 0 } },
   compression: { body: { on: true } },
   expel: { body: { node: 'unknown' }, status: 404 },
   'add-sign-in': {},

@@ -305,6 +305,8 @@ export interface CairnNode {
   readonly links: SharedLinks
   /** Egress to other nodes, and its limits. */
   lending(): LendingStatus
+  /** Limits the rate at which this node sends blocks to others, also after a restart. 0 removes the limit. */
+  setUploadRate(bytesPerSecond: number): Promise<void>
   readonly disks: NodeDisks
   /** The blocklist: blocks that this node serves to no reader. It still replicates them to their holders. */
   readonly refused: {

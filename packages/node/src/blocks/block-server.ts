@@ -19,6 +19,7 @@ import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { peerClaimReader, proofsFor } from './claim-versions.ts'
 import { acceptsCompressed } from './compression.ts'
+import { fetchForwarded } from './forwarded.ts'
 import { createQuotas, type Quotas } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
@@ -46,6 +47,7 @@ export function bulkServer(shell: () => Shell): BulkServer {
       quotas ??= createQuotas(shell())
       return shell().during(receive(shell(), quotas, { from, pushed: entries, signs }))
     },
+    fetchForwarded: (entries, from, signal) => fetchForwarded(shell(), entries, from, signal),
     async sizes(from, keys) {
       // The peer claimed to hold this block. Core decides whether the request is a fault.
       const { faults } = shell().core.auditing

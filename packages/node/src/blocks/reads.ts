@@ -4,8 +4,16 @@
  */
 
 import { cidOfKey, keyOf } from '@cairn/blocks'
-import { type BlockKey, CairnError, type CoreAction, NOT_WANTED, type Tried } from '@cairn/core'
-import { blockBuffers, type Entry, verifiedBlock } from '@cairn/store'
+import {
+  type BlockKey,
+  CairnError,
+  type CoreAction,
+  NOT_WANTED,
+  omitUndefined,
+  type PeerId,
+  type Tried
+} from '@cairn/core'
+import { blockBuffers, type Entry, type StoredBytes, verifiedBlock } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -21,7 +29,9 @@ import { storeEntries } from './storing.ts'
 
 interface Waiting {
   cid: CID
-  resolve(bytes: Uint8Array): void
+  /** Set for a forwarded write, which takes the block as it is stored. Other readers get it uncompressed. */
+  forwarder: PeerId | undefined
+  resolve(block: StoredBytes): void
   reject(error: unknown): void
 }
 
@@ -64,7 +74,8 @@ interface Repair {
 
 interface Wanted {
   key: BlockKey
-  ref: string | undefined
+  ref?: string | undefined
+  forwarder?: PeerId
 }
 
 export function createReads(shell: () => Shell): Reads {
@@ -97,7 +108,10 @@ export function createReads(shell: () => Shell): Reads {
     want: (wanted) => void want(wanted)
   }
   return {
-    get: (cid, signal, ref, asItIs = false) => getBlock(state, cid, { signal, ref, asItIs }),
+    get: async (cid, signal, ref, asItIs = false) =>
+      (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, asItIs })).bytes,
+    forwarded: (key, forwarder, signal) =>
+      readBlock(state, cidOfKey(key, 'raw'), { key, forwarder }, { signal, asItIs: false }),
     fetch: (action) => startTransfer(state, action),
     cancel: (transfer) => state.transfers.get(transfer)?.abort(NOT_WANTED),
     over({ key, found, tried }) {
@@ -120,27 +134,31 @@ export function createReads(shell: () => Shell): Reads {
 
 function wantAll(shell: Shell, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
-  for (const [ref, some] of Map.groupBy(blocks, (one) => one.ref)) {
-    const event = { type: 'want', keys: some.map(({ key }) => key), replicas } as const
-    shell.dispatch(ref === undefined ? event : { ...event, ref })
+  for (const some of Map.groupBy(blocks, (one) => one.forwarder ?? one.ref).values()) {
+    const [{ ref, forwarder }] = some as [Wanted]
+    const keys = some.map(({ key }) => key)
+    shell.dispatch({ type: 'want', keys, replicas, ...omitUndefined({ ref, forwarder }) })
   }
 }
 
-async function getBlock(
+async function readBlock(
   state: State,
   cid: CID,
-  { signal, ref, asItIs }: { signal: AbortSignal | undefined; ref: string | undefined; asItIs: boolean }
-): Promise<Uint8Array> {
+  wanted: Wanted,
+  { signal, asItIs }: { signal: AbortSignal | undefined; asItIs: boolean }
+): Promise<StoredBytes> {
   signal?.throwIfAborted()
   state.shell().usable()
-  const key = keyOf(cid)
+  const { key, forwarder } = wanted
   const local = await (asItIs ? state.readUnverified(key) : state.readLocal(key))
-  if (local !== undefined) return local
+  if (local !== undefined) return { bytes: local }
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   state.shell().usable()
-  const { promise, resolve, reject } = Promise.withResolvers<Uint8Array>()
-  const reader = { cid, resolve, reject }
+  const { promise, resolve, reject } = Promise.withResolvers<StoredBytes>()
+  const reader = { cid, forwarder, resolve, reject }
   const readers = state.waiting.get(key) ?? new Set()
+  // A forwarded write asks only one node, which is not enough for another reader.
+  const isWanted = [...readers].some((other) => other.forwarder === undefined)
   state.waiting.set(key, readers.add(reader))
   const leave = (): void => {
     reject(signal?.reason)
@@ -148,7 +166,7 @@ async function getBlock(
   }
   signal?.addEventListener('abort', leave)
   try {
-    if (readers.size === 1) state.want({ key, ref })
+    if (!isWanted) state.want(wanted)
     return await promise
   } finally {
     signal?.removeEventListener('abort', leave)
@@ -168,12 +186,13 @@ function giveUp(
 }
 
 /** Shares the buffer with each reader. Every reader, and the caller, must release it. */
-function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array): void {
+function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array, stored: StoredBytes): void {
   const readers = waiting.get(key) ?? new Set()
   waiting.delete(key)
   for (const reader of readers) {
-    blockBuffers.share(bytes)
-    reader.resolve(bytes)
+    const block = reader.forwarder === undefined ? { bytes } : stored
+    blockBuffers.share(block.bytes)
+    reader.resolve(block)
   }
 }
 
@@ -211,8 +230,8 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
     while (bytes > STORING_BYTES_MAX) await Promise.race(storing.keys())
   }
   try {
-    const { from, keys, yields } = action
-    await state.shell().transport.fetchBlocks(from, keys, { signal, yields, onBlock })
+    const { from, keys, yields, isBackground } = action
+    await state.shell().transport.fetchBlocks(from, keys, { signal, yields, isBackground, onBlock })
     await Promise.all(storing.keys())
     return undefined
   } catch (error) {
@@ -243,7 +262,7 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
     shell.log('warn', `${shell.nameOf(from)} sent corrupt bytes for ${cidOfKey(key, 'raw')}`)
     return report('corrupt', `${size} bytes that do not match the CID`)
   }
-  deliver(state, key, block)
+  deliver(state, key, block, { bytes, uncompressedSize })
   if (block !== bytes) blockBuffers.give(block)
   if (purpose === 'read') {
     blockBuffers.give(bytes)
@@ -284,7 +303,7 @@ async function lastAttempt(
       if (bytes === undefined) reader.reject(noProvider(shell, reader.cid, tried))
       else {
         blockBuffers.share(bytes)
-        reader.resolve(bytes)
+        reader.resolve({ bytes })
       }
     }
     if (bytes !== undefined) blockBuffers.give(bytes)

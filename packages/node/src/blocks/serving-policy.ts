@@ -1,6 +1,14 @@
 /** Serving policy: the operator's rules for giving out locally stored blocks. */
 import { keyOf } from '@cairn/blocks'
-import { actingHolders, type BlockKey, CairnError, type PeerId, slotOf } from '@cairn/core'
+import {
+  actingHolders,
+  type BlockKey,
+  CairnError,
+  COPY_UNDER_WAY,
+  isCopyUnderWay,
+  type PeerId,
+  slotOf
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 
@@ -19,6 +27,7 @@ export function refusalToServe(
 ): string | undefined {
   const isHolder = () => actingHolders(core.holders, slotOf(key), network.replicas).includes(from)
   if (home.refused.has(key) && !(forRepair && isHolder())) return 'its owner refuses to serve it'
+  if (forRepair && isCopyUnderWay(core.writes, from, key)) return COPY_UNDER_WAY
   return egress.refusal(Date.now())
 }
 

@@ -110,13 +110,13 @@ export function createUploads(shell: () => Shell, home: string): Uploads {
       if (put === undefined) return
       put.settled = true
       put.resolve(blocks)
-      boundLingering(puts)
+      boundLingering(state)
     },
     over({ put: id, late }) {
       const put = puts.get(id)
       puts.delete(id)
       if (put === undefined) return
-      if (late.length > 0) put.abort.abort(new CairnError('TIMEOUT', 'the put took too long'))
+      if (late.length > 0) put.abort.abort(new CairnError('TIMEOUT', 'the put made no progress'))
       put.over = true
       release(put)
     },
@@ -180,8 +180,8 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   }
   signal?.addEventListener('abort', stop)
   try {
-    const entries = [...put.entries.values()].map(({ key, bytes }) => {
-      return { key, replicas, bytes: bytes !== undefined }
+    const entries = [...put.entries.values()].map(({ key, bytes, compressed }) => {
+      return { key, replicas, bytes: bytes !== undefined, size: (compressed?.bytes ?? bytes)?.length ?? 0 }
     })
     shell.dispatch({ type: 'put', put: id, ack, ends: !claim.live, graceful, reserve, entries })
     const outcome = outcomeOf(shell, await settled, { ...put, replicas })
@@ -253,13 +253,14 @@ function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: P
 }
 
 /** Aborts the oldest acknowledged puts until the remaining bytes are within the limit. */
-function boundLingering(puts: State['puts']): void {
-  const answered = [...puts.values()].filter(({ settled }) => settled)
-  let lingering = sumOf(answered)
-  for (const put of answered) {
+function boundLingering({ puts, shell }: State): void {
+  const answered = [...puts].filter(([, { settled }]) => settled)
+  let lingering = sumOf(answered.map(([, put]) => put))
+  for (const [id, put] of answered) {
     if (lingering <= LINGERING_BYTES_MAX) return
     lingering -= put.bytes
     put.abort.abort(new CairnError('TIMEOUT', 'the node is slow, and other nodes have the blocks'))
+    shell().dispatch({ type: 'cancel-put', put: id })
   }
 }
 
@@ -329,7 +330,7 @@ function heldItems(shell: Shell, answer: Answer, put: Put): ReceiptItem[] {
 
 async function sendTo(
   shell: Shell,
-  { transfer, to }: CoreAction & { type: 'send-blocks' },
+  { transfer, to, forwarder }: CoreAction & { type: 'send-blocks' },
   entries: readonly OutEntry[],
   put: Put
 ): Promise<undefined> {
@@ -340,6 +341,8 @@ async function sendTo(
   await shell.transport.sendBlocks(to, entries, {
     signal: put.abort.signal,
     unsigned: put.unsigned,
+    forwarder,
+    onProgress: (writtenBytes) => shell.dispatch({ type: 'send-progress', transfer, writtenBytes }),
     onAnswer
   })
 }

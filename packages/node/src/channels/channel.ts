@@ -3,7 +3,7 @@
  * libp2p stream or a TLS socket) and adds ordered sends, reads into the caller's buffer, bounded read-ahead
  * and stall detection.
  */
-import { CairnError } from '@cairn/core'
+import { CairnError, type SendPriority } from '@cairn/core'
 import { READ_AHEAD_BYTES_LOW, ReadAhead } from './read-ahead.ts'
 
 /** Target size of one write to the wire; a write may reach twice this. The sender holds it in memory. */
@@ -17,6 +17,12 @@ export function partsOf(parts: Parts): readonly Uint8Array[] {
   return typeof parts === 'function' ? parts() : parts
 }
 
+/** Input for the send scheduler, on a channel that has one. */
+export interface SendHints {
+  priority?: SendPriority
+  onProgress?: ((writtenBytes: number) => void) | undefined
+}
+
 export interface ByteChannel {
   /** Bytes sent so far. The count grows on a slow link but not during a stall. */
   readonly sentBytes: number
@@ -27,7 +33,9 @@ export interface ByteChannel {
    * Resolves once the wire has accepted all parts, so their memory can be reused. Sends never interleave. If
    * `parts` is a function, it is called when the send starts.
    */
-  send(parts: Parts): Promise<void>
+  send(parts: Parts, hints?: SendHints): Promise<void>
+  /** Sets the function that is called whenever bytes arrive. */
+  watchArrivals?(listener: () => void): void
   /**
    * Fills `target`. Resolves with false if the stream ends cleanly before the first byte. One call at a time.
    * @param mayIdle allows unlimited silence before the first byte, as between frames
@@ -72,6 +80,7 @@ export function makeChannel(
 ): ByteChannel {
   const gone = new AbortController()
   let tail: Promise<void> = Promise.resolve()
+  let onArrival: (() => void) | undefined
 
   const lost = (cause?: unknown): CairnError => {
     if (CairnError.is(gone.signal.reason)) return gone.signal.reason
@@ -86,7 +95,10 @@ export function makeChannel(
     abort(new CairnError('TIMEOUT', `the transfer with ${peer} stalled for ${stallMs / 1000} s`))
   const incoming = new ReadAhead({ stallMs, stalled, lost, wire: () => wire })
   const wire: Wire = wireOn({
-    received: (piece, isReused) => incoming.received(piece, isReused),
+    received(piece, isReused) {
+      onArrival?.()
+      return incoming.received(piece, isReused)
+    },
     onEnd: () => incoming.onEnd(),
     closed(cause) {
       gone.abort(lost(cause))
@@ -117,6 +129,9 @@ export function makeChannel(
       })
       tail = sending.catch(() => {}) // the caller handles the failure; the next send finds the channel closed
       return sending
+    },
+    watchArrivals(listener) {
+      onArrival = listener
     },
     fill: (target, mayIdle) => incoming.fill(target, mayIdle),
     async skip(bytes) {

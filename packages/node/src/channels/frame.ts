@@ -17,6 +17,8 @@ import {
   list,
   oneOf,
   optional,
+  type PeerId,
+  peerIdCodec,
   RECEIPT_BYTES_MAX,
   struct,
   text,
@@ -93,11 +95,33 @@ const message = union(
     compressed: struct({ frame: oneOf(['push', 'blocks']), id: varint, entries: compressedListing }),
     /** An RPC request, and its response. `size` bytes follow the header. */
     call: struct({ id: varint, subject: text(SUBJECT_BYTES_MAX), size: varint }),
-    reply: struct({ id: varint, size: varint })
+    reply: struct({ id: varint, size: varint }),
+    /**
+     * The first message of a lane to a peer with the feature `delivery-reports`. It names the end that sends
+     * blocks, and allows the messages below.
+     */
+    open: struct({ sender: oneOf(['client', 'server']) }),
+    /** The receiving end has got this many bytes on the lane, the last at this time of its own clock. */
+    report: struct({ bytes: varint, arrivedMs: varint }),
+    /** A `push` of claims alone. The server fetches the blocks, of `bytes` in all, from `forwarder`. */
+    forward: struct({ id: varint, entries: listing, forwarder: peerIdCodec, bytes: varint }),
+    /** Like `pull`, for a block that may be down to its last replica. It has the priority of a `want`. */
+    'urgent-pull': struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
+    /** A request is waiting for other transfers of the server. */
+    working: struct({ id: varint })
   },
   {
     ...{ push: 1, answer: 2, want: 3, blocks: 4, credit: 5, cancel: 6, failed: 7, ask: 8, pull: 9 },
-    ...{ compressed: 10, call: 11, reply: 12 }
+    ...{
+      compressed: 10,
+      call: 11,
+      reply: 12,
+      open: 13,
+      report: 14,
+      forward: 15,
+      'urgent-pull': 16,
+      working: 17
+    }
   }
 )
 type Header = Decoded<typeof message>
@@ -143,6 +167,18 @@ export function encodeEntries(
   return parts
 }
 
+/** A frame with only the claims of these entries, whose bytes the receiver is to fetch from a forwarder. */
+export function encodeForward(id: number, entries: readonly OutEntry[], forwarder: PeerId): Uint8Array[] {
+  const headers = entries.map(({ key, proofs }) => ({
+    key,
+    size: undefined,
+    proofs: proofs.map(({ length }) => length)
+  }))
+  const bytes = entries.reduce((sum, entry) => sum + entryBytes(entry), 0)
+  const header = encodeHeader({ type: 'forward', id, entries: headers, forwarder, bytes })
+  return [header, ...entries.flatMap(({ proofs }) => proofs)]
+}
+
 /** The next header. Undefined at the end. @throws CairnError BAD_MESSAGE */
 export async function readMessage(channel: ByteChannel): Promise<Message | undefined> {
   const length = new Uint8Array(LENGTH_BYTES)
@@ -156,7 +192,9 @@ export async function readMessage(channel: ByteChannel): Promise<Message | undef
     decoded.type === 'compressed'
       ? { type: decoded.frame, id: decoded.id, entries: decoded.entries }
       : decoded
-  if (value.type === 'push' || value.type === 'blocks') checkListing(value.entries)
+  if ('entries' in value) checkListing(value.entries)
+  if (value.type === 'forward' && (value.bytes > FRAME_BYTES_MAX || value.bytes < bytesOf(value.entries)))
+    throw malformed(`a forward of ${value.bytes} bytes`)
   if ('size' in value && value.size > FRAME_BYTES_MAX)
     throw malformed(`a ${value.type} of ${value.size} bytes`)
   return value

@@ -35,6 +35,8 @@ const TICKET_WAIT_MS = 3_000
 const CONNECT_MS = 3_000
 /** Timeout for a reverse dial, ms. It is shorter because a put is waiting and this node can still dial. */
 const DIAL_BACK_MS = 1_500
+/** Round trips that each of these may take in addition, and the limit on that time, ms. */
+const SETUP = { roundTrips: 6, msMax: 6_000 }
 const DIALLED = Uint8Array.of(1)
 /**
  * Initial backoff after a failure, ms; the peer may just have been busy. It doubles with each failure,
@@ -77,6 +79,8 @@ export interface TlsChannelsOptions {
   /** Whether the peer cannot be dialled, so that it must dial every channel itself. */
   isHidden(peer: PeerId): boolean
   serve(peer: PeerId, channel: ByteChannel): Promise<void>
+  /** The round trip of the peer's last handshake, by which the timeouts grow. */
+  rttMs?(peer: PeerId): number | undefined
   stallMs: number
 }
 
@@ -127,6 +131,12 @@ export function createTlsChannels(options: TlsChannelsOptions): TlsChannels {
   }
 }
 
+function timeoutFor({ rttMs }: State, peer: PeerId, baseMs: number): AbortSignal {
+  return AbortSignal.timeout(
+    baseMs + Math.min(SETUP.msMax, Math.round(SETUP.roundTrips * (rttMs?.(peer) ?? 0)))
+  )
+}
+
 function backOff(map: Lru<PeerId, Backoff>, peer: PeerId): void {
   const forMs = Math.min(BACKOFF_MS_MAX, 2 * (map.get(peer)?.forMs ?? BACKOFF_MS / 2))
   map.set(peer, { untilMs: performance.now() + forMs, forMs })
@@ -171,12 +181,13 @@ interface ControlPath {
 
 /** Asks the peer to dial this node, because only the dialling side can read without copying. */
 async function requestDialBack(
-  { listener, dialBackBackoff, tickets }: State,
+  state: State,
   peer: PeerId,
   { connection, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
+  const { listener, dialBackBackoff, tickets } = state
   if (listener === undefined || isBackedOff(dialBackBackoff, peer)) return undefined
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout(DIAL_BACK_MS)])
+  const deadline = AbortSignal.any([signal, timeoutFor(state, peer, DIAL_BACK_MS)])
   const { promise, resolve } = Promise.withResolvers<ByteChannel | undefined>()
   let waiting = true
   const onChannel = (channel: ByteChannel): void =>
@@ -198,10 +209,11 @@ async function requestDialBack(
 }
 
 async function dial(
-  { dialBackoff, gate, stallMs }: State,
+  state: State,
   peer: PeerId,
   { connection, signal }: ControlPath
 ): Promise<ByteChannel | undefined> {
+  const { dialBackoff, gate, stallMs } = state
   const host = gate.mayDial(connection.remoteAddr) ? hostOf(connection.remoteAddr) : undefined
   const ticket = host === undefined ? 'unsupported' : await requestTicket(connection, signal)
   if (host === undefined || ticket === 'unsupported') {
@@ -210,7 +222,7 @@ async function dial(
   }
   if (ticket === undefined) return undefined
   try {
-    const deadline = AbortSignal.any([signal, AbortSignal.timeout(CONNECT_MS)])
+    const deadline = AbortSignal.any([signal, timeoutFor(state, peer, CONNECT_MS)])
     return await connectChannel({ host, ...ticket }, { peer, limits: { stallMs }, signal: deadline })
   } catch {
     backOff(dialBackoff, peer) // the caller falls back, and gets a clear error if the peer itself is gone
@@ -220,7 +232,7 @@ async function dial(
 
 async function dialBack(state: State, stream: Stream, peer: PeerId, from: Multiaddr): Promise<void> {
   const { called, closing, gate, serve, stallMs } = state
-  const signal = AbortSignal.any([closing.signal, AbortSignal.timeout(DIAL_BACK_MS)])
+  const signal = AbortSignal.any([closing.signal, timeoutFor(state, peer, DIAL_BACK_MS)])
   await respond(stream, signal, async (frames) => {
     const ticket = decode(ticketCodec, (await frames.read({ signal })).subarray())
     const host = gate.mayDial(from) ? hostOf(from) : undefined

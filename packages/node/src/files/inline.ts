@@ -4,7 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import type { ByteSource } from '@cairn/blocks'
-import { allNodesSupport, concat, pieceBytes, toHex } from '@cairn/core'
+import { allNodesSupport, concat, pieceBytes, toHex, unscheduledBytesMax } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 import { payloadCid } from '../base/payload-cid.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -13,7 +13,8 @@ import type { Shell } from '../shell/shell.ts'
 const BASELINE_BYTES_MAX = 16 * 1024
 
 export function inlineLimit({ core }: Pick<Shell, 'core'>): number {
-  return allNodesSupport(core, 'bucket-log') ? INLINE_FILE_BYTES_MAX : BASELINE_BYTES_MAX
+  if (!allNodesSupport(core, 'bucket-log')) return BASELINE_BYTES_MAX
+  return Math.min(INLINE_FILE_BYTES_MAX, unscheduledBytesMax(core.uplink))
 }
 
 /** Returns a small source whole, or else a stream that replays it from the start. */

@@ -1,5 +1,5 @@
 /** The nodes as `cairn peers` shows them. */
-import { seatIn, stateAgeMs, withoutFeatures } from '@cairn/core'
+import { deliveryBytesPerSecond, seatIn, stateAgeMs, withoutFeatures } from '@cairn/core'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -7,14 +7,15 @@ import { listedNodes } from './forget.ts'
 
 type PeerListDeps = Parameters<typeof auditOf>[0] &
   Parameters<typeof listedNodes>[0] &
-  Pick<Shell, 'id' | 'core' | 'transport' | 'roundTrips'>
+  Pick<Shell, 'id' | 'core' | 'transport'>
 
 export function peersOf(shell: PeerListDeps): PeerInfo[] {
-  const { id, core, transport, roundTrips } = shell
+  const { id, core, transport } = shell
+  const { roundTrips } = core.membership.probing
   const connected = new Set(transport.connectedPeers())
   return listedNodes(shell).map(({ signature: _, ...member }) => {
     const self = member.id === id
-    const rttMs = self ? 0 : (roundTrips.lastMs(member.id) ?? transport.rttMs(member.id))
+    const rttMs = self ? 0 : (roundTrips.byPeer.get(member.id)?.lastMs ?? transport.rttMs(member.id))
     const audit = auditOf(shell, member.id)
     const isGone = member.state !== 'alive' && member.state !== 'leaving'
     const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
@@ -24,6 +25,7 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
       ...member,
       version: withoutFeatures(member.version),
       rttMs,
+      bytesPerSecond: deliveryBytesPerSecond(core.uplink, member.id),
       connected: self || connected.has(member.id),
       self,
       goneMs,

@@ -2,7 +2,7 @@
 import { CairnError, isError, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { usableAddresses, withoutPeer } from '../channels/address.ts'
+import { isLoopback, usableAddresses, withoutPeer } from '../channels/address.ts'
 import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
@@ -76,6 +76,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
   peer.addresses = [...new Set([...dialled, ...advertised])]
   peer.rttMs = result.rttMs
+  peer.isLocal = isLoopback(connection.remoteAddr)
   peer.notBeforeMs = 0
   state.admitted.set(connection, result)
   state.refusals.delete(id)

@@ -3,9 +3,9 @@
  * blocks within the requester's credit. Memory is bounded per peer and in total; exceeding the credit is a
  * protocol violation.
  */
-import { type BlockKey, CairnError, type PeerId } from '@cairn/core'
+import { type BlockKey, CairnError, type PeerId, SMALL_REQUEST_BYTES, UPLINK_TICK_MS } from '@cairn/core'
 import { blockBuffers, type StoredBytes } from '@cairn/store'
-import { type Budget, createSemaphore } from '../base/semaphore.ts'
+import { type Budget, createSemaphore, type Release, type Semaphore } from '../base/semaphore.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import {
   bytesOf,
@@ -13,7 +13,6 @@ import {
   encodeEntries,
   encodeHeader,
   entryBytes,
-  type Listing,
   type Message,
   malformed,
   type Outcome,
@@ -25,6 +24,7 @@ import {
   reasonOf,
   savedBytesOf
 } from '../channels/frame.ts'
+import type { PacedChannel } from './pacing.ts'
 import { createReadPriority, type ReadPriority } from './read-priority.ts'
 
 /** Unacknowledged pushed bytes per stream. */
@@ -43,6 +43,10 @@ const BLOCKS_FRAME_BYTES = 1024 * 1024
  */
 const RECEIVING_BYTES_MAX = 64 * 1024 * 1024
 const READING_BYTES_MAX = 32 * 1024 * 1024
+/** A separate limit for forwarded writes, which wait for another node's line. */
+const FORWARDED_BYTES_MAX = 32 * 1024 * 1024
+/** Interval of `working` messages, ms. Below the least silence after which a writer uses a stand-in. */
+const WORKING_MS = 2 * UPLINK_TICK_MS
 /** A separate read limit for repair, so that readers and repair do not block each other. */
 const PULLING_BYTES_MAX = 16 * 1024 * 1024
 /** Concurrent reads per request, so that reads of small blocks can be batched. */
@@ -67,6 +71,12 @@ export interface BulkServer {
    * reused afterwards, so copy anything that is retained.
    */
   receive(from: PeerId, entries: OutEntry[], withReceipt: boolean): Promise<Answer>
+  /** Adds the bytes that a forwarder delivers, up to `bytes` in all, to entries that have only claims. */
+  fetchForwarded?(
+    entries: OutEntry[],
+    from: { forwarder: PeerId; bytes: number },
+    signal: AbortSignal
+  ): Promise<OutEntry[]>
   /** Called with all keys of a request on arrival. Returns the size of each stored block. */
   sizes(from: PeerId, keys: readonly BlockKey[]): Promise<(number | undefined)[]>
   /**
@@ -84,6 +94,7 @@ export interface BulkServer {
 
 export interface ServerBudgets {
   receiving: Budget
+  forwarded: Semaphore
   readingBytes: Budget
   pulling: Budget
   readPriority: ReadPriority
@@ -96,6 +107,7 @@ export interface ServerBudgets {
 export function serverBudgets(): ServerBudgets {
   return {
     receiving: createSemaphore(RECEIVING_BYTES_MAX),
+    forwarded: createSemaphore(FORWARDED_BYTES_MAX),
     readingBytes: createSemaphore(READING_BYTES_MAX),
     pulling: createSemaphore(PULLING_BYTES_MAX),
     readPriority: createReadPriority(),
@@ -114,10 +126,12 @@ interface Read {
   bytes: number
 }
 
+/** `ask`: only the claims. `pull` and `urgent-pull`: for a repair. */
+export type WantType = 'want' | 'pull' | 'urgent-pull' | 'ask'
+
 interface Want {
   id: number
-  /** `ask`: only the claims. `pull`: for a repair. */
-  type: 'want' | 'pull' | 'ask'
+  type: WantType
   keys: BlockKey[]
   /** Bytes of each block; 0 if it is not held. */
   sizes: number[]
@@ -130,6 +144,8 @@ interface Want {
   frameBytes: number
   /** Bytes sent for which no credit has been returned. */
   outstanding: number
+  /** Reads that wait for memory, which slow transfers to others may hold for long. */
+  waitingReads: number
   wake: (() => void) | undefined
   cancelled: boolean
 }
@@ -141,6 +157,8 @@ interface Session {
   budgets: ServerBudgets
   wants: Map<number, Want>
   unacknowledgedBytes: number
+  /** Whether the lane began with an `open` message. */
+  isReported: boolean
 }
 
 /** Serves one stream until it ends. @throws CairnError BAD_MESSAGE, or UNREACHABLE when it was lost */
@@ -149,18 +167,34 @@ export async function serveBulk(
   from: PeerId,
   {
     onCall,
+    pacing,
     ...shared
   }: {
     server: BulkServer
     budgets: ServerBudgets
+    pacing?: Pick<PacedChannel, 'startReports' | 'onReport'>
     onCall?(header: Message & { type: 'call' }): Promise<void>
   }
 ): Promise<void> {
-  const session: Session = { channel, from, ...shared, wants: new Map(), unacknowledgedBytes: 0 }
+  const session: Session = {
+    channel,
+    from,
+    ...shared,
+    wants: new Map(),
+    unacknowledgedBytes: 0,
+    isReported: false
+  }
   try {
-    for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
-      if (next.type === 'push') await readPush(session, next.id, next.entries)
-      else if (next.type === 'want' || next.type === 'pull' || next.type === 'ask') startWant(session, next)
+    let next = await readMessage(channel)
+    if (next?.type === 'open' && pacing !== undefined) {
+      session.isReported = true
+      pacing.startReports(next.sender === 'server' ? 'sender' : 'receiver')
+      next = await readMessage(channel)
+    }
+    for (; next !== undefined; next = await readMessage(channel)) {
+      if (next.type === 'push' || next.type === 'forward') await readPush(session, next)
+      else if ('keys' in next) startWant(session, next)
+      else if (next.type === 'report') pacing?.onReport(next)
       else if (next.type === 'call' && onCall !== undefined) await onCall(next)
       else if (next.type === 'credit') addCredit(session, next.id, next.bytes)
       else if (next.type === 'cancel') cancelWant(session, next.id)
@@ -171,26 +205,33 @@ export async function serveBulk(
   }
 }
 
-async function readPush(session: Session, id: number, listing: Listing): Promise<void> {
+type Push = Message & { type: 'push' | 'forward' }
+
+async function readPush(session: Session, push: Push): Promise<void> {
+  const { entries: listing } = push
   const { channel, budgets } = session
   const bytes = creditOf(listing)
-  session.unacknowledgedBytes += frameCost(bytes)
+  const cost = frameCost(push.type === 'forward' ? push.bytes : bytes)
+  session.unacknowledgedBytes += cost
   if (session.unacknowledgedBytes > PUSH_CREDIT_BYTES) throw malformed('more than the credit allows')
   await budgets.receiving.take(bytes, channel.gone)
   try {
     const entries = await readEntries(channel, listing)
     budgets.receivedBytes += bytesOf(listing)
-    void answerPush(session, id, entries).finally(() => budgets.receiving.give(bytes))
+    void answerPush(session, push, { entries, cost }).finally(() => budgets.receiving.give(bytes))
   } catch (cause) {
     budgets.receiving.give(bytes)
     throw cause
   }
 }
 
-async function answerPush(session: Session, id: number, entries: OutEntry[]): Promise<void> {
-  const cost = frameCost(entries.reduce((sum, entry) => sum + entryBytes(entry), 0))
-  const { items, receipt } = await receive(session, entries, id < UNSIGNED_FROM)
-  for (const { bytes } of entries) if (bytes !== undefined) blockBuffers.give(bytes)
+async function answerPush(
+  session: Session,
+  push: Push,
+  { entries, cost }: { entries: OutEntry[]; cost: number }
+): Promise<void> {
+  const { id } = push
+  const { items, receipt } = await receive(session, push, entries)
   const outcomes = items.map(({ outcome, reason }) => ({
     outcome,
     reason: reason === undefined ? undefined : reasonOf(reason)
@@ -203,9 +244,52 @@ async function answerPush(session: Session, id: number, entries: OutEntry[]): Pr
   }
 }
 
-async function receive(session: Session, entries: OutEntry[], withReceipt: boolean): Promise<Answer> {
+async function store({ server, from }: Session, id: number, entries: OutEntry[]): Promise<Answer> {
   try {
-    const answer = await session.server.receive(session.from, entries, withReceipt)
+    return await server.receive(from, entries, id < UNSIGNED_FROM)
+  } finally {
+    for (const { bytes } of entries) if (bytes !== undefined) blockBuffers.give(bytes)
+  }
+}
+
+/** A block that the forwarder does not deliver is answered as absent, and the writer then sends it itself. */
+async function storeForwarded(
+  session: Session,
+  push: Push & { type: 'forward' },
+  claims: OutEntry[]
+): Promise<Answer> {
+  const { budgets, channel, server } = session
+  const stopWorking = reportWorking(session, push.id, () => true)
+  let release: Release | undefined
+  try {
+    release = await budgets.forwarded.acquire(push.bytes, channel.gone)
+    const entries = (await server.fetchForwarded?.(claims, push, channel.gone)) ?? claims
+    stopWorking()
+    return await store(session, push.id, entries)
+  } finally {
+    stopWorking()
+    release?.()
+  }
+}
+
+/** Sends `working` messages while the request waits, until the returned function is called. */
+function reportWorking({ channel, isReported }: Session, id: number, isWaiting: () => boolean): () => void {
+  let isSending = false
+  const send = async (): Promise<void> => {
+    if (isSending || !isWaiting()) return
+    isSending = true
+    await channel.send([encodeHeader({ type: 'working', id })]).catch(channel.abort)
+    isSending = false
+  }
+  const timer = isReported ? setInterval(send, WORKING_MS).unref() : undefined
+  return () => clearInterval(timer)
+}
+
+async function receive(session: Session, push: Push, entries: OutEntry[]): Promise<Answer> {
+  try {
+    const answer = await (push.type === 'forward'
+      ? storeForwarded(session, push, entries)
+      : store(session, push.id, entries))
     if (answer.items.length === entries.length) return answer
     throw new RangeError(`${answer.items.length} outcomes for ${entries.length} entries`)
   } catch (cause) {
@@ -223,7 +307,8 @@ function startWant(session: Session, { type, id, keys }: Message & { type: Want[
     readingBytes: 0,
     frame: [],
     frameBytes: 0,
-    outstanding: 0
+    outstanding: 0,
+    waitingReads: 0
   }
   const want: Want = { id, keys, type, ...fresh, wake: undefined, cancelled: false }
   session.wants.set(id, want)
@@ -251,6 +336,7 @@ async function serveWant(session: Session, want: Want): Promise<void> {
   const { budgets, wants, server, from } = session
   const { type } = want
   const endRead = type === 'want' ? budgets.readPriority.beginRead() : undefined
+  const stopWorking = reportWorking(session, want.id, () => want.waitingReads > 0)
   try {
     want.sizes =
       type === 'ask'
@@ -268,6 +354,7 @@ async function serveWant(session: Session, want: Want): Promise<void> {
     await fail(session, want, cause)
   } finally {
     endRead?.()
+    stopWorking()
     const memory = memoryFor(session, want)
     for (const read of [...want.frame, ...(await settled(want.reads))]) memory.give(read.bytes)
     if (wants.get(want.id) === want) wants.delete(want.id)
@@ -306,12 +393,17 @@ async function flush(session: Session, want: Want, last = false): Promise<void> 
   want.frame = []
   want.frameBytes = 0
   want.outstanding += frameBytes
-  // before sending, because the requester may start another request at once
-  if (last) session.wants.delete(want.id)
   try {
     const entries = frame.map(({ entry }) => entry)
-    await session.channel.send(encodeEntries('blocks', want.id, entries))
-    session.budgets.servedBytes += frameBytes - savedBytesOf(entries)
+    const parts = (): Uint8Array[] => {
+      if (want.cancelled) return []
+      session.budgets.servedBytes += frameBytes - savedBytesOf(entries)
+      // before sending, because the requester may start another request at once
+      if (last) session.wants.delete(want.id)
+      return encodeEntries('blocks', want.id, entries)
+    }
+    const priority = want.type === 'pull' ? 'repair' : frameBytes <= SMALL_REQUEST_BYTES ? 'small' : 'large'
+    await session.channel.send(parts, { priority })
     for (const { bytes } of entries) if (bytes !== undefined) blockBuffers.give(bytes)
   } finally {
     for (const read of frame) memoryFor(session, want).give(read.bytes)
@@ -359,10 +451,12 @@ async function readOne(
 ): Promise<Read> {
   const { channel, server, from } = session
   const memory = memoryFor(session, want)
+  want.waitingReads++
   await memory.take(bytes, channel.gone)
+  want.waitingReads--
   try {
     if (want.type === 'ask') return { entry: { key, proofs: await server.claims(from, key) }, bytes }
-    const block = await server.read(from, key, want.type === 'pull')
+    const block = await server.read(from, key, want.type !== 'want')
     return { entry: entryOf(key, block), bytes }
   } catch (cause) {
     memory.give(bytes)

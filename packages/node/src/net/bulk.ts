@@ -1,13 +1,14 @@
 /**
  * Client side of block transfer: `sendBlocks` and `fetchBlocks`, with credit-based flow control. Blocks share
  * frames, which are acknowledged once durable. Pushes, reads and repair use separate lanes, to avoid
- * head-of-line blocking.
+ * head-of-line blocking, and so do small pushes where bandwidth is scarce.
  */
-import { type BlockKey, CairnError, type PeerId } from '@cairn/core'
+import { type BlockKey, CairnError, type PeerId, SMALL_REQUEST_BYTES } from '@cairn/core'
 import {
   checkEntry,
   creditOf,
   encodeEntries,
+  encodeForward,
   encodeHeader,
   entryBytes,
   FRAME_ENTRIES_MAX,
@@ -18,7 +19,7 @@ import {
   savedBytesOf,
   WANT_KEYS_MAX
 } from '../channels/frame.ts'
-import { type Answer, frameCost, UNSIGNED_FROM, WANT_CREDIT_BYTES } from './bulk-server.ts'
+import { type Answer, frameCost, UNSIGNED_FROM, WANT_CREDIT_BYTES, type WantType } from './bulk-server.ts'
 import { type Lane, type LaneOptions, openLane, type Pending } from './lane.ts'
 
 /**
@@ -40,6 +41,10 @@ export interface SendOptions {
   signal?: AbortSignal
   /** Requests no receipt. */
   unsigned?: boolean
+  /** Sends only the claims, and has the peer fetch the bytes from this node. */
+  forwarder?: PeerId | undefined
+  /** Called regularly while the transfer moves or waits for this node's uplink. */
+  onProgress?(writtenBytes: number): void
   /** Called for each frame, with its items and their receipt, as they become durable. */
   onAnswer(answer: Answer): void
 }
@@ -49,6 +54,8 @@ export interface FetchOptions {
   claimsOnly?: boolean
   /** For repair: uses a separate stream, and has lower priority than readers. */
   yields?: boolean
+  /** No reader waits, so the peer may refuse blocks that a put is about to deliver. */
+  isBackground?: boolean | undefined
   /** Called once per key, in any order. The returned promise applies backpressure to the sender. */
   onBlock(block: FetchedBlock): void | Promise<void>
 }
@@ -68,9 +75,9 @@ interface TransferStats {
   fetchedBytes: number
 }
 
-type Purpose = 'push' | 'fetch' | 'repair'
+type Purpose = 'push' | 'small push' | 'fetch' | 'repair'
 
-export function createBulk(options: LaneOptions): Bulk {
+export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId): boolean }): Bulk {
   const lanes = new Map<string, Promise<Lane>>()
   const closing = new AbortController()
   const stats: TransferStats = { transfers: 0, pushedBytes: 0, fetchedBytes: 0 }
@@ -83,7 +90,7 @@ export function createBulk(options: LaneOptions): Bulk {
     const name = `${purpose} ${peer}`
     const known = lanes.get(name)
     if (known !== undefined) return known
-    const openOptions = { signal: closing.signal, isPush: purpose === 'push' }
+    const openOptions = { signal: closing.signal, isPush: purpose.endsWith('push'), carriesBlocks: true }
     const opening = openLane(peer, options, openOptions)
     const forget = (): void => {
       if (lanes.get(name) === opening) lanes.delete(name)
@@ -97,29 +104,49 @@ export function createBulk(options: LaneOptions): Bulk {
   }
 
   return {
-    async sendBlocks(to, entries, { signal, unsigned = false, onAnswer }) {
+    async sendBlocks(to, entries, { signal, unsigned = false, forwarder, onProgress, onAnswer }) {
       for (const entry of entries) checkEntry(entry)
       signal?.throwIfAborted()
       if (entries.length === 0) return
-      const lane = await orAbort(laneOf(to, 'push'), signal)
+      const frames = [...framesOf(entries)]
+      const isSmall = forwarder !== undefined || sumOf(frames, 'bytes') <= SMALL_REQUEST_BYTES
+      const lane = await orAbort(
+        laneOf(to, isSmall && options.isConstrained(to) ? 'small push' : 'push'),
+        signal
+      )
+      const push = {
+        ...{ unsigned, isSmall, onAnswer, forwarder: lane.isReported ? forwarder : undefined },
+        onProgress: () => onProgress?.(sumOf(frames, 'writtenBytes'))
+      }
       const pushing = runConcurrently([lane.channel.gone, signal], async (start, signal) => {
-        for (const frame of framesOf(entries)) {
+        for (const frame of frames) {
           await lane.pushCredit.take(frame.cost, signal)
           if (signal.aborted) lane.pushCredit.give(frame.cost) // it was aborted at the same moment
           signal.throwIfAborted()
-          const pushed = pushFrame(lane, frame, { until: signal, unsigned, onAnswer }).then(() => {
-            stats.pushedBytes += frame.bytes - savedBytesOf(frame.entries)
+          const pushed = pushFrame(lane, frame, { ...push, until: signal }).then(() => {
+            if (push.forwarder === undefined) stats.pushedBytes += frame.bytes - savedBytesOf(frame.entries)
           })
           start(pushed)
         }
       })
       await counted(pushing)
     },
-    async fetchBlocks(from, keys, { signal, claimsOnly = false, yields = false, onBlock }) {
+    async fetchBlocks(
+      from,
+      keys,
+      { signal, claimsOnly = false, yields = false, isBackground = false, onBlock }
+    ) {
       signal?.throwIfAborted()
       if (keys.length === 0) return
       const lane = await orAbort(laneOf(from, yields ? 'repair' : 'fetch'), signal)
-      const type = claimsOnly ? 'ask' : yields ? 'pull' : 'want'
+      const type = claimsOnly
+        ? 'ask'
+        : yields
+          ? 'pull'
+          : isBackground && lane.isReported
+            ? 'urgent-pull'
+            : 'want'
+      const onWorking = () => options.onFetchProgress(from, 0)
       const deliver = (block: FetchedBlock): void | Promise<void> => {
         stats.fetchedBytes += block.bytes?.length ?? 0
         return onBlock(block)
@@ -128,7 +155,12 @@ export function createBulk(options: LaneOptions): Bulk {
         for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
           await lane.wants.take(1, signal)
           start(
-            requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { until: signal, type, onBlock: deliver })
+            requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), {
+              until: signal,
+              type,
+              onBlock: deliver,
+              onWorking
+            })
           )
         }
       })
@@ -191,6 +223,18 @@ interface Frame {
   entries: OutEntry[]
   bytes: number
   cost: number
+  writtenBytes: number
+}
+
+function sumOf(frames: readonly Frame[], field: 'bytes' | 'writtenBytes'): number {
+  return frames.reduce((sum, frame) => sum + frame[field], 0)
+}
+
+interface PushOptions extends Pick<SendOptions, 'forwarder' | 'onAnswer'> {
+  until: AbortSignal
+  unsigned: boolean
+  isSmall: boolean
+  onProgress(): void
 }
 
 function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
@@ -199,14 +243,14 @@ function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
   for (const entry of entries) {
     const bytes = entryBytes(entry)
     if (frame.length === FRAME_ENTRIES_MAX || (frame.length > 0 && size + bytes > PUSH_FRAME_BYTES)) {
-      yield { entries: frame, bytes: size, cost: frameCost(size) }
+      yield { entries: frame, bytes: size, cost: frameCost(size), writtenBytes: 0 }
       frame = []
       size = 0
     }
     frame.push(entry)
     size += bytes
   }
-  yield { entries: frame, bytes: size, cost: frameCost(size) }
+  yield { entries: frame, bytes: size, cost: frameCost(size), writtenBytes: 0 }
 }
 
 /**
@@ -217,11 +261,7 @@ function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
 function pushFrame(
   lane: Lane,
   frame: Frame,
-  {
-    until: signal,
-    unsigned,
-    onAnswer
-  }: { until: AbortSignal } & Required<Pick<SendOptions, 'unsigned' | 'onAnswer'>>
+  { until: signal, unsigned, isSmall, forwarder, onProgress, onAnswer }: PushOptions
 ): Promise<void> {
   const id = lane.nextId++ + (unsigned ? UNSIGNED_FROM : 0)
   return new Promise((resolve, reject) => {
@@ -234,8 +274,14 @@ function pushFrame(
       lane.pushCredit.give(frame.cost)
       act()
     }
+    const progress = (writtenBytes: number): void => {
+      frame.writtenBytes = writtenBytes
+      pending.lastMessageMs = performance.now()
+      onProgress()
+    }
     const pending: Pending = {
       busy: true, // while queued for sending
+      ...(forwarder !== undefined && { onWorking: () => progress(frame.writtenBytes) }),
       lastMessageMs: performance.now(),
       receive(message) {
         if (message.type !== 'answer' || message.outcomes.length !== frame.entries.length) {
@@ -251,15 +297,20 @@ function pushFrame(
     let isWanted = true
     const parts = (): readonly Uint8Array[] => {
       isWanted = !signal.aborted
-      return isWanted ? encodeEntries('push', id, frame.entries) : []
+      if (!isWanted) return []
+      return forwarder === undefined
+        ? encodeEntries('push', id, frame.entries)
+        : encodeForward(id, frame.entries, forwarder)
     }
     const sent = (): void => {
+      frame.writtenBytes = frame.bytes - savedBytesOf(frame.entries)
       pending.busy = false
       pending.lastMessageMs = performance.now()
       if (!isWanted) pending.fail(signal.reason)
     }
     lane.pending.set(id, pending)
-    const sending = lane.channel.send(parts).then(sent, (cause) => lane.pending.get(id)?.fail(cause))
+    const hints = { priority: isSmall ? 'small' : 'large', onProgress: progress } as const
+    const sending = lane.channel.send(parts, hints).then(sent, (cause) => lane.pending.get(id)?.fail(cause))
   })
 }
 
@@ -287,8 +338,9 @@ async function requestBlocks(
   {
     until: signal,
     type,
-    onBlock
-  }: { until: AbortSignal; type: 'want' | 'pull' | 'ask'; onBlock: FetchOptions['onBlock'] }
+    onBlock,
+    onWorking
+  }: { until: AbortSignal; type: WantType; onBlock: FetchOptions['onBlock']; onWorking(): void }
 ): Promise<void> {
   const id = lane.nextId++
   const missing = new Set(keys)
@@ -330,6 +382,7 @@ async function requestBlocks(
           consuming.catch(reject)
           if (missing.size === 0) consuming.then(resolve, reject)
         },
+        onWorking,
         fail: reject
       }
       if (signal.aborted) return reject(signal.reason)

@@ -2,20 +2,26 @@
  * Lane: a long-lived stream to a peer that multiplexes transfers by request id. Stalled transfers fail, and
  * an idle lane is closed.
  */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, type PeerId, UPLINK_TICK_MS } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
-import type { ByteChannel } from '../channels/channel.ts'
-import { bytesOf, type Message, malformed, readMessage } from '../channels/frame.ts'
-import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANTS_MAX } from './bulk-server.ts'
+import { bytesOf, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
+import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANT_CREDIT_BYTES, WANTS_MAX } from './bulk-server.ts'
+import type { PacedChannel } from './pacing.ts'
 
 /** A transfer with no frame for this many stall timeouts fails, even if others progress. An estimate. */
 const QUIET_STALLS_MAX = 30
+/** Fewer bytes of an unfinished frame do not count as progress. */
+const PROGRESS_BYTES_MIN = 1024
 /** Idle timeout of a lane, ms. An estimate. */
 const IDLE_MS = 60_000
 
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
-  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<ByteChannel>
+  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<PacedChannel>
+  /** Whether the peer has the feature `delivery-reports`. */
+  isReporting(peer: PeerId): boolean
+  /** Requested blocks are arriving slowly. With 0 bytes, they are waiting for other transfers of the peer. */
+  onFetchProgress(peer: PeerId, bytes: number): void
   /** Reports a protocol violation by the peer. */
   rejected(peer: PeerId, error: CairnError): void
   stallMs: number
@@ -27,12 +33,21 @@ export interface Pending {
   busy: boolean
   lastMessageMs: number
   receive(message: Message): void | Promise<void>
+  /** The peer has confirmed that the request is waiting there. */
+  onWorking?(): void
   fail(error: Error): void
 }
 
 export interface Lane {
   peer: PeerId
-  channel: ByteChannel
+  channel: PacedChannel
+  /** Whether it began with an `open` message. */
+  isReported: boolean
+  /** Whether a frame of blocks has begun to arrive, and the timer that then reports progress. */
+  isInFrame: boolean
+  progressTimer: NodeJS.Timeout | undefined
+  /** Bytes of aborted transfers since the last frame that was wanted. */
+  discardedBytes: number
   pending: Map<number, Pending>
   nextId: number
   pushCredit: Budget
@@ -43,12 +58,22 @@ export interface Lane {
 export async function openLane(
   peer: PeerId,
   options: LaneOptions,
-  openOptions: { signal: AbortSignal; isPush: boolean }
+  openOptions: { signal: AbortSignal; isPush: boolean; carriesBlocks?: boolean }
 ): Promise<Lane> {
   const channel = await options.open(peer, openOptions)
+  const { isPush, carriesBlocks = false } = openOptions
+  const isReported = carriesBlocks && options.isReporting(peer)
+  if (isReported) {
+    channel.startReports(isPush ? 'sender' : 'receiver')
+    channel.send([encodeHeader({ type: 'open', sender: isPush ? 'client' : 'server' })]).catch(channel.abort)
+  }
   const lane: Lane = {
     peer,
     channel,
+    isReported,
+    discardedBytes: 0,
+    isInFrame: false,
+    progressTimer: undefined,
     pending: new Map(),
     nextId: 1,
     pushCredit: createSemaphore(PUSH_CREDIT_BYTES),
@@ -58,7 +83,7 @@ export async function openLane(
       options.stallMs / 4
     )
   }
-  void readResponses(lane).catch((cause: Error) => {
+  void readResponses(lane, options).catch((cause: Error) => {
     if (CairnError.is(cause, 'BAD_MESSAGE')) options.rejected(peer, cause)
     channel.abort(cause)
   })
@@ -105,24 +130,61 @@ const CLIENT_MESSAGES: readonly Message['type'][] = [
   'ask',
   'credit',
   'cancel',
-  'call'
+  'call',
+  'forward',
+  'urgent-pull'
 ]
 
+/** Reports the bytes that arrive while frames take long. All requests on the lane wait behind those. */
+function watchProgress(lane: Lane, options: LaneOptions, sinceBytes = lane.channel.receivedBytes): void {
+  lane.progressTimer ??= setTimeout(() => {
+    lane.progressTimer = undefined
+    if (!lane.isInFrame || lane.channel.gone.aborted) return
+    const bytes = lane.channel.receivedBytes - sinceBytes
+    if (bytes < PROGRESS_BYTES_MIN) return watchProgress(lane, options, sinceBytes)
+    for (const pending of lane.pending.values()) pending.lastMessageMs = performance.now()
+    options.onFetchProgress(lane.peer, bytes)
+    watchProgress(lane, options)
+  }, UPLINK_TICK_MS).unref()
+}
+
 /** Reads the lane's stream, and gives each frame to its transfer. */
-async function readResponses(lane: Lane): Promise<void> {
+async function readResponses(lane: Lane, options: LaneOptions): Promise<void> {
   const { channel, pending } = lane
   for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
-    if (CLIENT_MESSAGES.includes(next.type)) {
+    if (next.type === 'report') {
+      channel.onReport(next)
+      continue
+    }
+    if (next.type === 'open' || CLIENT_MESSAGES.includes(next.type)) {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }
     if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')
-    const pendingRequest = pending.get(next.id)
-    // The transfer was aborted, so its blocks are discarded.
-    if (pendingRequest === undefined && next.type === 'blocks') await channel.skip(bytesOf(next.entries))
-    if (pendingRequest === undefined && next.type === 'reply') await channel.skip(next.size)
-    if (pendingRequest === undefined) continue
-    pendingRequest.lastMessageMs = performance.now()
-    await pendingRequest.receive(next)
+    lane.isInFrame = next.type === 'blocks' && isExpected(lane, next)
+    if (lane.isInFrame) watchProgress(lane, options)
+    await deliver(channel, pending.get(next.id), next)
+    lane.isInFrame = false
   }
   throw new CairnError('UNREACHABLE', `${lane.peer} closed the stream`)
+}
+
+/** After a cancellation, a request's credit may still arrive. More of it must not count as progress. */
+function isExpected(lane: Lane, { id, entries }: Message & { type: 'blocks' }): boolean {
+  lane.discardedBytes = lane.pending.has(id) ? 0 : lane.discardedBytes + bytesOf(entries)
+  return lane.discardedBytes <= WANT_CREDIT_BYTES
+}
+
+/** The content of a response to an aborted transfer is discarded. */
+function deliver(
+  channel: PacedChannel,
+  pending: Pending | undefined,
+  message: Message
+): void | Promise<void> {
+  if (message.type === 'working') return pending?.onWorking?.()
+  if (pending !== undefined) {
+    pending.lastMessageMs = performance.now()
+    return pending.receive(message)
+  }
+  if (message.type === 'blocks') return channel.skip(bytesOf(message.entries))
+  if (message.type === 'reply') return channel.skip(message.size)
 }

@@ -58,6 +58,8 @@ export interface Links {
   refuseOutdated(peer: PeerId, error: CairnError): void
   /** The observed host of a connected peer. */
   hostOf(peer: PeerId): string | undefined
+  /** Whether the last connection to a peer was over loopback. */
+  isLocal(peer: PeerId): boolean
   /** Whether a connected peer accepts a new connection on this port of its observed host. */
   probePort(peer: PeerId, port: number): Promise<boolean>
   /** The reason if this peer was refused a short while ago. */
@@ -114,6 +116,7 @@ export function createLinks(options: LinkOptions): Links {
       recordRefusal(state, id, error)
       disconnect(id)
     },
+    isLocal: (id) => peers.get(id)?.isLocal === true,
     hostOf: (id) => hostOf(state, id),
     probePort: (id, port) => probePort(state, id, port),
     recentRefusal: (id) => state.refusals.get(id),

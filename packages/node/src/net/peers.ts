@@ -33,6 +33,7 @@ export interface Peer {
   connections: Record<Role, Connection[]>
   addresses: string[]
   rttMs: number | undefined
+  isLocal?: boolean
   dialling: Partial<Record<Role, Promise<Connection>>>
   notBeforeMs: number
   isHidden: boolean

@@ -1,5 +1,5 @@
 /** The interface of the peer transport (`transport.ts`). */
-import type { DiscoveryMode, PeerId } from '@cairn/core'
+import type { DiscoveryMode, PeerId, Uplink } from '@cairn/core'
 import type { Ed25519PrivateKey } from '@libp2p/interface'
 import type { Flow } from '../api/flow.ts'
 import type { ByteChannel } from '../channels/channel.ts'
@@ -7,6 +7,7 @@ import type { Credentials, Network } from '../home/network.ts'
 import type { Bulk } from './bulk.ts'
 import type { BulkServer } from './bulk-server.ts'
 import type { Calls } from './calls.ts'
+import type { LaneOptions } from './lane.ts'
 import type { Links } from './links.ts'
 import type { OwnAddresses } from './own-addresses.ts'
 import type { LinkEvents } from './peers.ts'
@@ -23,6 +24,7 @@ export interface TransportEvents extends LinkEvents {
   message(peer: PeerId, bytes: Uint8Array): void
   /** A peer was discovered on the LAN. Recently refused peers are omitted. */
   found(peer: PeerId, addresses: string[]): void
+  fetchProgress?: LaneOptions['onFetchProgress']
 }
 
 export interface TransportOptions {
@@ -67,6 +69,8 @@ export interface Transport
     Pick<Calls, 'call'>,
     Pick<Rpc, 'ask'> {
   readonly id: PeerId
+  /** The send scheduler of all block transfers. */
+  readonly uplink: Uplink
   /** Warnings about the listen and advertise addresses. */
   readonly notes: readonly string[]
   /** The advertised addresses, with `/p2p`. Those that others can use are first. */

@@ -2,7 +2,7 @@
  * Peer transport: libp2p (TCP, Noise, Yamux) carrying the handshake, control frames, RPC and block transfers.
  * This file only wires them together.
  */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, createUplink, isConstrained, type PeerId } from '@cairn/core'
 import type { Libp2p } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -37,6 +37,7 @@ import {
   loopbackWarnings,
   portIn
 } from './own-addresses.ts'
+import { createPacer } from './pacing.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
 import { cacheChannels, openChannel, PROTOCOLS, serveUntilEnd } from './streams.ts'
 import type { Transport, TransportOptions } from './transport-types.ts'
@@ -106,6 +107,8 @@ function createComponents(
     },
     isPrivate: () => credentials.secret !== undefined
   })
+  const uplink = createUplink(links.isLocal)
+  const pace = createPacer(uplink, stallMs.bulk)
   const budgets = serverBudgets()
   const { responderOf = () => undefined } = options
   const serve = {
@@ -113,23 +116,28 @@ function createComponents(
     async bulk(peer: PeerId, channel: ByteChannel): Promise<void> {
       // A ticket may be older than the peer's expulsion.
       if (privateAdmission?.gatekeeper.admits(peer) === false) throw wrongSecret(peer)
-      const wrapped = options.wrapChannel?.(channel) ?? channel
+      const pacing = pace(channel, peer)
+      const wrapped = options.wrapChannel?.(pacing) ?? pacing
       const onCall = callServer(wrapped, peer, responderOf)
-      await serveBulk(wrapped, peer, { server: options.bulk, budgets, onCall })
+      await serveBulk(wrapped, peer, { server: options.bulk, budgets, pacing, onCall })
     }
   }
   const tls = createTlsChannels({
     ...{ gate, connection, isHidden: links.isHidden, stallMs: stallMs.bulk },
+    rttMs: (peer) => (links.isLocal(peer) ? 0 : links.rttMs(peer)),
     serve: (peer, channel) => serveUntilEnd(peer, channel, serve.bulk, on)
   })
   const lanes: LaneOptions = {
-    open: async (peer, mode) =>
-      (options.bulkPort === false ? undefined : await tls.open(peer, mode)) ??
-      (await openChannel(links, peer, 'bulk', stallMs.bulk)),
+    async open(peer, mode) {
+      const direct = options.bulkPort === false ? undefined : await tls.open(peer, mode)
+      return pace(direct ?? (await openChannel(links, peer, 'bulk', stallMs.bulk)), peer)
+    },
+    isReporting: (peer) => uplink.reporting.has(peer),
+    onFetchProgress: (peer, bytes) => on.fetchProgress?.(peer, bytes),
     rejected: on.rejected,
     stallMs: stallMs.bulk
   }
-  const bulk = createBulk(lanes)
+  const bulk = createBulk({ ...lanes, isConstrained: (peer) => isConstrained(uplink, peer) })
   const rpc = createRpc({ connection, responderOf })
   const calls = createCalls({ ...lanes, fallback: rpc.ask })
   const lan = createLan({
@@ -158,6 +166,7 @@ function createComponents(
     calls,
     lan,
     budgets,
+    uplink,
     serve,
     stallMs
   }
@@ -194,7 +203,22 @@ async function listen(options: TransportOptions, components: Components): Promis
 
 function transportOf(
   { admission: credentials, mdns, listen }: TransportOptions,
-  { id, libp2p, gate, own, addresses, links, control, tls, bulk, rpc, calls, lan, budgets }: Components,
+  {
+    id,
+    libp2p,
+    gate,
+    own,
+    addresses,
+    links,
+    control,
+    tls,
+    bulk,
+    rpc,
+    calls,
+    lan,
+    budgets,
+    uplink
+  }: Components,
   notes: readonly string[]
 ): Transport {
   const {
@@ -209,7 +233,7 @@ function transportOf(
   } = links
   const usesDiscovery = () => mdns === true || (credentials.open === false && isOnLan(listen))
   return {
-    ...{ id, notes, addresses, usesDiscovery },
+    ...{ id, uplink, notes, addresses, usesDiscovery },
     ...{
       dial,
       setAddresses,

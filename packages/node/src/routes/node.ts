@@ -37,7 +37,7 @@ export const disk = shapeOf<DiskStatus>()(
 const lending = shapeOf<LendingStatus>()(
   z.object({
     ...{ diskBytes: number, capacity: number, sentInHour: number, sentInDay: number },
-    ...{ hourBytes: number.optional(), dayBytes: number.optional() }
+    ...{ hourBytes: number.optional(), dayBytes: number.optional(), bytesPerSecond: number.optional() }
   }),
   'Lending'
 )
@@ -103,6 +103,11 @@ export const NODE_ROUTES = [
     access: 'read',
     response: lending,
     run: ({ node }) => node.lending()
+  }),
+  route('upload-rate', 'POST /v1/upload-rate', {
+    summary: 'Limits the rate at which this node sends blocks to other nodes. 0 removes the limit.',
+    body: z.strictObject({ bytesPerSecond: z.int().min(0) }),
+    run: ({ node, body }) => node.setUploadRate(body.bytesPerSecond)
   }),
   route('outlook', 'GET /v1/outlook', {
     summary: 'Checks whether other nodes can reach this one.',

@@ -22,6 +22,7 @@ const peerInfo = shapeOf<PeerInfo>()(
     http: text.optional(),
     version: text,
     rttMs: number.optional(),
+    bytesPerSecond: number.optional(),
     connected: flag,
     self: flag,
     goneMs: number.optional(),

@@ -7,12 +7,12 @@ import type { Store } from '@cairn/store'
 import type { Counters } from '../api/counters.ts'
 import type { NodeEvent } from '../api/node.ts'
 import type { Broadcast } from '../base/broadcast.ts'
-import type { RoundTrips } from '../base/round-trips.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { CompressionSetting } from '../home/compression.ts'
 import type { Egress } from '../home/egress-limit.ts'
 import type { Home } from '../home/home.ts'
 import type { Network } from '../home/network.ts'
+import type { SetUploadRate } from '../home/upload-rate.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
 import type { PrivateAdmission } from '../net/private-handshake.ts'
 import type { RpcResponder } from '../net/rpc.ts'
@@ -35,6 +35,7 @@ export interface Shell {
   /** Egress accounting and limits. */
   readonly egress: Egress
   readonly network: Network
+  readonly setUploadRate: SetUploadRate
   readonly compression: CompressionSetting
   /** Undefined in an open or public network. */
   readonly privateNetwork: PrivateNetwork | undefined
@@ -60,7 +61,6 @@ export interface Shell {
   readonly refs: NodeRefs
   readonly mirrors: NodeMirrors
   readonly events: Broadcast<NodeEvent>
-  readonly roundTrips: RoundTrips
   /** Headers of claims whose signature was verified. */
   readonly trusted: TrustedHeaders
   readonly coreRequests: Map<number, PendingRequest>

@@ -15,6 +15,7 @@ import type {
   RefWant,
   ScrubMessage
 } from '@cairn/core'
+import type { StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
@@ -38,6 +39,11 @@ export interface Reads {
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
   get(cid: CID, signal?: AbortSignal, ref?: string, asItIs?: boolean): Promise<Uint8Array>
+  /**
+   * Reads a block of a write from its forwarder: verified, but in the form in which it is stored.
+   * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
+   */
+  forwarded(key: BlockKey, forwarder: PeerId, signal: AbortSignal): Promise<StoredBytes>
   fetch(action: CoreAction & { type: 'fetch-blocks' }): void
   cancel(transfer: number): void
   over(action: CoreAction & { type: 'read-finished' }): void

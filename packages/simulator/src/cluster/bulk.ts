@@ -4,22 +4,27 @@
  */
 import {
   type BlockKey,
+  COPY_UNDER_WAY,
   type CoreAction,
+  type CoreEvent,
   enqueue,
   type FetchOutcome,
   type HeldClaim,
+  isCopyUnderWay,
   isDeleting,
+  type PeerId,
   type SendOutcome,
-  sharedClaims
+  SMALL_REQUEST_BYTES,
+  sharedClaims,
+  UPLINK_TICK_MS
 } from '@cairn/core'
-import { delayMs, occupy, reaches } from '../engine/network.ts'
-import { feed, nodeOf } from '../engine/simulation.ts'
+import { delayMs, isFastPair, occupy, reaches } from '../engine/network.ts'
+import { feed, nodeOf, peerOf } from '../engine/simulation.ts'
 import { reportAttestedRequest } from './audits.ts'
 import { addClaims, hasCapacity, sync, write } from './disk.ts'
+import { STALL_MS, sendOnLane } from './lanes.ts'
 import { type Cluster, diskOf, later, quarantine, reportChanges } from './state.ts'
 
-/** A transfer without progress is aborted after this, ms, as in the real node. */
-const STALL_MS = 10_000
 /** Bytes sent per block when only its claims are transferred. */
 const CLAIM_BYTES = 300
 
@@ -79,34 +84,92 @@ export function sendBlocks(
   action: CoreAction & { type: 'send-blocks' },
   first = 0
 ): void {
-  const { transfer } = action
+  const { transfer, forwarder } = action
   const to = nodeOf(action.to)
-  const keys = action.keys.slice(first, first + FRAME_KEYS)
-  const fail = (reason: string) => feed(cluster, node, { type: 'send-finished', transfer, reason })
+  const isFast = node === to || isFastPair(cluster.network, node, to)
+  const keys = action.keys.slice(first, isFast ? first + FRAME_KEYS : undefined)
+  const boot = cluster.nodes[node]?.boot
+  const report = (event: CoreEvent): void => {
+    if (cluster.nodes[node]?.boot === boot) feed(cluster, node, event)
+  }
+  const fail = (reason: string) => report({ type: 'send-finished', transfer, reason })
   const record = cluster.puts.get(action.put)
   const bytes = record?.bytes === true
   const size = record?.size ?? 0
-  const ms = transferMs(cluster, node, to, keys.length * (bytes ? size : CLAIM_BYTES))
-  const isIntact = !cluster.garbling.has(node)
+  const frameBytes = keys.length * (bytes && forwarder === undefined ? size : CLAIM_BYTES)
+  const isIntact = forwarder !== undefined || !cluster.garbling.has(node)
   const answer = (items: { key: BlockKey; outcome: SendOutcome }[]) => {
     const stored = items.filter(({ outcome }) => outcome === 'held').map(({ key }) => key)
     feed(cluster, to, { type: 'stored', keys: stored })
     const back = { from: to, to: node, owner: node, ms: to === node ? 0 : delayMs(cluster.network) }
-    across(cluster, back, () => feed(cluster, node, { type: 'answered', transfer, items }), fail)
+    across(cluster, back, () => report({ type: 'answered', transfer, items }), fail)
     for (const key of stored) record?.signedMs.set(`${to} ${key}`, cluster.nowMs)
     cluster.receipted(to, stored)
   }
-  const receive = () => {
+  const storeAll = (hasBytes: (key: BlockKey) => boolean) => {
     const items = keys.map((key) => {
       const claim = record?.claims.get(key)
-      const sent = { bytes, isIntact, claims: claim ? [claim] : [], size, reserve: record?.reserve === true }
+      const sent = {
+        bytes: hasBytes(key),
+        isIntact,
+        claims: claim ? [claim] : [],
+        size,
+        reserve: record?.reserve === true
+      }
       return { key, outcome: store(cluster, to, key, sent) }
     })
     afterSync(cluster, to, () => answer(items))
   }
+  const onProgress = (writtenBytes: number) => report({ type: 'send-progress', transfer, writtenBytes })
+  const onWorking = () =>
+    across(
+      cluster,
+      { from: to, to: node, owner: node, ms: delayMs(cluster.network) },
+      () => onProgress(0),
+      fail
+    )
+  const receive = () =>
+    forwarder === undefined
+      ? storeAll(() => bytes)
+      : fetchForwarded(cluster, { node: to, forwarder, keys }, { onWorking, storeAll })
+  if (!isFast) {
+    const priority = frameBytes <= SMALL_REQUEST_BYTES ? 'small' : 'large'
+    const message = { size: () => frameBytes, onProgress, onArrived: receive, fail }
+    sendOnLane(cluster, { from: node, to, owner: node, priority }, message)
+    return
+  }
+  const ms = transferMs(cluster, node, to, frameBytes)
   across(cluster, { from: node, to, owner: node, ms }, receive, fail)
   const next = first + FRAME_KEYS
   if (next < action.keys.length) later(cluster, node, ms, () => sendBlocks(cluster, node, action, next))
+}
+
+/** A holder reads the blocks that it lacks from their forwarder, and reports that it is working on them. */
+function fetchForwarded(
+  cluster: Cluster,
+  { node, forwarder, keys }: { node: number; forwarder: PeerId; keys: readonly BlockKey[] },
+  { onWorking, storeAll }: { onWorking(): void; storeAll(hasBytes: (key: BlockKey) => boolean): void }
+): void {
+  const missing = new Set(keys.filter((key) => diskOf(cluster, node).blocks.get(key)?.corrupt !== false))
+  const fetched = new Set<BlockKey>()
+  const finish = () => later(cluster, node, 0, () => storeAll((key) => fetched.has(key)))
+  const keepAlive = (): void => {
+    if (missing.size === 0) return
+    onWorking()
+    later(cluster, node, 2 * UPLINK_TICK_MS, keepAlive)
+  }
+  for (const key of missing) {
+    const id = `${node} ${cluster.nodes[node]?.boot} ${key}`
+    const resume = (found: boolean): void => {
+      if (found) fetched.add(key)
+      missing.delete(key)
+      if (missing.size === 0) finish()
+    }
+    cluster.forwarded.set(id, [...(cluster.forwarded.get(id) ?? []), resume])
+  }
+  if (missing.size === 0) finish()
+  else feed(cluster, node, { type: 'want', keys: [...missing], replicas: 3, forwarder })
+  keepAlive()
 }
 
 interface Sent {
@@ -177,15 +240,29 @@ export function fetchBlocks(
   const sendNext = (at: number) => {
     const key = keys[at]
     if (key === undefined || cluster.cancelled.has(id)) return
-    const block = readBlock(cluster, from, key)
-    const ms = transferMs(cluster, from, node, block?.size ?? 0)
-    const back = { from, to: node, owner: node, ms }
+    const writes = cluster.cores[from]?.writes
+    const isRefused =
+      action.isBackground === true && writes !== undefined && isCopyUnderWay(writes, peerOf(node), key)
+    const block = isRefused ? undefined : readBlock(cluster, from, key)
     const arrive = () => {
       if (cluster.cancelled.has(id)) return // the stream was closed, so data in flight is discarded
-      if (block === undefined) report(key, 'absent')
+      if (isRefused)
+        feed(cluster, node, { type: 'fetched', transfer, key, outcome: 'absent', reason: COPY_UNDER_WAY })
+      else if (block === undefined) report(key, 'absent')
       else receive(key, block)
     }
-    across(cluster, back, arrive, fail)
+    if (!isFastPair(cluster.network, from, node)) {
+      const size = () => (cluster.cancelled.has(id) ? 0 : (block?.size ?? CLAIM_BYTES))
+      const message = { size, onWritten: () => sendNext(at + 1), onArrived: arrive, fail }
+      sendOnLane(
+        cluster,
+        { from, to: node, owner: node, priority: action.yields ? 'repair' : 'large' },
+        message
+      )
+      return
+    }
+    const ms = transferMs(cluster, from, node, block?.size ?? 0)
+    across(cluster, { from, to: node, owner: node, ms }, arrive, fail)
     // The next block follows this one, unless the sender is gone and the connection closed.
     const sentMs = Math.max(cluster.nowMs, Math.ceil(cluster.network.upMs[from] ?? 0))
     enqueue(cluster.queue, sentMs, () => {

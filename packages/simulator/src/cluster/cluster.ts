@@ -13,6 +13,7 @@ import {
   coreDeadline,
   coreStep,
   createCore,
+  createUplink,
   decodeMessage,
   encodeMessage,
   enqueue,
@@ -27,6 +28,7 @@ import {
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
 import { metadataOf, seals } from '../engine/members.ts'
+import { isFastPair } from '../engine/network.ts'
 import { emptySimulation, feed, nodeOf, peerOf, startNodes, type Wire } from '../engine/simulation.ts'
 import { performAudit } from './audits.ts'
 import { fetchBlocks, sendBlocks } from './bulk.ts'
@@ -64,7 +66,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
       if (directory !== undefined) metadata.version = withFeatures('0.2.0')
-      else if (role === undefined) metadata.version += options.seats === undefined ? '+vf' : '+v'
+      else if (role === undefined) metadata.version += options.seats === undefined ? '+vf4' : '+v4'
       metadata.version = options.version?.(node) ?? metadata.version
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
@@ -73,7 +75,11 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const { seats } = options
       const isPublic = seats && { seats, founds: node === 0 && boot === 0 }
       if (seats !== undefined) metadata.addresses.push(addressOf(node))
-      const core = createCore({ ...details, ...isPublic, refs: { ...refsOf(refs, node), directory } }, nowMs)
+      const uplink = createUplink((peer) => isFastPair(cluster.network, node, nodeOf(peer)))
+      const core = createCore(
+        { ...details, ...isPublic, uplink, refs: { ...refsOf(refs, node), directory } },
+        nowMs
+      )
       cores[node] = core
       if (role !== undefined) {
         const members = refs.remembered.get(node) ?? []
@@ -99,6 +105,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     surveys: new Map(),
     inquiries: new Map(),
     reads: [],
+    forwarded: new Map(),
     garbling: new Set(),
     unreadable: new Set(),
     cancelled: new Set(),
@@ -195,7 +202,7 @@ export function put(
     onSettled
   }
   cluster.puts.set(id, record)
-  const entries = keys.map((key) => ({ key, replicas, bytes }))
+  const entries = keys.map((key) => ({ key, replicas, bytes, size: bytes ? size : 0 }))
   feed(cluster, node, { type: 'put', put: id, ack, entries, graceful, reserve })
   return record
 }
@@ -339,13 +346,16 @@ const ACTS: Acts = {
   member({ deaths, nowMs }, node, { member: { state, id }, was }) {
     if (state === 'dead' && was !== state) deaths.push({ by: node, of: nodeOf(id), atMs: nowMs })
   },
-  'read-finished': ({ mirrors, reads, nodes }, node, { key, found }) => {
+  'read-finished': ({ mirrors, reads, nodes, forwarded }, node, { key, found }) => {
     const boot = nodes[node]?.boot
     const mirror = `${node} ${boot} ${key}`
     const waiting = mirrors.waiting.get(mirror)
     mirrors.waiting.delete(mirror)
     for (const one of reads)
       if (one.node === node && one.key === key && one.boot === boot) one.found ??= found
+    const writes = forwarded.get(mirror) ?? []
+    forwarded.delete(mirror)
+    for (const resume of writes) resume(found)
     waiting?.(found)
   }
 }

@@ -98,6 +98,8 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   /** The members that did not answer an inquiry, by request number. */
   readonly inquiries: Map<number, readonly PeerId[]>
   readonly reads: Read[]
+  /** Forwarded writes that wait for the end of a read, by `node boot key`. */
+  readonly forwarded: Map<string, ((found: boolean) => void)[]>
   /** Nodes that send corrupt blocks. */
   readonly garbling: Set<number>
   /** Nodes with an unreadable disk. */

@@ -26,8 +26,14 @@ export interface Network {
   readonly cuts: Set<number>
   /** The side of the partition on which each node is. */
   readonly sides: number[]
-  /** Each node's bandwidth, bytes per millisecond in each direction. */
+  /** Each node's bandwidth, bytes per millisecond in each direction, unless `downRates` has another. */
   readonly rates: number[]
+  readonly downRates: (number | undefined)[]
+  /** The longest wait in each node's router, ms. Messages queue there behind blocks. */
+  readonly queueMs: number[]
+  /** The bytes of blocks that each node has sent and received over slow lines. */
+  readonly sentBytes: number[]
+  readonly receivedBytes: number[]
   /** The time until which each node's link is busy, up and down. */
   readonly upMs: number[]
   readonly downMs: number[]
@@ -40,7 +46,53 @@ export function createNetwork(nodes: number, link: Link, random: Random): Networ
   const links = Array.from({ length: nodes }, () => new Set<number>())
   const each = (value: number) => new Array<number>(nodes).fill(value)
   const bandwidth = { rates: each(FAST), upMs: each(0), downMs: each(0) }
-  return { random, link, links, cuts: new Set(), sides: each(0), ...bandwidth }
+  const lines = { downRates: [], queueMs: each(0), sentBytes: each(0), receivedBytes: each(0) }
+  return { random, link, links, cuts: new Set(), sides: each(0), ...bandwidth, ...lines }
+}
+
+/** A node's connection to the internet. Rates are in bytes per millisecond. */
+export interface Line {
+  up: number
+  down?: number | undefined
+  queueMs?: number | undefined
+}
+
+export function setLine(network: Network, node: number, { up, down, queueMs = 0 }: Line): void {
+  network.rates[node] = up
+  network.downRates[node] = down
+  network.queueMs[node] = queueMs
+}
+
+/** Whether both nodes have the default bandwidth. They then behave like nodes on one machine. */
+export function isFastPair({ rates }: Network, a: number, b: number): boolean {
+  return (rates[a] ?? FAST) >= FAST && (rates[b] ?? FAST) >= FAST
+}
+
+/** Queues bytes on a node's uplink, and returns when the last one has left. */
+export function occupyUplink(network: Network, node: number, bytes: number, nowMs: number): number {
+  const { rates, upMs, sentBytes } = network
+  sentBytes[node] = (sentBytes[node] ?? 0) + bytes
+  upMs[node] = Math.max(nowMs, upMs[node] ?? 0) + bytes / (rates[node] ?? FAST)
+  return Math.ceil(upMs[node])
+}
+
+export function occupyDownlink(network: Network, node: number, bytes: number, nowMs: number): number {
+  const { rates, downRates, downMs, receivedBytes } = network
+  receivedBytes[node] = (receivedBytes[node] ?? 0) + bytes
+  downMs[node] = Math.max(nowMs, downMs[node] ?? 0) + bytes / (downRates[node] ?? rates[node] ?? FAST)
+  return Math.ceil(downMs[node])
+}
+
+/** How long a small message waits behind blocks in the routers of both nodes. */
+export function queueingMs(
+  { queueMs, upMs, downMs }: Network,
+  from: number,
+  to: number,
+  nowMs: number
+): number {
+  const up = Math.min(queueMs[from] ?? 0, (upMs[from] ?? 0) - nowMs)
+  const down = Math.min(queueMs[to] ?? 0, (downMs[to] ?? 0) - nowMs)
+  return Math.ceil(Math.max(0, up) + Math.max(0, down))
 }
 
 /**

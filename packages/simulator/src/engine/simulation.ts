@@ -24,6 +24,7 @@ import {
   isConnected,
   type Link,
   type Network,
+  queueingMs,
   reaches
 } from './network.ts'
 
@@ -322,7 +323,7 @@ function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, b
   if (!isConnected(sim.network, from, to)) return
   const { boot } = at(sim, to)
   for (const delay of copies(sim.network, from, to)) {
-    enqueue(sim.queue, sim.nowMs + delay, () => {
+    enqueue(sim.queue, sim.nowMs + delay + queueingMs(sim.network, from, to, sim.nowMs), () => {
       if (at(sim, to).boot !== boot) return
       sim.hash = folded(sim.hash, bytes)
       const message = sim.options.wire.decode(bytes)

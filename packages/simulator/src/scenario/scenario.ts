@@ -19,7 +19,7 @@ export type Act =
   | { type: 'replace-disk' | 'back-up' | 'restore'; node: number }
   | { type: 'rot'; node: number; count: number }
   | { type: 'fill' | 'slow-disk'; node: number; to: number }
-  | { type: 'slow-link'; node: number; rate: number; forMs: number }
+  | { type: 'slow-link'; node: number; rate: number; downRate?: number; queueMs?: number; forMs: number }
   | { type: 'cut'; from: number; to: number }
   | { type: 'partition'; side: number[]; over?: number }
   | { type: 'weather'; link: Link }
@@ -176,7 +176,10 @@ const FAULTS: Record<string, DrawAct> = {
   fill: onRandomNode((node, random) => ({ type: 'fill', node, to: pick(random, 60) })),
   'slow-disk': onRandomNode((node, random) => ({ type: 'slow-disk', node, to: 2 + pick(random, 400) })),
   'slow-link': onRandomNode((node, random) => {
-    return { type: 'slow-link', node, rate: 32 + pick(random, 1_000), forMs: upTo(random, 40_000) }
+    const rate = 32 + pick(random, 1_000)
+    // From symmetric to a downlink of eight times the rate, with up to two seconds of queue.
+    const line = { rate, downRate: rate * (1 + (rate % 8)), queueMs: 500 * (rate % 5) }
+    return { type: 'slow-link', node, ...line, forMs: upTo(random, 40_000) }
   }),
   cut: (random, { nodes }) => [{ type: 'cut', from: pick(random, nodes), to: pick(random, nodes) }],
   partition: (random, { nodes }) => {

@@ -4,7 +4,7 @@ import { endPut, freshKeys, put, read } from '../cluster/cluster.ts'
 import { copyOf, rot, SYNC_MS } from '../cluster/disk.ts'
 import { beginLeaving, goOnLeaving } from '../cluster/leaving.ts'
 import { diskOf, quarantine } from '../cluster/state.ts'
-import { bridge, cut, FAST, heal, LAN, partition } from '../engine/network.ts'
+import { bridge, cut, FAST, heal, LAN, partition, setLine } from '../engine/network.ts'
 import { feed, kill, setClock, stall, thaw } from '../engine/simulation.ts'
 import type { Act } from './scenario.ts'
 import {
@@ -92,12 +92,10 @@ const ACTS: {
   end: (world, step) => end(world, step.node, step.put),
   leave: (world, { node }) => leave(world, node),
   stall: ({ cluster }, { node, forMs }) => stall(cluster, node, forMs),
-  'slow-link': (world, { node, rate, forMs }) => {
-    const { rates } = world.cluster.network
-    rates[node] = rate
-    after(world, forMs, () => {
-      rates[node] = FAST
-    })
+  'slow-link': (world, { node, rate, downRate, queueMs, forMs }) => {
+    const { network } = world.cluster
+    setLine(network, node, { up: rate, down: downRate, queueMs })
+    after(world, forMs, () => setLine(network, node, { up: FAST }))
   },
   clock: ({ cluster }, step) => setClock(cluster, step.node, step),
   crash: (world, { node }) => crash(world, node),
@@ -222,7 +220,7 @@ export function endFaults(world: World): void {
   world.armed.clear()
   for (const set of [cluster.garbling, cluster.unreadable]) set.clear()
   for (const [node, { frozenUntilMs }] of cluster.nodes.entries()) {
-    network.rates[node] = FAST
+    setLine(network, node, { up: FAST })
     network.upMs[node] = Math.min(network.upMs[node] ?? 0, cluster.nowMs)
     network.downMs[node] = Math.min(network.downMs[node] ?? 0, cluster.nowMs)
     const disk = diskOf(cluster, node)

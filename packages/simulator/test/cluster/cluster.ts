@@ -290,7 +290,7 @@ function forecasts(
 
 cluster('the repair ETA is accurate once a rate is known, even on slow links', () => {
   const onLan = forecasts(100_000, 400)
-  const onSlow = forecasts(2_000, 200).filter(({ rate }) => rate > 0)
+  const onSlow = forecasts(2_000, 260).filter(({ rate }) => rate > 0)
   assert.ok(onLan.length >= 3 && onSlow.length >= 10)
   for (const { predictedMs, tookMs } of [...onLan, ...onSlow]) {
     // the tolerance is the repair delay

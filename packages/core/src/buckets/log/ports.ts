@@ -91,6 +91,8 @@ export interface LogTraits<Changes> {
 
 /** This node's state in the ref protocol. */
 export interface LogView {
+  /** What to add to timeouts because the nodes are far apart. */
+  slackMs?(): number
   readonly self: PeerId
   isOnline(peer: PeerId): boolean
   /** The online voters of the name, and the size of a majority of all its voters. */

@@ -59,7 +59,7 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
       call: () => committedEntries(name, mark),
       isEnough: () => true,
       stragglerMs: 0,
-      timeoutMs: LEADER_MS
+      timeoutMs: LEADER_MS + (ports.view.slackMs?.() ?? 0)
     }
     const [entries] = (yield* gather(ports.runtime, leader, how)).values()
     if (leader.length === 0 || entries === 'refused') return undefined

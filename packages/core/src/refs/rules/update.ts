@@ -108,9 +108,9 @@ export function updateDeadline({ isDurable, sendsEarly, retryAtMs, untilMs, conf
 }
 
 /** The voters to ask now. */
-export function votersToSend(update: Update, nowMs: number): PeerId[] {
+export function votersToSend(update: Update, nowMs: number, slackMs = 0): PeerId[] {
   if (!(update.isDurable || update.sendsEarly) || update.isSuperseded || nowMs < update.retryAtMs) return []
-  update.retryAtMs = nextRetryMs(update, PROPOSE_RETRY_MS, nowMs)
+  update.retryAtMs = nextRetryMs(update, PROPOSE_RETRY_MS + slackMs, nowMs)
   return votersOf(update.record).filter((peer) => !update.receipts.has(peer))
 }
 

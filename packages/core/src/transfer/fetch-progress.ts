@@ -1,0 +1,84 @@
+/**
+ * Progress of fetches within a block. On a slow line a block takes many seconds, so arriving bytes postpone
+ * the timeouts. They also postpone hedging, which would only fill the line with duplicates, unless another
+ * holder is known to be much faster than all that is arriving.
+ */
+import { type PeerId, slotOf } from '../base/block.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import { BYTES_PER_MS_MIN } from '../uplink/uplink.ts'
+import type { Fetches } from './fetch-state.ts'
+import { loadOf } from './peer-load.ts'
+import type { Transfer } from './transfers.ts'
+import type { Want } from './want-list.ts'
+
+/** Arrivals are counted in periods of this length, ms. A longer pause starts a new count. */
+const PERIOD_MS = 1_000
+/** A holder is asked as well if it is this many times as fast. Any is assumed to have the slowest line. */
+const FASTER_FACTOR = 5
+
+export interface FetchProgress {
+  from: PeerId
+  /** Bytes since the last report. 0 if the source has only confirmed that the request is in its queue. */
+  bytes: number
+}
+
+export function onFetchProgress(
+  fetches: Fetches,
+  holders: Holders,
+  { from, bytes }: FetchProgress,
+  nowMs: number
+): void {
+  const transfers = [...fetches.transfers.values()].filter((transfer) => transfer.from === from)
+  if (transfers.length === 0) return
+  const load = loadOf(fetches.loads, from)
+  load.aliveMs = nowMs
+  if (bytes === 0) return
+  const isRateCurrent = recordArrival(fetches, from, bytes, nowMs)
+  const arriving = isRateCurrent ? arrivingBytesPerMs(fetches, nowMs) : Number.POSITIVE_INFINITY
+  for (const transfer of transfers) {
+    if (fastestOtherHolder(fetches, holders, transfer) > FASTER_FACTOR * arriving) continue
+    transfer.progressMs = nowMs
+    load.lastReplyMs = nowMs
+  }
+}
+
+/** When a member last made progress that was asked for a block, or will be once its window has space. */
+export function lastProgressMs({ loads }: Fetches, holders: Holders, want: Want): number {
+  const { key, replicas, pending, requestedFrom, forwarder } = want
+  const candidates = forwarder === undefined ? actingHolders(holders, slotOf(key), replicas) : []
+  const peers = [...pending.keys(), ...candidates.filter((peer) => !requestedFrom.has(peer))]
+  return Math.max(...peers.map((peer) => loads.get(peer)?.aliveMs ?? Number.NEGATIVE_INFINITY))
+}
+
+/** Returns whether the peer has been sending for long enough to know its present rate. */
+function recordArrival({ loads }: Fetches, from: PeerId, bytes: number, nowMs: number): boolean {
+  const load = loadOf(loads, from)
+  const { arrival } = load
+  if (arrival === undefined || nowMs > arrival.lastMs + PERIOD_MS) {
+    load.arrival = { firstMs: nowMs, lastMs: nowMs, bytes: 0, elapsedMs: 0 }
+    return false
+  }
+  const gapMs = nowMs - arrival.lastMs
+  const decay = PERIOD_MS / (PERIOD_MS + gapMs)
+  arrival.bytes = decay * arrival.bytes + bytes
+  arrival.elapsedMs = decay * arrival.elapsedMs + gapMs
+  arrival.lastMs = nowMs
+  load.bytesPerMs = arrival.bytes / Math.max(1, arrival.elapsedMs)
+  return nowMs > arrival.firstMs + PERIOD_MS
+}
+
+function arrivingBytesPerMs({ loads }: Fetches, nowMs: number): number {
+  let sum = 0
+  for (const { arrival, bytesPerMs = 0 } of loads.values())
+    if (arrival !== undefined && nowMs <= arrival.lastMs + PERIOD_MS) sum += bytesPerMs
+  return sum
+}
+
+function fastestOtherHolder({ loads, wants }: Fetches, holders: Holders, { keys, from }: Transfer): number {
+  let fastest = BYTES_PER_MS_MIN
+  const [key] = keys.keys()
+  const want = key && wants.byKey.get(key)
+  for (const peer of want ? actingHolders(holders, slotOf(want.key), want.replicas) : [])
+    if (peer !== from) fastest = Math.max(fastest, loads.get(peer)?.bytesPerMs ?? 0)
+  return fastest
+}

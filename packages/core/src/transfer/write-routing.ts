@@ -1,0 +1,220 @@
+/**
+ * Routing of copies over scarce bandwidth. A block leaves the writer once, for the holder that will have it
+ * soonest. That holder becomes its forwarder: the others fetch the bytes from there, and each answers the
+ * writer itself, so a forwarder can cost time but never a receipt. Copies wait here until their route is
+ * about to run dry, so that every choice uses current measurements.
+ */
+import type { PeerId } from '../base/block.ts'
+import { hasSpareBandwidth } from '../uplink/scheduler.ts'
+import {
+  distanceAllowanceMs,
+  isConstrained,
+  pathBytesPerMs,
+  SMALL_REQUEST_BYTES,
+  uplinkBytesPerMs
+} from '../uplink/uplink.ts'
+import type { BlockWrite } from './write-quorum.ts'
+import {
+  dropTransfer,
+  type Put,
+  queueCopy,
+  type Route,
+  startTransfer,
+  unansweredBlocks,
+  unqueueCopy,
+  type WriteAction,
+  type Writes
+} from './write-state.ts'
+import { isBypassed } from './write-timeouts.ts'
+
+/** A recipient gets more once its unsent bytes last less than this, ms: three progress reports. */
+const LOOKAHEAD_MS = 300
+/** Recipients at full speed that share the uplink, so that it stays busy while one pauses or connects. */
+const PARALLEL_RECIPIENTS = 2.5
+/** Small blocks travel in transfers of at least this size, because each costs a sync, bytes. */
+const TRANSFER_BYTES_MIN = 256 * 1024
+/** A smaller block is sent directly, because a request to fetch it is not much smaller, bytes. */
+const FORWARDED_BYTES_MIN = 512
+/** The work that one forwarder or recipient may have outstanding, and its limits: 2 to 8 chunks. */
+const FORWARD_WINDOW = { ms: 1_000, bytesMin: 2 * 1024 * 1024, bytesMax: 8 * 1024 * 1024 }
+/** A forwarder is slow once it has taken this many times as long as the writer would, plus a margin. */
+const OVERDUE = { factor: 3, marginMs: 1_000 }
+/** How long a slow or failed forwarder is avoided, ms. */
+const AVOID_MS = 120_000
+/** A put may be overtaken by smaller ones of this many times its size in all, so none starves. */
+const OVERTAKING_FACTOR = 32
+
+/** The bytes that a peer is still to be sent, to fetch from forwarders, and to forward. */
+interface Load {
+  sending: number
+  fetching: number
+  forwarding: number
+  /** The part of `sending` that the current pass has added. */
+  added: number
+}
+
+interface Pass {
+  writes: Writes
+  loads: Map<PeerId, Load>
+  nowMs: number
+}
+
+/** Places a new put in the queue. It counts as small if forwarding would only add round trips. */
+export function admitPut(writes: Writes, bytes: number): Pick<Put, 'isSmall' | 'rank'> {
+  writes.admittedBytes += bytes
+  return { isSmall: bytes <= SMALL_REQUEST_BYTES, rank: writes.admittedBytes + OVERTAKING_FACTOR * bytes }
+}
+
+export function mustQueue({ lines }: Writes, put: Put, { size }: BlockWrite, to: PeerId): boolean {
+  return !put.isSmall && size > 0 && isConstrained(lines.uplink, to)
+}
+
+/** Takes a copy away from its forwarder, to be sent directly. */
+export function reroute(writes: Writes, put: Put, block: BlockWrite, route: Route, nowMs: number): void {
+  if (route.forwarder !== undefined) writes.avoided.set(route.forwarder, nowMs + AVOID_MS)
+  block.isDirect = true
+  queueCopy(writes, put, block, route.to)
+}
+
+/** Starts the queued copies whose routes have capacity. */
+export function routeCopies(writes: Writes, nowMs: number): WriteAction[] {
+  if (!writes.needsRouting) return []
+  const pass: Pass = { writes, loads: new Map(), nowMs }
+  for (const transfer of writes.transfers.values()) {
+    if (transfer.hasFallback || transfer.to === writes.self) continue
+    charge(pass, transfer, transfer.bytes - (transfer.forwarder === undefined ? transfer.writtenBytes : 0))
+  }
+  const actions = waitingPuts(writes).flatMap((put) => routePut(pass, put, false))
+  if (isUplinkIdle(pass)) {
+    rerouteOverdue(pass)
+    for (const put of waitingPuts(writes)) if (!put.settled) actions.push(...routePut(pass, put, true))
+  }
+  writes.needsRouting = false
+  return actions
+}
+
+function waitingPuts({ puts }: Writes): Put[] {
+  const waiting = [...puts.values()].filter(({ queued }) => queued.size > 0)
+  return waiting.sort((a, b) => Number(a.settled) - Number(b.settled) || a.rank - b.rank)
+}
+
+/** @param isIdle the uplink has nothing else to do, so it also sends what waits for a busy forwarder */
+function routePut(pass: Pass, put: Put, isIdle: boolean): WriteAction[] {
+  const batches = new Map<string, Route & { blocks: BlockWrite[] }>()
+  for (const [block, recipients] of put.queued) {
+    while (recipients.size > 0) {
+      const route = nextRoute(pass, block, recipients, isIdle)
+      if (route === undefined) break
+      unqueueCopy(put, block, route.to)
+      charge(pass, route, block.size)
+      if (route.forwarder === undefined) loadOf(pass, route.to).added += block.size
+      const id = `${route.to} ${route.forwarder}`
+      const batch = batches.get(id) ?? { ...route, blocks: [] }
+      batches.set(id, batch)
+      batch.blocks.push(block)
+    }
+  }
+  if (batches.size > 0) put.progressMs = Math.max(put.progressMs, pass.writes.progressMs)
+  return [...batches.values()].map((batch) => startTransfer(pass.writes, put, batch, pass.nowMs))
+}
+
+function nextRoute(
+  pass: Pass,
+  block: BlockWrite,
+  recipients: ReadonlySet<PeerId>,
+  isIdle: boolean
+): Route | undefined {
+  const waiting = [...recipients]
+  const directTo = (to: PeerId | undefined) => (to !== undefined && maySend(pass, to) ? { to } : undefined)
+  const fast = waiting.find((to) => !isConstrained(pass.writes.lines.uplink, to))
+  if (fast !== undefined) return { to: fast }
+  if (block.isDirect || block.size < FORWARDED_BYTES_MIN)
+    return directTo(waiting.find((to) => maySend(pass, to)))
+  const usable = [...block.attempts.keys()].filter((peer) => !recipients.has(peer) && mayForward(pass, peer))
+  const holders = usable.filter((peer) => block.attempts.get(peer) === 'held')
+  const forwarder = leastBy(holders, (peer) => loadOf(pass, peer).forwarding)
+  if (forwarder === undefined) {
+    if (usable.some((peer) => block.attempts.get(peer) === 'pending')) return undefined
+    return directTo(leastBy(waiting, (to) => finishMs(pass, block, to)))
+  }
+  const to = waiting.find((peer) => loadOf(pass, peer).fetching < forwardWindowOf(pass, peer))
+  if (to === undefined) return undefined
+  if (loadOf(pass, forwarder).forwarding < forwardWindowOf(pass, forwarder)) return { to, forwarder }
+  return isIdle && isUplinkIdle(pass) ? directTo(to) : undefined
+}
+
+/** When a block that is first sent to `to` will have arrived there and been passed on, from now. */
+function finishMs(pass: Pass, { size }: BlockWrite, to: PeerId): number {
+  const { lines, timeouts } = pass.writes
+  if (isBypassed(timeouts, to, pass.nowMs)) return Number.POSITIVE_INFINITY
+  const { sending, forwarding } = loadOf(pass, to)
+  const onwardBytes = mayForward(pass, to) ? forwarding : FORWARD_WINDOW.bytesMax
+  return (sending + size) / pathBytesPerMs(lines.uplink, to) + onwardBytes / uplinkBytesPerMs(lines.uplink)
+}
+
+function mayForward({ writes: { self, avoided, timeouts }, nowMs }: Pass, peer: PeerId): boolean {
+  return peer !== self && nowMs >= (avoided.get(peer) ?? nowMs) && !isBypassed(timeouts, peer, nowMs)
+}
+
+function maySend(pass: Pass, to: PeerId): boolean {
+  const { sending, added } = loadOf(pass, to)
+  if (added > 0 && added < TRANSFER_BYTES_MIN) return true
+  const lookaheadBytes = LOOKAHEAD_MS * pathBytesPerMs(pass.writes.lines.uplink, to)
+  return sending < lookaheadBytes && uplinkDemand(pass) < PARALLEL_RECIPIENTS
+}
+
+/** What the started transfers could send within the lookahead, as a multiple of what the uplink can. */
+function uplinkDemand({ loads, writes }: Pass): number {
+  const { uplink } = writes.lines
+  let bytesPerMs = 0
+  for (const [to, { sending }] of loads)
+    if (sending > 0) bytesPerMs += Math.min(sending / LOOKAHEAD_MS, pathBytesPerMs(uplink, to))
+  return bytesPerMs / uplinkBytesPerMs(uplink)
+}
+
+function isUplinkIdle(pass: Pass): boolean {
+  return uplinkDemand(pass) < 1 / 2 && hasSpareBandwidth(pass.writes.lines.uplink)
+}
+
+function forwardWindowOf({ writes: { lines } }: Pass, peer: PeerId): number {
+  const { ms, bytesMin, bytesMax } = FORWARD_WINDOW
+  const bytes = pathBytesPerMs(lines.uplink, peer) * (ms + distanceAllowanceMs(lines, peer))
+  return Math.min(bytesMax, bytesMin + bytes)
+}
+
+/** The recipient drops its fetch from the slow forwarder when the direct copy arrives. */
+function rerouteOverdue(pass: Pass): void {
+  const { writes, nowMs } = pass
+  for (const [id, transfer] of writes.transfers) {
+    const { to, forwarder, startedMs } = transfer
+    const put = writes.puts.get(transfer.put) as Put
+    if (forwarder === undefined || put.settled || transfer.hasFallback) continue
+    const bytes = Math.max(loadOf(pass, to).fetching, loadOf(pass, forwarder).forwarding)
+    const directMs = bytes / pathBytesPerMs(writes.lines.uplink, to)
+    const sinceMs = Math.max(startedMs, writes.forwardedMs.get(forwarder) ?? startedMs)
+    const marginMs = OVERDUE.marginMs + distanceAllowanceMs(writes.lines, to)
+    if (nowMs < sinceMs + OVERDUE.factor * directMs + marginMs) continue
+    dropTransfer(writes, put, id)
+    for (const block of unansweredBlocks(put, transfer)) reroute(writes, put, block, transfer, nowMs)
+  }
+}
+
+function charge(pass: Pass, { to, forwarder }: Route, bytes: number): void {
+  if (forwarder === undefined) loadOf(pass, to).sending += Math.max(0, bytes)
+  else {
+    loadOf(pass, to).fetching += bytes
+    loadOf(pass, forwarder).forwarding += bytes
+  }
+}
+
+function loadOf({ loads }: Pass, peer: PeerId): Load {
+  const load = loads.get(peer) ?? { sending: 0, fetching: 0, forwarding: 0, added: 0 }
+  loads.set(peer, load)
+  return load
+}
+
+function leastBy(peers: readonly PeerId[], costOf: (peer: PeerId) => number): PeerId | undefined {
+  let least: PeerId | undefined
+  for (const peer of peers) if (least === undefined || costOf(peer) < costOf(least)) least = peer
+  return least
+}

@@ -1,0 +1,193 @@
+/**
+ * Send scheduler: decides which bytes leave this node next, for writes, reads, repair and mirrors alike. It
+ * cuts messages into slices, and serves the flows by weighted fair queueing, within one congestion window for
+ * the uplink and one for each peer. Everything else waits here, so the router's queue stays short.
+ * The caller passes every report to `onDeliveryReport`, and calls `uplinkTick` while a flow is active.
+ */
+import {
+  recordDelivery,
+  recordSend,
+  SLICE_BYTES_MIN,
+  WINDOW_BYTES_MIN,
+  windowOf
+} from './congestion-window.ts'
+import { flightMsOf, queueTargetMs, recordDelay } from './path-delay.ts'
+import type { Outgoing, QueuedMessage, SendFlow, SendPriority, Uplink } from './uplink.ts'
+
+export const UPLINK_TICK_MS = 100
+/** A receiver reports at most this often, and a slice takes about as long to send, ms. */
+export const DELIVERY_REPORT_MS = 10
+/** Shares of a full uplink. No class starves. */
+const WEIGHTS: Record<SendPriority, number> = { small: 64, large: 4, repair: 1 }
+/** A flow without a report for this many flight times, and two ticks, has stalled. */
+const STALL_FLIGHTS = 3
+
+export interface DeliveryReport {
+  /** All bytes received on the flow so far. */
+  bytes: number
+  /** When the last of them arrived, on the receiver's monotonic clock. */
+  arrivedMs: number
+}
+
+export function scheduleSend(uplink: Uplink, flow: SendFlow, message: Outgoing, nowMs: number): void {
+  if (uplink.active.size === 0) uplink.tickedMs = nowMs
+  flow.queue.push({ message, size: undefined, writtenBytes: 0 })
+  uplink.active.add(flow)
+  sendSlices(uplink, nowMs)
+}
+
+export function onDeliveryReport(
+  uplink: Uplink,
+  flow: SendFlow,
+  { bytes: reported, arrivedMs }: DeliveryReport,
+  nowMs: number
+): void {
+  if (reported <= flow.reportedBytes) return
+  flow.reportedBytes = Math.min(reported, flow.writtenBytes)
+  flow.quietMs = 0
+  const arrived = flow.inFlight.splice(0, flow.inFlight.findLastIndex(({ end }) => end <= reported) + 1)
+  const last = arrived.at(-1)
+  if (last === undefined) return
+  const { delay, bottleneck } = flow.path
+  const queuedMs = recordDelay(delay, { sentMs: last.sentMs, wasAlone: last.wasAlone, arrivedMs }, nowMs)
+  const isDrained = flow.inFlight.length === 0 && flow.queue.length > 0
+  const bytes = arrived.reduce((sum, slice) => sum + slice.bytes, 0)
+  const elapsedMs = nowMs - last.sentMs
+  const undelayedMs = arrivedMs + delay.returnMinMs
+  const delivery = {
+    bytes,
+    elapsedMs,
+    undelayedMs: Math.max(last.sentMs, undelayedMs),
+    queuedMs,
+    targetMs: queueTargetMs(delay),
+    isDrained
+  }
+  recordDelivery(bottleneck, last.onPath, delivery, nowMs)
+  if (last.onUplink !== undefined) recordDelivery(uplink.bottleneck, last.onUplink, delivery, nowMs)
+  sendSlices(uplink, nowMs)
+}
+
+/** Discards the messages of a flow whose connection has ended. */
+export function closeSendFlow(uplink: Uplink, flow: SendFlow, nowMs: number): void {
+  flow.queue.length = 0
+  for (const { bytes, onUplink } of flow.inFlight.splice(0)) {
+    flow.path.bottleneck.inFlightBytes -= bytes
+    if (onUplink !== undefined) uplink.bottleneck.inFlightBytes -= bytes
+  }
+  sendSlices(uplink, nowMs)
+}
+
+/** Detects stalls, continues within the owner's limit, and reports the progress of messages. */
+export function uplinkTick(uplink: Uplink, nowMs: number): void {
+  const elapsedMs = Math.min(nowMs - uplink.tickedMs, 2 * UPLINK_TICK_MS)
+  uplink.tickedMs = nowMs
+  for (const flow of uplink.active) if (flow.inFlight.length > 0) flow.quietMs += elapsedMs
+  sendSlices(uplink, nowMs)
+  for (const flow of [...uplink.active]) {
+    if (isStalled(flow)) continue
+    const messages = new Set([...flow.inFlight.map(({ of }) => of), ...flow.queue])
+    for (const { message, writtenBytes } of messages) message.onProgress?.(writtenBytes)
+  }
+}
+
+/** Whether the uplink could send more: no flow waits, except for a slow receiver. */
+export function hasSpareBandwidth(uplink: Uplink): boolean {
+  for (const flow of uplink.active) if (flow.queue.length > 0 && !isPathFull(flow)) return false
+  return uplink.bottleneck.inFlightBytes < uplinkWindowOf(uplink) / 2
+}
+
+function isStalled({ quietMs, path, isLocal }: SendFlow): boolean {
+  return quietMs >= 2 * UPLINK_TICK_MS + (isLocal ? 0 : STALL_FLIGHTS * flightMsOf(path.delay))
+}
+
+function isWindowed({ isReported, isLocal }: SendFlow): boolean {
+  return isReported && !isLocal
+}
+
+/** It allows twice the queue that the uplink's window does, so it binds only if the peer is the slower. */
+function pathWindowOf({ path: { bottleneck, delay } }: SendFlow): number {
+  return windowOf(bottleneck, flightMsOf(delay) + queueTargetMs(delay))
+}
+
+/** A flow with nothing in flight may always send, so that a stalled connection blocks no other. */
+function isPathFull(flow: SendFlow): boolean {
+  return (
+    isWindowed(flow) && flow.inFlight.length > 0 && flow.path.bottleneck.inFlightBytes >= pathWindowOf(flow)
+  )
+}
+
+/** The window for the mean flight time of the bytes under way, plus the bytes that stalled flows occupy. */
+function uplinkWindowOf({ active, bottleneck }: Uplink): number {
+  let [stalledBytes, movingBytes, bytesPerMs] = [0, 0, 0]
+  for (const flow of active) {
+    if (!isWindowed(flow)) continue
+    const [first] = flow.inFlight
+    const bytes = first === undefined ? 1 : flow.writtenBytes - first.end + first.bytes
+    if (isStalled(flow)) stalledBytes += bytes
+    else {
+      movingBytes += bytes
+      bytesPerMs += bytes / flightMsOf(flow.path.delay)
+    }
+  }
+  return stalledBytes + windowOf(bottleneck, movingBytes === 0 ? 0 : movingBytes / bytesPerMs)
+}
+
+function sendSlices(uplink: Uplink, nowMs: number): void {
+  refillTokens(uplink, nowMs)
+  const windowBytes = uplinkWindowOf(uplink)
+  for (let flow = nextFlow(uplink, windowBytes); flow !== undefined; flow = nextFlow(uplink, windowBytes))
+    sendSlice(uplink, flow, windowBytes, nowMs)
+}
+
+function refillTokens({ tokens, limitBytesPerSecond }: Uplink, nowMs: number): void {
+  const bytesPerMs = limitBytesPerSecond / 1_000
+  tokens.bytes = Number.isFinite(bytesPerMs)
+    ? Math.min(tokens.bytes + bytesPerMs * (nowMs - tokens.atMs), 2 * UPLINK_TICK_MS * bytesPerMs)
+    : bytesPerMs
+  tokens.atMs = nowMs
+}
+
+/** Also removes the flows that have become idle. */
+function nextFlow(uplink: Uplink, windowBytes: number): SendFlow | undefined {
+  const isFull = uplink.bottleneck.inFlightBytes >= windowBytes
+  let next: SendFlow | undefined
+  for (const flow of uplink.active) {
+    if (flow.queue.length + flow.inFlight.length === 0) uplink.active.delete(flow)
+    if (flow.queue.length === 0 || (isFull && isWindowed(flow)) || isPathFull(flow)) continue
+    if (next === undefined || flow.virtualTime < next.virtualTime) next = flow
+  }
+  return uplink.tokens.bytes > 0 ? next : undefined
+}
+
+function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: number): void {
+  const queued = flow.queue[0] as QueuedMessage
+  queued.size ??= queued.message.begin()
+  const bytes = Math.min(queued.size - queued.writtenBytes, sliceBytesOf(uplink, flow))
+  queued.writtenBytes += bytes
+  if (queued.writtenBytes === queued.size) flow.queue.shift()
+  flow.writtenBytes += bytes
+  uplink.tokens.bytes -= bytes
+  uplink.virtualTime = Math.max(uplink.virtualTime, flow.virtualTime)
+  flow.virtualTime = uplink.virtualTime + bytes / WEIGHTS[queued.message.priority]
+  if (flow.isReported && bytes > 0) {
+    const wasAlone = uplink.bottleneck.inFlightBytes < WINDOW_BYTES_MIN
+    const onUplink = flow.isLocal ? undefined : recordSend(uplink.bottleneck, bytes, windowBytes, nowMs)
+    const onPath = recordSend(flow.path.bottleneck, bytes, pathWindowOf(flow), nowMs)
+    flow.inFlight.push({
+      of: queued,
+      bytes,
+      end: flow.writtenBytes,
+      sentMs: nowMs,
+      wasAlone,
+      onUplink,
+      onPath
+    })
+  }
+  queued.message.write(bytes)
+}
+
+function sliceBytesOf({ limitBytesPerSecond, bottleneck }: Uplink, flow: SendFlow): number {
+  const measured = isWindowed(flow) ? [flow.path.bottleneck.bytesPerMs, bottleneck.bytesPerMs] : []
+  const bytesPerMs = Math.min(limitBytesPerSecond / 1_000, ...measured)
+  return Math.max(SLICE_BYTES_MIN, Math.round(DELIVERY_REPORT_MS * bytesPerMs))
+}

@@ -1,0 +1,172 @@
+// limit: 300 s
+/** Uploads and downloads between sites. By default: 100 ms apart, with two seconds of queue in each router. */
+import type { Core } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import {
+  bytesPerMsOf,
+  CHUNK_BYTES,
+  download,
+  finishUploads,
+  type SiteUpload,
+  simulateSites,
+  startUpload
+} from '../../src/experiments/sites.ts'
+import { type Cluster, copiesOf, cut, freeze, kill, nodeOf, runTo, runUntil } from '../../src/index.ts'
+
+const HOME = [20, 100] as const
+const S3 = { ack: 'quorum', graceful: true } as const
+const times = <T>(count: number, make: (i: number) => T): T[] =>
+  Array.from({ length: count }, (_, i) => make(i))
+const homes = (count: number) => times(count, () => HOME)
+const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0)
+/** A node raises its incarnation whenever it refutes a suspicion. */
+const suspicions = ({ cores }: Cluster) =>
+  sum(cores.map(({ placementRecord }) => placementRecord.incarnation))
+
+/** Runs the uploads of node 0 until all copies exist, and checks that each receipt has its copy. */
+function measure(cluster: Cluster, uploads: readonly SiteUpload[]) {
+  const before = suspicions(cluster)
+  const { tookMs, failed } = finishUploads(cluster, uploads)
+  assert.is(failed, 0)
+  for (const { key, receipts } of uploads.flatMap(({ settled }) => settled))
+    for (const holder of receipts) assert.ok(cluster.disks[nodeOf(holder)]?.blocks.has(key))
+  const keys = uploads.flatMap((upload) => upload.keys)
+  const isComplete = () => keys.every((key) => copiesOf(cluster, key).length >= 3)
+  assert.is.not(runUntil(cluster, 600_000, isComplete, 1_000), undefined)
+  runTo(cluster, cluster.nowMs + 5_000)
+  const { sentBytes, rates } = cluster.network
+  const bytes = keys.length * CHUNK_BYTES
+  const remoteBytes = CHUNK_BYTES * sum(keys.map((key) => (copiesOf(cluster, key).includes(0) ? 2 : 3)))
+  return {
+    line: bytes / tookMs / (rates[0] as number),
+    byWriter: (sentBytes[0] as number) / bytes,
+    byAll: sum(sentBytes) / remoteBytes,
+    suspicions: suspicions(cluster) - before
+  }
+}
+
+function assertEfficient(result: ReturnType<typeof measure>, lineMin = 0.8): void {
+  const { line, byWriter, byAll } = result
+  assert.ok(
+    line >= lineMin && byWriter <= 1.2 && byAll <= 1.2 && result.suspicions === 0,
+    JSON.stringify(result)
+  )
+}
+
+function assertReadOnce(cluster: Cluster, { keys }: SiteUpload, mbitMin: number): void {
+  const { receivedBytes } = cluster.network
+  receivedBytes[1] = 0
+  const { tookMs, blocks, failed } = download(cluster, 1, keys)
+  runTo(cluster, cluster.nowMs + 10_000)
+  const bytes = blocks * CHUNK_BYTES
+  assert.is(failed, 0)
+  assert.ok(receivedBytes[1] <= 1.1 * bytes, `each byte was received ${receivedBytes[1] / bytes} times`)
+  assert.ok(bytes / tookMs >= bytesPerMsOf(mbitMin), `${bytes / tookMs} kB/s`)
+}
+
+const sites = suite('sites')
+
+sites('an upload over DSL collapses without delivery reports, and fills the line with them', () => {
+  const lines = [[5, 50] as const, ...homes(4)]
+  const old = simulateSites({ lines, isOld: () => true })
+  assert.ok(finishUploads(old, [startUpload(old, 0, 30)]).failed > 0)
+  assert.ok((old.network.sentBytes[0] as number) > 3 * 30 * CHUNK_BYTES)
+  const cluster = simulateSites({ lines })
+  assertEfficient(measure(cluster, [startUpload(cluster, 0, 30)]), 0.9)
+})
+
+for (const [nodes, count, blocks] of [
+  [3, 1, 40],
+  [5, 10, 4],
+  [8, 100, 1]
+] as const) {
+  sites(`${count} uploads at once fill the line, among ${nodes} nodes`, () => {
+    const cluster = simulateSites({ lines: homes(nodes) })
+    assertEfficient(
+      measure(
+        cluster,
+        times(count, () => startUpload(cluster, 0, blocks, S3))
+      )
+    )
+  })
+}
+
+sites('when all sites upload, they store more than one could alone', () => {
+  const cluster = simulateSites({ lines: homes(3) })
+  const { line, byAll, suspicions } = measure(
+    cluster,
+    times(3, (node) => startUpload(cluster, node, 24))
+  )
+  assert.ok(line > 1 && byAll <= 1.2 && suspicions === 0, `${[line, byAll, suspicions]}`)
+})
+
+sites('transfers succeed at 256 kbit/s with 600 ms of round trip and 1 % loss', () => {
+  const cluster = simulateSites({ lines: times(4, () => [0.256, 1]), roundTripMs: 600, loss: 0.01 })
+  const upload = startUpload(cluster, 0, 8)
+  assertEfficient(measure(cluster, [upload]), 0.6)
+  assertReadOnce(cluster, upload, 0.2)
+})
+
+sites('small and medium puts overtake half a minute of queued uploads', () => {
+  const cluster = simulateSites({ lines: homes(5) })
+  times(10, () => startUpload(cluster, 0, 8, S3))
+  runTo(cluster, cluster.nowMs + 5_000)
+  for (const [size, limitMs] of [
+    [4_096, 400],
+    [500_000, 5_000]
+  ] as const) {
+    const { tookMs, failed } = finishUploads(cluster, [startUpload(cluster, 0, 1, { ...S3, size })])
+    assert.ok(failed === 0 && tookMs < limitMs, `${size} bytes took ${tookMs} ms`)
+  }
+})
+
+sites('a slow site does not slow a quorum of the others, and catches up', () => {
+  const cluster = simulateSites({ lines: [HOME, HOME, [1, 4]] })
+  assertEfficient(measure(cluster, [startUpload(cluster, 0, 24, S3)]))
+})
+
+sites('a slow uplink is avoided as a forwarder, and a reader uses the other holders at once', () => {
+  const cluster = simulateSites({ lines: [...homes(4), [1, 100]] })
+  const upload = startUpload(cluster, 0, 80)
+  assertEfficient(measure(cluster, [upload]), 0.7)
+  assertReadOnce(cluster, upload, 30)
+})
+
+const FAULTS: Record<string, (cluster: Cluster, node: number) => void> = {
+  dies: kill,
+  stalls: freeze,
+  'sends wrong bytes': ({ garbling }, node) => void garbling.add(node),
+  'reaches only the writer': ({ network }, node) => void times(4, (i) => cut(network, node, i + 1))
+}
+for (const [name, fault] of Object.entries(FAULTS)) {
+  sites(`a forwarder that ${name} costs no copy`, () => {
+    const cluster = simulateSites({ lines: homes(5) })
+    const upload = startUpload(cluster, 0, 12)
+    const { transfers } = (cluster.cores[0] as Core).writes
+    const forwarderInUse = () => [...transfers.values()].find(({ forwarder }) => forwarder)?.forwarder
+    runUntil(cluster, 10_000, () => forwarderInUse() !== undefined, 1)
+    const forwarder = forwarderInUse()
+    assert.ok(forwarder)
+    fault(cluster, nodeOf(forwarder))
+    measure(cluster, [upload])
+    for (const { receipts } of upload.settled) assert.ok(receipts.length >= 3)
+  })
+}
+
+sites('a node of 0.3.0 gets its copies directly', () => {
+  const cluster = simulateSites({ lines: homes(3), isOld: (node) => node === 2 })
+  const { byAll } = measure(cluster, [startUpload(cluster, 0, 4)])
+  assert.ok(byAll <= 1.5, `${byAll}`)
+})
+
+sites('a put to a holder that stores nothing fails within the timeout, and names it', () => {
+  const cluster = simulateSites({ lines: homes(3) })
+  Object.assign(cluster.disks[2] as object, { syncMs: 3_600_000 })
+  const upload = startUpload(cluster, 0, 2)
+  const { tookMs, failed } = finishUploads(cluster, [upload])
+  assert.ok(failed === 2 && tookMs < 70_000, `${failed} failed after ${tookMs} ms`)
+  assert.match(upload.settled[0]?.reason ?? '', 'node-2')
+})
+
+sites.run()
