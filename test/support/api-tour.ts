@@ -239,6 +239,7 @@ async function health(client: Client): Promise<void> {
     true
   )
   await client.setCompression(true)
+  await client.setUploadRate(0)
   same((await client.node()).network.compression, true)
   same(await codeOf(client.leave()), 'LAST_COPY')
 }

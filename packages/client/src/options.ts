@@ -166,6 +166,7 @@ const CALLS: Calls<Client> = {
   revokeInvites: [0, { ...SIGNAL, force: true }],
   setCompression: [1, SIGNAL],
   expel: [1, { ...SIGNAL, force: true }],
+  setUploadRate: [1, SIGNAL],
   lending: [0, SIGNAL],
   outlook: [0, SIGNAL],
   renewLeases: [0, { ...SIGNAL, keys: true, offlineOnly: true, adopt: true }],

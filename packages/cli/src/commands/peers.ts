@@ -12,11 +12,12 @@ export function addPeers(root: Command, program: Program): void {
 async function peers(session: Session): Promise<void> {
   const { out } = session
   const seen = await (await session.client()).peers()
-  const columns = ['NAME', 'STATE', '>RTT', '>CAPACITY', 'ZONE', '>PROVED', 'ID', 'ADDRESS']
+  const columns = ['NAME', 'STATE', '>RTT', '>RATE', '>CAPACITY', 'ZONE', '>PROVED', 'ID', 'ADDRESS']
   const row = (peer: PeerInfo): string[] => [
     safe(peer.name ?? '-'),
     peer.self ? 'this node' : peer.state,
     peer.rttMs === undefined ? '-' : `${peer.rttMs.toFixed(1)} ms`,
+    peer.bytesPerSecond === undefined ? '-' : `${size(peer.bytesPerSecond)}/s`,
     size(peer.capacity),
     safe(peer.zone ?? '-'),
     provedText(peer.audit),

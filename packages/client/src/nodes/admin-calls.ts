@@ -14,6 +14,8 @@ import type { Signalled } from './types.ts'
 export interface AdminCalls {
   /** The disk space and upload bandwidth that the first node provides to others, and their limits. */
   lending(options?: Signalled): Promise<LendingStatus>
+  /** Limits the rate at which the first node sends blocks to others. 0 removes the limit. */
+  setUploadRate(bytesPerSecond: number, options?: Signalled): Promise<void>
   /**
    * Turns the compression of new blocks on or off: in a private network on all nodes, else on the first.
    * @throws WRONG_VERSION until all nodes of a private network support it
@@ -54,6 +56,8 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
       drain: (path, options) => post('/v1/disks/drain', { path, force: options?.force }, options)
     },
     lending: (options) => get('/v1/lending', options),
+    setUploadRate: async (bytesPerSecond, options) =>
+      void (await post('/v1/upload-rate', { bytesPerSecond }, options)),
     setCompression: async (on, options) => void (await post('/v1/compression', { on }, options)),
     outlook: (options) => get('/v1/outlook', options),
     renewLeases: ({ signal, ...request } = {}) => post('/v1/leases', request, { signal }),

@@ -170,6 +170,11 @@ function nameMetrics({ nameProblems = [] }: NodeStatus): Metric[] {
 
 function memberMetrics(peers: readonly PeerInfo[]): Metric[] {
   const count = (is: (peer: PeerInfo) => boolean): number => peers.filter(is).length
+  const byPeer = (measure: (peer: PeerInfo) => number | undefined): Sample[] =>
+    peers.flatMap((peer): Sample[] => {
+      const value = peer.connected && !peer.self ? measure(peer) : undefined
+      return value === undefined ? [] : [[{ peer: peer.id, name: peer.name ?? '' }, value]]
+    })
   return [
     gauge(
       'cairn_members',
@@ -185,6 +190,16 @@ function memberMetrics(peers: readonly PeerInfo[]): Metric[] {
       'cairn_members_faulty',
       'Nodes that failed a storage audit.',
       count(({ audit }) => audit?.fault !== undefined)
+    ),
+    gauge(
+      'cairn_peer_round_trip_seconds',
+      'The last round trip to each connected node.',
+      byPeer(({ rttMs }) => rttMs && rttMs / 1_000)
+    ),
+    gauge(
+      'cairn_peer_send_bytes_per_second',
+      'The rate of the latest transfers to each connected node.',
+      byPeer(({ bytesPerSecond }) => bytesPerSecond)
     )
   ]
 }
