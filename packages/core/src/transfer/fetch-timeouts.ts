@@ -64,7 +64,7 @@ export function quietSinceMs(loads: Loads, { from, startedMs }: TransferTiming):
   return Math.max(startedMs, loads.get(from)?.lastReplyMs ?? 0)
 }
 
-/** When to ask another member too. A read without any reply yet may be hedged sooner, except on a slow line. */
+/** When to ask another member too. On a fast line, a read without any reply may be hedged sooner. */
 export function silentAtMs(timeouts: FetchTimeouts, transfer: TransferTiming): number {
   const { purpose, lastReplyMs, progressMs, keys } = transfer
   const failedMs = failedAtMs(timeouts, transfer)

@@ -5,7 +5,7 @@
  * about to run dry, so that every choice uses current measurements.
  */
 import type { PeerId } from '../base/block.ts'
-import { hasSpareBandwidth } from '../uplink/scheduler.ts'
+import { hasUnusedBandwidth } from '../uplink/scheduler.ts'
 import {
   distanceAllowanceMs,
   isConstrained,
@@ -173,7 +173,7 @@ function uplinkDemand({ loads, writes }: Pass): number {
 }
 
 function isUplinkIdle(pass: Pass): boolean {
-  return uplinkDemand(pass) < 1 / 2 && hasSpareBandwidth(pass.writes.lines.uplink)
+  return uplinkDemand(pass) < 1 / 2 && hasUnusedBandwidth(pass.writes.lines.uplink)
 }
 
 function forwardWindowOf({ writes: { lines } }: Pass, peer: PeerId): number {

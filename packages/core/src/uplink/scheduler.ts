@@ -91,7 +91,7 @@ export function uplinkTick(uplink: Uplink, nowMs: number): void {
 }
 
 /** Whether the uplink could send more: no flow waits, except for a slow receiver. */
-export function hasSpareBandwidth(uplink: Uplink): boolean {
+export function hasUnusedBandwidth(uplink: Uplink): boolean {
   for (const flow of uplink.active) if (flow.queue.length > 0 && !isPathFull(flow)) return false
   return uplink.bottleneck.inFlightBytes < uplinkWindowOf(uplink) / 2
 }

@@ -6,7 +6,7 @@ import { CairnError, type PeerId, UPLINK_TICK_MS } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
 import { bytesOf, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
 import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANT_CREDIT_BYTES, WANTS_MAX } from './bulk-server.ts'
-import type { PacedChannel } from './pacing.ts'
+import type { ScheduledChannel } from './scheduled-channel.ts'
 
 /** A transfer with no frame for this many stall timeouts fails, even if others progress. An estimate. */
 const QUIET_STALLS_MAX = 30
@@ -17,7 +17,7 @@ const IDLE_MS = 60_000
 
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
-  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<PacedChannel>
+  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<ScheduledChannel>
   /** Whether the peer has the feature `delivery-reports`. */
   isReporting(peer: PeerId): boolean
   /** Requested blocks are arriving slowly. With 0 bytes, they are waiting for other transfers of the peer. */
@@ -40,7 +40,7 @@ export interface Pending {
 
 export interface Lane {
   peer: PeerId
-  channel: PacedChannel
+  channel: ScheduledChannel
   /** Whether it began with an `open` message. */
   isReported: boolean
   /** Whether a frame of blocks has begun to arrive, and the timer that then reports progress. */
@@ -176,7 +176,7 @@ function isExpected(lane: Lane, { id, entries }: Message & { type: 'blocks' }): 
 
 /** The content of a response to an aborted transfer is discarded. */
 function deliver(
-  channel: PacedChannel,
+  channel: ScheduledChannel,
   pending: Pending | undefined,
   message: Message
 ): void | Promise<void> {

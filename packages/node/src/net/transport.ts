@@ -37,8 +37,8 @@ import {
   loopbackWarnings,
   portIn
 } from './own-addresses.ts'
-import { createPacer } from './pacing.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
+import { createChannelScheduler } from './scheduled-channel.ts'
 import { cacheChannels, openChannel, PROTOCOLS, serveUntilEnd } from './streams.ts'
 import type { Transport, TransportOptions } from './transport-types.ts'
 
@@ -108,7 +108,7 @@ function createComponents(
     isPrivate: () => credentials.secret !== undefined
   })
   const uplink = createUplink(links.isLocal)
-  const pace = createPacer(uplink, stallMs.bulk)
+  const withScheduler = createChannelScheduler(uplink, stallMs.bulk)
   const budgets = serverBudgets()
   const { responderOf = () => undefined } = options
   const serve = {
@@ -116,10 +116,10 @@ function createComponents(
     async bulk(peer: PeerId, channel: ByteChannel): Promise<void> {
       // A ticket may be older than the peer's expulsion.
       if (privateAdmission?.gatekeeper.admits(peer) === false) throw wrongSecret(peer)
-      const pacing = pace(channel, peer)
-      const wrapped = options.wrapChannel?.(pacing) ?? pacing
+      const reports = withScheduler(channel, peer)
+      const wrapped = options.wrapChannel?.(reports) ?? reports
       const onCall = callServer(wrapped, peer, responderOf)
-      await serveBulk(wrapped, peer, { server: options.bulk, budgets, pacing, onCall })
+      await serveBulk(wrapped, peer, { server: options.bulk, budgets, reports, onCall })
     }
   }
   const tls = createTlsChannels({
@@ -130,7 +130,7 @@ function createComponents(
   const lanes: LaneOptions = {
     async open(peer, mode) {
       const direct = options.bulkPort === false ? undefined : await tls.open(peer, mode)
-      return pace(direct ?? (await openChannel(links, peer, 'bulk', stallMs.bulk)), peer)
+      return withScheduler(direct ?? (await openChannel(links, peer, 'bulk', stallMs.bulk)), peer)
     },
     isReporting: (peer) => uplink.reporting.has(peer),
     onFetchProgress: (peer, bytes) => on.fetchProgress?.(peer, bytes),

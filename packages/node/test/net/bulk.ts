@@ -4,8 +4,9 @@ import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { OutEntry } from '../../src/channels/frame.ts'
-import { type FetchedBlock, PUSH_FRAME_BYTES } from '../../src/net/bulk.ts'
+import type { FetchedBlock } from '../../src/net/bulk.ts'
 import { type Answer, PUSH_CREDIT_BYTES, WANT_CREDIT_BYTES } from '../../src/net/bulk-server.ts'
+import { PUSH_FRAME_BYTES } from '../../src/net/push-frames.ts'
 import {
   codeOf,
   entryOf,

@@ -1,5 +1,5 @@
 // limit: 300 s
-/** Uploads and downloads between sites. By default: 100 ms apart, with two seconds of queue in each router. */
+/** Transfers between sites. By default: 100 ms apart, with two seconds of queue in each router. */
 import type { Core } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -20,16 +20,16 @@ import {
 import { type ByteChannel, type Parts, partsOf, type SendHints } from '../channels/channel.ts'
 import { encodeHeader } from '../channels/frame.ts'
 
-export interface PacedChannel extends ByteChannel {
+export interface ScheduledChannel extends ByteChannel {
   /** Declares which end this is. Must precede all sends. Without it, neither end reports. */
   startReports(end: 'sender' | 'receiver'): void
   onReport(report: DeliveryReport): void
 }
 
-export type Pacer = (channel: ByteChannel, peer: PeerId) => PacedChannel
+export type ChannelScheduler = (channel: ByteChannel, peer: PeerId) => ScheduledChannel
 
 /** @param stallMs a channel is aborted if its receiver reports nothing for this long */
-export function createPacer(uplink: Uplink, stallMs: number): Pacer {
+export function createChannelScheduler(uplink: Uplink, stallMs: number): ChannelScheduler {
   const channels = new WeakMap<SendFlow, ByteChannel>()
   let isTickDue = false
   const tick = (): void => {
@@ -40,9 +40,9 @@ export function createPacer(uplink: Uplink, stallMs: number): Pacer {
       const message = `${flow.peer} made no progress for ${Math.round(stallMs / 1_000)} s`
       channels.get(flow)?.abort(new CairnError('TIMEOUT', message))
     }
-    keepTicking()
+    armTick()
   }
-  const keepTicking = (): void => {
+  const armTick = (): void => {
     if (isTickDue || uplink.active.size === 0) return
     isTickDue = true
     setTimeout(tick, UPLINK_TICK_MS).unref()
@@ -50,14 +50,14 @@ export function createPacer(uplink: Uplink, stallMs: number): Pacer {
   return (channel, peer) => {
     const flow = createSendFlow(uplink, peer, false)
     channels.set(flow, channel)
-    return pacedChannel(channel, { uplink, flow, keepTicking })
+    return scheduledChannel(channel, { uplink, flow, armTick })
   }
 }
 
-function pacedChannel(
+function scheduledChannel(
   channel: ByteChannel,
-  { uplink, flow, keepTicking }: { uplink: Uplink; flow: SendFlow; keepTicking(): void }
-): PacedChannel {
+  { uplink, flow, armTick }: { uplink: Uplink; flow: SendFlow; armTick(): void }
+): ScheduledChannel {
   const unfinished = new Set<() => void>()
   let isReceiver = false
   channel.gone.addEventListener('abort', () => {
@@ -83,7 +83,7 @@ function pacedChannel(
       }
       unfinished.add(fail)
       scheduleSend(uplink, flow, { priority, onProgress, begin, write }, performance.now())
-      keepTicking()
+      armTick()
     })
   return {
     ...channel,
