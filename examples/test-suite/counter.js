@@ -9,8 +9,9 @@ import { CairnError } from 'cairn-client'
  */
 export async function increment(bucket, key) {
   for (;;) {
-    const etag = (await bucket.info(key))?.etag
-    const value = 1 + Number((await (await bucket.get(key))?.text()) ?? 0)
+    const current = await bucket.get(key)
+    const etag = current?.etag
+    const value = 1 + Number((await current?.text()) ?? 0)
     try {
       await bucket.put(key, String(value), etag === undefined ? { ifNoneMatch: '*' } : { ifMatch: etag })
       return value

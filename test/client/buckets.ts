@@ -79,6 +79,7 @@ buckets(
       const { etag } = await values.put('a', image)
       assert.is(etag, (await values.info('a'))?.etag)
       const got = await values.get('a')
+      assert.is(got?.etag, etag)
       assert.is((await got?.range({ start: 1 }).blob())?.type, 'image/png')
       assert.is((await got?.blob())?.type, 'image/png')
       await values.put('a', image, { type: 'image/webp', ifMatch: etag })
@@ -90,7 +91,7 @@ buckets(
 )
 
 buckets(
-  'a listing with a delimiter groups the keys of each folder',
+  'a listing with a delimiter groups the keys of each folder, and any listing resumes after an entry',
   withClients(async ([client]) => {
     const values = (client as Client).bucket('folders')
     await Promise.all(['a/b/c', 'a/b/d', 'a/e', 'f'].map((key) => values.put(key, key)))
@@ -98,6 +99,13 @@ buckets(
       (await values.list({ prefix, delimiter: '/' })).map((entry) => ('key' in entry ? entry.key : entry))
     assert.equal(await level(''), [{ prefix: 'a/' }, 'f'])
     assert.equal(await level('a/'), [{ prefix: 'a/b/' }, 'a/e'])
+    const page = async (after?: string) => (await values.list({ after, limit: 3 })).map(({ key }) => key)
+    assert.equal([await page(), await page('a/e'), await page('f')], [['a/b/c', 'a/b/d', 'a/e'], ['f'], []])
+    assert.equal(await page('a/c'), ['a/e', 'f'], 'the key need not exist')
+    assert.equal(await values.list({ delimiter: '/', limit: 1 }), [{ prefix: 'a/' }])
+    assert.equal(await values.list({ delimiter: '/', after: 'a/' }), [await values.info('f')])
+    for (const limit of [0, 1.5, Number.NaN])
+      assert.instance(await values.list({ limit }).then(undefined, (error) => error), RangeError)
   })
 )
 

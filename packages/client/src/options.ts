@@ -187,7 +187,7 @@ const BUCKET: Calls<Bucket> = {
   get: [1, GET],
   info: [1, SIGNAL],
   rm: [1, { ...SIGNAL, ...PRECONDITIONS }],
-  list: [0, { ...SIGNAL, prefix: true, delimiter: true }],
+  list: [0, { ...SIGNAL, prefix: true, delimiter: true, after: true, limit: true }],
   usage: [0, SIGNAL],
   setQuota: [1, SIGNAL]
 }

@@ -40,6 +40,8 @@ export interface Got extends AsyncIterable<Uint8Array> {
   readonly length: number
   /** The stored content type. Only `bucket.get` reports one. */
   readonly type?: string | undefined
+  /** For `ifMatch`. Only `bucket.get` reports one. */
+  readonly etag?: string | undefined
   readonly body: ReadableStream<Uint8Array>
   bytes(): Promise<Uint8Array>
   arrayBuffer(): Promise<ArrayBuffer>
@@ -75,7 +77,7 @@ export async function locate(
 export async function getFile(
   fetchBlock: FetchBlock,
   target: CID | string,
-  { type, ...options }: GetOptions & Pick<Got, 'type'> = {}
+  { type, etag, ...options }: GetOptions & Pick<Got, 'type' | 'etag'> = {}
 ): Promise<Got> {
   checkRange(options.range)
   const { signal } = options
@@ -92,7 +94,7 @@ export async function getFile(
   }
   // Throws the appropriate error.
   if (info.type !== 'file') await readRange(fetchWithRoot, cid, options).next()
-  return partOf(fetchWithRoot, { cid, size: info.size ?? 0, type }, options)
+  return partOf(fetchWithRoot, { cid, size: info.size ?? 0, type, etag }, options)
 }
 
 /** @throws RangeError */
@@ -101,7 +103,11 @@ function checkRange({ start, end = start }: Range = { start: 0 }): void {
   if (!isValid) throw new RangeError(`invalid range ${start} to ${end}: use integer offsets from 0`)
 }
 
-function partOf(fetchBlock: FetchBlock, file: Pick<Got, 'cid' | 'size' | 'type'>, options: GetOptions): Got {
+function partOf(
+  fetchBlock: FetchBlock,
+  file: Pick<Got, 'cid' | 'size' | 'type' | 'etag'>,
+  options: GetOptions
+): Got {
   const { cid, size } = file
   const { range } = options
   const length = Math.max(0, Math.min(size, (range?.end ?? size - 1) + 1) - (range?.start ?? 0))

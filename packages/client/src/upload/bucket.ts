@@ -51,6 +51,10 @@ export interface BucketPutResult extends PutResult {
 
 export interface ListOptions extends Signalled {
   prefix?: string
+  /** Starts after this key or common prefix, such as the last one of the previous page. */
+  after?: string | undefined
+  /** The most entries to return. Fewer mean that the listing is complete. */
+  limit?: number | undefined
 }
 
 /** Stands for all keys that begin with `prefix`, which ends in the delimiter. */
@@ -204,12 +208,20 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       upload.progress
     )
   }
-  const list = ({ signal, ...options }: ListOptions & { delimiter?: string } = {}) =>
+  const list = ({ signal, after, limit = Infinity, ...options }: ListOptions & { delimiter?: string } = {}) =>
     listOf(async function* () {
+      if (!(limit >= 1 && limit === Math.floor(limit)))
+        throw new RangeError('limit must be a positive integer')
       const found = await contents(signal)
       if (found === undefined) return
-      for await (const entry of listedEntries(found.root, found.get, options))
+      let count = 0
+      for await (const entry of listedEntries(found.root, found.get, {
+        ...options,
+        ...omitUndefined({ after })
+      })) {
         yield 'key' in entry ? found.infoOf(entry) : entry
+        if (++count === limit) return
+      }
     })
   return {
     async create({ encrypt, signal } = {}) {
@@ -231,7 +243,10 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     info: (key, { signal } = {}) => info(key, signal),
     async get(key, options = {}) {
       const found = await info(key, options.signal)
-      return found && getFile(fetchBlock, checkNotLost(found).cid, { ...options, type: found.type })
+      return (
+        found &&
+        getFile(fetchBlock, checkNotLost(found).cid, { ...options, type: found.type, etag: found.etag })
+      )
     },
     put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),
     rm: async (key, { signal, ...condition } = {}) => {
