@@ -9,8 +9,10 @@ export type { CairnNode, NodeOptions }
 
 /** Runs a node in this process until its `stop` is called. */
 export async function createNode(options: NodeOptions): Promise<CairnNode> {
-  const { createNode: create } = await import('@cairn/node')
-  return create(options)
+  const { createNode: create, followSharedTokens } = await import('@cairn/node')
+  const node = await create(options)
+  await followSharedTokens(node)
+  return node
 }
 
 export interface ServeNodeOptions {

@@ -3,7 +3,14 @@
 import { enableV8Tuning } from '@cairn/blocks'
 import { hideInvite } from './local/process-title.ts'
 import { describeFailure, EXIT, reportFailure } from './output/failure.ts'
-import { buildProgram, CommanderError, commandOf, helpArgumentsOf, usageError } from './program.ts'
+import {
+  backupArgumentsOf,
+  buildProgram,
+  CommanderError,
+  commandOf,
+  helpArgumentsOf,
+  usageError
+} from './program.ts'
 import { outputOf, type Program } from './session/session.ts'
 
 /** Runs one command line and returns its exit code. */
@@ -12,7 +19,7 @@ async function main(args: readonly string[]): Promise<number> {
   const program: Program = { streams: { stdin, stdout, stderr }, exit: EXIT.ok }
   const root = await buildProgram(program, args)
   try {
-    await root.parseAsync(helpArgumentsOf(args, root), { from: 'user' })
+    await root.parseAsync(backupArgumentsOf(helpArgumentsOf(args, root), root), { from: 'user' })
     return program.exit
   } catch (error) {
     const failure = error instanceof CommanderError ? usageError(error, commandOf(args, root)) : error

@@ -143,6 +143,18 @@ export function helpArgumentsOf(args: readonly string[], root: Command): readonl
   return rest.toSpliced(optionAt < 0 ? rest.length : optionAt, 0, '--help')
 }
 
+/**
+ * In 0.2.0, `cairn backup diff --name NAME` backed up a folder called diff. The commands that were added
+ * since have no `--name`, so that line keeps its meaning.
+ */
+export function backupArgumentsOf(args: readonly string[], root: Command): readonly string[] {
+  const at = args.findIndex((_, i) => firstPositional(args.slice(0, i + 1), root) !== undefined)
+  const word = firstPositional(args.slice(at + 1), root) ?? ''
+  const isFolder =
+    ['diff', 'restore', 'redate'].includes(word) && args.some((arg) => /^--name(=|$)/.test(arg))
+  return args[at] === 'backup' && isFolder ? args.toSpliced(at + 1, 0, 'run') : args
+}
+
 function globalProgram(): Command {
   return new Command('cairn')
     .description('A self-healing peer-to-peer store')

@@ -16,6 +16,7 @@ import type { CID } from 'multiformats/cid'
 import type { AccessSync } from './access/access-sync.ts'
 import { createCredentialRegistry } from './access/registry.ts'
 import { sharedAccessOf } from './access/shared-access.ts'
+import { withTokenView } from './access/token-view.ts'
 import type { CairnNode } from './api/node.ts'
 import type { RefRequest } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
@@ -88,6 +89,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
+  const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared })
   let client: Client | undefined
   const face: CairnNode = {
     id,
@@ -102,8 +104,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     network: networkInfo(shell, siblings),
     home: home.path,
     token: home.token,
-    access: home.access,
-    credentials: createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared }),
+    ...withTokenView({ access: home.access, credentials, shared, ownToken: home.token, closed }),
     links: home.links,
     addresses: () => transport.addresses(),
     invite: (limits) => createInvite(shell, limits),

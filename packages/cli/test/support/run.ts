@@ -16,6 +16,7 @@ export interface Exit {
 export interface RunOptions {
   env?: Record<string, string>
   stdin?: string | Uint8Array
+  cwd?: string
   /** Makes file modes apply even if the tests run as root. */
   unprivileged?: boolean
 }
@@ -30,11 +31,11 @@ export function cleanEnv(extra: Record<string, string> = {}): NodeJS.ProcessEnv 
 
 export function cairn(
   args: readonly string[],
-  { env = {}, stdin, unprivileged }: RunOptions = {}
+  { env = {}, stdin, cwd, unprivileged }: RunOptions = {}
 ): Promise<Exit> {
   const prefix = unprivileged === true && process.getuid?.() === 0 ? WITHOUT_ROOT : []
   const [program = '', ...rest] = [...prefix, process.execPath, COMMAND, ...args]
-  const child = spawn(program, rest, { env: cleanEnv(env) })
+  const child = spawn(program, rest, { env: cleanEnv(env), cwd })
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []
   child.stdout.on('data', (chunk: Buffer) => stdout.push(chunk))

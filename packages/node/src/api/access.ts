@@ -72,7 +72,10 @@ export interface CredentialRegistry {
   ): Promise<(T & { lastUsedMs?: number })[]>
 }
 
-/** Local tokens and origins are stored in the data directory and are valid on this node only. */
+/**
+ * The tokens and origins that are added here are valid on this node only. On an embedded node, `list`, `find`
+ * and `remove` also cover the restricted tokens of its private network.
+ */
 export interface Access {
   readonly tokens: {
     /**

@@ -1,0 +1,97 @@
+/**
+ * The synchronous token API of an embedded node, `node.access.tokens`. Shared tokens need a quorum read, so
+ * it serves them from a copy in memory. Changes through this node apply at once, and others within a refresh.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+import type { Access, AccessToken, CredentialRegistry, ListedToken } from '../api/access.ts'
+import { hashOf } from '../home/access.ts'
+import type { SharedAccess } from './registry.ts'
+import { createSharedTokens } from './shared-tokens.ts'
+
+/** The same as that of the credential store, so that a revocation takes no longer here, ms. */
+const REFRESH_MS = 5_000
+/** A node without a quorum must start too, so it waits only this long for the first copy, ms. */
+const FIRST_COPY_MS = 2_000
+
+export interface TokenViewOptions {
+  access: Access
+  credentials: CredentialRegistry
+  shared: SharedAccess | undefined
+  ownToken: string
+  closed: Promise<unknown>
+}
+
+const starters = new WeakMap<Access, () => Promise<void>>()
+
+/** Includes the shared tokens in `access.tokens` until the node stops. It polls, so a daemon does without. */
+export async function followSharedTokens({ access }: { access: Access }): Promise<void> {
+  await starters.get(access)?.()
+}
+
+export function withTokenView(options: TokenViewOptions): Pick<TokenViewOptions, 'access' | 'credentials'> {
+  const { access, credentials, shared, ownToken, closed } = options
+  if (shared === undefined) return { access, credentials }
+  const source = createSharedTokens({ ...shared, ownToken, now: Date.now })
+  /** By hash. Undefined unless the tokens are followed. */
+  let copy: Map<string, ListedToken> | undefined
+  /** The changes through this node since the last refresh began, which that refresh may have missed. */
+  let changes: ((tokens: Map<string, ListedToken>) => void)[] = []
+  const apply = (change: (typeof changes)[number]): void => {
+    if (copy === undefined) return
+    change(copy)
+    changes.push(change)
+  }
+  const refresh = async (): Promise<void> => {
+    changes = []
+    try {
+      copy = await source.byHash(copy ?? new Map())
+      for (const change of changes) change(copy)
+    } catch {
+      // As for requests: known tokens stay valid until the node may have missed a revocation for too long.
+      await shared.store.confirm().catch(() => copy?.clear())
+    }
+  }
+  const follow = async (): Promise<void> => {
+    if (copy !== undefined) return
+    copy = new Map()
+    const stopped = new AbortController()
+    void closed.then(() => stopped.abort())
+    const pause = (ms: number) => wait(ms, true, { signal: stopped.signal }).catch(() => false)
+    const first = refresh()
+    void first.then(async () => {
+      while (await pause(REFRESH_MS)) await refresh()
+    })
+    await Promise.race([first, pause(FIRST_COPY_MS)])
+  }
+  const addToken: CredentialRegistry['addToken'] = async (request, by) => {
+    const created = await credentials.addToken(request, by)
+    const { token: text, ...token } = created
+    if (!token.local) apply((tokens) => tokens.set(hashOf(text), token))
+    return created
+  }
+  const removeToken = async (id: string): Promise<boolean> => {
+    const existed = await credentials.removeToken(id)
+    apply((tokens) => {
+      for (const [hash, token] of tokens) if (token.id === id) tokens.delete(hash)
+    })
+    return existed
+  }
+  const view: Access = {
+    origins: access.origins,
+    tokens: {
+      add: access.tokens.add,
+      remove: removeToken,
+      list: () =>
+        [...access.tokens.list(), ...(copy?.values() ?? [])]
+          .filter(isRestricted)
+          .sort((a, b) => a.createdMs - b.createdMs),
+      find: (text) => access.tokens.find(text) ?? [copy?.get(hashOf(text))].find(isRestricted)
+    }
+  }
+  starters.set(view, follow)
+  return { access: view, credentials: { ...credentials, addToken, removeToken } }
+}
+
+function isRestricted(token: ListedToken | undefined): token is AccessToken {
+  return token !== undefined && !token.may.includes('all')
+}
