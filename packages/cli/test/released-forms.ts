@@ -1,4 +1,5 @@
 /** Calls and command lines of 0.2.0 that later features collided with. Both forms must work. */
+// limit: 180 s
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'uvu'

@@ -2,6 +2,7 @@
 
 export { API_VERSION, type Route } from '@cairn/node/routes'
 export type { Listening, ListenOptions } from './http/listen.ts'
+export { createReadiness, type Readiness } from './http/readiness.ts'
 export type { TlsCertificate } from './http/tls.ts'
 export type { ScheduleStatus } from './routes/backup-metrics.ts'
 export { ANSWERING_BYTES, BULK_MAX } from './routes/bulk.ts'
@@ -9,11 +10,14 @@ export { ROUTES } from './routes/table.ts'
 export {
   type AccessKey,
   createKeyRing,
+  KEY_SECRET,
   type KeyRequest,
   type KeyRing,
   type KeyRingOptions,
   keyRingOf
 } from './s3/access-keys.ts'
+export { isBucketName } from './s3/address.ts'
+export { KEY_ID } from './s3/key-entries.ts'
 export { S3_OPERATIONS, type S3Operation } from './s3/operations.ts'
 export { type RefusedS3Operation, S3_REFUSED_OPERATIONS } from './s3/refused-operations.ts'
 export type { S3RequestRecord } from './s3/request-records.ts'

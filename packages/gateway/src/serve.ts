@@ -18,7 +18,7 @@ import {
   listen,
   rejectMalformedRequests
 } from './http/listen.ts'
-import { createReadiness } from './http/readiness.ts'
+import { createReadiness, type Readiness } from './http/readiness.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
 import { createBulk } from './routes/bulk.ts'
 import { pathToSignIn } from './routes/credentials.ts'
@@ -58,6 +58,8 @@ export interface ServeOptions extends ListenOptions, Pick<MetricsOptions, 'sched
   onBug?: (error: unknown) => void
   /** When a slow response begins with keep-alive bytes. */
   patience?: HeartbeatTiming
+  /** Replaces the check behind `/readyz`. */
+  ready?: Readiness
 }
 
 export interface Serving extends Listening {
@@ -89,7 +91,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     thumbnails,
     metrics: createMetrics(node, options),
     schedules: options.schedules ?? (async () => []),
-    readiness: createReadiness(node),
+    readiness: options.ready ?? createReadiness(node),
     limitSignIns: limitFailures(nowMs),
     heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug },
     eventStreams: 0,

@@ -23,6 +23,7 @@ import {
   parseSeed,
   parseSize
 } from '../session/parse.ts'
+import { readS3Variables } from '../session/s3-variables.ts'
 import { type RuleFlags, rulesOf } from '../session/seat-rules.ts'
 import {
   mergeServing,
@@ -229,7 +230,10 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   const notify = omitUndefined({ url, command: notifyCommand, mail })
   if (Object.keys(notify).length > 0) plan.notify = notify
   const { home, settings } = session
-  const sources = [servingIn(command.opts(), '.'), servingIn(settings, home), await readServing(home)]
+  const flags = servingIn(command.opts(), '.')
+  if (flags.s3 !== false) plan.s3Variables = await readS3Variables(process.env)
+  const implied = plan.s3Variables === undefined ? {} : { s3: true }
+  const sources = [flags, implied, servingIn(settings, home), await readServing(home)]
   const serving = { ...servingPlan(mergeServing(...sources)), remember: servingFlagsOf(command) }
   return { ...omitUndefined(plan), ...diskPlan(session, command), ...serving } as unknown as NodePlan
 }

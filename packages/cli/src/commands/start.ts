@@ -18,7 +18,8 @@ export function addStart(root: Command, program: Program): void {
     .description(
       'Run a node until Ctrl-C or `cairn stop`, or in the background with -d. With an empty data ' +
         'directory it creates a private network that others join by invite, or joins one with --join. ' +
-        'Later starts rejoin the same network.'
+        'Later starts rejoin the same network. With CAIRN_S3_ACCESS_KEY, CAIRN_S3_SECRET_KEY and ' +
+        'CAIRN_S3_BUCKETS it serves S3, and creates that key and those buckets.'
     )
     .option('--open', "create an open network: anyone who knows a node's address can join")
     .option('--public', 'create a public network, whose nodes need not trust each other')

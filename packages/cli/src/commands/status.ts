@@ -8,6 +8,7 @@ import type { Output } from '../output/output.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { backupProblems } from './backup-problems.ts'
 import { scrubText } from './scrub.ts'
+import { reportReadiness } from './status-ready.ts'
 
 /** The exit codes, by verdict. */
 export const EXITS = {
@@ -27,10 +28,12 @@ export function addStatus(root: Command, program: Program): void {
     .description(
       'Exits with 6 if copies or a quorum are missing or a name has forked, and with 7 if data is lost.'
     )
+    .option('--ready', 'only check that the local node can serve requests, as a health check')
     .action(act(program, status))
 }
 
-async function status(session: Session, text: string | undefined): Promise<number> {
+async function status(session: Session, text: string | undefined, command: Command): Promise<number> {
+  if (command.opts().ready === true) return reportReadiness(session, command)
   const { out, signal } = session
   const client = await session.client()
   if (text === undefined) {

@@ -4,6 +4,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
+import type { S3Variables } from '../session/s3-variables.ts'
 import { needSecret } from '../session/secret.ts'
 import type { ServingPlan } from '../session/serving.ts'
 import { openAccessLog } from './access-log.ts'
@@ -18,6 +19,7 @@ export interface ServersPlan extends ServingPlan {
   /** Allow reads over HTTP without a token. */
   freeReads?: boolean
   s3StaleReads?: boolean
+  s3Variables?: S3Variables
   /** Encrypt the buckets that S3 clients create. */
   encrypt?: boolean
   /** Web origins that may call the node and read files by URL. */
@@ -58,7 +60,11 @@ export async function runServers(
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
     const schedules = () => scheduleStatuses(home)
-    const options = { ...common, onStop, schedules, ...omitUndefined({ host, freeReads }) }
+    const { encrypt = node.network.rules !== undefined, s3Variables } = plan
+    const provisioning =
+      s3Variables && (await import('./s3-provisioning.ts')).createProvisioning(node, s3Variables, encrypt)
+    const ready = provisioning?.ready
+    const options = { ...common, onStop, schedules, ...omitUndefined({ host, freeReads, ready }) }
     const api = track(
       await serveNode(node, { ...options, port: port ?? HTTP_PORT }).catch((error: unknown) => {
         if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error
@@ -69,23 +75,19 @@ export async function runServers(
       plan.files &&
       track(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
     if (plan.s3 !== true) return { api, files, tls, close }
-    const { encrypt = node.network.rules !== undefined, s3Domain = [], s3Port, accessLog } = plan
+    const { s3Domain = [], s3Port, accessLog } = plan
     if (encrypt) await needSecret(home, out)
     const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)
     const domains = [...s3Domain, ...hostname.filter((name) => isIP(name) === 0)]
     const details = omitUndefined({
       host,
       port: s3Port,
+      ready,
       hostname: s3Domain[0] ?? common.hosts[0],
       onRequest: log?.add
     })
-    const s3 = await runS3(node, {
-      ...secure,
-      ...details,
-      encrypt,
-      domains,
-      staleReads: plan.s3StaleReads === true
-    })
+    const staleReads = plan.s3StaleReads === true
+    const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)
     track({ close: () => s3.close().then(log?.flush) })
     return { api, files, s3, tls, close }
   } catch (error) {

@@ -7,6 +7,7 @@ import type { CairnNode } from '@cairn/node'
 const QUORUM_TIMEOUT_MS = 3_000
 /** A result is reused for this long, ms, because anybody may ask. */
 const CACHE_MS = 1_000
+const NO_QUORUM = 'this node cannot reach a quorum'
 
 /** Resolves if the node is ready. @throws CairnError with the reason */
 export type Readiness = () => Promise<void>
@@ -14,10 +15,12 @@ export type Readiness = () => Promise<void>
 /**
  * Reads the S3 keys from their quorum, as a sample. If only that quorum is lost, a node in the majority still
  * serves the other buckets, and stays ready.
+ * @param findProblem a further check, which runs beside that one and never rejects
  */
 export function createReadiness(
   node: Pick<CairnNode, 'buckets' | 'peers'>,
-  nowMs = () => performance.now()
+  nowMs = () => performance.now(),
+  findProblem = async (): Promise<string | undefined> => undefined
 ): Readiness {
   let result: Promise<void> | undefined
   let untilMs = Number.POSITIVE_INFINITY
@@ -27,13 +30,15 @@ export function createReadiness(
       () => true,
       (error: unknown) => CairnError.is(error, 'NOT_FOUND')
     )
-    const hasQuorum = await Promise.race([read, wait(QUORUM_TIMEOUT_MS, false, { signal: timeout.signal })])
+    const inTime = <T>(work: Promise<T>, otherwise: T): Promise<T> =>
+      Promise.race([work, wait(QUORUM_TIMEOUT_MS, otherwise, { signal: timeout.signal })])
+    const [hasQuorum, problem] = await Promise.all([inTime(read, false), inTime(findProblem(), NO_QUORUM)])
     timeout.abort()
     untilMs = nowMs() + CACHE_MS
     const peers = node.peers().filter(({ state }) => state !== 'left')
     const online = peers.filter(({ state }) => state === 'alive').length
-    if (hasQuorum || (online > 1 && 2 * online > peers.length)) return
-    throw new CairnError('TOO_FEW_REPLICAS', 'this node cannot reach a quorum', { hint: 'cairn status' })
+    const reason = hasQuorum || (online > 1 && 2 * online > peers.length) ? problem : NO_QUORUM
+    if (reason !== undefined) throw new CairnError('TOO_FEW_REPLICAS', reason, { hint: 'cairn status' })
   }
   return () => {
     if (result === undefined || nowMs() >= untilMs) {

@@ -32,7 +32,7 @@ import type { Keys } from './signature-v4.ts'
 /** Marker that a first key was created, so that no node creates another. */
 const INITIALIZED = 'begun'
 /** Length limits of an imported secret. MinIO's minimum, and more than any server generates. */
-const SECRET = /^\P{Cc}{8,256}$/u
+export const KEY_SECRET = /^\P{Cc}{8,256}$/u
 
 export type { AccessKey }
 
@@ -202,7 +202,8 @@ function createKey(createdMs: number, request: KeyRequest): AccessKey {
       `${JSON.stringify(id)} is not a valid access key id`,
       'it has 3 to 128 ASCII characters, without spaces, slashes, commas or equals signs'
     )
-  if (!SECRET.test(secret)) throw refuse('the secret is not valid', 'it has 8 to 256 characters on one line')
+  if (!KEY_SECRET.test(secret))
+    throw refuse('the secret is not valid', 'it has 8 to 256 characters on one line')
   if (prefix !== undefined && !/^(?!\/)[^\0*]+$/.test(prefix))
     throw refuse(
       `${JSON.stringify(prefix)} is not a valid prefix`,

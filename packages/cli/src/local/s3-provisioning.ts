@@ -1,0 +1,67 @@
+/**
+ * Provisioning of the S3 key and buckets that the environment requests. It only adds what is missing, so any
+ * number of nodes may run it at every start.
+ */
+import { CairnError, isOnline } from '@cairn/core'
+import { createReadiness, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
+import type { CairnNode } from '@cairn/node'
+import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
+
+export interface Provisioning {
+  keyId: string | undefined
+  /** @throws CairnError BAD_CONFIG if the key exists with another secret; a retryable one without a quorum */
+  apply(): Promise<void>
+  /** Passes while the key can write to every bucket. Anyone may ask, so the reason names none of them. */
+  ready: Readiness
+}
+
+export function createProvisioning(
+  node: CairnNode,
+  { key, buckets }: S3Variables,
+  encrypt: boolean
+): Provisioning {
+  const ring = keyRingOf(node)
+  const isKeyUsable = async (): Promise<boolean> => {
+    if (key === undefined) return (await ring.list()).length > 0
+    const found = await ring.find(key.id)
+    return (
+      found?.secret === key.secret &&
+      !found.readOnly &&
+      buckets.every((name) => found.buckets?.includes(name) ?? true)
+    )
+  }
+  const problem = async (): Promise<string | undefined> => {
+    const reads = await Promise.allSettled(buckets.map((name) => node.buckets.snapshot(name)))
+    if (reads.some(({ status }) => status === 'rejected'))
+      return `a bucket of ${BUCKETS} is missing or unavailable`
+    if (!(await isKeyUsable().catch(() => false))) return `the key of ${ACCESS_KEY} cannot write`
+    return node.peers().some(({ state, full }) => isOnline(state) && !full) ? undefined : 'every node is full'
+  }
+  return {
+    keyId: key?.id,
+    ready: createReadiness(node, undefined, problem),
+    async apply() {
+      // The key comes first, so that a refused start has created nothing.
+      if (key !== undefined) await addKey(ring, { ...key, private: encrypt })
+      for (const name of buckets) await node.buckets.create(name, { encrypt })
+    }
+  }
+}
+
+async function addKey(ring: KeyRing, key: { id: string; secret: string; private: boolean }): Promise<void> {
+  try {
+    await ring.add(key)
+  } catch (cause) {
+    if (!CairnError.is(cause, 'BAD_REQUEST')) throw cause
+    // Another node was faster, or the key has limits of its own, which stay.
+    const existing = (await ring.list()).find(({ id }) => id === key.id)
+    if (existing?.secret === key.secret) return
+    const message = existing
+      ? `the key of ${ACCESS_KEY} exists with another secret than ${SECRET_KEY}`
+      : `cannot add the key of ${ACCESS_KEY}: ${cause.message}`
+    throw new CairnError('BAD_CONFIG', message, {
+      cause,
+      hint: 'choose a new access key, and then revoke the old one with cairn s3 keys rm'
+    })
+  }
+}
