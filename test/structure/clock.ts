@@ -67,6 +67,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/routes/credentials.ts',
     'gateway/serve.ts',
     'node/access/registry.ts',
+    'node/access/token-view.ts',
     'node/home/access.ts'
   ],
   'schedules and ages that span restarts or sleep': [

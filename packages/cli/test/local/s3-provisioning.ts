@@ -54,7 +54,7 @@ test('values come from variables or files, and a bad one is refused by name with
     }
   }))
 
-test('three nodes provision at once, a repetition changes nothing, and readiness follows the key', async () => {
+test('concurrent and repeated starts agree, and readiness follows the key', async () => {
   const first = await createNode({ home: ':memory:', create: { replicas: 3 } })
   const nodes = [first]
   const provision = async (node = first, wanted = WANTED): Promise<void> => {
