@@ -30,7 +30,7 @@ import { withSkipsAsFailures } from './test/skips.ts'
 const AT_ONCE = availableParallelism() + 1
 const AT_ONCE_MAX = AT_ONCE + 2 * availableParallelism()
 /** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
-const EXTENDED_LIMIT_MS = 1_800_000
+const EXTENDED_LIMIT_MS = 3_600_000
 
 /** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']

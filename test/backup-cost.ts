@@ -1,6 +1,7 @@
 /** A backup after a small change, and the removal of a state, cost the same for ten times the files. */
 // limit: 600 s
 // beside others
+// campaign
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -11,6 +12,7 @@ import { jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
 import { assertScales, type Measured, measure } from '../packages/node/test/support/cluster-cost.ts'
 import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
+import { sampleOf } from './support/campaign.ts'
 
 const test = suite('cost of backups')
 const CASES = [
@@ -65,7 +67,7 @@ async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' |
   }
 }
 
-for (const { files, flags } of CASES) {
+for (const { files, flags } of sampleOf(CASES.slice(0, 1), CASES)) {
   test(`${files} files and ten times as many ${flags.join(' ')}`, async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cairn-backup-cost-'))
     try {

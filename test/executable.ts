@@ -18,7 +18,7 @@ const executable = suite('executable')
 executable('the executable works as node and CLI without Node installed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'executable-'))
   try {
-    const build = ['--conditions=cairn-src', join(ROOT, 'scripts', 'executable.ts'), '--out', folder]
+    const build = [...process.execArgv, join(ROOT, 'scripts', 'executable.ts'), '--out', folder]
     const { stdout } = await run(process.execPath, build)
     const command = join(folder, 'box') // users may rename it
     copyFileSync(stdout.trim(), command)

@@ -95,7 +95,7 @@ const versions = suite('Node versions')
 versions('the installed package serves S3, repairs and restores on Node 22, 24 and 26', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'installed-'))
   try {
-    const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
+    const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
     const packed = await finished(process.execPath, pack, { cwd: ROOT })
     assert.is(packed.code, 0, packed.stderr)
     const command = await installWithNpm(folder, packed.stdout.trim())

@@ -119,7 +119,7 @@ const AS_NODE_20 = `data:text/javascript,${encodeURIComponent(`
 packaging('the published package installs outside the clone, and works as CLI and library', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'installed-'))
   try {
-    const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts')]
+    const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts')]
     const { stdout } = await run(process.execPath, [...pack, '--out', folder, '--repository', REPOSITORY])
     const command = await installWithNpm(folder, stdout.trim())
     const position = { cwd: folder, env: envOf(folder) }

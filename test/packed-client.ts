@@ -45,7 +45,7 @@ interface Api {
 }
 
 async function install(): Promise<void> {
-  const pack = ['--conditions=cairn-src', join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
+  const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
   const store = execFileSync(process.execPath, pack, { stdio: ['ignore', 'pipe', 'inherit'] })
     .toString()
     .trim()

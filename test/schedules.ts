@@ -1,10 +1,11 @@
 /**
  * Seeded fault schedules on five real nodes: kills, clean stops, pauses and wiped disks, two at a time,
  * during continuous puts. Afterwards every acknowledged file is intact and has three replicas.
- * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Four networks run in parallel. Their twenty nodes
+ * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Up to four networks run in parallel. Their nodes
  * keep two cores busy, so no other test runs beside this one.
  */
 // limit: 480 s
+// campaign
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,6 +14,7 @@ import { pick, seeded, shuffle } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from './support/campaign.ts'
 import { eventually } from './support/eventually.ts'
 import {
   clientOf,
@@ -61,7 +63,7 @@ interface Acked {
   bytes: Uint8Array
 }
 
-const SEEDS = seedsOf(process.env.CAIRN_SEEDS ?? '8')
+const SEEDS = seedsOf(process.env.CAIRN_SEEDS ?? sampleOf('2', '8'))
 
 function seedsOf(text: string): number[] {
   const [first = 1, last] = text.split('-').map(Number)
@@ -124,6 +126,11 @@ async function play(world: World, nodes: Node[], steps: Step[][]): Promise<Acked
 }
 
 const schedules = suite('schedules')
+
+schedules('the first two seeds contain every kind of fault', () => {
+  const steps = [1, 2].flatMap((seed) => drawSchedule(seed).flat())
+  assert.is(new Set(steps.map(({ fault }) => fault)).size, FAULTS.length)
+})
 
 schedules('a schedule is deterministic, hits each node at most once and wipes at most one disk', () => {
   for (let seed = 1; seed <= 200; seed++) {

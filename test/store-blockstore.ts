@@ -30,7 +30,7 @@ function install(): boolean {
 
 blockstore('passes on disk and in memory', () => {
   if (!install()) return
-  const args = ['--conditions=cairn-src', MOCHA, '--reporter', 'dot', 'run.mjs']
+  const args = [...process.execArgv, MOCHA, '--reporter', 'dot', 'run.mjs']
   const output = execFileSync(process.execPath, args, { cwd: WORKSPACE, encoding: 'utf8' })
   assert.match(output, /36 passing/)
   assert.not.match(output, /failing/)

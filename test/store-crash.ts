@@ -6,9 +6,10 @@
  * acknowledged data and nothing deleted. Starting a process per crash point would take seven times as long,
  * so the process is really killed at only one point per system call.
  *
- * One in `ONE_IN` crash points is checked. The sample changes daily, or with `CAIRN_SEED`. `CAIRN_PLACES=all`
- * checks all of them, which takes five minutes.
+ * One in `ONE_IN` crash points is checked. `CAIRN_SEED` selects another sample. A release and
+ * `CAIRN_PLACES=all` check all of them, which takes five minutes.
  */
+// campaign
 import { spawn } from 'node:child_process'
 import { createReadStream } from 'node:fs'
 import { cp, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises'
@@ -24,6 +25,7 @@ import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { check, checkSums, expectations } from './store-model.ts'
+import { sampleOf } from './support/campaign.ts'
 import { hasStrace } from './support/strace.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
@@ -32,8 +34,8 @@ const CAPACITY_BYTES = 32 * 1024 * 1024
 const AGAIN_CALLS = 20
 /** The calls that are checked from the change of the store's format on. */
 const COMPRESSED_CALLS = 10
-const ONE_IN = process.env.CAIRN_PLACES === 'all' ? 1 : 10
-const SEED = Number(process.env.CAIRN_SEED ?? Math.floor(Date.now() / 86_400_000))
+const ONE_IN = process.env.CAIRN_PLACES === 'all' ? 1 : sampleOf(10, 1)
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
 
 const crash = suite('a store that is killed')
 

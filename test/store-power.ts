@@ -5,6 +5,7 @@
  * sometimes with a second cut while the store opens. All acknowledged data must survive. Also covers syncs
  * that do nothing and syncs that fail.
  */
+// campaign
 import { type ChildProcess, spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -14,12 +15,13 @@ import { sampleBlock, sampleClaim } from '@cairn/store/contract'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { check, checkSums, expectations } from './store-model.ts'
+import { sampleOf } from './support/campaign.ts'
 import { canMount, type Disk, onDisk, ownMounts } from './support/disk.ts'
 
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 const CAPACITY_BYTES = 32 * 1024 * 1024
 /** Number of power cuts, half a second each. Set CAIRN_POWER_CUTS=500 for a long run. */
-const CUTS = Number(process.env.CAIRN_POWER_CUTS ?? 20)
+const CUTS = Number(process.env.CAIRN_POWER_CUTS ?? sampleOf(8, 20))
 const power = suite('a store whose power fails')
 
 /** A workload process that is reused for each seed, to save a process start per cut. */

@@ -49,7 +49,7 @@ async function use(name: string): Promise<void> {
 function onBadSectors(store: string, name: string): boolean[] {
   const path = ['-P', join(store, '00000001.car')]
   const inject = ['-e', 'trace=pread64', '-e', 'inject=pread64:error=EIO:when=1+2']
-  const child = [process.execPath, '--conditions=cairn-src', fileURLToPath(import.meta.url), name, store]
+  const child = [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url), name, store]
   // One pool thread, because strace counts calls per thread.
   const env = { ...process.env, UV_THREADPOOL_SIZE: '1' }
   return JSON.parse(

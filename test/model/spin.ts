@@ -1,25 +1,26 @@
 /**
  * Exhaustive checks of the Promela models beside this file: the invariants hold, the interesting states are
- * reached, and planted bugs are found. Needs spin and gcc. `CAIRN_MODELS=all` adds more bugs and larger runs.
+ * reached, and planted bugs are found. Needs spin and gcc. A release and `CAIRN_MODELS=all` check every
+ * instance; other runs check one of each model.
  */
 // limit: 600 s
 // beside others
+// campaign
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from '../support/campaign.ts'
 
-const ALL = process.env.CAIRN_MODELS === 'all'
+const ALL = process.env.CAIRN_MODELS === 'all' || sampleOf(false, true)
 const MEMORY_MB_MAX = 4_000
 const MISSING = ['spin', 'gcc'].find((program) => spawnSync(program, ['--version']).error !== undefined)
 
 /** Each instance is a model with its defines, and must reach these states. */
 const SMALL: Record<string, string[]> = {
   ref: ['superseded_commit', 'nested_settlement', 'final_settlement'],
-  'ref NODES=4 CREATED': ['reconfiguration', 'joint_quorum', 'read_finishes', 'superseded_commit'],
-  'ref SIZE=5 RECORDS=3': ['superseded_commit', 'final_settlement'],
   'recovery ROLLBACK RECOVERY': ['fork', 'no_floor', 'vote_below_floor', 'vote_after_catch_up'],
   directory: ['refusal', 'restarted_lookup', 'creation_in_transition', 'found_after_handover'],
   log: [
@@ -30,6 +31,8 @@ const SMALL: Record<string, string[]> = {
   collector: ['claimed_once', 'upload_overtaken', 'late_commit', 'late_tombstone', 'all_collected']
 }
 const LARGE: Record<string, string[]> = {
+  'ref NODES=4 CREATED': ['reconfiguration', 'joint_quorum', 'read_finishes', 'superseded_commit'],
+  'ref SIZE=5 RECORDS=3': ['superseded_commit', 'final_settlement'],
   'collector RECORDS=4': ['claimed_once', 'upload_overtaken', 'all_collected'],
   'log MEMBERS=2': ['closed_after_restore'],
   'log MEMBERS=5 QUORUM=3 WRITES=2': ['minority_entry_dropped', 'closed_after_restore'],

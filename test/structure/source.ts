@@ -19,9 +19,15 @@ export interface Import {
 const BEFORE_REGEX =
   /(?:^|[(,=:[!&|?{};+\-*%<>~^]|\b(?:return|typeof|case|of|in|do|else|yield|await|void))\s*$/
 
+/** Every rule reads the same files. */
+const sources = new Map<string, Source>()
+
 export function read(text: string): Source {
+  const known = sources.get(text)
+  if (known !== undefined) return known
   const strings: string[] = []
   const code = readCode({ text, at: 0 }, strings, undefined)
+  sources.set(text, { code, strings })
   return { code, strings }
 }
 
@@ -57,8 +63,7 @@ function readNext(cursor: Cursor, strings: string[], before: string): string {
   if (char === '/' && BEFORE_REGEX.test(before.slice(-80))) {
     return skip(cursor, /\/(?:[^/\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+\/[a-z]*|\//y)
   }
-  cursor.at++
-  return char
+  return match(cursor, /[^/'"`{}]+|./y)
 }
 
 /** Drops the text of a template literal and keeps its expressions as code. */

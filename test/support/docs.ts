@@ -8,13 +8,14 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import * as assert from 'uvu/assert'
-import { COMMAND, cleanEnv } from '../../packages/cli/test/support/run.ts'
+import { COMMAND_LINE, cleanEnv } from '../../packages/cli/test/support/run.ts'
 import { ROOT } from '../structure/tree.ts'
-import { SLOW_POLL_MS } from './eventually.ts'
 import { isAsShown, type Step, stepsOf, toolsOf } from './pages.ts'
 
 /** Read-only commands are polled for this long, because the state that a page shows may take time. */
 const LIMIT_MS = 90_000
+/** Each attempt starts a process, which takes a third of this. */
+const POLL_MS = 1_000
 const READ_ONLY = /^(npx )?cairn (\S+ )?(status|peers|ls|log|whatif|usage|find|stat|cat|diff)\b/
 /** Commands that run until stopped. The next step starts once the node reports that it is up. */
 const FOREGROUND = /^(npx )?cairn (--home \S+ )?(start|join)\b(?!.* -d\b)/
@@ -56,7 +57,7 @@ async function withSandbox(use: (sandbox: Sandbox) => Promise<void>): Promise<vo
   }
   try {
     await mkdir(join(folder, 'bin'))
-    const scripts = { cairn: `exec '${process.execPath}' '${COMMAND}' "$@"`, npx: 'exec "$@"' }
+    const scripts = { cairn: `exec '${COMMAND_LINE.join("' '")}' "$@"`, npx: 'exec "$@"' }
     for (const [name, text] of Object.entries(scripts)) {
       await writeFile(join(folder, 'bin', name), `#!/bin/sh\n${text}\n`)
       await chmod(join(folder, 'bin', name), 0o755)
@@ -138,7 +139,7 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
     const { name, isNamed, text } = step
     await writeFile(join(sandbox.cwd, name), typed(sandbox, text))
     if (!isNamed) {
-      const how = name.endsWith('.py') ? 'python3' : 'node --conditions=cairn-src'
+      const how = name.endsWith('.py') ? 'python3' : `node '${process.execArgv.join("' '")}'`
       const { exit, printed } = await run(sandbox, '', `${how} ${name}`)
       assert.is(exit, 0, `line ${step.line}: ${printed}`)
     }
@@ -157,7 +158,7 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
         `line ${line}: ${command}\nended with ${exit} and printed\n${printed}\nnot\n${shown}`
       )
     }
-    await wait(SLOW_POLL_MS)
+    await wait(POLL_MS)
   }
 }
 

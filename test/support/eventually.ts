@@ -5,6 +5,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 const POLL_MS = 50
 /** Interval for checks that make every node work, or start a process. */
 export const SLOW_POLL_MS = 300
+/** In a long wait, a pause is three times as long as the check, up to this limit. */
+const PAUSE_MS_MAX = 1_000
 
 /**
  * Polls until `check` returns a value. The last text passed to `report` appears in the timeout error.
@@ -22,11 +24,14 @@ export async function eventually<T>(
     last = seen
   }
   for (;;) {
+    const checkedMs = performance.now()
     const seen = await check(report)
     if (seen !== undefined) return seen
     if (performance.now() - startedMs >= limitMs) {
       throw new Error(`waited ${limitMs / 1_000} s in vain until ${what}${last === '' ? '' : ` (${last})`}`)
     }
-    await wait(pollMs)
+    const [checkMs, waitedMs] = [performance.now() - checkedMs, checkedMs - startedMs]
+    const leftMs = limitMs - waitedMs - checkMs
+    await wait(Math.max(pollMs, Math.min(3 * checkMs, waitedMs / 2, leftMs, PAUSE_MS_MAX)))
   }
 }

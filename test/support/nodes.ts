@@ -9,6 +9,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
+import { pathToFileURL } from 'node:url'
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { reservePort } from '../../packages/node/test/support/ports.ts'
 import { ROOT } from '../structure/tree.ts'
@@ -68,7 +69,11 @@ export interface Exit {
 
 /** The command line that runs the CLI from source with the test's Node binary. */
 function command(args: readonly string[], options: StartOptions): string[] {
-  const { netns, before = [], main = MAIN, program = [process.execPath, ...process.execArgv, main] } = options
+  const { netns, before = [], main = MAIN } = options
+  // Only the loader of a checkout finds its bundled CLI.
+  const loader = new URL('../../../scripts/stripped.mjs', pathToFileURL(main)).href
+  const flags = process.execArgv.map((flag) => (flag.endsWith('stripped.mjs') ? loader : flag))
+  const { program = [process.execPath, ...flags, main] } = options
   const plain = [...before, ...program, ...args]
   return netns === undefined ? plain : ['ip', 'netns', 'exec', netns, ...plain]
 }

@@ -1,5 +1,6 @@
 // limit: 180 s
 /** Concurrent graceful leaves: every block must keep N replicas on the remaining members. */
+// campaign
 import { type Random, seeded, shuffle } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -55,7 +56,7 @@ function leaveAtOnce(cluster: Cluster, nodes: readonly number[], random: Random)
 const leaving = suite('leaving')
 
 leaving('concurrent leaves keep N replicas of every block on the remaining members', () => {
-  const [first, last] = seedsOr(30)
+  const [first, last] = seedsOr(6, 30)
   for (let seed = first; seed <= last; seed++) {
     const nodes = N + 1 + (seed % 3)
     const cluster = simulateCluster({ seed, nodes, link: seed % 2 === 0 ? LAN : LOSSY, config: SLOW_NEWS })

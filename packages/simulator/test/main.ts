@@ -15,7 +15,7 @@ async function simulate(trace: string, ...args: string[]): Promise<{ exit: numbe
   try {
     const file = join(folder, 'churn.csv')
     await writeFile(file, trace)
-    const command = ['--conditions=cairn-src', MAIN, '--trace', file, '--threads', '1', ...args]
+    const command = [...process.execArgv, MAIN, '--trace', file, '--threads', '1', ...args]
     return await new Promise((resolve) => {
       execFile(process.execPath, command, (error, stdout) => {
         resolve({ exit: error === null ? 0 : Number(error.code), stdout })

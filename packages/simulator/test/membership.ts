@@ -1,6 +1,7 @@
 // limit: 120 s
 /** Membership under virtual time, with 1 … 50 ms of delay and 10% of messages lost. */
 
+// campaign
 import {
   allSee,
   cut,
@@ -26,8 +27,9 @@ import {
 } from '@cairn/simulator'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from './support/seeds.ts'
 
-const SEEDS = Array.from({ length: 25 }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: sampleOf(5, 25) }, (_, i) => i + 1)
 const replay = (sim: Members) => `seed ${sim.options.seed}`
 
 /** A converged network of five. */
@@ -118,7 +120,7 @@ membership('an observer that stalls for 10 s declares nobody dead, and is back a
 })
 
 membership('a machine that was suspended for an hour declares nobody dead', () => {
-  for (const seed of SEEDS.slice(0, 5)) {
+  for (const seed of SEEDS.slice(0, sampleOf(1, 5))) {
     const sim = five(seed)
     freeze(sim, 3)
     runTo(sim, sim.nowMs + 3_600_000)

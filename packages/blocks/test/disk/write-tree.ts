@@ -373,7 +373,7 @@ write('a kill at any moment leaves no partial file under its final name, and a s
     )
     const child = join(import.meta.dirname, '..', 'support', 'get.ts')
     for (let round = 1; round <= 4; round++) {
-      const args = ['--conditions=cairn-src', child, car, String(root.cid), target, '400']
+      const args = [...process.execArgv, child, car, String(root.cid), target, '400']
       const killed = spawn(process.execPath, args, { stdio: 'inherit' })
       await new Promise((resolve) => killed.once('close', resolve))
       assert.is(killed.signalCode, 'SIGKILL', `round ${round}`)

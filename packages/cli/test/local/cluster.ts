@@ -15,6 +15,8 @@ const cluster = suite('cluster')
 
 /** Timeout for steps that take a second or two on an idle machine. */
 const LIMIT_MS = 60_000
+/** For checks that start a process. */
+const POLLING = { limitMs: LIMIT_MS, everyMs: 1_000 }
 
 interface Node {
   k: number
@@ -109,17 +111,15 @@ cluster('a directory is stored, inspected and restored', async () => {
     const pins = jsonLines(ok(await run('pin', 'ls', '--json')).stdout)
     assert.ok(pins.some(({ root, name }) => root === cid && name === 'tree/'))
     // A node that does not respond within a second is not counted.
-    const status = await until(async () => /^HEALTHY /.exec((await run('status', cid)).stdout) ?? undefined, {
-      limitMs: LIMIT_MS
-    })
-    assert.ok(status, 'three copies of all')
-    const alive = await until(
-      async () => {
-        const peers = jsonLines(ok(await run('peers', '--json')).stdout)
-        return peers.filter(({ state }) => state === 'alive').length === 3 ? peers : undefined
-      },
-      { limitMs: LIMIT_MS }
+    const status = await until(
+      async () => /^HEALTHY /.exec((await run('status', cid)).stdout) ?? undefined,
+      POLLING
     )
+    assert.ok(status, 'three copies of all')
+    const alive = await until(async () => {
+      const peers = jsonLines(ok(await run('peers', '--json')).stdout)
+      return peers.filter(({ state }) => state === 'alive').length === 3 ? peers : undefined
+    }, POLLING)
     assert.is(alive?.length, 3)
     assert.is(nodes.length, 3)
 
@@ -140,13 +140,10 @@ cluster('a killed node is detected and repaired, and a new one joins', async () 
     )
     assert.not.ok(isAlive(second.pid))
     ok(await run('cluster', 'kill', '2'), 4)
-    const seen = await until(
-      async () => {
-        const [status] = jsonLines((await run('status', '--json')).stdout)
-        return status?.alive === 3 && status.verdict === 'healthy' ? status : undefined
-      },
-      { limitMs: LIMIT_MS }
-    )
+    const seen = await until(async () => {
+      const [status] = jsonLines((await run('status', '--json')).stdout)
+      return status?.alive === 3 && status.verdict === 'healthy' ? status : undefined
+    }, POLLING)
     assert.ok(seen, 'three alive and healthy again')
     const added = jsonLines(ok(await run('cluster', 'add', '--json')).stdout)
     assert.is(added[0]?.k, 5)
@@ -168,9 +165,10 @@ cluster('with fewer nodes than N a put is stored, warns, and exits with 6', asyn
     const cid = put.stdout.split(' ')[0] as string
     assert.match(ok(await run('status', cid), 6).stdout, /^UNDER-REPLICATED/)
     ok(await run('cluster', 'add'))
-    const healed = await until(async () => ((await run('status', cid)).exit === 0 ? true : undefined), {
-      limitMs: LIMIT_MS
-    })
+    const healed = await until(
+      async () => ((await run('status', cid)).exit === 0 ? true : undefined),
+      POLLING
+    )
     assert.ok(healed, 'three copies once there are three members')
   })
 })

@@ -6,6 +6,12 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 export const COMMAND = fileURLToPath(new URL('../../bin/cairn.mjs', import.meta.url))
+const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
+
+/** Under the test runner, this process has the flags for which the launcher would start a second one. */
+export const COMMAND_LINE = process.execArgv.some((flag) => flag.endsWith('stripped.mjs'))
+  ? [process.execPath, ...process.execArgv, MAIN]
+  : [process.execPath, COMMAND]
 
 export interface Exit {
   exit: number | null
@@ -34,7 +40,7 @@ export function cairn(
   { env = {}, stdin, cwd, unprivileged }: RunOptions = {}
 ): Promise<Exit> {
   const prefix = unprivileged === true && process.getuid?.() === 0 ? WITHOUT_ROOT : []
-  const [program = '', ...rest] = [...prefix, process.execPath, COMMAND, ...args]
+  const [program = '', ...rest] = [...prefix, ...COMMAND_LINE, ...args]
   const child = spawn(program, rest, { env: cleanEnv(env), cwd })
   const stdout: Buffer[] = []
   const stderr: Buffer[] = []

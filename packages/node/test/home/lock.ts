@@ -21,7 +21,7 @@ const CONTENDER = `
 `
 
 function contender(home: string) {
-  const args = ['--conditions=cairn-src', '--input-type=module', '-e', CONTENDER, home]
+  const args = [...process.execArgv, '--input-type=module', '-e', CONTENDER, home]
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
   let output = ''
   child.stdout.on('data', (data) => {

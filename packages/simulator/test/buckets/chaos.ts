@@ -1,4 +1,5 @@
 // limit: 120 s
+// campaign
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { playBuckets } from '../../src/buckets/chaos.ts'
@@ -7,7 +8,7 @@ import { seedsOr } from '../support/seeds.ts'
 const chaos = suite('bucket histories')
 
 chaos('are linearizable under random faults, and every node serves afterwards', async () => {
-  const [first, last] = seedsOr(15)
+  const [first, last] = seedsOr(6, 15)
   let completed = 0
   for (let seed = first; seed <= last; seed++) {
     const { broken, operations, unknown } = await playBuckets(seed)

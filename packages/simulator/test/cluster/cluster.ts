@@ -1,4 +1,5 @@
 // limit: 180 s
+// campaign
 import { type BlockKey, type Core, safeInMs, type Tally } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -26,6 +27,7 @@ import {
   simulateCluster,
   stall
 } from '../../src/index.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 /** A cluster whose nodes have all joined through the first. */
 function gathered(options: Parameters<typeof simulateCluster>[0]): Cluster {
@@ -86,7 +88,7 @@ cluster('a put with fewer than N members succeeds, and is repaired when one join
 })
 
 cluster('a killed member gets a fallback at once, and its blocks are re-replicated', () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sampleOf(3, 10); seed++) {
     const five = gathered({ seed, nodes: 5, link: LOSSY, config: { repairDelayMs: 3_000 } })
     const before = putAll(five, 0, 100)
     kill(five, 4)
@@ -121,7 +123,7 @@ cluster('a restart within the repair delay moves nothing', () => {
 })
 
 cluster('killing two members at once loses nothing, and reads continue', () => {
-  for (let seed = 1; seed <= 10; seed++) {
+  for (let seed = 1; seed <= sampleOf(3, 10); seed++) {
     const five = gathered({ seed, nodes: 5, link: LOSSY, config: { repairDelayMs: 3_000 } })
     const keys = putAll(five, 0, 100)
     kill(five, 3)

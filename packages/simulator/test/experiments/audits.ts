@@ -1,12 +1,15 @@
 // limit: 180 s
+// campaign
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { auditHonest, auditLiar } from '../../src/index.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 /** Audit rounds among honest members. `CAIRN_AUDITS=100000` runs the full experiment. */
-const ROUNDS = Number(process.env.CAIRN_AUDITS ?? 1_000)
+const ROUNDS = Number(process.env.CAIRN_AUDITS ?? sampleOf(500, 1_000))
 const ROUNDS_PER_SEED = 500
-const SEEDS = Array.from({ length: Number(process.env.CAIRN_LIARS ?? 5) }, (_, i) => i + 1)
+const SEEDS = Array.from({ length: Number(process.env.CAIRN_LIARS ?? sampleOf(1, 5)) }, (_, i) => i + 1)
 
 const liars = suite('audits')
 

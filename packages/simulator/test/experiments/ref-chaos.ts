@@ -1,4 +1,5 @@
 // limit: 480 s
+// campaign
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -24,7 +25,7 @@ import {
 import { seedsOr } from '../support/seeds.ts'
 
 /** Seeds of a run; `CAIRN_SEEDS=200` for more, `CAIRN_SEEDS=17-17` for one. */
-const [FIRST, LAST] = seedsOr(3)
+const [FIRST, LAST] = seedsOr(1, 3)
 const WRITERS = 4
 const FAULTS_MS = 45_000
 

@@ -1,4 +1,6 @@
 // limit: 180 s
+// campaign
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -14,19 +16,15 @@ import {
   unclaimed,
   writePins
 } from '../../src/index.ts'
+import { seedsOr } from '../support/seeds.ts'
 
 /** Seeds of a run; `CAIRN_SEEDS=200` for more, `CAIRN_SEEDS=17-17` for one. */
-const [FIRST, LAST] = range(process.env.CAIRN_SEEDS ?? '2')
+const [FIRST, LAST] = seedsOr(1, 2)
 const WRITERS = 3
 const SLICE_MS = 1_500
 const SLICES = 20
 /** The number of seeds within which each deliberate bug must be found. */
 const BUG_SEEDS = 20
-
-function range(text: string): [number, number] {
-  const [first, last] = text.split('-').map(Number)
-  return last === undefined ? [1, first ?? 1] : [first ?? 1, last]
-}
 
 function run(seed: number, bug?: ClaimBug): { ledger: RefLedger; found: string[] } {
   const chaos = startRefChaos(seed)

@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { MUTANTS, testMutant } from '../../src/index.ts'
 
-/** The mutants tested here. `npm run simulate -- --teeth` tests all, and so does CI. */
+/** A fixed sample from every area. `npm run test:release` tests all mutants. */
 const PLAYED = [
   'a receipt is sent before the sync',
   'a replica is released on N - 1 promises',
@@ -14,6 +14,8 @@ const PLAYED = [
   'a full cluster refuses deletes',
   'a node that is referenced again is collapsed',
   'a commit waits for every holder that gossip calls alive',
+  'an entry is acknowledged by the leader alone',
+  "a restored voter's answer counts for a read",
   'a name has only N voters'
 ]
 const SIZE = { first: 1, seeds: 100, nodes: 12, minutes: 3 }

@@ -1,4 +1,6 @@
 // limit: 120 s
+// campaign
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -16,12 +18,13 @@ import {
   signersOf,
   startChaos
 } from '../../src/index.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 const chaos = suite('random faults')
 
 chaos('invariants hold during open-ended faults, and the cluster heals afterwards', () => {
   let judged = 0
-  for (let seed = 1; seed <= 4; seed++) {
+  for (let seed = 1; seed <= sampleOf(2, 4); seed++) {
     const one = startChaos(seed)
     runTo(one.cluster, 5_000)
     faultsFor(one, 60_000)

@@ -1,4 +1,5 @@
 // limit: 240 s
+// campaign
 import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -6,7 +7,7 @@ import { copiesOf, drawScenario, LAN, play } from '../../src/index.ts'
 import { seedsOr } from '../support/seeds.ts'
 
 /** Seeds of a run; `CAIRN_SEEDS=1000` for more, `CAIRN_SEEDS=17-17` for one. `npm run simulate` has more. */
-const [FIRST, LAST] = seedsOr(8)
+const [FIRST, LAST] = seedsOr(3, 8)
 const SIZE = { nodes: 8, minutes: 3 }
 
 const playing = suite('scenarios')
@@ -21,6 +22,10 @@ playing(`all invariants hold under random faults, seeds ${FIRST} to ${LAST}`, ()
     broken.push(`seed ${seed}: ${outcome.broken}\nreplay: ${command}\n${outcome.log.join('\n')}`)
   }
   assert.is(broken.length, 0, `${broken.length} seeds break:\n${broken.slice(0, 5).join('\n\n')}`)
+})
+
+playing('all invariants hold for an hour on twelve nodes', () => {
+  assert.is(play(drawScenario({ seed: 1, nodes: 12, minutes: 60 })).broken, undefined)
 })
 
 playing('regression seeds from twenty thousand simulated days pass', () => {
