@@ -1,5 +1,6 @@
 // beside others
 /** The launcher behind `npm start` and `npm test`: installation on demand, signals and exit codes. */
+// limit: 180 s
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

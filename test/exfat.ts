@@ -3,6 +3,7 @@
  * After a remount the node keeps its identity and data, and it warns that the files are readable by others.
  */
 // beside others
+// limit: 180 s
 import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

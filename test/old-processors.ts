@@ -1,5 +1,6 @@
 /** Hashing threads on older CPUs, simulated by disabling instruction sets in V8 and OpenSSL. */
 // beside others
+// limit: 180 s
 import { execFileSync } from 'node:child_process'
 import { hash } from 'node:crypto'
 import { build } from 'esbuild'

@@ -3,6 +3,7 @@
  * Equivalence of simulator and production loop. Replaying a simulated node's events through the real event
  * loop, at the same times, yields identical actions at identical times.
  */
+// limit: 180 s
 import { type CoreAction, type CoreEvent, coreDeadline, createCore, seeded } from '@cairn/core'
 import { startLoop, type Timing } from '@cairn/node'
 import {

@@ -8,7 +8,7 @@ import type { TestFile } from './find.ts'
 /** Directories whose files share processes. Most other files in test/ only start further processes. */
 const SHARING = /^(?:packages\/\w+|test\/(?:client|structure))\//
 /** Files in a batch. Larger batches would leave a core idle at the end of a run. */
-const BATCH_FILES_MAX = { quick: 30, long: 5 }
+const BATCH_FILES_MAX = { quick: 30, long: 8 }
 
 export type Choice = 'quick' | 'rest' | 'all' | 'core' | 'release'
 

@@ -2,6 +2,7 @@
  * Test worker: runs the files that the runner sends, one after the other. A file has ended when the event
  * loop is empty, which is when a process of its own would exit, so an open handle is still noticed.
  */
+import { flushCompileCache } from 'node:module'
 import { pathToFileURL } from 'node:url'
 import { type Assignment, endLine } from './protocol.ts'
 
@@ -22,6 +23,7 @@ async function run({ path, preloads, env }: Assignment): Promise<void> {
   })
   for (const module of [...preloads, path]) await import(pathToFileURL(module).href)
   isLoaded = true
+  flushCompileCache() // otherwise other workers compile the same modules until this one exits
 }
 
 process.on('message', (message: Assignment | 'exit') => {

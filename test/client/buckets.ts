@@ -1,5 +1,6 @@
 /** The key-value API: over HTTP, in process, and through the unstorage and keyv adapters. */
 // beside others
+// limit: 180 s
 import { type Client, createClient } from '@cairn/client'
 import { keyvStore } from '@cairn/client/keyv'
 import { cairnDriver } from '@cairn/client/unstorage'

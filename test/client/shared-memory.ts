@@ -3,6 +3,7 @@
  */
 // beside others
 // own process
+// limit: 180 s
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -4,8 +4,8 @@
  * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner
  * that passes everything cannot pass here.
  */
-import { readdirSync } from 'node:fs'
-import { basename, dirname } from 'node:path'
+import { readdirSync, readFileSync } from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -131,6 +131,19 @@ runner('a quick run omits exactly the files that declare a limit', () => {
     .flat()
     .map(({ path }) => path)
   assert.equal(run.sort(), quick.map(({ path }) => path).sort(), 'a batch loses none')
+})
+
+runner('a release runs exactly the files that play a sample', () => {
+  const files = findTests(root)
+  const sampling = /\bsampleOf\([^)]+,|\bseedsOr\(\w+, /
+  const isSampled = (path: string) => {
+    const text = readFileSync(join(root, path), 'utf8')
+    return /support\/(?:seeds|campaign)\.ts/.test(text) && sampling.test(text)
+  }
+  assert.equal(
+    choose(files, 'release'),
+    files.filter(({ path }) => isSampled(path))
+  )
 })
 
 runner('a changed file selects only the tests that import it, also through its package', () => {

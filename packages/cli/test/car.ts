@@ -1,4 +1,5 @@
 /** CAR import and export of DAGs made by other software, on a real node. */
+// limit: 180 s
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, carOf, cidOf, readCar } from '@cairn/blocks'

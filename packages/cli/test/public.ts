@@ -1,4 +1,5 @@
 /** CLI behaviour in a public network. */
+// limit: 180 s
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient, type Outlook } from '@cairn/client'

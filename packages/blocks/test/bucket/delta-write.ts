@@ -1,3 +1,4 @@
+// limit: 180 s
 import { decode, encode } from '@ipld/dag-pb'
 import fc from 'fast-check'
 import type { CID } from 'multiformats/cid'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { pick, type Random, seeded } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,4 +1,5 @@
 // own process
+// limit: 180 s
 import { createHash, hash } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'

@@ -1,4 +1,5 @@
 // own process
+// limit: 180 s
 import { execFileSync } from 'node:child_process'
 import {
   appendFile,

@@ -1,4 +1,5 @@
 /** Conformance with docs/encrypted-format.md: its test vectors and its Python program. */
+// limit: 180 s
 import { execFile, spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'

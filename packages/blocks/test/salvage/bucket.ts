@@ -1,4 +1,5 @@
 /** A bucket loses each kind of block, and is compared with a map of what was written. */
+// limit: 180 s
 import { CairnError, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,5 +1,6 @@
 /** Links, owners and attributes survive a backup, and their record cannot reach outside the target. */
 
+// limit: 180 s
 import { chmod, chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { getAttribute, setAttribute } from '@napi-rs/xattr'

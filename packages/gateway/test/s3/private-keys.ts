@@ -1,5 +1,6 @@
 // beside others
 /** Only keys that other nodes can neither read nor create open an encrypted bucket. */
+// limit: 180 s
 import { randomBytes } from 'node:crypto'
 import { S3 } from '@aws-sdk/client-s3'
 import { createNode } from '@cairn/node'

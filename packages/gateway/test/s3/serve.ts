@@ -1,4 +1,5 @@
 // own process
+// limit: 180 s
 import { once } from 'node:events'
 import { Agent, type IncomingMessage, request } from 'node:http'
 import { connect } from 'node:net'

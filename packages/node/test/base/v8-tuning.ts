@@ -1,4 +1,5 @@
 // own process
+// limit: 180 s
 import { cachedDataVersionTag } from 'node:v8'
 import { isV8TuningEnabled } from '@cairn/blocks'
 import { suite } from 'uvu'

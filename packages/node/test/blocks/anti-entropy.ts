@@ -1,4 +1,5 @@
 /** The node's store queries and summaries. The simulator's `large-slots.ts` counts the work between nodes. */
+// limit: 180 s
 import { cidOf } from '@cairn/blocks'
 import { type BlockKey, type CoreEvent, type HeldClaim, signChange, slotOf } from '@cairn/core'
 import { memoryStore } from '@cairn/store'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { appendFile, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'

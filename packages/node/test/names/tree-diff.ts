@@ -1,3 +1,4 @@
+// limit: 180 s
 import { cidOf, dagBlocks, emptyBucket, type TreeEntry, treeBlocks, writeBucket } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

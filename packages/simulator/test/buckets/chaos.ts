@@ -8,7 +8,7 @@ import { seedsOr } from '../support/seeds.ts'
 const chaos = suite('bucket histories')
 
 chaos('are linearizable under random faults, and every node serves afterwards', async () => {
-  const [first, last] = seedsOr(6, 15)
+  const [first, last] = seedsOr(7, 15) // the first seven draw every kind of bucket
   let completed = 0
   for (let seed = first; seed <= last; seed++) {
     const { broken, operations, unknown } = await playBuckets(seed)

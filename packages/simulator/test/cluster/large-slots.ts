@@ -1,4 +1,5 @@
 /** Anti-entropy and status in slots with many blocks, and the switch between the fingerprint schemes. */
+// limit: 180 s
 import {
   type BlockKey,
   type CoreAction,

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { actingHolders, type CoreAction, isInline, type RefRecord, type RefResult, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,4 +1,5 @@
 /** `npm run simulate -- --strangers` does the same with 300 members for 90 days. */
+// limit: 180 s
 import { SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { SLOTS, slotOf, TRACKED_BLOCKS_MIN, TRACKED_SLOT_KEYS_MAX } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

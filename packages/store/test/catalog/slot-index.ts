@@ -1,4 +1,5 @@
 /** The incremental sums and secondary keys, against a recomputation from the rows, and their cost. */
+// limit: 180 s
 import { deepStrictEqual } from 'node:assert'
 import { cp } from 'node:fs/promises'
 import { join } from 'node:path'

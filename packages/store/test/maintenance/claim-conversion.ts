@@ -1,3 +1,4 @@
+// limit: 180 s
 import { hash } from 'node:crypto'
 import { cp, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
