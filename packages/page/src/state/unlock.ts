@@ -14,3 +14,8 @@ export function connected(which: { readonly value: Client | undefined } = client
   if (which.value === undefined) throw new RangeError('no client yet')
   return which.value
 }
+
+/** In a public network, new content needs the key. */
+export async function encryptsUploads(): Promise<boolean> {
+  return (await connected().node()).network.rules !== undefined
+}

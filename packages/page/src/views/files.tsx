@@ -1,26 +1,32 @@
 /** The Files section: folders and files that are neither buckets nor backups. */
 import { FolderOpen, FolderPlus, FolderUp, Trash2, Upload } from 'lucide'
 import { loadNames, names } from '../state/names.ts'
-import { isOwner, mayPut } from '../state/state.ts'
+import { isOwner, mayPut, node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import { chooseFiles, droppedIn, put } from '../state/uploads.ts'
 import { checkedName } from '../text/destination.ts'
+import type { Dropped } from '../text/upload-names.ts'
 import { NameDialog, openDialog } from './dialog.tsx'
 import { DropZone, Empty, Heading } from './layout.tsx'
 import { type Action, available } from './menu.tsx'
 import { copiesCell, NameTable } from './name-table.tsx'
 import { DeletedItems } from './trash.tsx'
+import { unlockToUpload } from './unlock.tsx'
 
-const UPLOAD: Action = { label: 'Upload', icon: Upload, run: () => chooseFiles('files', put) }
+const UPLOAD: Action = { label: 'Upload', icon: Upload, run: () => chooseFiles('files', upload) }
 const UPLOAD_FOLDER: Action = {
   label: 'Upload a folder',
   icon: FolderUp,
-  run: () => chooseFiles('folder', put)
+  run: () => chooseFiles('folder', upload)
+}
+
+async function upload(files: Dropped[]): Promise<void> {
+  await put(files, unlockToUpload)
 }
 
 async function onDrop(data: DataTransfer): Promise<void> {
   const files = await droppedIn(data)
-  if (files.length > 0) await put(files)
+  if (files.length > 0) await upload(files)
 }
 
 async function createFolder(name: string): Promise<void> {
@@ -35,7 +41,8 @@ export function Files() {
   const newFolder = () => openDialog(<NameDialog title="New folder" action="Create" submit={createFolder} />)
   const menu = available(
     mayPut.value && UPLOAD_FOLDER,
-    isOwner.value && { label: 'New folder', icon: FolderPlus, run: newFolder },
+    // Nothing can be added to an encrypted folder.
+    isOwner.value && !node.value?.network.rules && { label: 'New folder', icon: FolderPlus, run: newFolder },
     { label: 'Deleted items', icon: Trash2, run: () => openDialog(<DeletedItems />) }
   )
   const empty = (

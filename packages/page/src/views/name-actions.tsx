@@ -11,6 +11,7 @@ import { BucketSettingsDialog } from './bucket-settings.tsx'
 import { confirmed, Dialog, openDialog } from './dialog.tsx'
 import { described } from './edit.tsx'
 import { type Action, available } from './menu.tsx'
+import { unlockToUpload } from './unlock.tsx'
 import { EarlierStates, pinnedStates } from './versions.tsx'
 
 /** A removal waits for a quorum, ms. */
@@ -44,14 +45,18 @@ export function replaceAction(name: string, kind: 'files' | 'folder'): Action {
     const what = files.length === 1 ? `the single file "${files[0]?.path}"` : counted(files.length, 'file')
     const text = `It will contain only ${what}. Its current contents are not merged in.`
     if (await confirmed({ title: `Replace everything in "${name}"?`, text, action: 'Replace' }))
-      await put(files, name)
+      await put(files, unlockToUpload, name)
   }
   return { label: 'Replace contents', icon: Replace, run: () => chooseFiles(kind, replace) }
 }
 
 export async function removeEntry({ ref, root, pin, route: { title } }: NameEntry): Promise<void> {
-  if (ref !== undefined) await connected().refs.rm(title, { signal: AbortSignal.timeout(REMOVE_MS) })
-  else await connected(reader).pins.rm(root, pin?.name ? { name: pin.name } : {})
+  if (ref === undefined) return await connected(reader).pins.rm(root, pin?.name ? { name: pin.name } : {})
+  const { refs } = connected()
+  // The removal is by name alone, and must not hit another owner's name of the same spelling.
+  if (!(await refs.owners()).includes(ref.owner) || (await refs.get(title)).owner !== ref.owner)
+    throw new Error(`"${ref.name}" belongs to ${ref.owner}. Only its owner can remove it.`)
+  await refs.rm(title, { signal: AbortSignal.timeout(REMOVE_MS) })
 }
 
 function Remove({ entries }: { entries: readonly NameEntry[] }) {

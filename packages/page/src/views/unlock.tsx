@@ -17,9 +17,9 @@ async function unlock(field: Fields): Promise<void> {
   await loadNames()
 }
 
-function open(): Promise<void> {
+function open(title: string): Promise<void> {
   return openDialog(
-    <Dialog title="Unlock encrypted files" action="Unlock" submit={unlock}>
+    <Dialog title={title} action="Unlock" submit={unlock}>
       <label>
         Recovery phrase
         <input name="phrase" type="password" autocomplete="off" required />
@@ -32,7 +32,9 @@ function open(): Promise<void> {
   )
 }
 
-const UNLOCK = { label: 'Unlock', icon: KeyRound, run: open }
+const UNLOCK = { label: 'Unlock', icon: KeyRound, run: () => open('Unlock encrypted files') }
+
+export const unlockToUpload = () => open('Unlock to encrypt your upload')
 
 export function UnlockBanner() {
   const isLocked = encryptionKey.value === undefined
