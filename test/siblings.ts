@@ -144,7 +144,7 @@ siblings('after key recover, names, pins and buckets are read, updated, removed 
     const removed = await put(await file('removed', 'removed'), '--name', 'removed')
     const pinned = await put(await file('kept.txt', 'kept'))
     const unpinned = await put(await file('diary.txt', 'dear diary'))
-    await lost.cairn('key', 'new', 'mine')
+    const key = (await lost.cairn('key', 'new', 'mine')).stdout.trim()
     const keyed = await put(await file('keyed', 'keyed'), '--name', 'keyed', '--key', 'mine')
     const phrase = await world.phraseOf(lost)
     await lost.stop()
@@ -174,7 +174,7 @@ siblings('after key recover, names, pins and buckets are read, updated, removed 
     await heir.cairn('rm', 'diary.txt')
     assert.is((await heir.attempt('cat', 'removed')).exit, 4)
     const names = (await namesOn(heir)).filter((name) => !name.includes('@'))
-    assert.equal(names, ['album', 'five', 'kept.txt', 'keyed', 'site', 'untouched'])
+    assert.equal(names, [`${key}/keyed`, 'album', 'five', 'kept.txt', 'site', 'untouched'])
     assert.equal(
       await heir.node.refs.list(heir.node.id).then((own) => own.filter((ref) => !ref.metadata.pin)),
       []

@@ -30,7 +30,7 @@ function pinMany(node: Lone, open: boolean): void {
   const pins = Array.from({ length: PINS }, (_, i) => {
     const root = cidOf(Uint8Array.of(i >> 8, i & 0xff))
     const attributes = { replicas: 1, blocks: 1, bytes: 2, createdMs: 0, lifetimeMs: 0 }
-    return { root, upload: '', name: `${i}`, ...attributes }
+    return { owner: node.id, root, upload: '', name: `${i}`, ...attributes }
   })
   node.pins = async () => pins
   Object.assign(node.network, { open })

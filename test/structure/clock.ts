@@ -77,8 +77,10 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/local/backup-scheduler.ts',
     'cli/local/schedule-status.ts',
     'gateway/routes/metrics.ts',
+    'node/health/lease-watch.ts',
     'node/home/upload-journal.ts',
     'node/names/lease-renewal.ts',
+    'node/names/public-read.ts',
     'store/catalog/catalog.ts',
     'store/disk.ts',
     'store/open.ts'

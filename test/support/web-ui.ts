@@ -146,9 +146,17 @@ export interface Served {
 /** A node that needs a token even for reads, as it does when it serves other machines. */
 export async function withServedNode(
   use: (served: Served) => Promise<void>,
-  { secrets, ...options }: Pick<NodeOptions, 'secrets'> & Pick<ServeOptions, 'schedules'> = {}
+  {
+    secrets,
+    create,
+    ...options
+  }: Pick<NodeOptions, 'secrets' | 'create'> & Pick<ServeOptions, 'schedules'> = {}
 ): Promise<void> {
-  const node = await createNode({ home: ':memory:', secrets })
+  const node = await createNode({
+    home: ':memory:',
+    secrets,
+    ...(create && { create, local: true, listen: ['/ip4/127.0.0.1/tcp/0'] })
+  })
   const { localUrl: url, close } = await serveNode(node, {
     ...options,
     hosts: [HOST],

@@ -49,6 +49,8 @@ export interface Outcome {
 }
 
 export interface Pin {
+  /** The shared key of a private network; elsewhere the node that made the pin. */
+  owner: PeerId
   root: CID
   upload: string
   name?: string | undefined
@@ -83,6 +85,8 @@ export interface Safety {
   etaSeconds?: number | undefined
   /** Names and buckets that need attention, at most 800. With any, the verdict is `at-risk` or `lost`. */
   nameProblems?: NameProblem[] | undefined
+  /** The CIDs of names and pins that lack blocks since a lease expired or only copies were given up. */
+  lostRoots?: string[] | undefined
 }
 
 /** A name or bucket that has no quorum or an unresolved fork, or a name or pin that has lost data. */

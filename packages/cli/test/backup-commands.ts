@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { readSecret } from '../src/session/secret.ts'
 import { jsonLines } from './support/run.ts'
 import { FILES, inScope } from './support/scope.ts'
+import { inBothScopes } from './support/stranger.ts'
 
 const test = suite('backup commands')
 const CHANGES = ['changed  a.txt', 'removed  empty', 'added    empty/in/file', 'added    link']
@@ -94,7 +95,7 @@ test('several paths form one backup, which restore writes only to a named target
   }))
 
 test('the time zone is remembered for retention and schedules, and ls has one row per backup', () =>
-  inScope(async ({ cairn, folder, node, url }) => {
+  inBothScopes(async ({ cairn, folder, node, url }) => {
     const file = join(folder, 'tree', 'a.txt')
     const client = createClient({ url, token: node.token })
     const day = new Date(Date.now() - 5 * 86_400_000).toISOString().slice(0, 10)

@@ -12,6 +12,7 @@ import { runScheduler } from '../src/local/backup-scheduler.ts'
 import { until } from '../src/local/processes.ts'
 import { jsonLines, type RunOptions, cairn as spawnCairn } from './support/run.ts'
 import { inProcess, inScope, type Scope } from './support/scope.ts'
+import { inBothScopes } from './support/stranger.ts'
 
 const test = suite('backup retention')
 const DAY_MS = 86_400_000
@@ -52,7 +53,7 @@ function backupIn({ cairn, folder, url, node }: Scope) {
 const daysAgo = (days: number) => Array.from({ length: days }, (_, i) => Date.now() - (i + 1) * DAY_MS)
 
 test('every machine uses the remembered retention and selection, until flags change them', () =>
-  inScope(async (scope) => {
+  inBothScopes(async (scope) => {
     const b = backupIn(scope)
     for (const name of ['.env', 'ä.tmp']) await writeFile(join(b.tree, name), 'x')
     await b.run('--keep-last', '2', '--hidden', '--exclude', 'ä.*', '--exclude', 'new*')
@@ -192,7 +193,7 @@ test('an incomplete backup shows in the list, status, metrics and alerts until a
   }))
 
 test('a time may be written in the usual ways, and other spellings and commands get a hint', () =>
-  inScope(async (scope) => {
+  inBothScopes(async (scope) => {
     const { cairn } = scope
     const [early, late] = [Date.UTC(2024, 0, 5, 9, 30, 10), Date.UTC(2024, 0, 5, 14)]
     await backupIn(scope).addStates(early, late)

@@ -11,6 +11,7 @@ import { until } from '../src/local/processes.ts'
 import { readSecret } from '../src/session/secret.ts'
 import { jsonLines } from './support/run.ts'
 import { inProcess, inScope, type Scope } from './support/scope.ts'
+import { inBothScopes } from './support/stranger.ts'
 
 const test = suite('backup safety')
 
@@ -63,7 +64,7 @@ test('a restore has modes, times and symlinks; states are found by date and by f
 })
 
 test('an empty or much smaller folder ages out no good state until that is confirmed', async () => {
-  await inScope(async (scope) => {
+  await inBothScopes(async (scope) => {
     const tree = join(scope.folder, 'tree')
     const backUp = (...flags: string[]) =>
       scope.cairn('backup', tree, '--name', 'usb', '--keep', '1', ...flags)

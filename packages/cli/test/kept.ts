@@ -8,11 +8,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from './support/run.ts'
 import { inScope } from './support/scope.ts'
+import { inBothScopes } from './support/stranger.ts'
 
 const kept = suite('kept')
 
 kept('every command accepts the labels of names and pins', async () => {
-  await inScope(async ({ folder, cairn, put }) => {
+  await inBothScopes(async ({ folder, cairn, put }) => {
     const tree = join(folder, 'tree')
     const cid = await put(tree)
     await put(tree, '--name', 'my photos')
@@ -53,7 +54,7 @@ kept('every command accepts the labels of names and pins', async () => {
 })
 
 kept('an ambiguous title is reported with the candidates', async () => {
-  await inScope(async ({ folder, cairn, put }) => {
+  await inBothScopes(async ({ folder, cairn, put }) => {
     const file = join(folder, 'report.txt')
     await writeFile(file, 'one')
     const one = await put(file)
@@ -90,7 +91,7 @@ kept('putting the wrong folder twice retains the original for a month', async ()
 })
 
 kept('a failed update pins nothing, and removing an earlier state removes only its pin', async () => {
-  await inScope(async ({ folder, cairn, put, node, url }) => {
+  await inBothScopes(async ({ folder, cairn, put, node, url }) => {
     await put(join(folder, 'tree'), '--name', 'photos')
     const { token } = node
     const client = createClient({ url, ...(token !== undefined && { token }) })

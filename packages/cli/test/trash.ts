@@ -8,13 +8,14 @@ import type { CairnNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FILES, inScope } from './support/scope.ts'
+import { inBothScopes } from './support/stranger.ts'
 
 const trash = suite('trash')
 const objectsOf = async ({ buckets }: CairnNode, name: string) =>
   (await buckets.page(name, { limit: 100 })).entries.map((one) => JSON.stringify(one))
 
 trash('several paths are restored after the name was replaced and its blocks collected', () =>
-  inScope(async ({ folder, cairn, put, node }) => {
+  inBothScopes(async ({ folder, cairn, put, node }) => {
     await put(join(folder, 'tree'), '--name', 'my photos', '--keep', '0')
     assert.is((await cairn('rm', 'my photos/a.txt', 'my photos/missing')).exit, 4)
     const removed = await cairn('rm', 'my photos/sub', 'my photos/a.txt', 'my photos/sub/big')

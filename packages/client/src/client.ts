@@ -26,6 +26,7 @@ import { lazyMirrors } from './lazy-mirrors.ts'
 import { lazyTrash } from './lazy-trash.ts'
 import { nameDecryptor, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
+import { splitOwner } from './names/owners.ts'
 import { createPins, retainedContent } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
 import { createRefs, mayStartWithName } from './names/refs.ts'
@@ -164,10 +165,15 @@ export function clientOver(
     reader
   }
 
-  const recordsOf = (signal: AbortSignal | undefined, root?: CID): Records => ({
+  async function* retainedFor(target: CID | string | undefined, signal: AbortSignal | undefined) {
+    const { owner } = splitOwner(`${target ?? ''}`)
+    yield* retainedContent(nodes, refs, { signal })
+    if (owner !== undefined) yield* retainedContent(nodes, refs, { owner, signal })
+  }
+  const recordsOf = (signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records => ({
     fetchBlock: reader.fetchBlock,
     signal,
-    pins: () => reader.records(() => retainedContent(nodes, refs, signal), root, { signal })
+    pins: () => reader.records(() => retainedFor(target, signal), root, { signal })
   })
 
   function status(): Promise<NodeStatus>
@@ -254,7 +260,7 @@ interface Contents {
   nodes: Nodes
   fetchBlock: FetchBlock
   locate(target: CID | string, signal?: AbortSignal): Promise<CID | string>
-  recordsOf(signal: AbortSignal | undefined, root?: CID): Records
+  recordsOf(signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records
 }
 
 function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Contents) {
@@ -281,7 +287,8 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
       // The nodes do not know the CIDs inside an encrypted tree: its status is the whole tree's.
       const status = await statusAt(nodes, isStored(cid) ? cid : root, signal)
       const { digestsByCid } = await import('./lazy-calls.ts')
-      const digests = type === 'file' ? await digestsByCid(recordsOf(signal, root), [cid], root) : undefined
+      const digests =
+        type === 'file' ? await digestsByCid(recordsOf(signal, root, target), [cid], root) : undefined
       return { cid, type, size, digests: digests?.get(`${cid}`) ?? {}, status }
     },
     digests: (target, { signal } = {}) =>
@@ -289,7 +296,7 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
         const where = await resolveName(target, signal)
         const { withDigests } = await import('./lazy-calls.ts')
         const root = rootOf(where)
-        yield* withDigests(recordsOf(signal, root), root, walkFrom(fetchBlock, where, signal))
+        yield* withDigests(recordsOf(signal, root, target), root, walkFrom(fetchBlock, where, signal))
       }),
     find: (digest, { signal } = {}) =>
       listOf(async function* () {

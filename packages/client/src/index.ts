@@ -31,9 +31,10 @@ export {
   refKey
 } from './names/keys.ts'
 export type { MirrorOptions, Mirrors } from './names/mirrors.ts'
+export { splitOwner } from './names/owners.ts'
 export type { PinOptions } from './names/pins.ts'
 export { type PutFacts, putFacts } from './names/put-metadata.ts'
-export type { Replaced } from './names/ref-types.ts'
+export type { RefListOptions, Replaced } from './names/ref-types.ts'
 export type {
   Ref,
   RefOptions,

@@ -94,7 +94,7 @@ const CALLS: Calls<Client> = {
     get: [1, { ...REF, latest: true }],
     set: [2, REF_SET],
     rm: [1, REF_SET],
-    list: [0, { ...REF, all: true, pins: true, name: true, metadataKey: true }],
+    list: [0, { ...REF, all: true, trusted: true, pins: true, name: true, metadataKey: true }],
     watch: [1, REF]
   },
   trash: {
@@ -113,7 +113,7 @@ const CALLS: Calls<Client> = {
     waitFor: [1, WITH_PROGRESS]
   },
   pins: {
-    list: [0, SIGNAL],
+    list: [0, REF],
     add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true }],
     rm: [1, { name: true, all: true }]
   },

@@ -298,6 +298,7 @@ export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
 export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
 export type { OwnedCopy } from './seats/messages.ts'
+export { mayHaveLostLease } from './seats/own-lease.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
 export { chargeOf, overQuota, type QuotaContext, quotaOf } from './seats/quota.ts'
 export { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from './seats/rules.ts'
@@ -347,5 +348,5 @@ export {
   type Uplink,
   unscheduledBytesMax
 } from './uplink/uplink.ts'
-export { leaseHereMs, logView } from './views.ts'
+export { isLeaseRenewed, leaseHereMs, logView } from './views.ts'
 export * from './wire.ts'

@@ -138,6 +138,12 @@ export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | un
   return rounds && Math.round(ownLeaseMs(rounds, steppedMs - stalledMs))
 }
 
+/** Whether most seated nodes are online as seen from here, so that they see this node and renew its lease. */
+export function isLeaseRenewed({ rounds, holders, self }: Core): boolean {
+  const seated = [...(rounds?.seats.seated.keys() ?? [])]
+  return 2 * seated.filter((id) => id === self || holders.standing.get(id)?.online).length > seated.length
+}
+
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
   { rounds, self, refs }: Core,

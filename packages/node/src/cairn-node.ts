@@ -36,6 +36,7 @@ import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
 import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
+import { withLeaseWatch } from './health/lease-watch.ts'
 import { withLocalFaults } from './health/local-faults.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
@@ -53,8 +54,9 @@ import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
 import { adoptOrphans, findOrphans } from './names/orphans.ts'
+import { chargedRefs } from './names/own-refs.ts'
 import { createPins, type Pins } from './names/pins.ts'
-import { readConfirmingAbsence } from './names/public-read.ts'
+import { readConfirmingAbsence, withExpiry } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
@@ -77,7 +79,7 @@ export interface Lifecycle {
 }
 
 export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
-  const { notes, closed, disk, stop, secrets, siblings } = lifecycle
+  const { notes, closed, stop, secrets, siblings } = lifecycle
   const { id, network, home, core, transport, store } = shell
   const pins = createPins(shell, siblings.signers)
   const ownNames = withSiblingNames(shell, siblings)
@@ -123,7 +125,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       (await shell.secrets()).map((key) =>
         sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
       ),
-    ...pinsApi(shell, pins),
+    ...pinsApi(shell, pins, siblings),
     refs: refsApi(shell, ownNames, siblings),
     buckets,
     renewLeases: (request = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, request),
@@ -141,7 +143,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       return lent ? bytes : new Uint8Array(bytes)
     },
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
-    ...healthApi(shell, pins, disk, foldAll),
+    ...healthApi(shell, pins, lifecycle, foldAll),
     peers: () => peersOf(shell),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
@@ -219,10 +221,14 @@ function networkSealer({ network, privateNetwork, home }: Shell): Sealer {
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
 
-function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
+function pinsApi(
+  shell: Shell,
+  pins: Pins,
+  siblings: Siblings
+): ApiPart<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
   return {
     upload: (upload) => uploadOf(shell, pins, upload),
-    pins: () => pins.list(),
+    pins: pins.list,
     async pin(root, request = {}, { onProgress } = {}) {
       shell.usable()
       const pin = await pins.pinStored(root, request, onProgress)
@@ -234,7 +240,10 @@ function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 
       await pins.remove(root, selector, onProgress)
       shell.events.emit({ type: 'pin', root, removed: true, atMs: Date.now() })
     },
-    usage: async (options) => ({ ...(await usageOf(shell, options)), stored: await storedTotals(shell) })
+    async usage(options) {
+      const report = await usageOf(shell, await chargedRefs(shell, siblings.signers()), options)
+      return { ...report, stored: await storedTotals(shell) }
+    }
   }
 }
 
@@ -258,7 +267,7 @@ function refuseCid(name: string, { root }: Pick<RefRequest, 'root'>): void {
 function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): CairnNode['refs'] {
   const { refs } = shell
   return {
-    get: (ref, options) => readConfirmingAbsence(shell, ref, options),
+    get: async (ref, options) => withExpiry(shell, await readConfirmingAbsence(shell, ref, options)),
     async set(name, request, owner = shell.id, { onProgress, brought, restricted } = {}) {
       refuseCid(name, request)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
@@ -283,9 +292,14 @@ type Health = ApiPart<
   'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'fsck' | 'disks' | 'forget'
 >
 
-function healthApi(shell: Shell, pins: Pins, disk: Lifecycle['disk'], foldAll: Folds['foldAll']): Health {
+function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Folds['foldAll']): Health {
   const { core, store } = shell
-  const losses = lossCheckOf(shell, pins)
+  const { disk, siblings } = lifecycle
+  const losses = withLeaseWatch(
+    shell,
+    lossCheckOf(shell, () => chargedRefs(shell, siblings.signers())),
+    lifecycle
+  )
   const safety = createSafetyReporter(shell, losses)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {

@@ -19,6 +19,7 @@ export function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
       const { name, bytes, blocks, digests } = details
       if (digests !== undefined) await shell.reads.get(digests)
       const attributes = {
+        owner: shell.claimer.id,
         root,
         upload: id,
         name,

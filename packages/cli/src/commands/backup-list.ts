@@ -1,6 +1,6 @@
 /** `cairn backup ls|versions|diff|rm`: list backups, states, file versions or changes; remove a backup. */
 import { stat } from '@cairn/blocks'
-import { putFacts, type Ref } from '@cairn/client'
+import { putFacts, type Ref, splitOwner } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import { isOverdue, pathsOf, readRecord, readRecords, removeRecord } from '../local/backup-schedule.ts'
 import { settingsText } from '../local/backup-settings.ts'
@@ -17,11 +17,13 @@ import {
   type BackupState,
   latestState,
   parseNameAtState,
+  readableAs,
   statesOf,
+  statesToRead,
   withFileBytes
 } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
-import { lostRootTest } from '../trees/losses.ts'
+import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
 import { misdatedText } from './backup-prune.ts'
@@ -33,6 +35,14 @@ const resultOf = ({ lost, incomplete }: { lost: boolean; incomplete: boolean }) 
 
 const lostText = (name: string): string =>
   `${safe(name)} has lost data. Run the backup again, and remove the damaged states with cairn rm STATE`
+
+/** The check that follows an expired lease may take longer than a listing waits, so its state is shown. */
+async function lostStateTest({ out, signal, ...session }: Session) {
+  const client = await session.client()
+  const status = await leaseStatus(client)
+  if (status?.verdict === 'at-risk') out.warn(`data may be missing: ${safe(status.reason)}`)
+  return await lostRootTest(client, signal, status)
+}
 
 /** The settings of a backup, and what its last run left out or warned of. */
 async function detailsOf(home: string, name: string, states: readonly BackupState[], ref: Ref | undefined) {
@@ -65,7 +75,7 @@ export async function listBackups(session: Session): Promise<void> {
   const refs = Map.groupBy(await client.refs.list({ signal }), ({ name }) => name)
   const stored = await allBackups(client, signal)
   const [schedules, runs] = [await readRecords(home, 'schedule'), await readRecords(home, 'runs')]
-  const isLost = await lostRootTest(client, signal)
+  const isLost = await lostStateTest(session)
   const backups = []
   for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {
     const states = await withFileBytes(session, stored.get(name) ?? [])
@@ -111,9 +121,9 @@ export async function listBackups(session: Session): Promise<void> {
 export async function listStates(session: Session, name: string): Promise<number> {
   const { home, out, signal } = session
   const client = await session.client()
-  const [pins, ref] = await Promise.all([statesOf(client, name, signal), backupRef(client, name, signal)])
+  const [pins, ref] = await Promise.all([statesToRead(client, name, signal), backupRef(client, name, signal)])
   const states = await withFileBytes(session, pins)
-  const isLost = await lostRootTest(client, signal)
+  const isLost = await lostStateTest(session)
   const rows = []
   for (const state of states)
     rows.push({
@@ -140,15 +150,16 @@ export async function listStates(session: Session, name: string): Promise<number
 }
 
 /** Lists each distinct version of a path once, with the newest state that contains it. */
-export async function listVersions(session: Session, where: string): Promise<void> {
+export async function listVersions(session: Session, typed: string): Promise<void> {
+  const { owner, name: where } = splitOwner(typed)
   const { out, signal } = session
   const client = await session.client()
-  const backups = await allBackups(client, signal)
+  const backups = await allBackups(client, signal, owner)
   const [name] = [...backups.keys()]
     .filter((one) => where.startsWith(`${one}/`))
     .sort((a, b) => b.length - a.length)
   const versions = new Map<string, { path: string; size: number; states: number }>()
-  for (const state of backups.get(name ?? '') ?? []) {
+  for (const state of readableAs(owner, backups.get(name ?? '') ?? [])) {
     const path = state.name + where.slice(name?.length)
     const found = await find(`${state.root}${where.slice(name?.length)}`, client, signal).catch((error) => {
       if (!CairnError.is(error, 'NOT_FOUND')) throw error
@@ -162,7 +173,7 @@ export async function listVersions(session: Session, where: string): Promise<voi
     }
   }
   if (versions.size === 0) {
-    throw new CairnError('NOT_FOUND', `no backup contains ${where}`, {
+    throw new CairnError('NOT_FOUND', `no backup contains ${typed}`, {
       hint: 'give NAME/PATH; cairn backup ls lists the names'
     })
   }
@@ -183,7 +194,7 @@ export async function diffStates(session: Session, first: string, second: string
 }
 
 async function lastTwoStates({ signal, ...session }: Session, name: string): Promise<string[]> {
-  const states = await statesOf(await session.client(), name, signal)
+  const states = await statesToRead(await session.client(), name, signal)
   const [latest, previous] = states.filter(({ atMs }) => !isInFuture(atMs, Date.now()))
   if (latest !== undefined && previous !== undefined) return [previous.name, latest.name]
   throw (

@@ -36,8 +36,8 @@ export async function checkPreviousState(session: Session, ref: Ref | undefined)
   try {
     out.live.show(() => 'searching the previous state for lost blocks')
     if (!hasLosses(await client.salvage(ref, { signal }))) return true
-    for (const other of await client.refs.list({ all: true, pins: true, signal }))
-      if (other.owner === owner && other.name.startsWith(`${root}`)) await client.salvage(other, { signal })
+    for (const other of await client.refs.list({ owner, pins: true, signal }))
+      if (other.name.startsWith(`${root}`)) await client.salvage(other, { signal })
   } catch (error) {
     if (!CairnError.is(error)) throw error
     out.warn(`the previous state may lack blocks, and this one shares them: ${safe(error.message)}`)

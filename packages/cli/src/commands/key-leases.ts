@@ -5,7 +5,7 @@ import { CairnError, fromRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
-import { keyNames, readSeed } from '../session/keys.ts'
+import { keyIds } from '../session/keys.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 /** Failures that are printed one by one. */
@@ -113,13 +113,6 @@ async function publicClient(session: Session): Promise<Client | undefined> {
     if (CairnError.is(error)) return undefined // keys are managed without a node
     throw error
   }
-}
-
-async function keyIds(home: string): Promise<string[]> {
-  const { refKey } = await import('@cairn/client')
-  return await Promise.all(
-    (await keyNames(home)).map(async (name) => (await refKey(await readSeed(home, name))).id)
-  )
 }
 
 const amountOf = ({ names, pins }: RenewedOwner): string =>

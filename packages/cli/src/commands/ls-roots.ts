@@ -1,4 +1,4 @@
-/** `cairn ls` without an argument: all names and pins, each labelled as other commands accept it. */
+/** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
 import {
   BACKUP_REPORT,
@@ -10,20 +10,24 @@ import {
   lastEdit
 } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
+import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
 import { parseTitle, withFileBytes } from '../trees/backup-states.ts'
+import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 
 /** One row. With `--json`, a pin's has its other fields too. */
 interface RootRow {
   kind: 'name' | 'pin'
   name: string | undefined
-  owner?: string
+  owner: string
   sequence?: number
   root: Pin['root']
   bytes: number | undefined
   replicas: number
   lifetimeMs: number
   createdMs: number | undefined
+  /** Set if some of its blocks are known to be on no node. */
+  lost?: true
   /** Set for an encrypted pin or backup. */
   hiddenAs?: string | undefined
 }
@@ -36,17 +40,20 @@ export async function listRoots(session: Session): Promise<void> {
   const { out, signal } = session
   const client = await session.client()
   const rootRows: RootRow[] = []
-  const report = (row: RootRow): void => {
+  const status = await (out.json ? leaseStatus(client) : client.status())
+  const isLost = status?.verdict === 'lost' ? await lostRootTest(client, signal, status) : undefined
+  const report = async (row: RootRow): Promise<void> => {
+    if (await isLost?.(row.root)) row.lost = true
     // JSON lines are streamed, unless their size must be decrypted. A table needs all rows for its widths.
     if (out.json && !isEncryptedBackup(row)) out.result(row, () => '')
     else rootRows.push(row)
   }
   const owners = await client.refs.owners(signal)
-  const refs = (await client.refs.list({ all: true, signal })).filter(
+  const { open, owner: shared } = (await client.node()).network
+  const refs = (await namesOf(session, open)).filter(
     ({ root, name }) => root !== undefined && !isTrashName(name)
   )
-  const isResolved = resolvesByName(refs, owners)
-  const shared = (await client.node()).network.owner
+  const isResolved = resolvesByName(refs, owners, open)
   const sizes = await bucketSizes(
     client,
     refs.filter((ref) => (shared ? ref.owner === shared : owners.includes(ref.owner) && isResolved(ref))),
@@ -65,9 +72,9 @@ export async function listRoots(session: Session): Promise<void> {
       lifetimeMs,
       createdMs: putInfo?.putMs ?? (lastEdit(ref).timeMs || undefined)
     }
-    report({ owner, sequence, kind: 'name', name, ...details, hiddenAs })
+    await report({ owner, sequence, kind: 'name', name, ...details, hiddenAs })
   }
-  for await (const pin of client.pins.list({ signal })) report({ ...pin, kind: 'pin', name: pin.name })
+  for await (const pin of client.pins.list({ signal })) await report({ ...pin, kind: 'pin', name: pin.name })
   const shown = await withBackupSizes(session, out.json ? rootRows : withoutStates(rootRows))
   if (out.json) {
     for (const row of shown) out.result(row, () => '')
@@ -77,9 +84,19 @@ export async function listRoots(session: Session): Promise<void> {
   if (shown.length < rootRows.length)
     out.info(`Not shown: ${plural(rootRows.length - shown.length, 'backup state')}. See cairn backup ls.`)
   if (rootRows.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
-  else if ((await client.status()).verdict !== 'healthy') {
+  else if (rootRows.some(({ lost }) => lost)) out.warn('some of your data is lost. See cairn status.')
+  else if (status?.verdict !== 'healthy') {
     out.info('COPIES is the target; some copies are missing now. See cairn status.')
   }
+}
+
+/** In an open network only this data directory knows which signing keys are the user's. */
+async function namesOf({ home, signal, ...session }: Session, isOpen: boolean): Promise<Ref[]> {
+  const { refs } = await session.client()
+  let names = await refs.list({ trusted: true, signal })
+  for (const owner of isOpen ? await keyIds(home) : [])
+    if (!names.some((ref) => ref.owner === owner)) names = names.concat(await refs.list({ owner, signal }))
+  return names
 }
 
 const isEncryptedBackup = ({ kind, name, hiddenAs }: RootRow): boolean =>
@@ -140,12 +157,16 @@ async function bucketSizes(
 }
 
 /** Returns a test for whether the bare name, without an owner, resolves to a given ref. */
-function resolvesByName(refs: readonly Ref[], owners: readonly string[]): (ref: Ref) => boolean {
+function resolvesByName(
+  refs: readonly Ref[],
+  owners: readonly string[],
+  isOpen: boolean
+): (ref: Ref) => boolean {
   const byName = Map.groupBy(refs, ({ name }) => name)
   return ({ owner, name }) => {
     const all = (byName.get(name) ?? []).map((ref) => ref.owner)
     const first = owners.find((one) => all.some((other) => other === one))
-    return first === undefined ? all.length === 1 : first === owner
+    return first === undefined ? !isOpen && all.length === 1 : first === owner
   }
 }
 
@@ -158,9 +179,9 @@ export function rootsText(rootRows: readonly RootRow[], terminalWidth: number | 
     .sort((a, b) => (a.name ?? '').localeCompare(b.name ?? ''))
   const called = Map.groupBy(sorted, ({ name = '' }) => name.replace(/\/$/, ''))
   const isNamed = !called.has('') && [...called.values()].every((all) => all.every(isSame))
-  const rows = sorted.map(({ name, root, bytes, replicas, lifetimeMs, createdMs }) => [
+  const rows = sorted.map(({ name, root, bytes, replicas, lifetimeMs, createdMs, lost }) => [
     safe(name ?? '-'),
-    bytes === undefined ? '-' : size(bytes),
+    lost ? 'LOST' : bytes === undefined ? '-' : size(bytes),
     String(replicas),
     createdMs === undefined ? '-' : `${duration(Math.max(0, Date.now() - createdMs))} ago`,
     lifetimeMs === 0 ? '-' : duration(lifetimeMs),

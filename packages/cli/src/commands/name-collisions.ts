@@ -9,7 +9,7 @@ export async function warnOfNameCollisions(
   out: Output
 ): Promise<void> {
   if (sequence !== 1) return
-  const all = await client.refs.list({ all: true, name })
+  const all = await client.refs.list({ trusted: true, name })
   for (const other of all) {
     if (other.owner === owner) continue
     out.info(`created a new ${safe(name)}; another owner has one too: ${other.owner}/${safe(name)}`)

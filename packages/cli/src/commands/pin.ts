@@ -31,7 +31,7 @@ export interface RemovalFlags {
 export function removalFlags(command: Command): Command {
   return command
     .option('--title <TEXT>', 'remove the pin with this title (each title is a separate pin)')
-    .option('--all', 'remove every pin of the content, whoever made it')
+    .option('--all', 'remove all your pins of the content, whatever their titles')
 }
 
 async function addOne(session: Session, what: string, command: Command): Promise<void> {

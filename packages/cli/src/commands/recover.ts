@@ -140,7 +140,7 @@ function rowOf({ rows, online }: Recovery, ref: Ref): Row {
  * It leaves out pins, and reports only some hundred names.
  */
 async function withoutQuorum({ client, online, signal }: Recovery): Promise<Ref[]> {
-  const listed = new Map((await client.refs.list({ all: true, signal })).map((ref) => [idOf(ref), ref]))
+  const listed = new Map((await client.refs.list({ trusted: true, signal })).map((ref) => [idOf(ref), ref]))
   const lost = new Map(
     [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
   )

@@ -1,5 +1,5 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
-import { type Client, type RefState, rootsKept, type TrashEntry } from '@cairn/client'
+import { type Client, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand, safe } from '../output/format.ts'
@@ -29,12 +29,13 @@ export function addRefHistory(ref: Command, program: Program): void {
     .action(act(program, rollback))
 }
 
-async function log({ out, signal, ...session }: Session, name: string): Promise<void> {
+async function log({ out, signal, ...session }: Session, typed: string): Promise<void> {
+  const { name, ...whose } = splitOwner(typed)
   const client = await session.client()
-  const found = await client.refs.get(name, { signal })
+  const found = await client.refs.get(name, { ...whose, signal })
   const retained = new Set(rootsKept(found).map(String))
   const retainedVersions = new Map<string, string>()
-  for await (const pin of client.pins.list({ signal }))
+  for await (const pin of client.pins.list({ ...whose, signal }))
     if (parseTitle(pin.name)?.name === found.name)
       retainedVersions.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
     else if (isReplacedVersion(pin, found.name))
@@ -70,8 +71,11 @@ async function diff(
   const state = await resolveState(first, client, signal)
   const dated = state === first ? undefined : parseNameAtState(first)
   const name = dated === undefined ? first.replace(/@\d+$/, '') : dated.name + dated.path
+  const { name: bare, ...whose } = splitOwner(name)
   const from =
-    first === name && second === undefined ? rootBefore(await client.refs.get(name, { signal })) : state
+    first === name && second === undefined
+      ? rootBefore(await client.refs.get(bare, { ...whose, signal }))
+      : state
   const [old, now] = [await find(from, client, signal), await find(second ?? name, client, signal)]
   await printChanges(out, diffTrees(old.cid, now.cid, blocksOf(client, signal)))
 }

@@ -1,6 +1,6 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
-import type { Client, RefSetOptions, RefState } from '@cairn/client'
+import { type Client, type RefSetOptions, type RefState, splitOwner } from '@cairn/client'
 import { CairnError, isTrashName, omitUndefined, resolvingForks } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'
@@ -107,9 +107,10 @@ async function setRef(
   await warnOfNameCollisions(client, set, out)
 }
 
-async function getRef({ out, signal, ...session }: Session, name: string, command: Command): Promise<void> {
+async function getRef({ out, signal, ...session }: Session, typed: string, command: Command): Promise<void> {
+  const { name, ...whose } = splitOwner(typed)
   const { latest = false } = command.opts<{ latest?: boolean }>()
-  printRef(out, await (await session.client()).refs.get(name, { latest, signal }))
+  printRef(out, await (await session.client()).refs.get(name, { ...whose, latest, signal }))
 }
 
 function printRef(out: Session['out'], found: RefState): void {
@@ -119,6 +120,7 @@ function printRef(out: Session['out'], found: RefState): void {
     out.info(acknowledgedBy(found.receipts))
     if (found.replicas > 0) out.info(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
   }
+  if (found.expired) out.warn('the name has expired: its lifetime is over')
   for (const rival of rivals) {
     if (rivals.length > 1 || rival.sequence <= found.sequence)
       out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
@@ -157,9 +159,10 @@ async function removeRef({ out, signal, ...session }: Session, name: string): Pr
   out.info(acknowledgedBy(removed.receipts))
 }
 
-async function watchRef({ out, signal, ...session }: Session, name: string): Promise<void> {
+async function watchRef({ out, signal, ...session }: Session, typed: string): Promise<void> {
+  const { name, ...whose } = splitOwner(typed)
   const client: Client = await session.client()
-  for await (const ref of client.refs.watch(name, { signal })) printRef(out, ref)
+  for await (const ref of client.refs.watch(name, { ...whose, signal })) printRef(out, ref)
 }
 
 async function shareRef({ out, signal, ...session }: Session, name: string): Promise<void> {

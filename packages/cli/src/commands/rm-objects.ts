@@ -81,7 +81,6 @@ export async function removeObjects(
   const onProgress = (files: number) => out.live.show(() => `removing: ${plural(files, 'file')}`)
   const options = { permanent, onProgress, signal, ...(lifetime && { lifetimeMs: lifetime }) }
   const { objects, entry } = await client.trash.delete(hiddenAs, paths, options).catch((cause) => {
-    if (CairnError.is(cause, 'NOT_FOUND')) throw notOfNetwork(name, cause)
     if (!permanent) out.info('Any files that were already removed are in the trash: cairn trash ls')
     throw cause
   })
@@ -106,13 +105,4 @@ async function hasAttributes(client: Client, root: Meant['root'], signal: AbortS
     if (!isUnreadable(error)) throw error // a damaged name must stay removable
   }
   return false
-}
-
-/** The name was just read, so a node that finds no such bucket looks among the network's own names. */
-function notOfNetwork(name: string, cause: CairnError): CairnError {
-  const message = `nothing was removed: ${safe(name)} belongs to a key, not to the network`
-  return new CairnError('UNAUTHORIZED', message, {
-    cause,
-    hint: 'replace the whole name instead: cairn put DIR --name NAME'
-  })
 }

@@ -16,6 +16,7 @@ import {
   removeObjects,
   type TrashFlags
 } from './rm-objects.ts'
+import { checkBucketOwner, checkOwner } from './rm-owner.ts'
 
 export function addRm(root: Command, program: Program): void {
   const command = root
@@ -50,10 +51,11 @@ async function remove(session: Session, args: string[], command: Command): Promi
     if (isPart(resolved, flags)) {
       pins ??= Promise.resolve(client.pins.list({ signal }))
       if (!(await isPinned(client, resolved, await pins, signal))) {
+        await checkBucketOwner(client, resolved.ref, signal)
         paths.push(await existingPath(client, { what, ...resolved }, signal))
         continue
       }
-    }
+    } else if (flags.title === undefined && !flags.all) await checkOwner(client, resolved, signal)
     others.push({ what, resolved, flags, session })
   }
   for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
@@ -119,8 +121,7 @@ async function removeResolved(
   const { root, path, ref, pin } = resolved
   const sequence = ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
   if (ref !== undefined && path.length === 0 && sequence === undefined && title === undefined && !all) {
-    const { owner, metadata } = await client.refs.get(ref.name, { signal })
-    if (owner !== ref.owner) throw notOwnerError(ref)
+    const { metadata } = await client.refs.get(ref.name, { signal })
     if (metadata[RULES_MARK] === 'versioning' && !yes) {
       await confirm(
         session,
@@ -149,10 +150,4 @@ async function removeResolved(
 /** The name that points to this CID, if any. */
 async function nameOf(client: Client, cid: string, signal: AbortSignal): Promise<string | undefined> {
   return (await client.refs.list({ signal })).find(({ root }) => `${root}` === cid)?.name
-}
-
-function notOwnerError({ owner, name }: { owner: string; name: string }): CairnError {
-  return new CairnError('UNAUTHORIZED', `${name} belongs to ${owner}; only its owner can remove it`, {
-    hint: 'run the command on that node, or add --key NAME if the key is yours'
-  })
 }

@@ -80,3 +80,10 @@ export function refMemory(home: string): RefMemory {
     }
   }
 }
+
+export async function keyIds(home: string): Promise<string[]> {
+  const { refKey } = await import('@cairn/client')
+  return await Promise.all(
+    (await keyNames(home)).map(async (name) => (await refKey(await readSeed(home, name))).id)
+  )
+}

@@ -1,7 +1,7 @@
 /** Backup states: pins titled `NAME@2026-01-31T120000`. Times are UTC, so titles sort chronologically. */
 import { createOpener } from '@cairn/blocks'
-import type { Client, Pin } from '@cairn/client'
-import { BACKUP_STATE_LABEL, CairnError, isUnreadable } from '@cairn/core'
+import { type Client, type Pin, splitOwner } from '@cairn/client'
+import { BACKUP_STATE_LABEL, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
 import { isInFuture } from '../local/retention.ts'
 import { operand } from '../output/format.ts'
 import { readSecret } from '../session/secret.ts'
@@ -34,10 +34,14 @@ export function nextStateMs(states: readonly { atMs: number }[], nowMs: number):
   return Math.max((latestState(states, nowMs)?.atMs ?? 0) + 1_000, nowMs - (nowMs % 1_000))
 }
 
-/** The states of every backup by its name, newest first. */
-export async function allBackups(client: Client, signal: AbortSignal): Promise<Map<string, BackupState[]>> {
+/** The states of each backup of one owner, by default the user, newest first. */
+export async function allBackups(
+  client: Client,
+  signal: AbortSignal,
+  owner?: string
+): Promise<Map<string, BackupState[]>> {
   const backups = new Map<string, BackupState[]>()
-  for await (const pin of client.pins.list({ signal })) {
+  for await (const pin of client.pins.list({ signal, ...omitUndefined({ owner }) })) {
     const title = parseTitle(pin.name)
     if (title === undefined) continue
     const states = backups.get(title.name) ?? []
@@ -48,9 +52,26 @@ export async function allBackups(client: Client, signal: AbortSignal): Promise<M
   return backups
 }
 
-/** The states of one backup, newest first. */
+/** The states of one of the user's own backups, newest first. */
 export async function statesOf(client: Client, name: string, signal: AbortSignal): Promise<BackupState[]> {
   return (await allBackups(client, signal)).get(name) ?? []
+}
+
+/** Like `statesOf`, but also takes `OWNER/NAME`. Commands that remove states must not use it. */
+export async function statesToRead(
+  client: Client,
+  typed: string,
+  signal: AbortSignal
+): Promise<BackupState[]> {
+  const { owner, name } = splitOwner(typed)
+  const own = await statesOf(client, typed, signal) // a backup may be named after its node
+  if (owner === undefined || own.length > 0) return own
+  return readableAs(owner, (await allBackups(client, signal, owner)).get(name) ?? [])
+}
+
+/** Titles states as commands accept them. */
+export function readableAs(owner: string | undefined, states: BackupState[]): BackupState[] {
+  return owner === undefined ? states : states.map((state) => ({ ...state, name: `${owner}/${state.name}` }))
 }
 
 interface Sized {
@@ -97,7 +118,7 @@ export async function findState(
   const wanted = parseNameAtState(text)
   if (wanted === undefined) return undefined
   const { name, untilMs, isTitle, path } = wanted
-  const states = await statesOf(client, name, signal)
+  const states = await statesToRead(client, name, signal)
   const state = states.find(({ atMs }) => atMs <= untilMs)
   if (isTitle && state?.name !== titleAt(name, untilMs)) return undefined
   if (state !== undefined) return { state, path }

@@ -1,19 +1,26 @@
 /** Distinction between data that a recovery has found lost and data that is only unavailable. */
-import type { Client, Ref } from '@cairn/client'
+import type { Client, Ref, Safety } from '@cairn/client'
 import { CairnError, DAMAGED_MARK, isUnreadable } from '@cairn/core'
 import { safe } from '../output/format.ts'
 
 type Root = NonNullable<Ref['root']>
 
 const markedRefs = (client: Client, signal: AbortSignal) =>
-  client.refs.list({ all: true, pins: true, metadataKey: DAMAGED_MARK, signal })
+  client.refs.list({ trusted: true, pins: true, metadataKey: DAMAGED_MARK, signal })
 
-/** Returns a test for roots that a recovery has marked and that still lack blocks. */
-export async function lostRootTest(client: Client, signal: AbortSignal) {
+/** The status of a public network, where data can expire. Elsewhere listings do without that survey. */
+export async function leaseStatus(client: Client): Promise<Safety | undefined> {
+  return (await client.node()).network.rules && (await client.status())
+}
+
+/** Returns a test for roots that the status reports, or that are marked and still lack blocks. */
+export async function lostRootTest(client: Client, signal: AbortSignal, status: Safety | undefined) {
   const marked = await markedRefs(client, signal)
+  const reported = new Set(status?.lostRoots)
   return async (root: Root): Promise<boolean> =>
-    marked.some((ref) => ref.root?.equals(root)) &&
-    (await client.status(`${root}`, { signal })).verdict === 'lost'
+    reported.has(`${root}`) ||
+    (marked.some((ref) => ref.root?.equals(root)) &&
+      (await client.status(`${root}`, { signal })).verdict === 'lost')
 }
 
 /**

@@ -14,7 +14,7 @@ import {
 } from '@cairn/blocks'
 import { toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Pin } from '../nodes/types.ts'
+import type { BareRoot, Pin } from '../nodes/types.ts'
 import type { FetchBlock } from './fetch-blocks.ts'
 import { READ_AHEAD_BLOCKS } from './get.ts'
 
@@ -23,7 +23,7 @@ const LOOKUPS_MAX = 20_000
 
 export interface Records {
   readonly fetchBlock: FetchBlock
-  pins(): AsyncIterable<Pin>
+  pins(): AsyncIterable<Pin | BareRoot>
   readonly signal: AbortSignal | undefined
 }
 
@@ -40,7 +40,7 @@ export interface WithDigests {
   readonly digests: Digests
 }
 
-async function* filesOf(records: Records, pin: Pin): AsyncGenerator<Digested, void> {
+async function* filesOf(records: Records, pin: BareRoot): AsyncGenerator<Digested, void> {
   const { fetchBlock, signal } = records
   if (pin.digests === undefined) return
   const bytes = readFile(pin.digests, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
@@ -64,6 +64,7 @@ export async function* findByDigest(
 ): AsyncGenerator<Found, void> {
   let failure: { error: unknown } | undefined
   for await (const pin of records.pins()) {
+    if (!('owner' in pin)) continue
     try {
       let named = false
       for await (const file of filesOf(records, pin)) {
@@ -96,8 +97,8 @@ export async function digestsByCid(
   const missing = new Set(cids.map(String))
   const found = new Map<string, Digests>()
   let failure: { error: unknown } | undefined
-  const first: Pin[] = []
-  const others: Pin[] = []
+  const first: BareRoot[] = []
+  const others: BareRoot[] = []
   for await (const pin of records.pins()) (pin.root.equals(root) ? first : others).push(pin)
   for (const pin of [...first, ...others]) {
     if (missing.size === 0) break

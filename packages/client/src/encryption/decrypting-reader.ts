@@ -19,7 +19,7 @@ import type { CID } from 'multiformats/cid'
 import type { FetchBlock, FetchOptions } from '../download/fetch-blocks.ts'
 import { locate } from '../download/get.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
-import type { Pin } from '../nodes/types.ts'
+import type { BareRoot, Pin } from '../nodes/types.ts'
 import { decodeLazy, fileMap, type LazyCid } from './file-map.ts'
 
 export interface DecryptingReader {
@@ -37,7 +37,11 @@ export interface DecryptingReader {
    * The pins whose digest records are searched: only the embedded record for an encrypted root, otherwise
    * those of all retained content.
    */
-  records(retained: () => AsyncIterable<Pin>, root?: CID, options?: FetchOptions): AsyncIterable<Pin>
+  records(
+    retained: () => AsyncIterable<Pin>,
+    root?: CID,
+    options?: FetchOptions
+  ): AsyncIterable<Pin | BareRoot>
   /**
    * The stored CID for `CID/path`. An encrypted tree is stored only as a whole.
    * @throws CairnError BAD_REQUEST for a part of one
@@ -128,7 +132,7 @@ async function withDigests(opener: Opener<FetchOptions>, pin: Pin, options?: Fet
   }
 }
 
-function pinOf(root: CID, digests: CID | undefined): Pin {
+function pinOf(root: CID, digests: CID | undefined): BareRoot {
   const details = { root, upload: '', replicas: 0, lifetimeMs: 0, blocks: 0, bytes: 0, createdMs: 0 }
   return digests === undefined ? details : { ...details, digests }
 }

@@ -1,6 +1,6 @@
 /**
  * Client API for mirrors (read replicas of names) on the first node. Another owner's name is given as
- * `owner/name`, or alone if it is unique.
+ * `owner/name`.
  */
 import { type Mirror, type Promoted, parseCid } from '@cairn/blocks'
 import {
@@ -8,7 +8,6 @@ import {
   decodeRefBody,
   fromHex,
   fromRefName,
-  isLikePeerId,
   MIRROR_LEASE_MS,
   type PeerId,
   soleVoterOf,
@@ -21,6 +20,7 @@ import { jsonPost, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { wait } from '../nodes/wait.ts'
 import type { DecryptName, Named } from './encrypted-names.ts'
 import type { RefKey } from './keys.ts'
+import { splitOwner } from './owners.ts'
 import { toReceipts, toRef } from './ref-read.ts'
 import type { Refs, RefWithReceipts } from './ref-types.ts'
 import { signBody } from './ref-write.ts'
@@ -187,13 +187,11 @@ function noRoot({ owner, name, primary }: Mirror): CairnError {
 }
 
 function splitRef(ref: string): { owner: string | undefined; name: string } {
-  const slash = ref.indexOf('/')
-  const owner = slash < 0 ? undefined : ref.slice(0, slash)
-  if (owner === undefined || !isLikePeerId(owner)) return { owner: undefined, name: toRefName(ref) }
-  return { owner, name: toRefName(ref.slice(slash + 1)) }
+  const { owner, name } = splitOwner(ref)
+  return { owner, name: toRefName(name) }
 }
 
-/** The caller's own name takes precedence over another owner's. */
+/** The caller's own name takes precedence. A bare name is never a stranger's. */
 async function ownerOf(
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
   ref: string,
@@ -205,7 +203,7 @@ async function ownerOf(
     const known = await refs.get(fromRefName(name), { owner, signal }).catch(() => undefined)
     return { owner: known?.owner ?? owner, name: known?.hiddenAs ?? name }
   }
-  const found = (await refs.list({ all: true, name: fromRefName(name), signal })).map((one) => {
+  const found = (await refs.list({ trusted: true, name: fromRefName(name), signal })).map((one) => {
     return { owner: one.owner, name: one.hiddenAs ?? name }
   })
   const own = await refs.owner(signal)
@@ -216,7 +214,7 @@ function soleMatch<T extends { owner: string; name: string }>(ref: string, found
   const [one, another] = found
   if (one === undefined) {
     throw new CairnError('NOT_FOUND', `there is no ${ref}`, {
-      hint: 'cairn ref ls --all lists all names'
+      hint: "cairn ref ls --all lists all names; another owner's is written OWNER/NAME"
     })
   }
   if (another === undefined) return one

@@ -1,10 +1,10 @@
 /**
  * Resolution of a name's owner when none is given. In a private network new names belong to the shared key,
  * so any node reads and updates them. Older names of a single node still work: the first node's own takes
- * precedence, and one that only another node has is found too. In a public network the names of the first
- * node's siblings take the place of the network's.
+ * precedence, and one that only another node has is found too. In any other network a bare name is
+ * the first node's or one of its siblings', and never a stranger's.
  */
-import { CairnError, fromRefName, type PeerId } from '@cairn/core'
+import { CairnError, fromRefName, isLikePeerId, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'
@@ -12,6 +12,22 @@ import type { RefState } from './ref-types.ts'
 interface ReadOptions {
   latest?: boolean
   signal?: AbortSignal | undefined
+}
+
+/** Splits `OWNER/NAME`. The owner of a bare name is absent. */
+export function splitOwner(typed: string): { owner?: PeerId; name: string } {
+  const [owner = ''] = typed.split('/', 1)
+  const name = typed.slice(owner.length + 1)
+  return name !== '' && isLikePeerId(owner) ? { owner, name } : { name: typed }
+}
+
+/** The owners that are not strangers. Undefined in a private network, where nobody is one. */
+export async function trustedOwners(
+  context: RefContext,
+  signal: AbortSignal | undefined
+): Promise<PeerId[] | undefined> {
+  if (!(await networkInfo(context, signal)).open) return undefined
+  return [...(context.key === undefined ? [] : [context.key.id]), ...(await ownersByName(context, signal))]
 }
 
 /** The candidate owners in order of precedence: the first node's key, then the network's or its siblings'. */
@@ -27,7 +43,7 @@ export async function ownersByName(context: RefContext, signal: AbortSignal | un
   }
 }
 
-/** @throws CairnError NOT_FOUND, which lists other owners of the name */
+/** @throws CairnError NOT_FOUND */
 export async function readByName(context: RefContext, name: string, options: ReadOptions): Promise<RefState> {
   let missing: unknown
   let removed: RefState | undefined
@@ -95,12 +111,13 @@ export async function ownerToSet(
   return found?.root === undefined ? owner : 'self'
 }
 
-/** Keys of other nodes that have a name like this. */
+/** The other keys of a private network that have this name. */
 async function othersOf(
   context: RefContext,
   name: string,
   signal: AbortSignal | undefined
 ): Promise<PeerId[]> {
+  if ((await networkInfo(context, signal)).open) return []
   const owners = await ownersByName(context, signal)
   const refs = await list(context, { name }, signal)
   return refs.filter(({ owner }) => !owners.includes(owner)).map(({ owner }) => owner)

@@ -1,6 +1,6 @@
 /**
- * Client API for pins: content retained until it is removed or expires. In an open network each node knows
- * only its own pins, so all nodes are asked.
+ * Client API for pins: content retained until it is removed or expires. In an open network each node lists
+ * only its user's pins, so all nodes of the client are asked.
  */
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -8,9 +8,10 @@ import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
+import { withOwner, withPinOwners } from '../nodes/missing-owners.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
-import type { Pin, Signalled } from '../nodes/types.ts'
-import type { Refs } from './ref-types.ts'
+import type { Pin } from '../nodes/types.ts'
+import type { RefOptions, Refs } from './ref-types.ts'
 import { retainedRecords, rootsKept } from './retained-blocks.ts'
 
 export interface PinOptions {
@@ -27,8 +28,8 @@ export interface PinOptions {
 export type OpenedPin = Pin & { hiddenAs?: string }
 
 export interface Pins {
-  /** Lists all pins, whoever created them. */
-  list(options?: Signalled): List<OpenedPin>
+  /** Lists the pins of `owner`. By default those of a private network, or else of this client's nodes. */
+  list(options?: RefOptions): List<OpenedPin>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   add(cid: CID | string, options?: PinOptions): Promise<Pin>
   /**
@@ -55,9 +56,9 @@ export function createPins(
     }
   }
   return {
-    list: ({ signal } = {}) =>
+    list: (options = {}) =>
       listOf(async function* () {
-        for await (const pin of listPins(nodes, signal)) yield await labels.opened(pin)
+        for await (const pin of listPins(nodes, options)) yield await labels.opened(pin)
       }),
     async add(target, { signal, hide, ...options } = {}) {
       const root = await cidAt(target, signal)
@@ -67,7 +68,7 @@ export function createPins(
       const encryptedLabel = isHidden ? await labels.encrypt(root, name) : undefined
       const request = encryptedLabel === undefined ? options : { ...options, name: encryptedLabel }
       const reply = await nodes.anyJson(jsonPost(path, request, signal))
-      return labels.opened(toPin(reply))
+      return labels.opened(await withOwner(nodes, toPin(reply), { signal }))
     },
     rm: async (cid, { name, all = false } = {}) => {
       const root = parseCid(cid)
@@ -104,17 +105,18 @@ function labelsOf(secrets: readonly Uint8Array[]) {
   }
 }
 
-export async function* listPins(nodes: Nodes, signal?: AbortSignal): AsyncGenerator<Pin, void> {
+async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGenerator<Pin, void> {
+  const path = owner === undefined ? '/v1/pins' : `/v1/pins?${new URLSearchParams({ owner })}`
   const seen = new Set<string>()
   const failures: unknown[] = []
   for (const node of nodes.ranked()) {
-    const reply = await nodes.json(node, { path: '/v1/pins', signal }).catch((error) => {
+    const reply = await nodes.json(node, { path, signal }).catch((error) => {
       if (!CairnError.is(error, 'UNREACHABLE')) throw error
       nodes.avoid(node)
       failures.push(error)
       return { pins: [] }
     })
-    for (const pin of toPins(reply)) {
+    for (const pin of await withPinOwners(nodes, toPins(reply), { node, owner, signal })) {
       const key = `${pin.root} ${pin.upload} ${pin.name ?? ''}`
       if (seen.has(key)) continue
       seen.add(key)
@@ -125,19 +127,29 @@ export async function* listPins(nodes: Nodes, signal?: AbortSignal): AsyncGenera
   if (failures.length === nodes.all.length) throw failures[0]
 }
 
-/** The content that pins and refs retain, which is searched for digests. */
+/** The content that is searched for digests. Those of strangers may be false, and need `owner`. */
 export async function* retainedContent(
   nodes: Nodes,
   refs: Refs,
-  signal?: AbortSignal
+  options: RefOptions
 ): AsyncGenerator<Pin, void> {
-  yield* listPins(nodes, signal)
-  for (const ref of await refs.list({ all: true, signal })) {
-    const { name, replicas, lifetimeMs } = ref
+  yield* listPins(nodes, options)
+  for (const ref of await refs.list({ ...options, trusted: true })) {
+    const { owner, name, replicas, lifetimeMs } = ref
     const records = retainedRecords(ref)
     for (const [i, root] of rootsKept(ref).entries()) {
       const digests = records[i]
-      const details = { root, upload: '', name, replicas, lifetimeMs, blocks: 0, bytes: 0, createdMs: 0 }
+      const details = {
+        owner,
+        root,
+        upload: '',
+        name,
+        replicas,
+        lifetimeMs,
+        blocks: 0,
+        bytes: 0,
+        createdMs: 0
+      }
       yield digests === undefined ? details : { ...details, digests }
     }
   }

@@ -51,6 +51,8 @@ export interface RefContext {
 
 export interface NetworkInfo {
   id: string
+  /** Anyone can join, so other owners are strangers. */
+  open: boolean
   /** The shared key, whose names every node can update. Absent in an open network, and from older nodes. */
   owner?: PeerId
 }
@@ -215,7 +217,8 @@ async function stateOf(json: Json, ref: NetworkName): Promise<RefState> {
     ...refOf(record, json),
     receipts: receipts.map((vote) => receiptInfo(vote, receiptsJson)),
     rivals: await others(json.rivals),
-    forks: await others(json.forks)
+    forks: await others(json.forks),
+    ...(json.expired === true && record.lifetimeMs > 0 && { expired: true })
   }
 }
 
@@ -264,8 +267,11 @@ async function noRef(
 ): Promise<CairnError> {
   const isOwn = context.key?.id === owner
   const node = isOwn ? await firstId(context, signal).catch(() => undefined) : undefined
+  const ofOthers = context.network?.open ? "; another owner's name is written OWNER/NAME" : ''
   const reply =
-    node === undefined || node === owner ? '' : `; under the key of the node it would be ${node}/${name}`
+    node === undefined || node === owner
+      ? ofOthers
+      : `; under the key of the node it would be ${node}/${name}`
   const typed = fromRefName(name)
   const why = isOwn ? `there is no name ${typed} of this key` : `nothing is called ${typed}`
   return new CairnError('NOT_FOUND', why, {

@@ -32,6 +32,8 @@ export interface RefState extends RefWithReceipts {
   rivals: Ref[]
   /** Committed records that this one does not descend from, until they are resolved. */
   forks: Ref[]
+  /** Its lifetime is over: it is no longer listed or resolved, and its data is being collected. */
+  expired?: boolean | undefined
 }
 
 /** Earlier content of a name that an update mostly discarded. */
@@ -54,6 +56,18 @@ export interface RefOptions {
    */
   owner?: string
   signal?: AbortSignal | undefined
+}
+
+export interface RefListOptions extends RefOptions {
+  /** Every owner, strangers included. */
+  all?: boolean
+  /** Every owner of a private network. Elsewhere this client's key, the first node and its siblings. */
+  trusted?: boolean
+  /** Adds the refs that store pins. */
+  pins?: boolean
+  name?: string
+  /** Only the names with this metadata key. */
+  metadataKey?: string
 }
 
 export interface RefSetOptions
@@ -121,13 +135,8 @@ export interface Refs {
     options?: RefSetOptions
   ): Promise<RefWithReceipts & { replaced?: Replaced }>
   rm(name: string, options?: RefSetOptions): Promise<RefWithReceipts>
-  /**
-   * The names of the default owners or, with `all`, of every owner. `metadataKey` selects those with it.
-   * `pins` adds the refs that store pins.
-   */
-  list(
-    options?: RefOptions & { all?: boolean; pins?: boolean; name?: string; metadataKey?: string }
-  ): List<Ref>
+  /** The names of the default owners, unless the options select others. */
+  list(options?: RefListOptions): List<Ref>
   /** Yields the current state and then each change, until aborted. */
   watch(name: string, options?: RefOptions): AsyncGenerator<RefState, void>
   /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. */

@@ -9,10 +9,18 @@ import type { Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
-import { ownersByName, ownerToSet, readByName, readOf } from './owners.ts'
+import { ownersByName, ownerToSet, readByName, readOf, trustedOwners } from './owners.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import { createInline, setByNetwork, setByNode } from './ref-set.ts'
-import type { InliningRefs, RefSetOptions, RefState, Refs, Resolved } from './ref-types.ts'
+import type {
+  InliningRefs,
+  Ref,
+  RefListOptions,
+  RefSetOptions,
+  RefState,
+  Refs,
+  Resolved
+} from './ref-types.ts'
 
 export type * from './ref-types.ts'
 
@@ -58,22 +66,34 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs 
     },
     creator: async (signal) =>
       key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
-    list: ({ all = false, pins = false, name, metadataKey, owner: requestedOwner, signal } = {}) =>
-      listOfAll(async () => {
-        const named = name === undefined ? {} : { name: toRefName(name) }
-        const ownerId = requestedOwner ?? (all ? undefined : key?.id)
-        const refs = await list(
-          context,
-          { owner: ownerId as PeerId | undefined, ...named, metadataKey },
-          signal
-        )
-        const own = all || ownerId !== undefined ? undefined : await ownersByName(context, signal)
-        return refs.filter((ref) => (pins || ref.metadata.pin !== '1') && own?.includes(ref.owner) !== false)
-      }),
+    list: (options = {}) => listOfAll(() => listRefs(context, options)),
     ...readsFrom(get),
     owners: async (signal) => (key === undefined ? ownersByName(context, signal) : [key.id]),
     owner
   }
+}
+
+async function listRefs(context: RefContext, options: RefListOptions): Promise<Ref[]> {
+  const { pins = false, name, metadataKey, signal } = options
+  const filter = { metadataKey, ...(name === undefined ? {} : { name: toRefName(name) }) }
+  const owners = await ownersToList(context, options)
+  // Strangers may have any number of names, so those are not even fetched.
+  const isByOwner = owners !== undefined && (owners.length === 1 || (await networkInfo(context, signal)).open)
+  const lists = (isByOwner ? owners : [undefined]).map((owner) => list(context, { ...filter, owner }, signal))
+  return (await Promise.all(lists))
+    .flat()
+    .filter((ref) => (pins || ref.metadata.pin !== '1') && owners?.includes(ref.owner) !== false)
+}
+
+/** Undefined for all owners. */
+async function ownersToList(
+  context: RefContext,
+  { owner, all, trusted, signal }: RefListOptions
+): Promise<PeerId[] | undefined> {
+  if (owner !== undefined) return [owner as PeerId]
+  if (all) return undefined
+  if (trusted) return await trustedOwners(context, signal)
+  return context.key === undefined ? await ownersByName(context, signal) : [context.key.id]
 }
 
 /** `watch` and `resolve`, built on `get`. */
@@ -184,6 +204,11 @@ async function resolveState(
   get: (name: string) => Promise<RefState>
 ): Promise<Resolved> {
   const ref = await get(name)
+  if (ref.expired) {
+    throw new CairnError('NOT_FOUND', `${name} has expired: its lifetime is over`, {
+      hint: `until its blocks are collected, it can be read as ${ref.root}`
+    })
+  }
   const sequence = version === undefined ? ref.sequence : Number(version)
   const at = sequence === ref.sequence ? ref : ref.history.find((past) => past.sequence === sequence)
   const { owner, hiddenAs } = ref

@@ -5,6 +5,7 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../nodes/types.ts'
+import { splitOwner } from './owners.ts'
 import type { Pins } from './pins.ts'
 import type { Refs, Resolved } from './refs.ts'
 
@@ -54,14 +55,15 @@ const segmentsOf = (text: string): string[] => text.split('/').filter((segment) 
 
 async function findByLabel(
   pins: Pick<Pins, 'list'>,
-  target: string,
+  argument: string,
   signal: AbortSignal | undefined
 ): Promise<Meant | undefined> {
+  const { name: target, ...whose } = splitOwner(argument)
   const typed = segmentsOf(target.normalize('NFC'))
   // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
-  for await (const pin of pins.list({ signal })) {
+  for await (const pin of pins.list({ ...whose, signal })) {
     const title = segmentsOf((pin.name ?? '').normalize('NFC'))
     const rank = title.length === typed.length ? 0 : title.length
     if (title.length === 0 || rank > best || title.some((segment, i) => segment !== typed[i])) continue

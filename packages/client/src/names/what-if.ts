@@ -77,7 +77,7 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
     register(root, `pin ${name}`, replicas)
     if (digests !== undefined) register(digests, `digests of pin ${name}`, replicas)
   }
-  for (const ref of await refs.list({ all: true, ...(signal ? { signal } : {}) })) {
+  for (const ref of await refs.list({ trusted: true, ...(signal ? { signal } : {}) })) {
     const { name, replicas } = ref
     const [root, ...past] = rootsKept(ref)
     if (root !== undefined) register(root, `ref ${name}`, replicas)

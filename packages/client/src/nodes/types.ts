@@ -1,5 +1,5 @@
 /** Result types of the client: API responses with parsed CIDs, and aggregates of several responses. */
-import type { DagStatus, Digests, Safety, Usage } from '@cairn/blocks'
+import type { DagStatus, Digests, Pin, Safety, Usage } from '@cairn/blocks'
 import type { PeerId, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
@@ -74,3 +74,6 @@ export interface LeaveProgress {
 }
 
 export type * from '@cairn/blocks/api'
+
+/** A root that was given by its CID, and so has no owner, in the shape of a pin. */
+export type BareRoot = Omit<Pin, 'owner'>

@@ -17,6 +17,7 @@ import {
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, isMarked, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
+import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
@@ -60,7 +61,7 @@ export interface Trash {
 export function createTrash(deps: BucketDependencies): Trash {
   const { secrets } = deps.encryption
   const opened = async (json: unknown): Promise<TrashEntry> => {
-    const entry = json as TrashEntry
+    const entry = await withOwner(deps.nodes, json as TrashEntry)
     const root = parseCid(`${entry.root}`)
     let { label } = entry
     for (const secret of entry.encrypted ? secrets : []) label = await openLabel(secret, root, label)
@@ -102,7 +103,9 @@ export function createTrash(deps: BucketDependencies): Trash {
     },
     async list({ signal } = {}) {
       const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
-      return await Promise.all((answer as { entries: unknown[] }).entries.map(opened))
+      const entries: TrashEntry[] = []
+      for (const json of (answer as { entries: unknown[] }).entries) entries.push(await opened(json))
+      return entries
     },
     async restore(entry, { into = '', ...work } = {}) {
       const { id, name, root } = entry

@@ -6,6 +6,7 @@
 import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
 import { toPin } from '../nodes/json.ts'
+import { withOwner } from '../nodes/missing-owners.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Ack, HeldReceipt, Pin } from '../nodes/types.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
@@ -165,7 +166,8 @@ async function finish(
   const pin = await withFailover(upload, async (node) => {
     upload.nodesUsed.add(node)
     await reclaimOn(upload, node)
-    return toPin(await upload.nodes.json(node, { path, type: 'application/json', body, signal, ...POST }))
+    const reply = await upload.nodes.json(node, { path, type: 'application/json', body, signal, ...POST })
+    return await withOwner(upload.nodes, toPin(reply), { node, signal })
   })
   if (isLoose) await endClaims(upload)
   return pin

@@ -12,6 +12,7 @@ import type { RefMessage } from './messages.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
+import { hasOutlived } from './siblings.ts'
 import { onlineSlotLearners, type RefTable } from './table.ts'
 
 /** Interval between scans for claims to end, ms. */
@@ -178,12 +179,7 @@ export function isRefCollector(
 }
 
 /** Whether a record has expired by this node's clock. */
-export function isOver(
-  state: RefGc,
-  table: RefTable,
-  { record, receipts }: KnownRef,
-  nowMs: number
-): boolean {
+function isOver(state: RefGc, table: RefTable, { record, receipts }: KnownRef, nowMs: number): boolean {
   const { clock, seen } = state
   const vote = receipts.get(table.self)
   const known = seen.get(record.id)
@@ -191,6 +187,21 @@ export function isOver(
   // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
   const sinceVoteMs = vote && clock && clock.atMs + (nowMs - clock.nowMs) - vote.timeMs
   return record.lifetimeMs > 0 && Math.max(sinceLearnedMs, sinceVoteMs ?? 0) >= record.lifetimeMs
+}
+
+/**
+ * Whether this node leaves a record out of listings. A learner that did not vote starts counting anew with
+ * each restart, and would list a name whose data is long gone, so it also goes by the times of the votes.
+ */
+export function isUnlisted(state: RefGc, table: RefTable, known: KnownRef, nowMs: number): boolean {
+  const { clock } = state
+  if (known.record.lifetimeMs === 0) return false
+  if (isOver(state, table, known, nowMs)) return true
+  return (
+    clock !== undefined &&
+    !known.receipts.has(table.self) &&
+    hasOutlived(known, clock.atMs + nowMs - clock.nowMs)
+  )
 }
 
 function startExpiryPoll(state: RefGc, table: RefTable, context: Context, record: RefRecord): RefGcAction[] {

@@ -24,7 +24,7 @@ import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
 import {
   createRefGc,
-  isOver,
+  isUnlisted,
   onForksClaimed,
   onRefCollected,
   onRefGcMessage,
@@ -374,7 +374,7 @@ function antiEntropyContext(refs: Refs, context: RefContext) {
   const { gc, table } = refs
   const { holders, nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isOver(gc, table, known, nowMs) }
+  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs) }
 }
 
 export function refsDeadline(refs: Refs): number {

@@ -12,6 +12,7 @@ import * as assert from 'uvu/assert'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createRefGc,
+  isUnlisted,
   onForksClaimed,
   onRefCollected,
   onRefGcMessage,
@@ -192,6 +193,19 @@ suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clo
   const next = record([one], { lifetimeMs: HOUR })
   applyRecords(second.table, ensureRef(second.table, one.id, true), [voted(next, ...next.electorate)])
   assert.equal(onRefGcMessage(second.state, second.table, context, first.id, requested), [])
+})
+
+suiteOfUpkeep('a restarted learner that did not vote does not list an expired name again', () => {
+  const one = record([], { lifetimeMs: HOUR })
+  const known = voted(one, ...one.electorate)
+  const votedMs = Math.max(...[...known.receipts.values()].map(({ timeMs }) => timeMs))
+  const table = createRefTable({ self: peer(99), network: NETWORK, crypto: cryptoOf(peer(99)), replicas: 3 })
+  const state = createRefGc(undefined, 0)
+  setClock(state, votedMs + HOUR / 2, 0)
+  assert.equal(
+    [0, HOUR / 2].map((nowMs) => isUnlisted(state, table, known, nowMs)),
+    [false, true]
+  )
 })
 
 suiteOfUpkeep.run()

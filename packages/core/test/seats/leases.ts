@@ -27,6 +27,7 @@ import {
   onExpiryReport
 } from '../../src/seats/leases.ts'
 import { AGE_MAX_MS, EXPIRED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
+import { mayHaveLostLease } from '../../src/seats/own-lease.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { decodeMessage, encodeMessage } from '../../src/wire.ts'
 import { holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
@@ -194,6 +195,13 @@ leases('refetches deleted blocks at once when their owner returns', () => {
   assert.ok(isDropped(leaseExpiry, listed), 'somebody else')
   onOwnerReturned(leaseExpiry, OWNER, nowMs)
   assert.not(isDropped(leaseExpiry, listed))
+})
+
+leases('an owner doubts its lease after half of it, and if it cannot tell how long it was away', () => {
+  const doubts = [1_000, 951, 950, 1_001, undefined].map((atMs) =>
+    mayHaveLostLease({ leaseLeastMs: 100 }, atMs, 1_000)
+  )
+  assert.equal(doubts, [false, false, true, true, true])
 })
 
 leases.run()

@@ -18,7 +18,7 @@ export async function rootOf(
       if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return refs.get(ref)
       throw error
     })
-    if (found?.root !== undefined) return found.root
+    if (found?.root !== undefined && !found.expired) return found.root
   }
   throw new HttpError(404, `there is no name ${fromRefName(name)}`)
 }

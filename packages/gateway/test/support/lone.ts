@@ -103,6 +103,7 @@ export function loneNode({
       if (!blocks.has(keyOf(root))) throw new CairnError('NOT_FOUND', 'the root was not uploaded')
       const pin: Pin = {
         root,
+        owner: id,
         upload: uploadId,
         name: options.name,
         replicas,
@@ -199,7 +200,7 @@ export function loneNode({
     usage: async () => ({ names: [], blocks: blocks.size, bytes: bytesOf() }),
     async pin(root, { name, replicas: wanted = replicas, lifetimeMs = 0 } = {}) {
       const attributes = { root, upload: '', name, replicas: wanted, blocks: 1, bytes: 1, createdMs: 0 }
-      const pin = { ...attributes, lifetimeMs }
+      const pin = { ...attributes, owner: id, lifetimeMs }
       pins.set(root.toString(), pin)
       return pin
     },

@@ -210,7 +210,8 @@ export interface CairnNode {
   unseal(bytes: Uint8Array): Uint8Array
   /** Like `seal` and `unseal`, but with each of this node's encryption keys, which other nodes lack. */
   ownerSealers?(): Promise<Pick<CairnNode, 'seal' | 'unseal'>[]>
-  pins(): Promise<Pin[]>
+  /** The pins of one owner. By default those of a private network, or else of this node and its siblings. */
+  pins(owner?: PeerId): Promise<Pin[]>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   pin(root: CID, request?: PinRequest, options?: WorkOptions): Promise<Pin>
   /**

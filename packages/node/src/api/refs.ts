@@ -50,6 +50,8 @@ export interface RefView extends RefUpdate {
   forks: RefRecordView[]
   /** Whether a majority of the voters was asked. */
   quorum: boolean
+  /** Its lifetime is over: it is no longer listed or resolved, and its data is being collected. */
+  expired?: boolean | undefined
 }
 
 /**

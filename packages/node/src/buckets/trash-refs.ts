@@ -28,10 +28,10 @@ export interface TrashRefs {
   find(id: string, isCertain: boolean): Promise<TrashEntry | undefined>
   /** Resolves once the entry and its files are durable. A full cluster uses its reserve for deletes. */
   write(
-    entry: TrashEntry,
+    entry: Omit<TrashEntry, 'owner'>,
     tree: Pick<TrashUpdate, 'before' | 'nodes' | 'files'>,
     replicas: number
-  ): Promise<void>
+  ): Promise<TrashEntry>
   /** Purges the entry, or gives it another expiry. Returns false if it has changed or is gone. */
   replace(entry: TrashEntry, next: { expiresMs: number } | undefined): Promise<boolean>
 }
@@ -84,7 +84,8 @@ export function createTrashRefs(
       if (slot !== undefined || !isCertain) return slot?.entry
       return (await slotOf(id, () => refs.list(claimer.id, { latest: true })))?.entry
     },
-    async write(next, { before, nodes, files }, replicas) {
+    async write(unowned, { before, nodes, files }, replicas) {
+      const next = { ...unowned, owner: claimer.id }
       const { id, root } = next
       const stored = files.map((cid) => ({ cid }))
       const created = nodes.map((bytes) => ({ ...checkedNode(bytes), verified: true as const }))
@@ -109,6 +110,7 @@ export function createTrashRefs(
           freesSpace: () => true
         })
       )
+      return next
     },
     replace: (entry, next) =>
       retryConflicts(

@@ -101,11 +101,10 @@ async function retain(
   })
   const times = { createdMs, lifetimeMs, expiresMs: createdMs + lifetimeMs }
   const entry = { ...summary, ...times, name: fromRefName(bucket.name), encrypted }
-  await entries.write(entry, { before, nodes, files }, bucket.replicas).catch((cause: unknown) => {
+  return await entries.write(entry, { before, nodes, files }, bucket.replicas).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'FULL') && !CairnError.is(cause, 'NO_PROVIDER')) throw cause
     const why = cause.code === 'FULL' ? 'the cluster is full' : 'some of their blocks are offline or lost'
     const hint = 'to delete them for good: cairn rm --permanent NAME/PATH'
     throw new CairnError(cause.code, `files cannot be put in the trash: ${why}`, { hint, cause })
   })
-  return entry
 }

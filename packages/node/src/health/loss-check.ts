@@ -1,7 +1,7 @@
 /**
- * Detection of lost blocks that had a single copy. A survey counts blocks through their copies, so it cannot
- * see them. Once the operator gives up a disk or a node with such blocks, a marker file makes `status` walk
- * all names and pins, until a walk finds them complete.
+ * Detection of blocks that have lost all their copies. A survey counts blocks through their copies, so it
+ * cannot see them. Once the operator gives up only copies, or a lease may have expired, a marker file makes
+ * `status` walk the user's names and pins, until a walk finds them complete.
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -21,6 +21,7 @@ const TITLES_SHOWN_MAX = 5
 
 export interface LossCheckDeps {
   home: string
+  hasLeases: boolean
   roots(): Promise<{ title: string; root: CID }[]>
   /** The number of blocks below a root that no online node has. */
   countLost(root: CID): Promise<number>
@@ -33,12 +34,14 @@ export interface LossCheck {
   apply(safety: Safety): Promise<Safety>
 }
 
-type Finding = Pick<Safety, 'verdict' | 'reason'> & { blocks: number }
+type Finding = Pick<Safety, 'verdict' | 'reason' | 'lostRoots'> & { blocks: number }
 
-const UNCHECKED = 'a disk or node with the only copy of its blocks was given up'
+const OUT_OF_CONTACT = 'a lease may have expired while your node was offline'
+const COPIES_DROPPED = 'a disk or node with the only copy of its blocks was given up'
 
-export function createLossCheck({ home, roots, countLost }: LossCheckDeps): LossCheck {
+export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheckDeps): LossCheck {
   const path = join(home, MARKER_FILE)
+  const cause = hasLeases ? OUT_OF_CONTACT : COPIES_DROPPED
   let finding: Finding | undefined
   let walking: Promise<void> | undefined
   let resumeMs = 0
@@ -47,20 +50,23 @@ export function createLossCheck({ home, roots, countLost }: LossCheckDeps): Loss
   const walk = async (): Promise<void> => {
     const before = marks
     const titles = new Set<string>()
-    let blocks = 0
+    const counts = new Map<string, number>()
     for (const { title, root } of await roots()) {
-      const lost = await countLost(root)
+      const lost = counts.get(`${root}`) ?? (await countLost(root))
+      counts.set(`${root}`, lost)
       if (lost > 0) titles.add(title)
-      blocks += lost
     }
     if (marks !== before) return // something else was given up meanwhile
-    finding = blocks === 0 ? undefined : { verdict: 'lost', reason: lostText([...titles]), blocks }
+    const blocks = [...counts.values()].reduce((sum, lost) => sum + lost, 0)
+    const lostRoots = [...counts].flatMap(([root, lost]) => (lost > 0 ? [root] : []))
+    const reason = hasLeases ? expiredText(titles.size) : lostText([...titles])
+    finding = blocks === 0 ? undefined : { verdict: 'lost', reason, blocks, lostRoots }
     if (blocks === 0) await rm(path, { force: true })
   }
   const refresh = async (): Promise<void> => {
     const startedMs = performance.now()
     await walk().catch((error: unknown) => {
-      const reason = `${UNCHECKED}, and the names could not be checked: ${asCairnError(error).message}`
+      const reason = `${cause}, and the names could not be checked: ${asCairnError(error).message}`
       finding = { verdict: 'at-risk', reason, blocks: 0 }
     })
     resumeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startedMs)
@@ -80,7 +86,7 @@ export function createLossCheck({ home, roots, countLost }: LossCheckDeps): Loss
       await Promise.race([walking, wait(WAIT_MS, undefined, { ref: false })])
       if (!(await isMarked())) return safety
       if (finding === undefined)
-        return { ...safety, verdict: 'at-risk', reason: `${UNCHECKED}; checking all names and pins` }
+        return { ...safety, verdict: 'at-risk', reason: `${cause}; checking all names and pins` }
       const { blocks, ...verdict } = finding
       const [lost = 0, ...others] = safety.byCopies
       return { ...safety, ...verdict, blocks: safety.blocks + blocks, byCopies: [lost + blocks, ...others] }
@@ -94,5 +100,13 @@ function lostText(titles: readonly string[]): string {
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
     'Store the data again or remove it; cairn status NAME shows how much is missing'
+  )
+}
+
+/** The titles are usually encrypted, so only a client can show them. */
+function expiredText(count: number): string {
+  return (
+    `no online node has some blocks of ${count} of your names and pins, which cairn ls marks: ` +
+    `${OUT_OF_CONTACT}. Run cairn recover --yes, and then store the data again or remove it`
   )
 }

@@ -1,32 +1,24 @@
 /** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
-import { isClaimGroupName, isTrashName } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
+import { DAMAGE_ACCEPTED, DAMAGED_MARK, isClaimGroupName, isTrashName, PIN_MARK } from '@cairn/core'
 import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
+import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
 import { titleOf } from './name-status.ts'
 import { countLost } from './status.ts'
 
-export function lossCheckOf(
-  shell: Shell,
-  pins: { list(): Promise<{ name?: string | undefined; root: CID }[]> }
-): LossCheck {
+export function lossCheckOf(shell: Shell, listRefs: () => Promise<RefRecordView[]>): LossCheck {
   return createLossCheck({
     home: shell.home.path,
-    async roots() {
-      const owner = shell.network.open ? shell.id : undefined // strangers' names are not this node's concern
-      const [refs, pinned] = await Promise.all([shell.refs.list(owner), pins.list()])
-      return [
-        ...refs.flatMap(({ name, root }) =>
-          root === undefined || isTrashName(name) || isClaimGroupName(name)
-            ? []
-            : [{ title: titleOf(name), root }]
-        ),
-        ...pinned.map(({ name, root }) => ({ title: name ?? `${root}`, root }))
-      ]
-    },
+    hasLeases: shell.network.genesis !== undefined,
+    roots: async () =>
+      (await listRefs()).flatMap(({ name, root, metadata }) => {
+        const isInternal = isTrashName(name) || isClaimGroupName(name)
+        if (root === undefined || isInternal || metadata[DAMAGED_MARK] === DAMAGE_ACCEPTED) return []
+        return [{ title: (PIN_MARK in metadata && metadata.title) || titleOf(name), root }]
+      }),
     countLost: (root) => countLost(shell, root)
   })
 }

@@ -24,10 +24,11 @@ export function withoutPin(metadata: RefMetadata): RefMetadata {
 }
 
 /** Decodes a ref as a pin. Undefined for other refs, and for a removed pin. */
-export function pinOf({ name, root, replicas, lifetimeMs, metadata }: RefRecordView): Pin | undefined {
+export function pinOf({ owner, name, root, replicas, lifetimeMs, metadata }: RefRecordView): Pin | undefined {
   if (root === undefined || metadata[MARK] !== '1' || !isCalledBy(name, `${root.toV1()}`)) return undefined
   const [latest = ''] = (metadata.digests ?? '').split(' ')
   const pin = {
+    owner,
     root,
     upload: metadata.upload ?? '',
     name: metadata.title,

@@ -13,6 +13,7 @@ import {
   DAMAGED_MARK,
   groupOfPin,
   isReplacedVersion,
+  type PeerId,
   refId,
   sameClaims
 } from '@cairn/core'
@@ -24,6 +25,7 @@ import { uploadIdleMsOf } from '../blocks/uploads.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createClaimGroups } from './claim-groups.ts'
+import { ownRefs } from './own-refs.ts'
 import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
 import { digestsOf, pinOf, short } from './pin-record.ts'
 import {
@@ -44,8 +46,8 @@ const SCAN_MS = 20_000
 const SCANS_PER_SWEEP = 30
 
 export interface Pins {
-  /** All pins that the online nodes know. */
-  list(): Promise<Pin[]>
+  /** The pins of one owner, by default the user's own, as far as the online nodes know. */
+  list(owner?: PeerId): Promise<Pin[]>
   /** The replication factor that a root's pins require. Undefined if there is no pin. */
   replicasOf(root: CID): Promise<number | undefined>
   /** Creates or updates the pin of an upload, and finishes that upload. @throws TOO_FEW_REPLICAS */
@@ -76,7 +78,10 @@ export function createPins(shell: Shell, siblings: () => readonly Claimer[] = ()
     })
   let timer: NodeJS.Timeout | undefined
   return {
-    list: async () => (await shell.refs.list()).flatMap((ref) => pinOf(ref) ?? []),
+    async list(owner) {
+      const refs = await (owner === undefined ? ownRefs(shell, siblings()) : shell.refs.list(owner))
+      return refs.flatMap((ref) => pinOf(ref) ?? [])
+    },
     async replicasOf(root) {
       const wanted = (await state.locations.of(root)).map(({ pin }) => pin.replicas)
       return wanted.length === 0 ? undefined : Math.max(...wanted)
@@ -252,7 +257,7 @@ async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin
   const { replicas } = shell.network
   const bytes = size.of(root) ?? (await contentBytes(shell, root))
   const options = { root, upload: '', name: undefined, replicas, blocks, bytes, lifetimeMs: 0 }
-  return { ...options, createdMs: Date.now() }
+  return { ...options, owner: shell.claimer.id, createdMs: Date.now() }
 }
 
 /** The content size of a tree. Also works for a bucket, a single leaf, and a tree with unreadable entries. */

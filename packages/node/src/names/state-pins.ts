@@ -101,7 +101,7 @@ async function join(
     if (size === undefined) return undefined
     const { blocks, bytes } = size
     const created = { root, upload: '', name: request.name, blocks, bytes, createdMs: Date.now() }
-    const pin = { ...(known ?? created), replicas, lifetimeMs }
+    const pin = { ...(known ?? created), owner: shell.claimer.id, replicas, lifetimeMs }
     return { pin, digests: live?.metadata.digests, claims, isJoining: true }
   })
   return joined && { pin: joined, name: refName }

@@ -12,12 +12,11 @@ import { NOTHING } from '../blocks/dag.ts'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
-import { isEscrow } from './key-escrow.ts'
 import { logicalSizeOf } from './logical-size.ts'
 import { pinOf } from './pin-record.ts'
 import { rootsOfView } from './trees.ts'
 
-type UsageDeps = Pick<Shell, 'home' | 'reads' | 'refs' | 'store' | 'summariesDelivered'>
+type UsageDeps = Pick<Shell, 'home' | 'reads' | 'store' | 'summariesDelivered'>
 
 /** Prefixes of entries in the scratch set. That of a block continues with its key, a name and its size. */
 const [BLOCK, VISITED] = ['01', '02']
@@ -28,9 +27,10 @@ const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 
 export async function usageOf(
   shell: UsageDeps,
+  listed: readonly RefRecordView[],
   { onProgress, signal }: WorkOptions = {}
 ): Promise<UsageReport> {
-  const refs = (await shell.refs.list()).filter((ref) => !isEscrow(ref) && !isClaimGroupName(ref.name))
+  const refs = listed.filter((ref) => !isClaimGroupName(ref.name))
   const names = refs.map((ref) => newUsage(ref))
   const count = async (set: ScratchSet) => {
     for (const [number, ref] of refs.entries()) {

@@ -1,7 +1,8 @@
 /** Routes of mirrors. */
 import * as z from 'zod'
 import type { Mirror, Promotion } from '../api/index.ts'
-import { parseOwner, past, ref, refIn } from './names.ts'
+import { past, ref, refIn } from './names.ts'
+import { parseOwner } from './owner.ts'
 import { route } from './route.ts'
 import { cid, hex, number, peer, shapeOf, text } from './schemas.ts'
 

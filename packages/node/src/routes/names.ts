@@ -4,7 +4,6 @@ import {
   CairnError,
   fromHex,
   HISTORY_MAX,
-  isLikePeerId,
   METADATA_MAX,
   omitUndefined,
   type PeerId,
@@ -13,6 +12,7 @@ import {
 import * as z from 'zod'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
 import { blocksIn } from '../blocks/small-car.ts'
+import { parseOwner } from './owner.ts'
 import { BODY_BYTES_MAX, type NodeContext, route } from './route.ts'
 import {
   ACK,
@@ -75,7 +75,12 @@ const refRecord = shapeOf<RefRecordView>()(
 const receipts = z.array(z.object({ peer, name: text, timeMs: atMs, receipt: hex }))
 const refUpdate = shapeOf<RefUpdate>()(refRecord.extend({ receipts }), 'RefUpdate')
 export const ref = shapeOf<RefView>()(
-  refUpdate.extend({ rivals: z.array(refRecord), forks: z.array(refRecord), quorum: flag }),
+  refUpdate.extend({
+    rivals: z.array(refRecord),
+    forks: z.array(refRecord),
+    quorum: flag,
+    expired: flag.optional()
+  }),
   'Ref'
 )
 const signedRecord = z.object({ record: hex, receipts: z.array(hex) })
@@ -169,15 +174,6 @@ export const NAME_ROUTES = [
 /** @throws CairnError BAD_REQUEST */
 export function refIn({ owner, name }: { owner: string; name: string }, node: { id: PeerId }) {
   return { owner: parseOwner(owner, node.id), name }
-}
-
-/** `self` is the node's own key. @throws CairnError BAD_REQUEST */
-export function parseOwner(owner: string, self: PeerId): PeerId {
-  if (owner === 'self') return self
-  if (isLikePeerId(owner)) return owner
-  throw new CairnError('BAD_REQUEST', 'the owner is not the id of an Ed25519 key', {
-    hint: 'use self for the key of the node, or an id such as 12D3KooW…'
-  })
 }
 
 function toRefRequest({ root, ifRoot, ...request }: z.output<typeof UPDATE>): RefRequest {

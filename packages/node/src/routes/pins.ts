@@ -2,11 +2,25 @@
 import { parseCid } from '@cairn/blocks'
 import * as z from 'zod'
 import type { Pin } from '../api/index.ts'
+import { parseOwner } from './owner.ts'
 import { route } from './route.ts'
-import { atMs, COUNT, cid, flag, number, PIN_LABEL, QUERY_TEXT, REPLICAS, shapeOf, text } from './schemas.ts'
+import {
+  atMs,
+  COUNT,
+  cid,
+  flag,
+  number,
+  PIN_LABEL,
+  peer,
+  QUERY_TEXT,
+  REPLICAS,
+  shapeOf,
+  text
+} from './schemas.ts'
 
 export const pin = shapeOf<Pin>()(
   z.object({
+    owner: peer,
     root: cid,
     upload: text,
     name: text.optional(),
@@ -22,10 +36,14 @@ export const pin = shapeOf<Pin>()(
 
 export const PIN_ROUTES = [
   route('pins', 'GET /v1/pins', {
-    summary: 'Lists pins. `all` is true if no other node has more.',
+    summary: 'Lists your pins, or those of one owner. `all` is true if no other node has more.',
     access: 'read',
+    query: z.object({ owner: QUERY_TEXT.describe('self, or the id of a node') }),
     response: z.object({ pins: z.array(pin), all: flag }),
-    run: async ({ node }) => ({ pins: await node.pins(), all: !node.network.open })
+    run: async ({ node, query: { owner } }) => ({
+      pins: await node.pins(owner === undefined ? undefined : parseOwner(owner, node.id)),
+      all: !node.network.open
+    })
   }),
   route('pin', 'POST /v1/pins/:cid', {
     summary: 'Pins stored content, or changes its pin.',

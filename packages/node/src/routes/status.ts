@@ -38,6 +38,7 @@ const safety = {
   bytesByCopies: z.array(number),
   repairing: z.object({ blocks: number, bytes: number }),
   etaSeconds: number.optional(),
+  lostRoots: z.array(text).optional(),
   nameProblems: z
     .array(
       z.object({

@@ -5,7 +5,7 @@ import * as z from 'zod'
 import { bucketIn } from './bucket-access.ts'
 import { KEY, TREE_BODY_BYTES_MAX, withParsedTree } from './buckets.ts'
 import { route } from './route.ts'
-import { CID_TEXT, COUNT, flag, text } from './schemas.ts'
+import { CID_TEXT, COUNT, flag, peer, text } from './schemas.ts'
 
 /** Paths per request. A folder counts as one. */
 const EDITS_MAX = 10_000
@@ -18,6 +18,7 @@ const summary = { label: z.string().max(512), objects: COUNT, bytes: COUNT }
 const entry = z.object({
   ...summary,
   id: text,
+  owner: peer,
   name: text,
   action: z.enum(['delete', 'move']),
   encrypted: flag,

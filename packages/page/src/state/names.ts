@@ -6,7 +6,7 @@ import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import type { Route } from '../text/route.ts'
 import { backupsIn, sectionOf, visibleRows } from '../text/versions.ts'
-import { client, logActivity, node, status } from './state.ts'
+import { client, logActivity, status } from './state.ts'
 import { connected, reader } from './unlock.ts'
 
 export interface NameEntry {
@@ -90,10 +90,10 @@ function applyNames(next: readonly NameEntry[]): void {
 
 async function listNames(): Promise<NameEntry[]> {
   const from = connected(reader)
-  const refs = await from.refs.list({ all: true })
-  const { id, network } = node.value ?? {}
+  const refs = await from.refs.list({ trusted: true })
+  const owners = await from.refs.owners()
   trash.value = refs
-    .flatMap((ref) => (ref.owner === (network?.owner ?? id) && trashEntryOf(ref)) || [])
+    .flatMap((ref) => (owners.includes(ref.owner) && trashEntryOf(ref)) || [])
     .sort((a, b) => b.createdMs - a.createdMs)
   const named = refs.flatMap((ref) =>
     ref.root === undefined || ref.name === KEYS_BUCKET || isTrashName(ref.name) ? [] : [ofRef(ref, ref.root)]

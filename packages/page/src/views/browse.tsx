@@ -39,29 +39,36 @@ export async function openSource(root: Cid, signal?: AbortSignal): Promise<Sourc
   return encryptedSource(client, root, key, isOwner.value || rights.value.may.includes('read'))
 }
 
+async function rootAt({ id: owner, title: name }: Route, signal: AbortSignal): Promise<Cid> {
+  const [ref] = await connected().refs.list({ owner, name, signal })
+  if (ref?.root === undefined) throw new CairnError('NOT_FOUND', 'there is no such name')
+  return ref.root
+}
+
 /** The caller keys it by the name, so that the content of one is never shown for another. */
 export function Browse({ at }: { at: Route }) {
   const entry = entryAt(at)
   const rootText = at.at === 'cid' ? at.id : entry?.root.toString()
+  // A stranger's name is in no list, but its address names the owner.
+  const isUnlisted = rootText === undefined && names.value !== undefined
   const { value: opened, error } = useLoaded(
     async (signal) => {
-      const root = rootText === undefined ? undefined : parseCid(rootText)
+      const listedRoot = rootText === undefined ? undefined : parseCid(rootText)
+      const root = isUnlisted ? await rootAt(at, signal) : listedRoot
       return root && { root, source: await openSource(root, signal) }
     },
-    [reader.value, rootText, rights.value]
+    [reader.value, rootText, isUnlisted, rights.value]
   )
   const title = entry?.name ?? at.title
   const section = { label: sectionAt(at), href: hashOfSection(sectionAt(at)) }
   if (opened === undefined) {
-    const isMissing = rootText === undefined && names.value !== undefined
-    const failure = isMissing ? new CairnError('NOT_FOUND', 'there is no such name') : error
     return (
       <>
         <Heading title={title} parents={[section]} menu={entry && error ? nameActions([entry]) : []} />
-        {CairnError.is(failure, 'WRONG_SECRET') ? (
+        {CairnError.is(error, 'WRONG_SECRET') ? (
           <UnlockPage />
-        ) : failure ? (
-          <Failure error={failure} />
+        ) : error ? (
+          <Failure error={error} />
         ) : (
           <Loading />
         )}

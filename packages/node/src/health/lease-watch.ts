@@ -1,0 +1,65 @@
+/**
+ * Watch over this node's own lease in a public network (`core/src/seats/own-lease.ts`). It saves the time of
+ * the last contact, and starts a loss check after a long gap. So does a new sibling, whose lease may have
+ * expired before this node knew it.
+ */
+import { join } from 'node:path'
+import { isLeaseRenewed, mayHaveLostLease, siblingRoundMs } from '@cairn/core'
+import { attempt } from '../base/errors.ts'
+import { readIfExists, writeAtomically } from '../base/files.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { LossCheck } from './loss-check.ts'
+
+const CONTACT_FILE = 'last-contact'
+
+interface Contact {
+  atMs: number
+  siblings: number
+}
+
+/** Undefined if the file is missing, damaged or of another version. */
+async function readContact(path: string): Promise<Contact | undefined> {
+  const [, atMs, siblings] = /^1 (\d+) (\d+)\n$/.exec(`${await readIfExists(path)}`) ?? []
+  return atMs === undefined ? undefined : { atMs: Number(atMs), siblings: Number(siblings) }
+}
+
+export function withLeaseWatch(
+  shell: Pick<Shell, 'network' | 'home' | 'core' | 'during' | 'log' | 'usable'>,
+  losses: LossCheck,
+  { siblings, closed }: { siblings: { signers(): readonly unknown[] }; closed: Promise<unknown> }
+): LossCheck {
+  const rules = shell.network.genesis?.rules
+  if (rules === undefined) return losses
+  const path = join(shell.home.path, CONTACT_FILE)
+  const [serial, everyMs] = [serialQueueByKey(), siblingRoundMs(rules)]
+  let isMarked = false
+  const update = async (): Promise<void> => {
+    shell.usable()
+    const last = await readContact(path)
+    const now = { atMs: Date.now(), siblings: siblings.signers().length }
+    const inContact = isLeaseRenewed(shell.core)
+    const isInDoubt = last?.siblings !== now.siblings || mayHaveLostLease(rules, last.atMs, now.atMs)
+    // A check without contact may miss names, so another one follows when the contact is back.
+    if (isInDoubt && (inContact || !isMarked)) await losses.mark()
+    isMarked = isInDoubt && !inContact
+    if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2))
+      await writeAtomically(path, `1 ${now.atMs} ${now.siblings}\n`)
+  }
+  const check = () =>
+    attempt(shell, 'cannot save the state of the lease', async () => {
+      await shell.during(serial(path, update))
+      return true
+    })
+  const timer = setInterval(check, everyMs).unref()
+  void closed.then(() => clearInterval(timer))
+  return {
+    mark: losses.mark,
+    async apply(safety) {
+      const isChecked = await check()
+      const result = await losses.apply(safety)
+      if (isChecked || result.verdict !== 'healthy') return result
+      return { ...result, verdict: 'at-risk', reason: `the lease was not checked: cannot update ${path}` }
+    }
+  }
+}
