@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
-import { withOwner, withPinOwners } from '../nodes/missing-owners.ts'
+import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { RefOptions, Refs } from './ref-types.ts'
@@ -116,7 +116,10 @@ async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGene
       failures.push(error)
       return { pins: [] }
     })
-    for (const pin of await withPinOwners(nodes, toPins(reply), { node, owner, signal })) {
+    let pins = toPins(reply)
+    if (pins.some((pin) => pin.owner === undefined))
+      pins = await (await import('../nodes/old-pins.ts')).withPinOwners(nodes, pins, { node, owner, signal })
+    for (const pin of pins) {
       const key = `${pin.root} ${pin.upload} ${pin.name ?? ''}`
       if (seen.has(key)) continue
       seen.add(key)
