@@ -60,6 +60,8 @@ export type CoreEvent =
   /** This node is serving a client. Need not be sent for every request. */
   | { type: 'served' }
   | { type: 'fetched'; transfer: number; key: BlockKey; outcome: FetchOutcome; reason?: string }
+  /** `fetched` with the outcome `held` for each of these blocks of a read, in one step. */
+  | { type: 'delivered'; transfer: number; keys: readonly BlockKey[]; bytes: number }
   /** `fetched` with the outcome `held` for each of these blocks, and then `stored`, in one step. */
   | { type: 'repaired'; transfer: number; keys: readonly BlockKey[] }
   | { type: 'fetch-finished'; transfer: number; reason: string | undefined }

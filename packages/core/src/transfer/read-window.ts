@@ -12,17 +12,32 @@ const WINDOW_MIN = 4
 const QUEUE_MS = 150
 /** Idle time after which the measurements are reset, ms. */
 const IDLE_RESET_MS = 10_000
+/** Small blocks may fill this much whatever the window, up to what a lane requests at once. */
+const SMALL_BLOCKS = { bytes: 256 * 1024, max: 256 }
+/** The window for small blocks grows by this many for each that arrives. */
+const SMALL_GROWTH = 4
 
 export interface Window {
   /** The limit on blocks in flight. */
   blocks: number
+  /** A higher limit during a run of small blocks, whose latency says nothing about a queue. */
+  smallBlocks: number
   /** The minimum observed latency, ms. Undefined before the first block. */
   minLatencyMs: number | undefined
   atMs: number
 }
 
 export function createWindow(): Window {
-  return { blocks: WINDOW_INITIAL, minLatencyMs: undefined, atMs: 0 }
+  return { blocks: WINDOW_INITIAL, smallBlocks: 0, minLatencyMs: undefined, atMs: 0 }
+}
+
+export function recordBlockSize(window: Window, meanBytes: number, count: number): void {
+  const fitting = Math.min(SMALL_BLOCKS.max, Math.floor(SMALL_BLOCKS.bytes / meanBytes))
+  window.smallBlocks = Math.min(fitting, window.smallBlocks + SMALL_GROWTH * count)
+}
+
+export function blocksAllowed({ blocks, smallBlocks }: Window): number {
+  return Math.max(blocks, smallBlocks)
 }
 
 /** Adapts the window to a block's latency and the number of blocks that were in flight. */

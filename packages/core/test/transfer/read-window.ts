@@ -1,6 +1,12 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { adaptWindow, createWindow, type Window } from '../../src/transfer/read-window.ts'
+import {
+  adaptWindow,
+  blocksAllowed,
+  createWindow,
+  recordBlockSize,
+  type Window
+} from '../../src/transfer/read-window.ts'
 
 const MOST = 64
 
@@ -45,6 +51,21 @@ windows('resets its measurements after an idle period', () => {
   adaptWindow(window, { elapsedMs: 400, inFlight: 1 }, MOST, 60_000)
   assert.is(window.minLatencyMs, 400)
   assert.ok(window.blocks > 4)
+})
+
+windows('a run of small blocks widens the window, and one large block ends that', () => {
+  const own = createWindow()
+  const arrivals = [
+    [500, 1],
+    [1_000, 16],
+    [1_000, 64],
+    [2 ** 20, 1]
+  ] as const
+  const allowed = arrivals.map(([bytes, count]) => {
+    recordBlockSize(own, bytes, count)
+    return blocksAllowed(own)
+  })
+  assert.equal(allowed, [16, 68, 256, 16])
 })
 
 windows.run()

@@ -59,6 +59,8 @@ interface State {
   transfers: Map<number, AbortController>
   repaired: ReturnType<typeof repairs>
   store(block: Repair): Promise<Answer['items'][number]>
+  /** Hands a block to its readers and reports that, in one step of the core with the rest of its frame. */
+  finishRead(arrival: Arrival): Promise<void>
   /** Reads and verifies a local block. */
   readLocal(key: BlockKey): Promise<Uint8Array | undefined>
   /** Reads a local block without verifying it. */
@@ -70,6 +72,13 @@ interface State {
 interface Repair {
   transfer: number
   entry: Entry
+}
+
+interface Arrival {
+  transfer: number
+  key: BlockKey
+  block: Uint8Array
+  stored: StoredBytes
 }
 
 interface Wanted {
@@ -103,6 +112,13 @@ export function createReads(shell: () => Shell): Reads {
     transfers: new Map(),
     repaired: repairs(shell),
     store: batched(store, { max: STORE_BATCH_MAX, schedule: setImmediate }),
+    finishRead: batched<Arrival, void>(
+      async (arrivals) => {
+        finishReads(state, arrivals)
+        return []
+      },
+      { max: LOOKUP_BATCH_MAX, schedule: process.nextTick }
+    ),
     readLocal: readLocal(false),
     readUnverified: readLocal(true),
     want: (wanted) => void want(wanted)
@@ -196,6 +212,14 @@ function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array, stored: S
   }
 }
 
+function finishReads(state: State, arrivals: readonly Arrival[]): void {
+  for (const { key, block, stored } of arrivals) deliver(state, key, block, stored)
+  for (const [transfer, some] of Map.groupBy(arrivals, (one) => one.transfer)) {
+    const bytes = some.reduce((sum, { block }) => sum + block.length, 0)
+    state.shell().dispatch({ type: 'delivered', transfer, keys: some.map(({ key }) => key), bytes })
+  }
+}
+
 function startTransfer(state: State, action: Fetch): void {
   const { shell, transfers } = state
   const { transfer, purpose } = action
@@ -246,7 +270,7 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
   const shell = state.shell()
   const { transfer, from, purpose } = action
   const { key, bytes, uncompressedSize } = result
-  const report = (outcome: 'held' | 'absent' | 'corrupt' | 'failed', reason?: string): void => {
+  const report = (outcome: 'absent' | 'corrupt' | 'failed', reason?: string): void => {
     const fetched = { type: 'fetched', transfer, key, outcome } as const
     shell.dispatch(reason === undefined ? fetched : { ...fetched, reason })
   }
@@ -262,11 +286,13 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
     shell.log('warn', `${shell.nameOf(from)} sent corrupt bytes for ${cidOfKey(key, 'raw')}`)
     return report('corrupt', `${size} bytes that do not match the CID`)
   }
-  deliver(state, key, block, { bytes, uncompressedSize })
+  const stored = { bytes, uncompressedSize }
+  if (purpose === 'read') await state.finishRead({ transfer, key, block, stored })
+  else deliver(state, key, block, stored)
   if (block !== bytes) blockBuffers.give(block)
   if (purpose === 'read') {
     blockBuffers.give(bytes)
-    return report('held')
+    return
   }
   const claims = checkedClaims(shell, result, from)
   if (claims.length === 0) return report('failed', 'it came without a claim')

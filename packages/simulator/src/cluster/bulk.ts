@@ -221,13 +221,14 @@ export function fetchBlocks(
   const id = `${node} ${cluster.nodes[node]?.boot} ${transfer}`
   const isIntact = !cluster.garbling.has(from)
   const boot = cluster.nodes[from]?.boot
-  const report = (key: BlockKey, outcome: FetchOutcome) => {
+  const report = (key: BlockKey, outcome: FetchOutcome, bytes?: number) => {
     if (outcome === 'held') cluster.delivered(node, key, isIntact)
-    feed(cluster, node, { type: 'fetched', transfer, key, outcome })
+    if (bytes === undefined) feed(cluster, node, { type: 'fetched', transfer, key, outcome })
+    else feed(cluster, node, { type: 'delivered', transfer, keys: [key], bytes })
   }
   const receive = (key: BlockKey, block: { size: number; claims: readonly HeldClaim[] }) => {
     if (!isIntact) return report(key, 'corrupt')
-    if (purpose === 'read') return report(key, 'held')
+    if (purpose === 'read') return report(key, 'held', block.size)
     const claims = sharedClaims(block.claims)
     // a mirror has no shared claims, and a holder stores no block without one
     if (claims.length === 0) return report(key, 'failed')
