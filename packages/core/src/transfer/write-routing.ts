@@ -43,6 +43,8 @@ const OVERDUE = { factor: 3, marginMs: 1_000 }
 const AVOID_MS = 120_000
 /** A put may be overtaken by smaller ones of this many times its size in all, so none starves. */
 const OVERTAKING_FACTOR = 32
+/** A pass visits every queued block, so passes are spaced to this rate: a few percent of a core. */
+const ROUTED_BLOCKS_PER_MS = 12
 
 /** The bytes that a peer is still to be sent, to fetch from forwarders, and to forward. */
 interface Load {
@@ -78,7 +80,7 @@ export function reroute(writes: Writes, put: Put, block: BlockWrite, route: Rout
 
 /** Starts the queued copies whose routes have capacity. */
 export function routeCopies(writes: Writes, nowMs: number): WriteAction[] {
-  if (!writes.needsRouting) return []
+  if (nowMs < routingDueMs(writes)) return []
   const pass: Pass = { writes, loads: new Map(), nowMs }
   for (const transfer of writes.transfers.values()) {
     if (transfer.hasFallback || transfer.to === writes.self) continue
@@ -89,8 +91,14 @@ export function routeCopies(writes: Writes, nowMs: number): WriteAction[] {
     rerouteOverdue(pass)
     for (const put of waitingPuts(writes)) if (!put.settled) actions.push(...routePut(pass, put, true))
   }
+  const queuedBlocks = waitingPuts(writes).reduce((sum, { queued }) => sum + queued.size, 0)
+  writes.routeAtMs = nowMs + Math.floor(queuedBlocks / ROUTED_BLOCKS_PER_MS)
   writes.needsRouting = false
   return actions
+}
+
+export function routingDueMs({ needsRouting, puts, routeAtMs }: Writes): number {
+  return needsRouting && puts.size > 0 ? routeAtMs : Number.POSITIVE_INFINITY
 }
 
 function waitingPuts({ puts }: Writes): Put[] {

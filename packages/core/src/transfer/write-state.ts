@@ -85,6 +85,8 @@ export interface Writes {
   progressMs: number
   /** Whether something has changed that may allow a queued copy to start. */
   needsRouting: boolean
+  /** The earliest time of the next routing pass. */
+  routeAtMs: number
   nextTransfer: number
 }
 
@@ -102,6 +104,7 @@ export function createWrites(self: PeerId, config: Writes['config'], lines = loc
     admittedBytes: 0,
     progressMs: 0,
     needsRouting: false,
+    routeAtMs: 0,
     nextTransfer: 1
   }
 }

@@ -17,7 +17,7 @@ import {
   verdict,
   writeTargets
 } from './write-quorum.ts'
-import { admitPut, mustQueue, reroute, routeCopies } from './write-routing.ts'
+import { admitPut, mustQueue, reroute, routeCopies, routingDueMs } from './write-routing.ts'
 import {
   dropTransfer,
   type Put,
@@ -201,7 +201,7 @@ export function writesTick(writes: Writes, holders: Holders, nowMs: number): Wri
     else if (!put.settled && nowMs >= put.graceUntilMs) actions.push(...endGrace(writes, holders, put))
     else if (!put.settled) actions.push(...reevaluatePut(writes, holders, put, nowMs))
   }
-  return writes.puts.size === 0 ? actions : [...actions, ...routeCopies(writes, nowMs)]
+  return [...actions, ...routeCopies(writes, nowMs)]
 }
 
 /** A put that is queued behind others lives as long as they make progress. */
@@ -278,6 +278,7 @@ export function writesDeadline(writes: Writes): number {
   }
   for (const put of writes.puts.values()) {
     next = Math.min(next, expiresAtMs(writes, put))
+    if (put.queued.size > 0) next = Math.min(next, routingDueMs(writes))
     if (!put.settled) next = Math.min(next, put.resendAtMs, put.graceUntilMs)
   }
   return next
