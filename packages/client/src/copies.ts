@@ -4,6 +4,16 @@
  */
 import { CairnError, COPIES_NAME } from '@cairn/core'
 import type { Client } from './api.ts'
+import type { OpenedPin, PinOptions } from './names/pins.ts'
+import { undefinedIfNotFound } from './nodes/not-found.ts'
+
+/** Failures after which the rest is not tried, because they probably have a common cause. */
+const FAILURES_MAX = 10
+
+interface Failure {
+  label: string
+  error: CairnError
+}
 
 export interface CopiesProgress {
   done: number
@@ -20,7 +30,8 @@ export interface CopiesChanged {
 
 /**
  * Sets the replication factor of everything that the network's key owns. Replicas are then added or trimmed
- * in the background. Idempotent, so it can be repeated after a failure.
+ * in the background. It changes nothing unless every name has a quorum. A name that fails nevertheless
+ * keeps its copies and does not stop the others, and the call can be repeated.
  * @throws TOO_FEW_REPLICAS, REF_CONFLICT
  */
 export async function changeCopies(
@@ -37,30 +48,68 @@ export async function changeCopies(
       hint: 'set the number of replicas on each of your own names'
     })
   }
+  // A name without a quorum would stop the change halfway.
+  for (const { owner, name } of (await namesToChange(client, replicas, signal)).refs)
+    await undefinedIfNotFound(client.refs.get(name, { owner, latest: true, signal }))
   const text = `What is kept in this network wants ${replicas} copies of every block, unless it says more.\n`
   await client.put(text, { ref: { name: COPIES_NAME, keep: 0, replicas }, replicas, signal })
 
-  const own = new Set((await client.refs.list({ signal })).map(({ owner, name }) => `${owner}/${name}`))
+  const { refs, others } = await namesToChange(client, replicas, signal)
+  const pins = (await client.pins.list({ signal })).filter((pin) => pin.replicas !== replicas)
+  const changes: { label: string; run(): Promise<unknown> }[] = [
+    ...refs.map(({ name }) => ({
+      label: name,
+      run: () => client.refs.set(name, 'same', { replicas, signal })
+    })),
+    ...pins.map((pin) => ({
+      label: pin.name ?? `${pin.root}`,
+      run: () => changePin(client, pin, { replicas, signal })
+    }))
+  ]
+  const failures: Failure[] = []
+  let changed = 0
+  onProgress?.({ done: 0, of: changes.length })
+  for (const [i, { label, run }] of changes.entries()) {
+    try {
+      // What was removed since the listing needs no copies.
+      if ((await undefinedIfNotFound(run())) !== undefined) changed++
+    } catch (error) {
+      signal?.throwIfAborted()
+      if (!CairnError.is(error)) throw error
+      if (failures.push({ label, error }) === FAILURES_MAX) break
+    }
+    onProgress?.({ done: i + 1, of: changes.length })
+  }
+  const [first] = failures
+  if (first === undefined) return { replicas, changed, others }
+  const labels = failures.map(({ label }) => label).join(', ')
+  throw new CairnError(
+    first.error.code,
+    `only ${changed} of ${changes.length} names and pins were changed. ` +
+      `It failed for ${labels}: ${first.error.message}`,
+    { cause: first.error, hint: first.error.hint ?? 'repeat the change' }
+  )
+}
+
+async function namesToChange(client: Client, replicas: number, signal: AbortSignal | undefined) {
+  const owners = await client.refs.owners(signal)
   const all = (await client.refs.list({ all: true, signal })).filter((ref) => {
     return ref.root !== undefined && ref.replicas !== replicas
   })
-  const refs = all.filter(({ owner, name }) => own.has(`${owner}/${name}`))
-  const pins = (await client.pins.list({ signal })).filter((pin) => pin.replicas !== replicas)
-  const total = refs.length + pins.length
-  let done = 0
-  const report = (): void => onProgress?.({ done, of: total })
-  report()
-  for (const { name } of refs) {
-    await client.refs.set(name, 'same', { replicas, signal })
-    done++
-    report()
+  return {
+    refs: all.filter(({ owner }) => owners.includes(owner)),
+    others: all.filter(({ owner }) => !owners.includes(owner)).map(({ owner, name }) => `${owner}/${name}`)
   }
-  for (const { root, name: shown, hiddenAs: name = shown, lifetimeMs } of pins) {
-    const as = name === undefined ? {} : { name, hide: false }
-    await client.pins.add(root, { replicas, lifetimeMs, ...as, signal })
-    done++
-    report()
+}
+
+/** Changes only the factor: the pin may have been removed, or given another lifetime, since it was listed. */
+async function changePin(client: Client, pin: OpenedPin, change: Pick<PinOptions, 'replicas' | 'signal'>) {
+  const { root, hiddenAs: name = pin.name, lifetimeMs } = pin
+  const options = { ...change, ...(name === undefined ? {} : { name, hide: false }) }
+  try {
+    return await client.pins.add(root, { ...options, mustExist: true })
+  } catch (error) {
+    if (!CairnError.is(error, 'BAD_REQUEST')) throw error
+    return await client.pins.add(root, { ...options, lifetimeMs }) // a node before 0.4.0
   }
-  const others = all.filter((ref) => !refs.includes(ref)).map(({ owner, name }) => `${owner}/${name}`)
-  return { replicas, changed: done, others }
 }

@@ -114,7 +114,7 @@ const CALLS: Calls<Client> = {
   },
   pins: {
     list: [0, REF],
-    add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true }],
+    add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true, mustExist: true }],
     rm: [1, { name: true, all: true }]
   },
   s3Keys: {

@@ -85,6 +85,7 @@ export {
   lastIndex,
   type StoredReplica
 } from './buckets/log/ports.ts'
+export { type CommitPauses, createCommitPauses } from './buckets/pause.ts'
 export type {
   BatchOutcome,
   BucketProposal,
@@ -269,6 +270,12 @@ export {
   replacedVersionName,
   shouldRetainReplaced
 } from './refs/rules/replaced-versions.ts'
+export {
+  changesReplicas,
+  claimsToAdjust,
+  claimsToRaise,
+  needsSecondUpdate
+} from './refs/rules/replica-change.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
 export {
   DIRECTORY_NAME,

@@ -11,6 +11,7 @@ import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
 import { ACCEPT_FLAG, DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
+import { targetOf } from './ref-target.ts'
 
 export function addRef(root: Command, program: Program): void {
   const ref = root
@@ -24,7 +25,8 @@ export function addRef(root: Command, program: Program): void {
     .summary('point a name to content')
     .description(
       "Point a name to content. The update succeeds once a quorum of the name's voters acknowledges it. " +
-        "It is signed with the node's key, or with your own (--key)."
+        "It is signed with the node's key, or with your own (--key). " +
+        'To change only its settings, give the name twice.'
     )
     .option('--replicas <N>', 'number of copies of the content', parseReplicas)
     .addOption(lifetimeOption())
@@ -95,10 +97,17 @@ async function setRef(
 ): Promise<void> {
   const { replicas, lifetime, keep, ifSeq, ifMatch, settle } = command.opts<SetFlags>()
   const client = await session.client()
-  const root = await client.locate(what, { signal })
+  const { root, derivedFrom } = await targetOf(client, name, what, signal)
   const options: RefSetOptions = {
     signal,
-    ...omitUndefined({ replicas, lifetimeMs: lifetime, keep, ifSequence: ifSeq, ifMatch, settle })
+    ...omitUndefined({
+      replicas,
+      lifetimeMs: lifetime,
+      keep,
+      ifSequence: ifSeq,
+      ifMatch: ifMatch ?? derivedFrom,
+      settle
+    })
   }
   const set = await client.refs.set(name, root, options)
   out.result(set, () => refLine(set))

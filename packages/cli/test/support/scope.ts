@@ -34,10 +34,11 @@ export interface Scope {
 }
 
 /** @param token the node's API token */
-export async function inProcess(args: readonly string[], token = ''): Promise<Exit> {
+export async function inProcess(args: readonly string[], token = '', input?: string): Promise<Exit> {
   const [out, err] = [new PassThrough(), new PassThrough()]
   const texts = [out, err].map((stream) => stream.setEncoding('utf8').toArray())
-  const streams = { stdin: process.stdin, stdout: out, stderr: err } as unknown as Program['streams']
+  const stdin = input === undefined ? process.stdin : new PassThrough().end(input)
+  const streams = { stdin, stdout: out, stderr: err } as unknown as Program['streams']
   const program: Program = { streams, exit: EXIT.ok }
   process.env.CAIRN_TOKEN = token
   try {

@@ -21,6 +21,8 @@ export interface PinOptions {
   replicas?: number
   /** Lifetime, ms. 0 is unlimited. */
   lifetimeMs?: number
+  /** Fails with NOT_FOUND instead of creating the pin. */
+  mustExist?: boolean
   signal?: AbortSignal | undefined
 }
 

@@ -114,6 +114,8 @@ export interface PinRequest {
   replicas?: number
   /** Retention time, ms. 0 means forever. */
   lifetimeMs?: number
+  /** Fails with NOT_FOUND instead of creating the pin. */
+  mustExist?: boolean
 }
 
 export interface StatusOptions {

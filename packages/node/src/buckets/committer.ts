@@ -82,6 +82,7 @@ export function createCommitter(shell: Shell, parts: CommitterParts): Committer 
     read: (name) => io(parts.refs.readRecord(name)),
     swap: (name, proposal) => io(swap(shell, parts, name, proposal))
   }
+  const { pauses } = shell.refs
   const payloads = createForwardedPayloads()
   const log = createNodeBucketLog(shell, {
     ...parts,
@@ -98,7 +99,10 @@ export function createCommitter(shell: Shell, parts: CommitterParts): Committer 
     ...ports,
     view: leaderView(shell.core, shell.claimer.id),
     transport: createBatchTransport(shell, payloads, (message) => runTask(leader.serve(message))),
-    committer: log.committer,
+    committer: {
+      ...log.committer,
+      commit: (name, ...rest) => pauses.run(name, () => log.committer.commit(name, ...rest))
+    },
     // Without a shared key each node has its own buckets. The wire format has no place for a file's key.
     isLocal: (changes) =>
       !shell.claimer.shared || changes.some(({ object }) => object !== undefined && isEncrypted(object.cid))
@@ -127,7 +131,9 @@ export function createCommitter(shell: Shell, parts: CommitterParts): Committer 
     async replace(name, changed) {
       shell.usable()
       const tree = clientTree(shell, changed, Date.now())
-      await runTask(commitClientTree(ports, name, { ...tree, metadata: newMetadata() }))
+      await runTask(
+        pauses.run(name, () => commitClientTree(ports, name, { ...tree, metadata: newMetadata() }))
+      )
     }
   }
 }

@@ -187,6 +187,7 @@ async function pinStored(
   if (joined !== undefined) return joined
   return await change<Pin>(state, { root, name }, async (now) => {
     const known = now && pinOf(now)
+    if (known === undefined && request.mustExist === true) throw noPin(root, state.shell.claimer.shared)
     const before = known ?? { ...(await newPin(state.shell, root, onProgress)), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }

@@ -50,6 +50,8 @@ export interface RefClaims {
   renew(record: RefRecord): Promise<void>
   /** Claims what is left of a name's forks. Returns the number of blocks that were not found. */
   holdForks(best: RefRecord, forks: readonly RefRecord[]): Promise<number>
+  /** Makes claims beside the name's updates. Returns the number of blocks that were not found. */
+  holdAll(holding: Holding): Promise<number>
   /** Remembers the earlier roots of a name that another node collects, in case this one takes over. */
   standBy(record: RefRecord): void
   /** Ids of all refs with logged claims of this node. */
@@ -125,6 +127,19 @@ export function createRefClaims(shell: () => Shell, home: string, end: EndClaims
       })
       // Outside the queue, so that the name's updates do not wait for the walk.
       return holding === undefined ? 0 : await claimTrees(shell(), holding)
+    },
+    async holdAll(holding) {
+      const { id, logged } = holding
+      const keys = new Set(logged.map(logKeyOf))
+      const log = () =>
+        serial(id, async () => {
+          const others = (await claimLog.of(id)).filter((one) => !keys.has(logKeyOf(one)))
+          await claimLog.persist(id, [...others, ...logged])
+          due.add(id)
+        })
+      await log()
+      // Logged again, because a check may release these roots before the walk has claimed them.
+      return await claimTrees(shell(), holding).finally(log)
     },
     standBy(record) {
       if (shell().claimer.shared && !isCollectorOf(shell(), record)) standby.add(record, performance.now())

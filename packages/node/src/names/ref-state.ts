@@ -6,6 +6,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
 import type { RefClaims } from './ref-claims.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
+import type { ReplicaChanges } from './replica-changes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 
 export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
@@ -27,6 +28,7 @@ export interface State {
   tombstones: TombstoneWriter
   indexes: ReferenceIndexes
   claims: RefClaims
+  replicaChanges: ReplicaChanges
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>
   nextRequest: number

@@ -22,6 +22,7 @@ import {
   readRef,
   reconfigurationOf,
   refFailure,
+  refId,
   signRef
 } from '@cairn/core'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
@@ -29,16 +30,24 @@ import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { guardDraft } from './bucket-guard.ts'
+import { type NetworkPause, pauseFor } from './commit-pauses.ts'
 import { canInline, claimInline } from './inline-commit.ts'
 import { hasOpenLog, withoutLogMark } from './log-marks.ts'
 import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
+import type { ReplicaChange } from './replica-changes.ts'
 import { nameClaimer } from './trees.ts'
 
 interface Change {
   request: RefRequest
   by: Pick<Claimer, 'id' | 'crypto'>
   means: RefUpdateOptions
+}
+
+/** One update, across its rounds. */
+interface Attempt extends RefUpdateOptions {
+  replicaChange: ReplicaChange
+  pause?: NetworkPause | undefined
 }
 
 export async function setRef(
@@ -51,7 +60,9 @@ export async function setRef(
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
   const want = wantOf(by.id, checkRefName(name), request)
-  const result = await update(state, want, { crypto: by.crypto, ...updateOptions })
+  // A compare-and-swap on the sequence has lost to the first commit after its read, so no pause would help.
+  const pause = want.ifSequence === undefined && want.recover !== true ? pauseFor(state, want) : undefined
+  const result = await update(state, want, { crypto: by.crypto, ...updateOptions, pause })
   if (result.type === 'acknowledged') return updateOf(shell, result)
   if (result.type !== 'too-few') throw refFailure(name, result, rootText)
   const silent = result.silent.map((peer) => shell.nameOf(peer as PeerId))
@@ -88,20 +99,76 @@ export async function proposeRef(
       `the record is for the name ${fromRefName(record.name)}, not for ${fromRefName(name)}`
     )
   }
-  return outcomeView(shell, await vote(state, record, updateOptions))
+  // The claims must not lower the factor of the predecessor, which another node may have drafted from.
+  const known = bestRef(shell.core.refs, record.id)
+  if (record.predecessors.length > 0 && !record.predecessors.includes(known?.hash ?? ''))
+    await ask<'ref-read-finished'>(state, { type: 'ref-read', id: record.id, latest: true })
+  const replicaChange = state.replicaChanges.begin(record.id)
+  let outcome: Awaited<ReturnType<typeof vote>> | undefined
+  try {
+    outcome = await vote(state, record, { ...updateOptions, replicaChange })
+    return outcomeView(shell, outcome)
+  } finally {
+    await replicaChange.finish(outcome?.type === 'acknowledged' ? record : undefined)
+  }
 }
 
-/** Drives the core's writer through draft, sign and propose until it ends. */
+/** Runs an update, with the claims that a new replication factor needs before and after it. */
 async function update(
   state: State,
   want: RefWant,
-  { crypto, ...updateOptions }: Pick<Claimer, 'crypto'> & RefUpdateOptions
+  options: Pick<Claimer, 'crypto'> & Omit<Attempt, 'replicaChange'>
+): Promise<RefResult> {
+  const replicaChange = state.replicaChanges.begin(refId(want, options.crypto.sha256))
+  const attempt = { ...options, replicaChange }
+  let result: RefResult | undefined
+  try {
+    if (isReplicaSetting(want)) await replicaChange.prepare(want.replicas)
+    result = await runWriter(state, want, attempt)
+    if (result.type === 'acknowledged' && replicaChange.needsSecondUpdate())
+      result = (await claimAgain(state, result.record, attempt)) ?? result
+    return result
+  } finally {
+    options.pause?.end()
+    await replicaChange.finish(result?.type === 'acknowledged' ? result.record : undefined)
+  }
+}
+
+/** Whether the update sets the factor of whatever the name points to by then. */
+function isReplicaSetting(want: RefWant): want is RefWant & { replicas: number } {
+  const { root, replicas, ifSequence, ifRoot, recover } = want
+  return root === 'same' && replicas !== undefined && (ifSequence ?? ifRoot) === undefined && recover !== true
+}
+
+/** Only an update lowers the claims of a name with a lifetime. If this one fails, the next does it. */
+async function claimAgain(
+  state: State,
+  { owner, name, sequence }: RefRecord,
+  { crypto, replicaChange }: Pick<Claimer, 'crypto'> & Attempt
+): Promise<RefResult | undefined> {
+  try {
+    const want = { owner, name, root: 'same', ifSequence: sequence } as const
+    const result = await runWriter(state, want, { crypto, replicaChange })
+    return result.type === 'acknowledged' ? result : undefined
+  } catch (error) {
+    const { message } = asCairnError(error)
+    state.shell().log('warn', `${fromRefName(name)} keeps its copies until its next update: ${message}`)
+    return undefined
+  }
+}
+
+/** Drives the core's writer through draft, sign and propose until it ends. */
+async function runWriter(
+  state: State,
+  want: RefWant,
+  { crypto, ...updateOptions }: Pick<Claimer, 'crypto'> & Attempt
 ): Promise<RefResult> {
   const { writer, step } = newRefWriter(want, Math.random)
   let next: RefStep = step
   while (next.type !== 'end') {
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
+      await updateOptions.pause?.renew()
       next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, updateOptions) })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
@@ -135,14 +202,15 @@ export async function draftOf(
 async function vote(
   state: State,
   record: RefRecord,
-  { added, onProgress }: RefUpdateOptions
+  { added, onProgress, replicaChange, pause }: Attempt
 ): Promise<ActionOf<'ref-updated'>['outcome']> {
   const shell = state.shell()
-  const { outcome } = await claimAndPropose(state, record, added)
+  const { outcome } = await claimAndPropose(state, record, added, replicaChange)
   if (outcome.type !== 'acknowledged') return outcome
   shell.refs.uploads.clients.onCommitted(record, added)
   // A removed name is released at once. If that fails, the ref's garbage collection retries it.
   if (record.root === undefined) {
+    pause?.end()
     await release(state, record, { expired: false, onProgress }).catch((error) => {
       shell.log('warn', asCairnError(error).message)
     })
@@ -158,7 +226,8 @@ async function vote(
 export async function claimAndPropose(
   state: State,
   record: RefRecord,
-  added: RefUpdateOptions['added']
+  added: RefUpdateOptions['added'],
+  replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
   const shell = state.shell()
   const isMarked = isInline(record) && record.owner === shell.claimer.id
@@ -167,8 +236,16 @@ export async function claimAndPropose(
     if (finished.type === 'ref-updated') return finished
   }
   let inline: { blocks: InlineBlock[] } | undefined
-  await state.claims.hold(record, bestRef(shell.core.refs, record.id), added, (claims) => {
-    if (isMarked && added !== undefined && canInline(shell, added.blocks))
+  const best = bestRef(shell.core.refs, record.id)
+  const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
+  await state.claims.hold(record, last, added, (claims) => {
+    // Voters take the factor of inline claims from the record.
+    if (
+      isMarked &&
+      added !== undefined &&
+      claims.replicas === record.replicas &&
+      canInline(shell, added.blocks)
+    )
       inline = { blocks: claimInline(shell, claims, added.blocks) }
     return inline !== undefined
   })

@@ -2,7 +2,16 @@
  * Ref API of a node, and the I/O for the core's ref actions. Serves reads, updates with the node's keys, and
  * the two halves of an update for clients with their own key: drafting and proposing.
  */
-import { bestRef, type RefAction, type RefRecord, refId, toReplace, unkeptRefs } from '@cairn/core'
+import { systemRuntime } from '@cairn/blocks'
+import {
+  bestRef,
+  createCommitPauses,
+  type RefAction,
+  type RefRecord,
+  refId,
+  toReplace,
+  unkeptRefs
+} from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -11,6 +20,7 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName } from '../shell/subsystems.ts'
 import { handOverRoots } from './collector-handover.ts'
+import { servePauses } from './commit-pauses.ts'
 import { createDirectUploads } from './direct-uploads.ts'
 import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
@@ -24,6 +34,7 @@ import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
 import { openReferenceIndexes } from './reference-indexes.ts'
 import { releaseNow } from './release-now.ts'
+import { createReplicaChanges } from './replica-changes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -46,6 +57,7 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
     tombstones,
     indexes,
     claims,
+    replicaChanges: createReplicaChanges(shell, home, claims),
     waiting: new Map(),
     nextRequest: 1,
     checking: undefined
@@ -62,6 +74,7 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
   let timer: NodeJS.Timeout | undefined
   return {
     logs: createBucketLogs(state),
+    pauses: createCommitPauses(systemRuntime),
     async get(ref, { latest = false, leavesLog = false } = {}) {
       const found = await getRef(state, ref, latest)
       return leavesLog ? found : await withClosedLog(state, found, latest)
@@ -117,6 +130,7 @@ export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)
       uploads.start()
+      servePauses(shell())
       timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
     },
@@ -193,5 +207,6 @@ function scan(state: State): void {
     state.checking = undefined
   })
   background(state, state.checking)
+  background(state, state.replicaChanges.resume())
   background(state, state.indexes.prune(collectorsOf(state)))
 }

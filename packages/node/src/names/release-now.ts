@@ -20,6 +20,7 @@ export async function releaseNow(
     shell().usable()
     shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
   }
+  if (scope === 'all') await state.replicaChanges.resume().catch(warn)
   await uploads.sweep({ now: true }).catch(warn)
   const records = [...shell().core.refs.table.stored.values()]
     .flatMap(({ entry }) => entry.best?.record ?? [])

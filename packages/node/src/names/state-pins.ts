@@ -71,8 +71,6 @@ async function backupOf(
 
 interface Joining extends PinRequest {
   backup: string
-  /** A pin that has been removed meanwhile is not created again. */
-  mustExist?: boolean
 }
 
 /** Returns the pin and the name of its ref, unless it cannot be a member. */

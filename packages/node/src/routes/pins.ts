@@ -48,7 +48,12 @@ export const PIN_ROUTES = [
   route('pin', 'POST /v1/pins/:cid', {
     summary: 'Pins stored content, or changes its pin.',
     scopes: ['put'],
-    body: z.strictObject({ name: PIN_LABEL, replicas: REPLICAS, lifetimeMs: COUNT.exactOptional() }),
+    body: z.strictObject({
+      name: PIN_LABEL,
+      replicas: REPLICAS,
+      lifetimeMs: COUNT.exactOptional(),
+      mustExist: flag.exactOptional().describe('answer 404 instead of creating the pin')
+    }),
     response: pin,
     run: ({ node, params, body, work }) => node.pin(parseCid(params.cid), body, work)
   }),

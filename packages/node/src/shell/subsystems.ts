@@ -5,6 +5,7 @@ import type {
   BlockKey,
   CairnError,
   Change,
+  CommitPauses,
   CoreAction,
   Message,
   MirrorAction,
@@ -207,6 +208,7 @@ export interface BucketLogs extends Pick<LogCloser, 'close' | 'closeAll'> {
 
 export interface NodeRefs {
   readonly logs: BucketLogs
+  readonly pauses: CommitPauses
   /** Closes the log of a busy bucket first, so that the root has all objects, unless `leavesLog` is set. */
   get(
     ref: { owner: PeerId; name: string },

@@ -58,7 +58,7 @@ export type ClaimBug =
 
 export interface RefLedger {
   /** The claims on each block, with one register for each claimant. */
-  readonly blocks: Map<string, Map<string, { sequence: number; live: boolean }>>
+  readonly blocks: Map<string, Map<string, { sequence: number; live: boolean; replicas: number }>>
   /** The claimed roots that each node has recorded on disk. */
   readonly logged: (readonly LoggedRoot[])[]
   tombstones: number
@@ -256,13 +256,13 @@ function claimantOf({ kind, id }: TreeClaims): string {
 }
 
 function write(ledger: RefLedger, blocks: readonly string[], claims: TreeClaims): void {
-  const { sequence, live } = claims
+  const { sequence, live, replicas } = claims
   if (!live) ledger.tombstones += blocks.length
   for (const block of blocks) {
     const registers = ledger.blocks.get(block) ?? new Map()
     ledger.blocks.set(block, registers)
     const known = registers.get(claimantOf(claims))
-    const next = { sequence, live }
+    const next = { sequence, live, replicas }
     if (known === undefined || outranks(next, known)) registers.set(claimantOf(claims), next)
   }
 }

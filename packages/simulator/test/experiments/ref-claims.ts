@@ -3,6 +3,7 @@
 
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { underClaimed, writeReplicas } from '../../src/experiments/replica-changes.ts'
 import {
   type ClaimBug,
   calmRefs,
@@ -76,6 +77,18 @@ claims(`pinned blocks stay claimed, by an upload or by the pin, seeds ${FIRST} t
     return runPins(seed, 'counts-on-uploads').length > 0
   })
   assert.ok(isFound, 'the deliberate bug is found')
+})
+
+claims(`no update leaves a block below the name's replication factor, seeds ${FIRST} to ${LAST}`, () => {
+  for (let seed = FIRST; seed <= LAST; seed++) {
+    const chaos = startRefChaos(seed)
+    const ledger = trackClaims(chaos)
+    writeReplicas(chaos, ledger)
+    for (let slice = 0; slice < SLICES; slice++) {
+      runWriters(chaos, WRITERS, SLICE_MS)
+      assert.equal(underClaimed(chaos, ledger), [], `seed ${seed}`)
+    }
+  }
 })
 
 const BUGS: readonly ClaimBug[] = [

@@ -11,7 +11,7 @@ import { collectionHorizon, isAboveHorizon } from './horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { soleVoterOf } from './promotion.ts'
 import type { RefRecord } from './record.ts'
-import { claimSequence, hasSameClaimTerms, keptRoots, toClaim, toEnd } from './retention.ts'
+import { claimSequence, hasReusableClaims, keptRoots, toClaim, toEnd } from './retention.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
 export const LOGGED_ROOTS_MAX = 65_536
@@ -114,7 +114,8 @@ export function claimsToMake(
   const roots = retainedTrees(record, claimer)
   const incomplete = incompleteTrees(claimer, record, last)
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
-  const { replicas } = record
+  // These claims replace those of `before` even if the record loses (`replica-change.ts`).
+  const replicas = Math.max(record.replicas, before?.root === undefined ? 0 : before.replicas)
   const sequence = claimSequence(record)
   const current = roots.map((root) => ({ root, sequence, replicas }))
   const others = logged.filter(({ root }) => !includesRoot(roots, root))
@@ -133,7 +134,7 @@ export function claimsToMake(
 /** The trees that the record need not claim again, so that a conflict costs no more than its change. */
 function claimedTrees(claimer: NameClaimer, record: RefRecord, last: RefRecord): Uint8Array[] {
   if (toClaim(record, last).claimed.length > 0) return retainedTrees(last, claimer)
-  if (!hasSameClaimTerms(record, last)) return []
+  if (!hasReusableClaims(record, last)) return []
   if (record.sequence <= last.sequence) {
     // It is committed and was claimed before its vote, or it has lost.
     const [predecessor, ...history] = record.history

@@ -66,6 +66,11 @@ export function refFailure(
         result.record === undefined
           ? 'nothing was changed'
           : 'the outcome is unknown, and the update may still take effect'
+      if (result.isOvertaken === true) {
+        return new CairnError('TOO_FEW_REPLICAS', `other updates of ${name} won every vote: ${outcome}`, {
+          hint: `check it with cairn ref get ${argument}, and retry when it has fewer writers`
+        })
+      }
       return noQuorum(refName, `${silent}${outcome}`, count)
     }
     case 'absent':

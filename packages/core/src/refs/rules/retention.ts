@@ -45,7 +45,7 @@ export interface ToClaim {
 
 /**
  * @param before the latest known committed record. Its claims are reused only if it is the new record's only
- * predecessor, has the same N, and cannot expire meanwhile.
+ * predecessor, has at least its N, and cannot expire meanwhile.
  */
 export function toClaim(record: RefRecord, before: RefRecord | undefined): ToClaim {
   const roots = keptRoots(record)
@@ -53,13 +53,13 @@ export function toClaim(record: RefRecord, before: RefRecord | undefined): ToCla
     before !== undefined &&
     record.predecessors.length === 1 &&
     record.predecessors[0] === before.hash &&
-    hasSameClaimTerms(record, before)
+    hasReusableClaims(record, before)
   return { roots, claimed: isReusable ? keptRoots(before) : [] }
 }
 
-/** Whether the claims of `other` have the record's epoch and N, and cannot expire. */
-export function hasSameClaimTerms(record: RefRecord, other: RefRecord): boolean {
-  return other.epoch === record.epoch && other.replicas === record.replicas && other.lifetimeMs === 0
+/** Whether the claims of `other` have the record's epoch and at least its N, and cannot expire. */
+export function hasReusableClaims(record: RefRecord, other: RefRecord): boolean {
+  return other.epoch === record.epoch && other.replicas >= record.replicas && other.lifetimeMs === 0
 }
 
 /** Roots whose blocks are released at the record's own sequence, except those that a retained root needs. */

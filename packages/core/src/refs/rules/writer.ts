@@ -44,7 +44,13 @@ export type RefResult =
   /** The compare-and-swap condition failed. */
   | { type: 'moved'; best: RefRecord | undefined }
   /** No quorum. If a record was signed, the outcome is unknown: the next writer may still commit it. */
-  | { type: 'too-few'; record: RefRecord | undefined; silent: string[] }
+  | {
+      type: 'too-few'
+      record: RefRecord | undefined
+      silent: string[]
+      /** The voters answered, but other updates won every round. */
+      isOvertaken?: boolean
+    }
   | { type: 'absent' }
   | { type: 'failed'; reason: string }
 
@@ -97,7 +103,10 @@ function propose(writer: RefWriter, record: RefRecord): RefStep {
 
 function nextRound(writer: RefWriter, settle: boolean): RefStep {
   writer.proposed = undefined
-  if (writer.rounds++ >= ROUNDS_MAX) return end({ type: 'too-few', record: writer.signed.at(-1), silent: [] })
+  if (writer.rounds++ >= ROUNDS_MAX) {
+    const isOvertaken = new Set(writer.signed.map(({ sequence }) => sequence)).size > 1
+    return end({ type: 'too-few', record: writer.signed.at(-1), silent: [], isOvertaken })
+  }
   const afterMs = pick(writer.random, ROUND_MS * 2 ** (writer.rounds - 1))
   return { type: 'draft', want: { ...writer.want, settle }, afterMs }
 }

@@ -1,0 +1,55 @@
+/**
+ * Network-wide pause of a bucket's commits (`core/src/buckets/pause.ts`) for another update of its ref. Every
+ * node is asked, because any may commit. One that is slow or runs 0.3.0 goes on competing with the update.
+ */
+import { runTask, systemRuntime } from '@cairn/blocks'
+import { bestRef, bool, DEDUP_KEY, type Decoded, type RefWant, refId, struct, text } from '@cairn/core'
+import { within } from '../base/within.ts'
+import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+import { background, type State } from './ref-state.ts'
+
+/** Longest wait for the commits in flight, ms. The rest of the pause is left for the update. */
+const DRAIN_MS_MAX = 2_000
+
+const PAUSE = {
+  subject: 'bucket pause',
+  request: struct({ name: text(1_024), id: text(16), isOver: bool }),
+  response: NO_CONTENT,
+  workMs: DRAIN_MS_MAX
+}
+
+export interface NetworkPause {
+  /** Starts or renews the pause, if the name is known to be a bucket. */
+  renew(): Promise<void>
+  end(): void
+}
+
+export function servePauses(shell: Shell): void {
+  if (shell.claimer.shared) serveQuery(shell, PAUSE, (request) => apply(shell, request))
+}
+
+async function apply({ refs: { pauses } }: Shell, { name, id, isOver }: Decoded<typeof PAUSE.request>) {
+  if (isOver) pauses.resume(name, id)
+  else await within(DRAIN_MS_MAX, runTask(pauses.pause(name, id)))
+  return {}
+}
+
+export function pauseFor(state: State, { owner, name }: RefWant): NetworkPause {
+  const shell = state.shell()
+  let id: string | undefined
+  const send = (request: Decoded<typeof PAUSE.request>) =>
+    Promise.all([apply(shell, request), queryNodes(shell, PAUSE, request)])
+  return {
+    async renew() {
+      const known = bestRef(shell.core.refs, refId({ owner, name }, shell.crypto.sha256))
+      if (owner !== shell.claimer.id || !known?.metadata.some(({ key }) => key === DEDUP_KEY)) return
+      id ??= systemRuntime.newId()
+      await within(DRAIN_MS_MAX, send({ name, id, isOver: false }))
+    },
+    end() {
+      if (id !== undefined) background(state, send({ name, id, isOver: true }))
+      id = undefined
+    }
+  }
+}
