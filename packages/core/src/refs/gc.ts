@@ -5,6 +5,7 @@
  * Each node measures a lifetime on its own clock, so a name expires only once a majority of the holders
  * agrees, and none of those knows a later record.
  * The same node claims the blocks of a name's forks, which another node may have released unawares.
+ * Due names are served first in, first out, because a busy bucket is due again at every scan.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
@@ -58,6 +59,8 @@ interface Progress {
   /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
+  /** Since when the name has waited for a collection or a poll. A later record inherits it. */
+  queuedMs: number | undefined
   retryAtMs: number
 }
 
@@ -113,7 +116,7 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
   for (const id of state.seen.keys()) if (!table.stored.has(id)) state.seen.delete(id)
   for (const id of state.forks.keys()) if (!table.stored.get(id)?.entry.forks.length) state.forks.delete(id)
   const actions: RefGcAction[] = []
-  let inFlight = [...state.seen.values()].filter(({ busy }) => busy).length
+  const due: DueRef[] = []
   for (const [id, { entry }] of table.stored) {
     const { best } = entry
     if (best === undefined) continue
@@ -126,15 +129,38 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
     if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
     if (progress.busy || nowMs < progress.retryAtMs || !isRefCollector(state, table, context, record))
       continue
-    if (progress.done === 'no' && inFlight < CONCURRENT_MAX) {
+    const needsPoll =
+      expires && progress.done === 'kept' && isOver(state, table, best, nowMs) && !isPolled(state, id)
+    if (progress.done !== 'no' && !needsPoll) continue
+    progress.queuedMs ??= nowMs
+    due.push({ record, progress, queuedMs: progress.queuedMs })
+  }
+  return [...actions, ...startDue(state, table, context, due)]
+}
+
+interface DueRef {
+  record: RefRecord
+  progress: Progress
+  queuedMs: number
+}
+
+function startDue(state: RefGc, table: RefTable, context: Context, due: DueRef[]): RefGcAction[] {
+  const actions: RefGcAction[] = []
+  let inFlight = [...state.seen.values()].filter(({ busy }) => busy).length
+  for (const { record, progress } of due.sort((a, b) => a.queuedMs - b.queuedMs)) {
+    if (progress.done === 'no' ? inFlight >= CONCURRENT_MAX : state.polls.size >= POLLS_MAX) continue
+    progress.queuedMs = undefined
+    if (progress.done === 'no') {
       inFlight++
       progress.busy = true
-      actions.push({ type: 'collect-ref', id, record, expired: false })
-    } else if (expires && progress.done === 'kept' && isOver(state, table, best, nowMs)) {
-      actions.push(...startExpiryPoll(state, table, context, record))
-    }
+      actions.push({ type: 'collect-ref', id: record.id, record, expired: false })
+    } else actions.push(...startExpiryPoll(state, table, context, record))
   }
   return actions
+}
+
+function isPolled({ polls }: RefGc, id: string): boolean {
+  return [...polls.values()].some((poll) => poll.id === id)
 }
 
 function claimForks(state: RefGc, best: RefRecord, entry: RefEntry, nowMs: number): RefGcAction[] {
@@ -162,7 +188,8 @@ export function onForksClaimed(state: RefGc, { id, complete }: ForksClaimed, now
 function progressOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Progress {
   const known = state.seen.get(id)
   if (known?.hash === hash) return known
-  const progress: Progress = { hash, sinceMs: nowMs, done: 'no', busy: known?.busy ?? false, retryAtMs: 0 }
+  const { busy = false, queuedMs } = known ?? {}
+  const progress: Progress = { hash, sinceMs: nowMs, done: 'no', busy, queuedMs, retryAtMs: 0 }
   state.seen.set(id, progress)
   return progress
 }
@@ -206,8 +233,6 @@ export function isUnlisted(state: RefGc, table: RefTable, known: KnownRef, nowMs
 
 function startExpiryPoll(state: RefGc, table: RefTable, context: Context, record: RefRecord): RefGcAction[] {
   const { id, hash } = record
-  if (state.polls.size >= POLLS_MAX || [...state.polls.values()].some((expiryPoll) => expiryPoll.id === id))
-    return []
   const polled = onlineSlotLearners(table, context.holders, id)
   const token = state.nextToken++
   const ask = { id, hash, polled, agreed: new Set<PeerId>(), untilMs: context.nowMs + POLL_TIMEOUT_MS }

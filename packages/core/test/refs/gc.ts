@@ -208,4 +208,55 @@ suiteOfUpkeep('a restarted learner that did not vote does not list an expired na
   )
 })
 
+/** The owner's node of a public network, whose collections succeed at once and whose polls get no answer. */
+function ownerNode() {
+  const table = createRefTable({ self: OWNER, network: NETWORK, crypto: cryptoOf(OWNER), replicas: 3 })
+  const [state, holders] = [createRefGc(undefined, 0), holdersOf(5)]
+  const [collected, polled] = [new Set<string>(), new Set<string>()]
+  return {
+    collected,
+    polled,
+    learn(one: RefRecord): RefRecord {
+      applyRecords(table, ensureRef(table, one.id, true), [voted(one, ...one.electorate)])
+      return one
+    },
+    scan(): void {
+      const nowMs = refGcDeadline(state)
+      for (const action of refGcTick(state, table, { holders, nowMs })) {
+        if (action.type === 'send' && action.message.type === 'ref-expiry-poll') polled.add(action.message.id)
+        if (action.type !== 'collect-ref') continue
+        collected.add(action.record.name)
+        onRefCollected(state, { ...action, hash: action.record.hash, failed: false }, nowMs)
+      }
+    }
+  }
+}
+
+suiteOfUpkeep(
+  'busy buckets starve neither each other, nor expiry, earlier states or a purged trash entry',
+  () => {
+    const { learn, scan, collected, polled } = ownerNode()
+    const old = { history: past, keep: 0 }
+    let busy = [...'abcdef'].map((name) => learn(record([], { ...old, name })))
+    learn(record([], { ...old, name: 'purged', root: undefined }))
+    for (let i = 0; i < 150; i++) scan() // a removed name is due after five minutes
+    collected.clear()
+    const brief = learn(record([], { name: 'brief', lifetimeMs: 5_000 }))
+    learn(record([], { ...old, name: 'replaced' }))
+    for (let i = 0; i < 5; i++) {
+      busy = busy.map((one) => learn(record([one], { ...old, name: one.name })))
+      scan()
+    }
+    assert.equal([...collected], [...'abcdef', 'purged', 'brief', 'replaced'])
+    assert.equal([...polled], [brief.id])
+  }
+)
+
+suiteOfUpkeep('expiry polls that get no majority do not starve those of other names', () => {
+  const { learn, scan, polled } = ownerNode()
+  for (let i = 0; i < 20; i++) learn(record([], { name: `name-${i}`, lifetimeMs: 30_000 }))
+  for (let i = 0; i < 20; i++) scan()
+  assert.is(polled.size, 20)
+})
+
 suiteOfUpkeep.run()
