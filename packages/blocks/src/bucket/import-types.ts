@@ -21,6 +21,8 @@ export interface ImportRequest {
   delete?: boolean
   /** Also reads every version from both sides, and compares the bytes. */
   verify?: boolean
+  /** Accepts a source unlike that of earlier imports, and lets older objects replace newer. */
+  force?: boolean
 }
 
 /** Something that the user should know. Without a key it concerns the bucket. */

@@ -25,6 +25,8 @@ export interface BucketSettings {
   readonly lifecycle?: readonly LifecycleRule[]
   /** Only returned to S3 clients, because there are no transitions. */
   readonly transitionMinimumSize?: 'varies_by_storage_class'
+  /** The endpoint that `cairn import` copied the bucket from. No API shows or changes it. */
+  readonly importedFrom?: string
 }
 
 export interface ObjectLockSetting {

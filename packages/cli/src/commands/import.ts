@@ -28,6 +28,7 @@ interface Flags extends SourceFlags {
   accessKey?: string
   delete?: boolean
   verify?: boolean
+  force?: boolean
 }
 
 export function addImport(root: Command, program: Program): void {
@@ -49,6 +50,7 @@ export function addImport(root: Command, program: Program): void {
     .option('--ca-bundle <FILE>', 'PEM certificates to trust for the source (AWS_CA_BUNDLE)')
     .option('--delete', 'delete imported objects and versions that the source no longer has')
     .option('--verify', 'also read everything from both sides, and compare the bytes')
+    .option('--force', 'accept a source unlike that of earlier imports, and let older objects replace newer')
     .option('--encrypt', 'encrypt the new bucket')
     .option('--no-encrypt', 'do not encrypt it, even if cairn.toml says so')
     .action(act(program, importBucket, { again: RESUME }))
@@ -56,7 +58,7 @@ export function addImport(root: Command, program: Program): void {
 
 async function importBucket(session: Session, url: string, target: string | undefined, command: Command) {
   const { out, signal } = session
-  const { accessKey: accessKeyId, delete: isDeleting, verify, ...flags } = command.opts<Flags>()
+  const { accessKey: accessKeyId, delete: isDeleting, verify, force, ...flags } = command.opts<Flags>()
   const bucket = bucketOf(url)
   const name = target ?? bucket
   const client = await session.client() // fails before the secret is typed
@@ -69,13 +71,15 @@ async function importBucket(session: Session, url: string, target: string | unde
   out.info(`Importing s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
     .importBucket(name, {
-      ...{ source, encrypt, signal, ...omitUndefined({ delete: isDeleting, verify }) },
+      ...{ source, encrypt, signal, ...omitUndefined({ delete: isDeleting, verify, force }) },
       onProgress: progressDisplay(out),
       onFinding: (finding) => out.result(finding, () => findingText(finding))
     })
     .catch(withResumeHint)
   const { omitted, mismatch, stale } = result.findings
   out.result({ name, complete: omitted + mismatch === 0, ...result }, () => summaryText(name, result))
+  if (!verify && result.unchanged + result.updated > 0)
+    out.info('The bytes of objects from earlier runs were not read again; --verify compares them.')
   if (stale > 0 && !isDeleting)
     out.warn(`the source no longer has ${versionsText(stale)}; --delete removes them from Cairn too`)
   return mismatch > 0 ? EXIT.integrity : omitted > 0 ? EXIT.incomplete : EXIT.ok

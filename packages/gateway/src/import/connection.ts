@@ -23,6 +23,8 @@ const MESSAGE_CHARS_MAX = 300
 const BAD_CREDENTIALS = /^(InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken)$/
 /** The codes for a setting that is not set, such as NoSuchTagSet. */
 const NOT_SET = /^NoSuch(?!Key$|Version$)|NotFound(Error)?$/
+/** Garage's answer for a bucket's absent setting. For an object it may mean that the object is gone. */
+const EMPTY_404 = 'HTTP 404 without a body'
 
 /** A failure of one request or object, after which the import can go on. */
 export class SourceError extends Error {
@@ -132,6 +134,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
         return body.length === 0 || body.subarray(0, 200).includes('<ListBucketResult') ? undefined : body
       } catch (error) {
         if (!(error instanceof SourceError)) throw error
+        if (error.code === EMPTY_404 && one.key === undefined) return undefined
         if (error.status === 501) unsupported.add(feature)
         else if (!NOT_SET.test(error.code)) throw error
         return undefined
@@ -150,7 +153,7 @@ function fieldOf(text: string, name: string): string | undefined {
 }
 
 function errorOf({ bucket }: ImportSource, status: number, text: string): Error {
-  const code = fieldOf(text, 'Code') ?? `HTTP ${status}`
+  const code = fieldOf(text, 'Code') ?? (status === 404 && text === '' ? EMPTY_404 : `HTTP ${status}`)
   const message = `the source answered ${[code, fieldOf(text, 'Message') ?? []].flat().join(': ')}`
   if (BAD_CREDENTIALS.test(code))
     return new CairnError('FORBIDDEN', message, { hint: "check the source's access key and secret" })

@@ -1,6 +1,6 @@
 /**
  * Download and verification of one version. A broken download resumes at its offset. The bytes must give the
- * source's ETag; where an ETag is no digest, as with SSE-KMS, a second download must give the same bytes.
+ * source's ETag and checksum; if it has no digest of them, a second download must give the same bytes.
  */
 import { createHash } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
@@ -9,11 +9,19 @@ import { CairnError } from '@cairn/core'
 import type { OpenBucket, StoredFile } from '@cairn/node'
 import { COPY_READ } from '../s3/objects.ts'
 import { ATTEMPTS_MAX, SourceError } from './connection.ts'
+import { type ChecksumCheck, isEtagDigest, startChecksum, sumOfParts } from './digests.ts'
 import type { Job } from './job.ts'
 import { type SourceVersion, unquoted } from './listing.ts'
 
 /** The ETags that a bucket can store: an MD5, or the MD5 of the parts' MD5s and their number. */
 export const MD5_ETAG = /^[0-9a-f]{32}(?:-([1-9]\d{0,3}|10000))?$/
+
+const NO_DIGEST = 'the source has no usable digest of some objects; two downloads of each were compared'
+
+const mismatch = (digest: string) =>
+  new CairnError('DIGEST_MISMATCH', `not copied: its bytes at the source do not match its ${digest}`)
+
+const changed = () => new SourceError(409, 'Changed', 'it changed at the source during the import')
 
 export interface Content {
   /** The caller must release it. */
@@ -26,11 +34,17 @@ export interface Content {
 /** @throws SourceError, CairnError DIGEST_MISMATCH */
 export async function storeContent(job: Job, snapshot: OpenBucket, version: SourceVersion): Promise<Content> {
   const partSizes = await partSizesOf(job, version)
-  const parts = partSizes && multipartEtag(partSizes)
+  const parts = partSizes && sumOfParts('md5', partSizes)
+  let checksum: ChecksumCheck | undefined
   let headers: IncomingHttpHeaders = {}
+  const onStart = (response: IncomingMessage): void => {
+    headers = response.headers
+    checksum = startChecksum(headers, version.etag, partSizes)
+  }
   async function* bytes(): AsyncGenerator<Uint8Array> {
-    for await (const piece of download(job, version, (response) => (headers = response.headers))) {
-      parts?.add(piece)
+    for await (const piece of download(job, version, onStart)) {
+      parts?.update(piece)
+      checksum?.update(piece)
       yield piece
     }
   }
@@ -38,14 +52,16 @@ export async function storeContent(job: Job, snapshot: OpenBucket, version: Sour
   const file = await files.put(bytes(), { carried: true, bucket: snapshot.uploadTarget?.() })
   try {
     const md5 = Buffer.from(file.md5).toString('hex')
-    if ((parts?.end() ?? md5) === version.etag) return { file, headers, partSizes }
+    const isEtagRight = (parts ? `${parts.digest()}-${partSizes?.length}` : md5) === version.etag
+    const verdict = checksum?.verdict() ?? 'unknown'
+    const content = { file, headers, partSizes: isEtagRight ? partSizes : undefined }
+    if (verdict === 'right' || (isEtagRight && verdict === 'unknown')) return content
     if ((await digestOf('md5', download(job, version))) !== md5)
       throw new SourceError(502, 'Unstable', 'two downloads of it differ')
-    // Some servers make up ETags that end in -1.
-    const isDigest = /^[0-9a-f]{32}$/.test(version.etag) || (partSizes?.length ?? 0) > 1
-    if (isDigest && headers['x-amz-server-side-encryption'] === undefined)
-      throw new CairnError('DIGEST_MISMATCH', 'not copied: its bytes at the source do not match its ETag')
-    return { file, headers, partSizes: undefined }
+    if (!isEtagRight && isEtagDigest(headers, version.etag, partSizes)) throw mismatch('ETag')
+    if (verdict === 'wrong') throw mismatch('checksum')
+    await job.report({ kind: 'notice', message: NO_DIGEST })
+    return content
   } catch (error) {
     await file.release()
     throw error
@@ -86,15 +102,20 @@ async function* download(
     if (failures > 0) await connection.backOff(failures)
     const headers = offset === 0 ? { 'x-amz-checksum-mode': 'ENABLED' } : { range: `bytes=${offset}-` }
     const response = await connection.open({ key, query: { versionId }, headers })
-    const { etag: actual, 'content-length': length } = response.headers
+    const { etag: actual, 'content-length': length = size - offset } = response.headers
+    if (offset > 0 && response.statusCode !== 206) {
+      response.destroy()
+      throw new SourceError(502, 'Broken', `the source cannot resume its download at byte ${offset}`)
+    }
     if (unquoted(actual) !== etag || Number(length) !== size - offset) {
       response.destroy()
-      throw new SourceError(409, 'Changed', 'it changed at the source during the import')
+      throw changed()
     }
     if (offset === 0) onStart?.(response)
     try {
       for await (const piece of response) {
         offset += piece.length
+        if (offset > size) break
         progress.receivedBytes += piece.length
         failures = 0
         yield piece
@@ -104,6 +125,7 @@ async function* download(
     }
     failures++
   } while (offset < size)
+  if (offset > size) throw changed()
 }
 
 /** Undefined unless the object is multipart and the server reveals its parts. */
@@ -125,29 +147,4 @@ async function partSizesOf({ connection }: Job, version: SourceVersion): Promise
     remaining -= length
   }
   return [...sizes, remaining]
-}
-
-function multipartEtag(sizes: readonly number[]): { add(piece: Uint8Array): void; end(): string } {
-  const digests = createHash('md5')
-  let part = createHash('md5')
-  let [index, filled] = [0, 0]
-  const add = (piece: Uint8Array): void => {
-    for (let rest = piece; index < sizes.length; index++) {
-      const missing = (sizes[index] as number) - filled
-      part.update(rest.subarray(0, missing))
-      filled += Math.min(missing, rest.length)
-      if (rest.length < missing) return
-      digests.update(part.digest())
-      part = createHash('md5')
-      filled = 0
-      rest = rest.subarray(missing)
-    }
-  }
-  return {
-    add,
-    end() {
-      add(new Uint8Array(0)) // completes the part of an empty object
-      return `${digests.digest('hex')}-${sizes.length}`
-    }
-  }
 }

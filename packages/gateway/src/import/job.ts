@@ -14,6 +14,7 @@ export interface Job extends Lister {
   bucket: string
   hasObjectLock: boolean
   verify: boolean
+  force: boolean
   signal: AbortSignal
   progress: ImportProgress
   /** A finding without a key is reported only once. */

@@ -1,18 +1,18 @@
 /**
  * Import of a bucket from another S3 server: count the source, copy the settings and every key's history, and
- * find what the source has deleted. It stores no state of its own, so a repeated run resumes or catches up.
+ * find what the source has deleted. The target is its checkpoint, so a repeated run resumes or catches up.
  */
 import { setMaxListeners } from 'node:events'
 import type { ImportFinding, ImportProgress, ImportRequest } from '@cairn/blocks'
-import { CairnError, createLru, omitUndefined } from '@cairn/core'
+import { CairnError, createLru } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files } from '@cairn/node'
 import { S3Error } from '../s3/errors.ts'
 import { connect, SourceError } from './connection.ts'
-import { importIdOf } from './identity.ts'
 import type { Job } from './job.ts'
 import { listHistories, listSource, PAGE_ENTRIES } from './listing.ts'
 import { importFirstSettings, importLastSettings, readProtection } from './settings.ts'
-import { handleStale, readTargetPage } from './stale.ts'
+import { handleStale } from './stale.ts'
+import { prepareTarget } from './target.ts'
 import { importKey } from './versions.ts'
 
 /** Keys in progress. Their commits are shared, and their uploads divide a fixed amount of memory. */
@@ -76,12 +76,13 @@ async function run(request: ImportRequest, options: ImportOptions, progress: Imp
   }
   try {
     progress.phase = 'listing'
-    const protection = await readProtection(connection)
+    const protection = await readProtection({ connection, report })
     const job: Job = {
       ...{ files, buckets, bucket, connection, pageEntries, signal, progress, report },
       sourceBucket: request.source.bucket,
       isVersioned: protection.versioning !== undefined,
       hasObjectLock: protection.objectLock !== undefined,
+      force: request.force === true,
       verify: request.verify === true
     }
     for await (const { size } of listSource(job)) {
@@ -98,20 +99,6 @@ async function run(request: ImportRequest, options: ImportOptions, progress: Imp
   } finally {
     connection.close()
   }
-}
-
-/** The source's policy, lock and lifecycle rules must not reach the objects of an unrelated bucket. */
-async function prepareTarget(job: Job, { encrypt }: ImportRequest): Promise<void> {
-  const { buckets, bucket, sourceBucket } = job
-  if (await buckets.create(bucket, omitUndefined({ encrypt }))) return
-  const hint = `choose another name: cairn import s3://${sourceBucket} NAME`
-  const page = await readTargetPage(job)
-  if (page.length > 0 && page.every((entry) => importIdOf(sourceBucket, entry) === undefined))
-    throw new CairnError('NOT_EMPTY', `${bucket} has objects that were not imported from this bucket`, {
-      hint
-    })
-  if (encrypt === true && (await buckets.encrypted(bucket)) === undefined)
-    throw new CairnError('BAD_REQUEST', `${bucket} exists, and is not encrypted`, { hint })
 }
 
 /** The first fatal error stops all workers. */

@@ -11,7 +11,6 @@ import { changeSettings } from '../s3/settings-change.ts'
 import { BUCKET_TAGS_MAX, readTags } from '../s3/tags.ts'
 import { childText, readXml, type XmlElement } from '../s3/xml.ts'
 import { isPublicAcl } from './attributes.ts'
-import type { Connection } from './connection.ts'
 import { findingOf, type Job } from './job.ts'
 
 export type Protection = Pick<BucketSettings, 'versioning' | 'objectLock'>
@@ -26,12 +25,29 @@ const UNSUPPORTED = {
 } as const
 
 /** They decide what is listed and copied, so a failure to read them ends the import. */
-export async function readProtection(connection: Connection): Promise<Protection> {
+export async function readProtection({
+  connection,
+  report
+}: Pick<Job, 'connection' | 'report'>): Promise<Protection> {
   const versioning = await connection.readOptional('versioning')
-  const status = versioning && childText(readXml(versioning), 'Status')
+  if (versioning === undefined) return {}
+  const root = readXml(versioning)
+  for (const text of root.children.flatMap(versioningDifferences))
+    await report({ kind: 'notice', message: `versioning: ${text}` })
+  const status = childText(root, 'Status')
   if (status !== 'Enabled') return status === 'Suspended' ? { versioning: 'suspended' } : {}
   const lock = await connection.readOptional('object-lock')
   return { versioning: 'enabled', ...(lock && { objectLock: readObjectLock(readXml(lock)) }) }
+}
+
+/** MinIO's exclusions, MFA delete, and whatever else a server adds to the status. */
+function versioningDifferences(option: XmlElement): string[] {
+  const { name, text } = option
+  if (name === 'Status' || !hasText(option) || /^(false|Disabled)$/.test(text)) return []
+  if (name !== 'ExcludedPrefixes') return [`Cairn does not support ${name}`]
+  return [
+    `the excluded prefix ${childText(option, 'Prefix')} gets versions in Cairn; a lifecycle rule can expire them`
+  ]
 }
 
 /** The settings that must be in force before the first object. The public access block restricts the rest. */

@@ -2,42 +2,15 @@
  * Imported versions that the source no longer has. A merge of the two listings finds candidates, and a second
  * listing of the key confirms each one, so a source that sorts differently causes no deletion.
  */
-import {
-  compareKeys,
-  fingerprintOf,
-  impliedRank,
-  listVersions,
-  type ObjectVersion,
-  rankOf,
-  type VersionListOptions,
-  viewOfSnapshot
-} from '@cairn/blocks'
+import { compareKeys, fingerprintOf, impliedRank, viewOfSnapshot } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { findImported, importIdFor, importIdOf } from './identity.ts'
 import { findingOf, type Job } from './job.ts'
 import { listKey, listSource, type SourceVersion } from './listing.ts'
-
-/** The target's versions. Each page is read from a new snapshot, because old ones are collected. */
-export async function readTargetPage(job: Job, options: VersionListOptions = {}): Promise<ObjectVersion[]> {
-  const page: ObjectVersion[] = []
-  for await (const version of listVersions(await job.buckets.snapshot(job.bucket), options))
-    if (page.push(version) === job.pageEntries) break
-  return page
-}
-
-async function* listTarget(job: Job): AsyncGenerator<ObjectVersion, void> {
-  let page = await readTargetPage(job)
-  for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
-    job.signal.throwIfAborted()
-    yield* page
-    page = await readTargetPage(job, { after: { key: last.key, rank: rankOf(last) } })
-  }
-}
+import { listTarget } from './target.ts'
 
 export async function handleStale(job: Job, isDeleting: boolean): Promise<void> {
-  const { sourceBucket, progress } = job
-  // An emptied bucket, or one of the same name on another server, must not wipe the import.
-  const isPlausible = progress.unchanged + progress.updated > 0
+  const { sourceBucket } = job
   const source = listSource(job)
   let next = (await source.next()).value
   for await (const copy of listTarget(job)) {
@@ -51,13 +24,8 @@ export async function handleStale(job: Job, isDeleting: boolean): Promise<void> 
       one.key === key ? one.modifiedMs >= impliedRank(id) : compareKeys(one.key, key) < 0
     while (next !== undefined && !isOrigin(next) && isBefore(next)) next = (await source.next()).value
     if ((next !== undefined && isOrigin(next)) || (await some(listKey(job, key), isOrigin))) continue
-    const outcome = isDeleting && isPlausible ? await remove(job, key, id) : STALE
+    const outcome = isDeleting ? await remove(job, key, id) : STALE
     await job.report({ key, ...omitUndefined({ versionId: version?.id }), ...outcome })
-  }
-  if (isDeleting && !isPlausible && progress.findings.stale > 0) {
-    const message =
-      'nothing was deleted, because the source has none of the objects that were imported before'
-    await job.report({ kind: 'omitted', message })
   }
 }
 

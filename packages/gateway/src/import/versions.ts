@@ -14,13 +14,14 @@ import {
 } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Change, OpenBucket, StoredObject } from '@cairn/node'
-import { ALGORITHMS, checksumHeader } from '../s3/checksums.ts'
+import { checksumHeader } from '../s3/checksums.ts'
 import { metadataOf } from '../s3/metadata.ts'
 import { PARTS_HEADER, writePartSizes } from '../s3/range.ts'
 import { payloadOf } from '../s3/request.ts'
 import { differences, readAttributes } from './attributes.ts'
 import { SourceError } from './connection.ts'
 import { type Content, compareContent, MD5_ETAG, storeContent } from './content.ts'
+import { checksumIn } from './digests.ts'
 import { findImported, IMPORT_HEADER, importIdFor, importIdOf } from './identity.ts'
 import { findingOf, type Job } from './job.ts'
 import type { History, SourceVersion } from './listing.ts'
@@ -99,6 +100,8 @@ async function appendCondition(job: Job, view: BucketView, version: SourceVersio
   if (latestId === undefined) throw refusal('the key has been written in Cairn, and was not replaced')
   if (!version.isLatest && latestId !== previousId && latest.modifiedMs >= version.modifiedMs)
     throw refusal('newer versions are already imported, and it cannot be inserted before them')
+  if (version.isLatest && latestId !== previousId && latest.modifiedMs > version.modifiedMs && !job.force)
+    throw refusal('it is older than the imported object, which stays; --force replaces that')
   return latest.deleteMarker ? { ifNoneMatch: '*' } : { ifUnchanged: fingerprintOf(latest) }
 }
 
@@ -150,9 +153,8 @@ async function copyObject(
 /** The checksum and the part sizes, as Cairn stores those of an upload. */
 function integrityHeaders({ headers, partSizes }: Content): Record<string, string> {
   const parts = partSizes && { [PARTS_HEADER]: writePartSizes(partSizes) }
-  const name = ALGORITHMS.map(checksumHeader).find((one) => one in headers)
-  if (name === undefined) return { ...parts }
-  const value = `${headers[name]}`
-  const type = `${headers['x-amz-checksum-type'] ?? (value.includes('-') ? 'COMPOSITE' : 'FULL_OBJECT')}`
-  return { ...parts, [name]: value, 'x-amz-checksum-type': type }
+  const checksum = checksumIn(headers)
+  if (checksum === undefined) return { ...parts }
+  const { algorithm, value, type = 'FULL_OBJECT' } = checksum
+  return { ...parts, [checksumHeader(algorithm)]: value, 'x-amz-checksum-type': type }
 }

@@ -1,4 +1,6 @@
 /** Routes that read and change a bucket's settings as JSON. Values are validated as they are for S3. */
+
+import type { BucketSettings } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { bucketIn, checkIssuedHere, QUOTA } from '@cairn/node/routes'
 import * as z from 'zod'
@@ -70,12 +72,14 @@ type Removable<Shape> = {
 const removable = Object.entries(FIELDS).map(([name, field]) => [name, field.nullable().exactOptional()])
 const response = z.object({ settings: z.object(FIELDS).partial() })
 
+const publicPartOf = ({ importedFrom: _, ...settings }: BucketSettings) => settings
+
 export const BUCKET_SETTINGS_ROUTES = [
   jsonRoute('bucket-settings', 'GET /v1/buckets/:name/settings', {
     summary: 'The settings of a bucket. An absent field means that the feature is off.',
     response,
     run: async ({ node, params }) => ({
-      settings: await (await node.buckets.snapshot(bucketIn(params))).settings()
+      settings: publicPartOf(await (await node.buckets.snapshot(bucketIn(params))).settings())
     })
   }),
   jsonRoute('change-bucket-settings', 'POST /v1/buckets/:name/settings', {
@@ -88,7 +92,7 @@ export const BUCKET_SETTINGS_ROUTES = [
       if (principal?.issuedElsewhere && (await node.buckets.encrypted(bucketIn(params))))
         checkIssuedHere({ node, principal }, 'change the settings of an encrypted bucket')
       try {
-        return { settings: await changeSettings(node.buckets, bucketIn(params), body) }
+        return { settings: publicPartOf(await changeSettings(node.buckets, bucketIn(params), body)) }
       } catch (error) {
         if (!(error instanceof S3Error)) throw error
         throw new CairnError('BAD_REQUEST', error.message, { hint: 'no setting was changed' })

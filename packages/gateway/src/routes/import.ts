@@ -30,6 +30,7 @@ const request = z.strictObject({
   }),
   encrypt: flag.exactOptional(),
   delete: flag.exactOptional().describe('delete the imported versions that the source no longer has'),
+  force: flag.exactOptional().describe('accept a source unlike that of earlier imports, and older objects'),
   verify: flag.exactOptional().describe('read every version from both sides, and compare the bytes')
 })
 const finding = shapeOf<ImportFinding>()(

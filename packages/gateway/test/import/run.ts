@@ -27,6 +27,8 @@ interface Pair {
   target: TestBucket
   /** The requests that the source has received. */
   requests: string[]
+  /** The source under another address than the proxy's. */
+  direct: ImportRequest['source']
   fault?: Fault | undefined
   run(
     options?: Partial<ImportRequest> & { signal?: AbortSignal }
@@ -54,10 +56,11 @@ function withPair(work: (pair: Pair) => Promise<void>): () => Promise<void> {
     const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
     const pair: Pair = {
       ...{ source, target, requests: [] },
+      direct: { bucket: Bucket, endpoint: source.serving.url, accessKeyId: KEY, secretAccessKey: SECRET },
       async run({ signal = new AbortController().signal, ...options } = {}) {
         const findings: ImportFinding[] = []
         const { copied, updated, unchanged, failed } = await importBucket(
-          { source: { bucket: Bucket, endpoint, accessKeyId: KEY, secretAccessKey: SECRET }, ...options },
+          { source: { ...pair.direct, endpoint }, ...options },
           {
             ...{ files: target.files, buckets: target.buckets, bucket: Bucket, signal },
             ...{ pageEntries: 3, retryMs: 0, onProgress() {} },
@@ -89,7 +92,16 @@ async function contentsOf({ buckets }: TestBucket): Promise<object[]> {
   return all
 }
 
-const settingsOf = async ({ buckets }: TestBucket) => await (await buckets.snapshot(Bucket)).settings()
+async function settingsOf({ buckets }: TestBucket) {
+  const { importedFrom: _, ...settings } = await (await buckets.snapshot(Bucket)).settings()
+  return settings
+}
+
+const refusalOf = (run: Promise<unknown>) =>
+  run.then(
+    () => 'accepted',
+    ({ message }: Error) => message
+  )
 const assertSame = async ({ source, target }: Pair) =>
   assert.equal(await contentsOf(target), await contentsOf(source))
 const put = (s3: S3, Key: string, Body: string | Buffer = Key) => s3.putObject({ Bucket, Key, Body })
@@ -97,12 +109,17 @@ const textOf = async (s3: S3, Key: string) => (await s3.getObject({ Bucket, Key 
 const setVersioning = (s3: S3, Status: 'Enabled' | 'Suspended') =>
   s3.putBucketVersioning({ Bucket, VersioningConfiguration: { Status } })
 
-async function putParts(s3: S3, Key: string, sizes: number[]): Promise<void> {
-  const upload = { Bucket, Key, UploadId: (await s3.createMultipartUpload({ Bucket, Key })).UploadId }
+async function putParts(s3: S3, Key: string, sizes: number[], ChecksumAlgorithm?: 'SHA256'): Promise<void> {
+  const object = { Bucket, Key, ChecksumAlgorithm }
+  const upload = { ...object, UploadId: (await s3.createMultipartUpload(object)).UploadId }
   const Parts = []
   for (const [i, size] of sizes.entries()) {
-    const { ETag } = await s3.uploadPart({ ...upload, PartNumber: i + 1, Body: randomBytes(size) })
-    Parts.push({ PartNumber: i + 1, ETag })
+    const { ETag, ChecksumSHA256 } = await s3.uploadPart({
+      ...upload,
+      PartNumber: i + 1,
+      Body: randomBytes(size)
+    })
+    Parts.push({ PartNumber: i + 1, ETag, ChecksumSHA256 })
   }
   await s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } })
 }
@@ -203,8 +220,12 @@ test(
     assert.equal([await textOf(own, 'b'), await textOf(own, 'c')], ['new', 'ours'])
 
     for (const Key of 'bcde') await s3.deleteObject({ Bucket, Key })
-    assert.match((await pair.run({ delete: true })).findings[0] ?? '', 'omitted -: nothing was deleted')
+    await put(s3, 'other')
+    for (const isDeleting of [true, false, true])
+      assert.match(await refusalOf(pair.run({ delete: isDeleting })), 'has none of the objects')
     assert.equal(await keys(), ['b', 'c', 'copy', 'd', 'e'])
+    await pair.run({ delete: true, force: true })
+    assert.equal(await keys(), ['c', 'copy', 'other'])
   })
 )
 
@@ -237,13 +258,18 @@ test(
     pair.fault = (url, body, res) => {
       if (url === '/photos/cut' && body.length > 300_000)
         return void res.write(body.subarray(0, 300_000), () => res.destroy())
-      if (url === '/photos/kms') res.setHeader('x-amz-server-side-encryption', 'aws:kms')
+      if (url === '/photos/kms')
+        res.setHeader('x-amz-server-side-encryption', 'aws:kms').removeHeader('x-amz-checksum-crc32')
       return /^\/photos\/(rotten[^?]*|kms)$/.test(url) ? Buffer.alloc(body.length, 'x') : body
     }
     const why = 'not copied: its bytes at the source do not match its ETag'
     assert.equal(await pair.run(), {
       counts: [2, 0, 0, 2],
-      findings: [`mismatch rotten-parts: ${why}`, `mismatch rotten: ${why}`]
+      findings: [
+        `mismatch rotten-parts: ${why}`,
+        `mismatch rotten: ${why}`,
+        'notice -: the source has no usable digest of some objects; two downloads of each were compared'
+      ]
     })
     pair.fault = undefined
     assert.equal(await pair.run({ verify: true }), {
@@ -285,6 +311,8 @@ test(
       `<Rule><ID>${id}</ID><Status>Enabled</Status>${action}</Rule>`
     const documents: Record<string, string> = {
       'cors=': '', // as Garage sends an absent setting
+      'versioning=': '<Versioning><ExcludedPrefixes><Prefix>tmp/</Prefix></ExcludedPrefixes></Versioning>',
+      'tagging=': '',
       'policy=': policyOf({ Effect: 'Deny', Action: 's3:*', Resource: '*' }),
       'website=': '<WebsiteConfiguration><IndexDocument>index.html</IndexDocument></WebsiteConfiguration>',
       'lifecycle=': `<LifecycleConfiguration>${[
@@ -295,7 +323,7 @@ test(
     pair.fault = (url, body, res) => {
       if (/\/.\?tagging/.test(url)) return refuse(res, 403, 'AccessDenied')
       const document = documents[url.replace('/photos?', '')]
-      if (document !== undefined) res.statusCode = 200
+      if (document !== undefined) res.statusCode = url.endsWith('tagging=') ? 404 : 200
       return document === undefined ? body : Buffer.from(document)
     }
     const { counts, findings } = await pair.run()
@@ -304,6 +332,7 @@ test(
       findings.map((text) => text.split(': ').slice(0, 2).join(' ')),
       [
         'notice - lifecycle rule cold',
+        'notice - versioning',
         'omitted - lifecycle rule odd',
         'omitted - policy',
         'omitted - tagging of objects',
@@ -324,6 +353,57 @@ test(
     assert.equal((await pair.run()).findings, ['omitted \0settings: a key cannot begin with U+0000'])
     pair.fault = () => Buffer.from('<html><body>Sign in</body></html>')
     assert.ok(CairnError.is(await pair.run().catch((error) => error), 'BAD_MESSAGE'))
+  })
+)
+
+test(
+  'another address must share a version and deletes only by force, and an older object replaces none',
+  withPair(async (pair) => {
+    const [s3, own, source] = [pair.source.owner, pair.target.owner, pair.direct]
+    await put(s3, 'a', 'first')
+    await pair.run()
+    await put(s3, 'a', 'second')
+    assert.match(await refusalOf(pair.run({ source })), 'has none of the objects')
+    assert.equal(await pair.run(), { counts: [1, 0, 0, 0], findings: [] })
+    assert.equal((await pair.run({ source })).counts, [0, 0, 1, 0])
+    assert.match(await refusalOf(pair.run({ source, delete: true })), `not from ${source.endpoint}`)
+
+    await put(s3, 'a', 'older')
+    pair.fault = (_, body) =>
+      Buffer.from(`${body}`.replace(/<LastModified>[^T]*/, '<LastModified>2001-01-01'))
+    assert.match((await pair.run()).findings.join(), 'omitted a: it is older')
+    assert.is(await textOf(own, 'a'), 'second')
+    await pair.run({ force: true })
+    assert.is(await textOf(own, 'a'), 'older')
+    await pair.run({ source, force: true })
+    assert.is(await refusalOf(pair.run({ source, delete: true })), 'accepted')
+  })
+)
+
+test(
+  'encrypted objects are checked by their ETag or checksum, also without Content-Length',
+  withPair(async (pair) => {
+    const { owner: s3 } = pair.source
+    for (const key of ['kms', 'longer', 'sse']) await put(s3, key)
+    await putParts(s3, 'parts', [5 * MIB, 1], 'SHA256')
+    let isDamaged = true
+    pair.fault = (url, body, res) => {
+      if (url.includes('?')) return body
+      res.setHeader('x-amz-server-side-encryption', url.endsWith('sse') ? 'AES256' : 'aws:kms')
+      if (url.endsWith('sse')) res.removeHeader('x-amz-checksum-crc32')
+      res.removeHeader('content-length')
+      res.write(isDamaged ? Buffer.alloc(body.length + Number(url.endsWith('longer'))) : body)
+      return void res.end()
+    }
+    const why = 'not copied: its bytes at the source do not match its'
+    assert.equal((await pair.run()).findings, [
+      `mismatch kms: ${why} checksum`,
+      `mismatch parts: ${why} checksum`,
+      `mismatch sse: ${why} ETag`,
+      'omitted longer: it changed at the source during the import'
+    ])
+    isDamaged = false
+    assert.equal(await pair.run(), { counts: [4, 0, 0, 0], findings: [] })
   })
 )
 
