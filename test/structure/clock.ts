@@ -92,6 +92,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'comparison with the clock of another machine or of the file system': [
     'blocks/disk/read-file.ts',
+    'cli/commands/backup-plan.ts',
     'cli/commands/backup-prune.ts',
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',

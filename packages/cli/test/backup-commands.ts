@@ -92,6 +92,7 @@ test('several paths form one backup, which restore writes only to a named target
     assert.match(forgotten.stderr, /warning: the previous run of b also had \S+tree-2.sub, which this one/)
     assert.is(forgotten.exit, 0)
     assert.not.match((await backUp('tree')).stderr, 'previous run')
+    assert.match((await backUp('tree-2')).stderr, /previous run of b also had \S+tree,/)
   }))
 
 test('the time zone is remembered for retention and schedules, and ls has one row per backup', () =>

@@ -139,19 +139,20 @@ test('a wrong clock removes nothing and shifts no later title, and redate resume
     await b.addStates(Date.now() - 400 * DAY_MS)
     assert.match(
       (await b.run('--keep', '1')).stderr,
-      'no old states were removed: the previous state is 400 d'
+      'no old states were removed: two consecutive runs of b are 400 d apart'
     )
+    assert.match((await b.run()).stderr, 'Retention is paused', 'also in the second run')
     assert.match((await shifted(30)).stderr, "clock is 30 d ahead of the nodes'")
     assert.match((await shifted(-9_000)).stderr, "no old states were removed: this machine's clock shows")
     const paused = await b.run()
     assert.match(paused.stderr, 'and 1 more have an implausible date')
     assert.match((await scope.cairn('backup', 'ls')).stderr, 'cairn backup redate b')
-    assert.is((await b.states()).length, 5)
+    assert.is((await b.states()).length, 6)
     const soon = new Date(Date.now() + DAY_MS).toISOString().slice(0, 10)
-    assert.is((await scope.cairn('cat', `b@${soon}/version`)).stdout.trim(), '4')
+    assert.is((await scope.cairn('cat', `b@${soon}/version`)).stdout.trim(), '5')
     assert.is((await scope.cairn('backup', 'redate', 'b')).exit, 2, 'it asks first')
     assert.is((await b.list('backup', 'redate', 'b', '--yes')).length, 2)
-    assert.is((await b.states()).length, 5)
+    assert.is((await b.states()).length, 6)
     await b.run()
     assert.is((await b.states()).length, 1)
   }))

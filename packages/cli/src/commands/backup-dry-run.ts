@@ -70,8 +70,8 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
   const atMs = nextStateMs(states, Date.now())
   const isChanged = Object.values(counts).some((count) => count > 0)
   const added = isChanged ? { name: titleAt(name, atMs), atMs, bytes } : undefined
-  const { timeZone, retention = await defaultRetention(session, plan) } = plan.settings
-  const pruning = { name, states, added, receipts: [], retention, timeZone, allowShrink }
+  const { timeZone, gapMs, retention = await defaultRetention(session, plan) } = plan.settings
+  const pruning = { name, states, added, receipts: [], retention, timeZone, gapMs, allowShrink }
   for (const { name: title } of await expiredStates(session, pruning)) {
     const rules = settingsText({ ...(retention && { retention }) })
     out.result(

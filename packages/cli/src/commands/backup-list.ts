@@ -26,7 +26,7 @@ import { blocksOf, find } from '../trees/dag.ts'
 import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
-import { misdatedText } from './backup-prune.ts'
+import { gapText, misdatedText } from './backup-prune.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
@@ -48,18 +48,21 @@ async function lostStateTest({ out, signal, ...session }: Session) {
 async function detailsOf(home: string, name: string, states: readonly BackupState[], ref: Ref | undefined) {
   const nowMs = Date.now()
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
-  const pending = (await readRecord(home, 'pending', name))?.run
+  const damaged: string[] = []
+  const pending = (await readRecord(home, 'pending', name, (text) => damaged.push(text)))?.run
   const skipped = pending?.skipped ?? (ref && skippedOf(ref, record))
   const dated = states.filter(({ atMs }) => !isInFuture(atMs, nowMs))
   const larger =
     (pending ?? (ref && backupReportOf(ref)))?.allowShrink === true ? undefined : shrunkFrom(dated)
   const incomplete = skipped !== undefined && skipped.unread.count > 0
   const warnings = [
+    ...damaged,
+    record.settings.gapMs === undefined ? undefined : gapText(name, record.settings.gapMs),
     incomplete ? incompleteText(name, skipped.unread) : undefined,
     larger && `${safe(name)}: ${shrunkText(dated[0]?.bytes ?? 0, larger)}`,
     misdatedText(name, states, nowMs)
   ].filter((warning) => warning !== undefined)
-  const { scheduleMs: _, ...settings } = record.settings
+  const { scheduleMs: _, gapMs: __, ...settings } = record.settings
   return { settings, incomplete, skipped, warnings }
 }
 
@@ -74,7 +77,10 @@ export async function listBackups(session: Session): Promise<void> {
   const client = await session.client()
   const refs = Map.groupBy(await client.refs.list({ signal }), ({ name }) => name)
   const stored = await allBackups(client, signal)
-  const [schedules, runs] = [await readRecords(home, 'schedule'), await readRecords(home, 'runs')]
+  const [schedules, runs] = [
+    await readRecords(home, 'schedule', out.warn),
+    await readRecords(home, 'runs', out.warn)
+  ]
   const isLost = await lostStateTest(session)
   const backups = []
   for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {

@@ -1,7 +1,7 @@
 /** The plan of one backup run: its paths, and the settings that result from flags, schedule and record. */
 import { walkPath } from '@cairn/blocks/fs'
 import type { Ref } from '@cairn/client'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { backupReportOf, CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { readRecord } from '../local/backup-schedule.ts'
 import {
@@ -10,6 +10,7 @@ import {
   settingsOf,
   settingsOfArgs
 } from '../local/backup-settings.ts'
+import { implausibleGapMs } from '../local/retention.ts'
 import { safe } from '../output/format.ts'
 import { readSecret } from '../session/secret.ts'
 import type { GlobalOptions, Session } from '../session/session.ts'
@@ -70,9 +71,11 @@ export async function planRun(session: Session, paths: readonly string[], flags:
   const schedule = await readRecord(home, 'schedule', name)
   const isNew = schedule !== undefined && schedule.createdMs !== remembered.scheduleMs
   const scheduled = isNew && { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
-  const changes = { ...scheduled, ...settingsOf(flags) }
+  const previous = (ref && backupReportOf(ref)) ?? (await statesOf(await session.client(), name, signal))[0]
+  const gapMs = previous && implausibleGapMs(previous.atMs, Date.now())
+  const changes = { ...scheduled, ...settingsOf(flags), ...omitUndefined({ gapMs }) }
   const settings = { ...remembered, ...changes }
-  const { retention: _, scheduleMs: __, timeZone: ___, ...selection } = settings
+  const { retention, scheduleMs, timeZone, gapMs: _, ...selection } = settings
   const put = {
     preserve: true,
     chunker: 'cdc',

@@ -1,6 +1,6 @@
 /** Removal of expired backup states. Each is reported, and none happens while the dates are in doubt. */
 import type { RefReceiptInfo } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { backupReportOf, CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { settingsText } from '../local/backup-settings.ts'
 import {
@@ -13,14 +13,14 @@ import {
 import { prunedText, shrunkText } from '../output/backups.ts'
 import { duration, operand, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
+import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
+import { backupRef, readBackupRecord, skippedOf, withBackupRecord } from '../trees/backup-record.ts'
 import { type BackupState, statesOf, titleAt, withFileBytes } from '../trees/backup-states.ts'
 
 const DAY_MS = 86_400_000
 /** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
 const AHEAD_OF_NODES_MAX_MS = DAY_MS
-/** A longer gap before a new state may be a jump of the clock that the nodes share. */
-const GAP_MAX_MS = 366 * DAY_MS
 
 export interface Pruning {
   name: string
@@ -32,6 +32,7 @@ export interface Pruning {
   receipts: readonly RefReceiptInfo[]
   retention: RetentionRules | undefined
   timeZone: string | undefined
+  gapMs: number | undefined
   allowShrink: boolean
 }
 
@@ -70,17 +71,21 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
   return earlier.filter((state) => expired.includes(state))
 }
 
-function implausibleDate({ name, states, added, receipts }: Pruning, nowMs: number): string | undefined {
+function implausibleDate({ name, states, gapMs, receipts }: Pruning, nowMs: number): string | undefined {
   const clocks = receipts.map(({ timeMs }) => timeMs).sort((a, b) => a - b)
   const aheadMs = nowMs - (clocks[clocks.length >> 1] ?? nowMs)
   if (aheadMs > AHEAD_OF_NODES_MAX_MS) {
     return `this machine's clock is ${duration(aheadMs)} ahead of the nodes'.\n  Correct the wrong clock.`
   }
   if (isMisdated(nowMs, nowMs)) return `this machine's clock shows ${minuteText(nowMs)}.\n  Correct it.`
-  const gapMs = added === undefined ? 0 : added.atMs - (states[0] ?? added).atMs
-  const gap = `the previous state is ${duration(gapMs)} older.\n  Check the clock before the next run.`
-  return misdatedText(name, states, nowMs) ?? (gapMs > GAP_MAX_MS ? gap : undefined)
+  return misdatedText(name, states, nowMs) ?? (gapMs === undefined ? undefined : gapText(name, gapMs))
 }
+
+export const gapText = (name: string, gapMs: number): string =>
+  `two consecutive runs of ${safe(name)} are ${duration(gapMs)} apart.\n${pausedText(name)}`
+
+const pausedText = (name: string): string =>
+  `  Retention is paused. If the clock is right, run: cairn backup redate ${operand(name)}`
 
 const minuteText = (ms: number): string => new Date(ms).toISOString().slice(0, 16).replace('T', ' ')
 
@@ -95,11 +100,11 @@ export function misdatedText(
   const subject = others.length === 0 ? 'has' : `and ${others.length} more have`
   return (
     `${safe(first.name)} ${subject} an implausible date; the clock shows ${minuteText(nowMs)} UTC.\n` +
-    `  Retention is paused. If the clock is right, run: cairn backup redate ${operand(name)}`
+    pausedText(name)
   )
 }
 
-/** Gives each misdated state the time at which a node stored it, or else the present time. */
+/** Gives each misdated state the time at which a node stored it, or else the present, and accepts a gap. */
 export async function redate(session: Session, name: string, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.client()
@@ -114,9 +119,9 @@ export async function redate(session: Session, name: string, command: Command): 
     })
   }
   const misdated = states.filter(({ atMs }) => isMisdated(atMs, nowMs))
-  if (misdated.length === 0) return out.info(`Every state of ${safe(name)} has a plausible date.`)
+  if (misdated.length === 0) out.info(`Every state of ${safe(name)} has a plausible date.`)
   const cost = `${plural(misdated.length, 'state')} will be redated, assuming it is ${minuteText(nowMs)} UTC.`
-  if (command.opts().yes !== true) await confirm(session, cost)
+  if (misdated.length > 0 && command.opts().yes !== true) await confirm(session, cost)
   const titles = new Set(states.map((state) => state.name))
   for (const { name: previous, root, replicas, createdMs, hiddenAs } of misdated) {
     let atMs = isMisdated(createdMs, nowMs) ? nowMs : createdMs
@@ -127,4 +132,24 @@ export async function redate(session: Session, name: string, command: Command): 
     await client.pins.rm(root, { name: previous })
     out.result({ title, previous, root }, () => `${safe(previous)} is now ${safe(title)}`)
   }
+  await acceptGap(session, name)
+}
+
+async function acceptGap({ home, out, signal, ...session }: Session, name: string): Promise<void> {
+  const [client, secret] = [await session.client(), await readSecret(home)]
+  const ref = await backupRef(client, name, signal)
+  const record = await readBackupRecord(ref?.metadata, secret)
+  if (ref?.root === undefined || record.settings.gapMs === undefined) return
+  const { root, metadata: previous, sequence: ifSequence } = ref
+  const none = { count: 0, paths: [] }
+  const run = {
+    changes: { gapMs: undefined },
+    skipped: skippedOf(ref, record) ?? { unread: none, hidden: none },
+    sources: record.sources,
+    ...(backupReportOf(ref) ?? { atMs: Date.now(), allowShrink: false })
+  }
+  const encrypt = await client.isEncrypted(root, { signal })
+  const metadata = await withBackupRecord(previous, { previous, root, encrypt, secret, run })
+  await client.refs.set(name, root, { metadata, hide: ref.hiddenAs !== undefined, ifSequence, signal })
+  out.info('Retention resumes with the next backup.')
 }

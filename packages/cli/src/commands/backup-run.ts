@@ -2,6 +2,8 @@
  * One backup: put the folder under its name, pin the result as a dated state, then apply retention.
  * Exit codes 0, 6 and 10 always mean that the state was saved; no state is removed before that.
  */
+
+import { resolve } from 'node:path'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import { writeRecord } from '../local/backup-schedule.ts'
 import { type BackupRun, type BackupSettings, settingsText } from '../local/backup-settings.ts'
@@ -47,8 +49,8 @@ export async function backUp(
   }
 }
 
-function runOf({ changes, flags, sources: { paths } }: Plan, selection: FileSelection): BackupRun {
-  const sources = paths.length > 1 ? paths.map(({ onDisk }) => onDisk) : undefined
+function runOf({ changes, flags, sources: { root, paths } }: Plan, selection: FileSelection): BackupRun {
+  const sources = root === '-' ? undefined : paths.map(({ onDisk }) => resolve(onDisk))
   const allowShrink = flags.allowShrink === true
   return { changes, skipped: selection.skipped(), sources, allowShrink, atMs: Date.now() }
 }
@@ -88,10 +90,10 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
     if (out.json) out.result({ latest: title, skipped, summary }, () => '')
     out.info(`nothing has changed since ${safe(title)}: ${summaryText(summary)} added`)
   } else out.result({ title, root, skipped, summary }, () => `${safe(title)}  ${summaryText(summary)} added`)
-  const { retention, timeZone } = { ...settings, ...plan.changes }
+  const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []
-  return { exit, pruning: { name, states, added, receipts, retention, timeZone, allowShrink } }
+  return { exit, pruning: { name, states, added, receipts, retention, timeZone, gapMs, allowShrink } }
 }
 
 async function summarize(session: Session, put: PutOutcome, previous: BackupState | undefined) {

@@ -106,7 +106,7 @@ export function addBackup(root: Command, program: Program): void {
   backup
     .command('redate')
     .argument('<NAME>', '', parseName)
-    .summary('correct the dates of states that were made with a wrong clock')
+    .summary('correct dates from a wrong clock, and resume retention')
     .option('--yes', 'do not ask for confirmation')
     .action(act(program, redate))
 }

@@ -63,7 +63,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
     try {
       const atMs = Date.now()
       const { bavail, bsize } = await statfs(home)
-      // An unreadable schedule stops backups, and must not stop the other alerts.
+      // An unreadable folder of schedules stops backups, and must not stop the other alerts.
       const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
         { name: 'schedule', error: message }
       ])

@@ -5,13 +5,13 @@
  */
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { replaceFile } from '../session/replace-file.ts'
 import { ifExists } from '../session/text-file.ts'
 import type { BackupRun } from './backup-settings.ts'
 import { isInFuture } from './retention.ts'
-import { fromLocalMs, toLocalMs } from './time-zone.ts'
+import { fromLocalMs, isTimeZone, toLocalMs } from './time-zone.ts'
 
 const VERSION = 1
 const DAY_MS = 86_400_000
@@ -86,40 +86,67 @@ export async function removeRecord(home: string, kind: keyof Records, name: stri
   return (await ifExists(rm(fileOf(home, kind, name)).then(() => true))) === true
 }
 
-/** All records of one kind, by backup name. @throws CairnError BAD_CONFIG for a damaged file */
+/** Receives a file that cannot be used, which then counts as absent. */
+export type OnDamaged = (message: string, file: string) => void
+
+/** All intact records of one kind, by backup name. @throws as `readRecord` does */
 export async function readRecords<K extends keyof Records>(
   home: string,
-  kind: K
+  kind: K,
+  onDamaged?: OnDamaged
 ): Promise<Map<string, Records[K]>> {
   const records = new Map<string, Records[K]>()
   for (const file of (await ifExists(readdir(folderOf(home)))) ?? []) {
-    const record = file.endsWith(`.${kind}`) ? await readJson<K>(join(folderOf(home), file)) : undefined
-    if (record !== undefined) records.set(record.name, record)
+    const record = file.endsWith(`.${kind}`) && (await readJson(join(folderOf(home), file), kind, onDamaged))
+    if (record) records.set(record.name, record)
   }
   return records
 }
 
-/** @throws CairnError BAD_CONFIG for a damaged file */
+/** @throws CairnError BAD_CONFIG for a damaged file, unless there is `onDamaged` */
 export function readRecord<K extends keyof Records>(
   home: string,
   kind: K,
-  name: string
+  name: string,
+  onDamaged?: OnDamaged
 ): Promise<Records[K] | undefined> {
-  return readJson<K>(fileOf(home, kind, name))
+  return readJson(fileOf(home, kind, name), kind, onDamaged)
 }
 
-async function readJson<K extends keyof Records>(path: string): Promise<Records[K] | undefined> {
-  const text = await ifExists(readFile(path, 'utf8'))
-  if (text === undefined) return undefined
+const isText = (value: unknown): boolean => typeof value === 'string'
+
+/** Each is false, or throws, for a record that lacks a field or has one of another type. */
+const IS_VALID: { [K in keyof Records]: (record: Records[K]) => boolean } = {
+  schedule: ({ name, path, paths = [], args, everyMs, createdMs, at }) =>
+    [name, path].every(isText) &&
+    paths.every(isText) &&
+    args.every(isText) &&
+    [everyMs, createdMs].every(Number.isFinite) &&
+    everyMs > 0 &&
+    (at === undefined || (Number.isFinite(at.minutes) && isText(at.timeZone) && isTimeZone(at.timeZone))),
+  runs: ({ name, attemptMs, successMs = 0, failures, error = '' }) =>
+    [name, error].every(isText) && [attemptMs, successMs, failures].every(Number.isFinite),
+  pending: ({ name, title, savedMs }) => [name, title].every(isText) && Number.isFinite(savedMs)
+}
+
+async function readJson<K extends keyof Records>(
+  path: string,
+  kind: K,
+  onDamaged: OnDamaged | undefined
+): Promise<Records[K] | undefined> {
   try {
+    const text = await ifExists(readFile(path, 'utf8'))
+    if (text === undefined) return undefined
     const { v, ...record } = JSON.parse(text)
-    if (v !== VERSION) throw new TypeError(`unknown version ${v}`)
+    if (v !== VERSION || !IS_VALID[kind](record)) throw new TypeError('unknown version or invalid field')
     return record
   } catch (cause) {
-    throw new CairnError('BAD_CONFIG', `${path} is damaged or from a newer version`, {
-      cause,
-      hint: 'remove the file, and schedule that backup again'
-    })
+    const { code } = cause as NodeJS.ErrnoException
+    const message = `${path} ${code ? `cannot be read (${code})` : 'is damaged or from a newer version'}`
+    const hint = `remove the file, and ${kind === 'schedule' ? 'schedule' : 'run'} that backup again`
+    if (onDamaged === undefined) throw new CairnError('BAD_CONFIG', message, { cause, hint })
+    onDamaged(`${message}; ${hint}`, basename(path))
+    return undefined
   }
 }
 
@@ -170,10 +197,13 @@ export function isOverdue(schedule: Schedule, runs: Runs | undefined, nowMs: num
 
 export const pathsOf = ({ path, paths = [path] }: Schedule): string[] => paths
 
-/** The overdue backups of a data directory, each with its last error. */
+/** The overdue backups of a data directory, each with its last error. A damaged file counts as one. */
 export async function overdueBackups(home: string, nowMs: number): Promise<Pick<Runs, 'name' | 'error'>[]> {
-  const runs = await readRecords(home, 'runs')
-  return [...(await readRecords(home, 'schedule')).values()]
+  const damaged: Pick<Runs, 'name' | 'error'>[] = []
+  const onDamaged: OnDamaged = (error, name) => damaged.push({ name, error })
+  const runs = await readRecords(home, 'runs', onDamaged)
+  const overdue = [...(await readRecords(home, 'schedule', onDamaged)).values()]
     .filter((schedule) => isOverdue(schedule, runs.get(schedule.name), nowMs))
     .map(({ name }) => ({ name, error: runs.get(name)?.error }))
+  return [...overdue, ...damaged]
 }

@@ -1,14 +1,25 @@
 /**
  * Backup scheduler of a running node. It polls the schedules, so it catches up after a reboot or sleep, and
  * runs one backup at a time in a child process, so that a large tree does not use the node's memory.
+ * A schedule that is damaged, fails or hangs does not stop the others.
  */
 import type { Readable } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
+import { createLru } from '@cairn/core'
 import { hiddenText, prunedText } from '../output/backups.ts'
 import { EXIT, SAVED } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { isDue, pathsOf, readRecord, readRecords, writeRecord } from './backup-schedule.ts'
+import {
+  isDue,
+  type OnDamaged,
+  pathsOf,
+  type Runs,
+  readRecord,
+  readRecords,
+  type Schedule,
+  writeRecord
+} from './backup-schedule.ts'
 import { isSettingArg, type Skipped, settingsText } from './backup-settings.ts'
 import { ownCommand } from './own-command.ts'
 import type { RetentionRules } from './retention.ts'
@@ -17,6 +28,12 @@ import type { RetentionRules } from './retention.ts'
 const POLL_MS = 5_000
 /** The interval between attempts to update the name of a pending state, and after an error, ms. */
 const RETRY_MS = 30_000
+/** After this time, ms, a backup no longer delays the next. It may hang on a dead network drive. */
+const EXCLUSIVE_MS = 30 * 60_000
+/** The most backups at once, which bounds their memory. */
+const RUNNING_MAX = 4
+/** Damaged files that are remembered, so that each is logged once. */
+const REPORTED_MAX = 100
 /** Longer lines of a child process are skipped. Only a put's list of all unreadable entries is that long. */
 const LINE_CHARS_MAX = 256 * 1024
 
@@ -34,17 +51,32 @@ export interface SchedulerOptions {
   url: string
   out: Pick<Output, 'info' | 'warn'>
   signal: AbortSignal
+  exclusiveMs?: number
+}
+
+interface Scheduler extends SchedulerOptions {
+  /** The backups in progress, by name. None rejects. */
+  running: Map<string, Promise<unknown>>
+  /** The monotonic times before which backups whose outcome could not be recorded are not repeated. */
+  retryAtMs: Map<string, number>
+  onDamaged: OnDamaged
 }
 
 /** Runs until the signal, which also stops a backup in progress. Never rejects. */
 export async function runScheduler(options: SchedulerOptions): Promise<void> {
   const { out, signal } = options
+  const reported = createLru<string, true>({ max: REPORTED_MAX })
+  const onDamaged: OnDamaged = (message, file) => {
+    if (!reported.get(file)) out.warn(message)
+    reported.set(file, true)
+  }
+  const scheduler: Scheduler = { ...options, running: new Map(), retryAtMs: new Map(), onDamaged }
   let publishAtMs = 0
   while (!signal.aborted) {
     let pauseMs = POLL_MS
     try {
-      await runDue(options)
-      if (performance.now() >= publishAtMs && (await publishPending(options))) {
+      await runDue(scheduler)
+      if (performance.now() >= publishAtMs && (await publishPending(scheduler))) {
         publishAtMs = performance.now() + RETRY_MS
       }
     } catch (error) {
@@ -53,38 +85,61 @@ export async function runScheduler(options: SchedulerOptions): Promise<void> {
     }
     await wait(pauseMs, undefined, { signal, ref: false }).catch(() => {}) // the abort ends the loop
   }
+  await Promise.all(scheduler.running.values())
 }
 
-async function runDue(options: SchedulerOptions): Promise<void> {
-  const { home, out } = options
-  for (const name of (await readRecords(home, 'schedule')).keys()) {
+async function runDue(scheduler: Scheduler): Promise<void> {
+  const { home, out, signal, running, retryAtMs, onDamaged, exclusiveMs = EXCLUSIVE_MS } = scheduler
+  for (const name of (await readRecords(home, 'schedule', onDamaged)).keys()) {
+    if (running.size >= RUNNING_MAX) await Promise.race(running.values())
+    if (running.has(name) || performance.now() < (retryAtMs.get(name) ?? 0)) continue
     // Read again: it may have been changed or removed while an earlier backup ran.
-    const schedule = await readRecord(home, 'schedule', name)
-    const before = await readRecord(home, 'runs', name)
-    const startedMs = Date.now()
-    if (schedule === undefined || !isDue(schedule, before, startedMs)) continue
-    // The run reads the settings from the schedule itself, unless its backup has them already.
-    const args = schedule.args.filter((arg) => !isSettingArg(arg))
-    const { exit, error } = await runCommand(options, name, [
-      'backup',
-      'run',
-      ...args,
-      '--',
-      ...pathsOf(schedule)
-    ])
-    if (SAVED.includes(exit) && error === undefined) {
-      await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
-      out.info(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
-    } else {
-      const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
-      await writeRecord(home, 'runs', {
-        name,
-        attemptMs: Date.now(),
-        successMs: before?.successMs,
-        ...failed
+    const schedule = await readRecord(home, 'schedule', name, onDamaged)
+    const before = await readRecord(home, 'runs', name, onDamaged)
+    if (signal.aborted || schedule === undefined || !isDue(schedule, before, Date.now())) continue
+    const next = Promise.withResolvers<void>()
+    const timer = setTimeout(next.resolve, exclusiveMs)
+    const run = runBackup(scheduler, schedule, before)
+      .catch(({ message }: Error) => {
+        retryAtMs.set(name, performance.now() + RETRY_MS)
+        if (!signal.aborted) out.warn(`cannot run the backup ${safe(name)}: ${message}`)
       })
-      out.warn(`${safe(name)}: ${safeProse(failed.error)}`)
-    }
+      .finally(() => running.delete(name))
+    running.set(name, run)
+    await Promise.race([run, next.promise])
+    clearTimeout(timer)
+  }
+}
+
+async function runBackup(
+  options: SchedulerOptions,
+  schedule: Schedule,
+  before: Runs | undefined
+): Promise<void> {
+  const { home, out } = options
+  const { name } = schedule
+  const startedMs = Date.now()
+  // The run reads the settings from the schedule itself, unless its backup has them already.
+  const args = schedule.args.filter((arg) => !isSettingArg(arg))
+  const { exit, error } = await runCommand(options, name, [
+    'backup',
+    'run',
+    ...args,
+    '--',
+    ...pathsOf(schedule)
+  ])
+  if (SAVED.includes(exit) && error === undefined) {
+    await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
+    out.info(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
+  } else {
+    const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
+    await writeRecord(home, 'runs', {
+      name,
+      attemptMs: Date.now(),
+      successMs: before?.successMs,
+      ...failed
+    })
+    out.warn(`${safe(name)}: ${safeProse(failed.error)}`)
   }
 }
 
@@ -96,9 +151,10 @@ function log({ out }: SchedulerOptions, name: string, line: OutputLine): void {
 }
 
 /** Returns true if there was a pending state. */
-async function publishPending(options: SchedulerOptions): Promise<boolean> {
-  const pending = await readRecords(options.home, 'pending')
+async function publishPending(options: Scheduler): Promise<boolean> {
+  const pending = await readRecords(options.home, 'pending', options.onDamaged)
   for (const { name, key } of pending.values()) {
+    if (options.running.has(name)) continue
     const signer = key === undefined ? [] : [`--key=${key}`]
     const { exit, error } = await runCommand(options, name, [...signer, 'backup', 'publish', '--', name])
     if (exit === EXIT.ok || exit === EXIT.underReplicated) continue // done, or still no quorum

@@ -21,6 +21,8 @@ export interface BackupSettings extends SelectionSettings {
   timeZone?: string
   /** The `createdMs` of the schedule whose options were applied. They apply once, so later flags stay. */
   scheduleMs?: number
+  /** An implausible time between two runs. It pauses retention until `cairn backup redate` removes it. */
+  gapMs?: number | undefined
 }
 
 export interface SettingFlags extends Omit<SelectionSettings, 'exclude'> {
@@ -44,7 +46,7 @@ export interface BackupRun {
   /** Applies if neither the record nor the changes have a retention. */
   defaultRetention?: RetentionRules | undefined
   skipped: Skipped
-  /** The absolute paths, if there are several. */
+  /** The absolute paths. Undefined for stdin. */
   sources?: string[] | undefined
   allowShrink: boolean
   atMs: number

@@ -43,6 +43,13 @@ export const isInFuture = (atMs: number, nowMs: number): boolean => atMs > lates
 export const isMisdated = (atMs: number, nowMs: number): boolean =>
   atMs < EARLIEST_MS || isInFuture(atMs, nowMs)
 
+/** A longer gap between two runs may be a jump of the clock that the nodes share. */
+const GAP_MAX_MS = 366 * DAY_MS
+
+export function implausibleGapMs(previousMs: number, nowMs: number): number | undefined {
+  return !isMisdated(previousMs, nowMs) && nowMs - previousMs > GAP_MAX_MS ? nowMs - previousMs : undefined
+}
+
 /** The period of a local time. */
 const PERIODS = {
   last: (_: number, index: number) => index,

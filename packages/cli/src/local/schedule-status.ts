@@ -8,9 +8,12 @@ import { isOverdue, readRecords } from './backup-schedule.ts'
 /** Undefined if a file is damaged or unreadable. The scheduler logs which. */
 export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] | undefined> {
   try {
-    const schedules = [...(await readRecords(home, 'schedule')).values()]
+    const damaged = new Set<string>()
+    const schedules = [...(await readRecords(home, 'schedule', (text) => damaged.add(text))).values()]
+    const runs = await readRecords(home, 'runs', (text) => damaged.add(text))
+    if (damaged.size > 0) return undefined
     if (schedules.length === 0) return []
-    const [runs, secret] = [await readRecords(home, 'runs'), await readSecret(home)]
+    const secret = await readSecret(home)
     return await Promise.all(
       schedules.map(async (schedule) => {
         const [name, last] = [toRefName(schedule.name), runs.get(schedule.name)]

@@ -28,7 +28,7 @@ export interface BackupRecord {
   settings: BackupSettings
   /** The first paths that the last run left out. */
   paths?: Record<keyof Skipped, string[]>
-  /** The absolute paths of the last run, if it had several. */
+  /** The absolute paths of the last run. Version 0.3.0 recorded them only if there were several. */
   sources?: string[] | undefined
   /** True if there is a record, but it needs another encryption key or a newer version. */
   isUnreadable?: boolean

@@ -1,6 +1,7 @@
 /** `NAME@TIME/path`: the spellings of a time that select a backup state or a bucket's past. */
 import { CairnError } from '@cairn/core'
 import { latestPlausibleMs } from '../local/retention.ts'
+import { machineTimeZone, startOfDayMs } from '../local/time-zone.ts'
 import { safe } from '../output/format.ts'
 
 const DAY = String.raw`(\d{4})[-.](\d\d?)[-.](\d\d?)`
@@ -43,7 +44,7 @@ export function parseNameAtRelativeTime(text: string, nowMs: number): NameAtTime
   const [, name, day, count, unit, path = ''] = AT_RELATIVE_TIME.exec(text) ?? []
   if (name === undefined) return undefined
   let untilMs = latestPlausibleMs(nowMs)
-  if (day !== undefined) untilMs = new Date(nowMs).setHours(/today/i.test(day) ? 24 : 0, 0, 0, -1)
+  if (day !== undefined) untilMs = startOfDayMs(nowMs, machineTimeZone(), /today/i.test(day) ? 1 : 0) - 1
   if (unit !== undefined) untilMs = nowMs - Number(count) * HOURS[unit.toLowerCase() as 'h'] * 3_600_000
   return { name, untilMs, isTitle: false, path }
 }

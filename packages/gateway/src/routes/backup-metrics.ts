@@ -59,7 +59,7 @@ export function scheduleMetrics(
   return [
     gauge(
       'cairn_backup_schedules_unreadable',
-      '1 while a damaged file stops all scheduled backups of this node.',
+      '1 while a schedule file of this node is damaged. The intact schedules still run.',
       Number(schedules === undefined)
     ),
     gauge(

@@ -88,13 +88,9 @@ export const SERVER_ROUTES = [
       checkIssuedHere({ node, principal }, 'list backup schedules') // they name encrypted backups
       const schedules = await server.schedules()
       if (schedules === undefined) {
-        throw new CairnError(
-          'BAD_CONFIG',
-          'no backup runs on schedule, because a schedule file is unreadable',
-          {
-            hint: 'cairn backup ls on this node names the file'
-          }
-        )
+        throw new CairnError('BAD_CONFIG', 'a schedule file is unreadable, so its backup does not run', {
+          hint: 'cairn backup ls on this node names the file'
+        })
       }
       return { schedules: schedules.map(({ encryptedName, ...schedule }) => schedule) }
     }
