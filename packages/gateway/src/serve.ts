@@ -7,7 +7,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
-import { limitFailures } from './http/bearer-token.ts'
+import { isTokenValid, limitFailures } from './http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
 import { isWildcard, LOOPBACK } from './http/host.ts'
 import {
@@ -19,6 +19,7 @@ import {
   rejectMalformedRequests
 } from './http/listen.ts'
 import { createReadiness, type Readiness } from './http/readiness.ts'
+import { closeWhenRevoked } from './http/revocation.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
 import { createBulk } from './routes/bulk.ts'
 import { pathToSignIn } from './routes/credentials.ts'
@@ -150,6 +151,11 @@ async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   if (route.body !== 'file' && route.body !== 'car') limitBody(req)
   const principal = await guard.authorize(req, match)
   if (res.destroyed) return // the client left during a quorum read, and no route would notice
+  if (principal !== undefined) {
+    // A received command gets its answer: an expulsion, for example, ends the sign-in that requested it.
+    const isCommand = route.kind !== 'stream' && route.method !== 'GET'
+    closeWhenRevoked(res, async () => (isCommand && req.complete) || isTokenValid(context.node, req))
+  }
   if (route.name === 'hint' && wantsPage(req)) return sendPage(context)
   const request = { params, query: (url as URL).searchParams, readJson: (max: number) => readJson(req, max) }
   if (route.kind === 'stream') return void (await route.run(request, { ...context, principal }))

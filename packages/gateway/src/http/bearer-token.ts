@@ -21,11 +21,28 @@ export function createTokenCheck(
 ): TokenCheck {
   const limit = limitFailures(nowMs)
   return async (req) => {
-    const presented = /^bearer +(\S+) *$/i.exec(req.headers.authorization ?? '')?.[1]
+    const presented = tokenOf(req)
     if (presented === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     const found = await limit(req, () => credentials.authenticate(presented))
     if (found !== undefined) return found
     throw new CairnError('UNAUTHORIZED', 'the token is not valid on this node', { hint })
+  }
+}
+
+function tokenOf({ headers }: IncomingMessage): string | undefined {
+  return /^bearer +(\S+) *$/i.exec(headers.authorization ?? '')?.[1]
+}
+
+/** Whether the token of an accepted request still works. @throws CairnError if the node cannot tell */
+export async function isTokenValid(
+  { credentials }: Pick<CairnNode, 'credentials'>,
+  req: IncomingMessage
+): Promise<boolean> {
+  try {
+    return (await credentials.authenticate(tokenOf(req) ?? '')) !== undefined
+  } catch (error) {
+    if (CairnError.is(error, 'UNAUTHORIZED')) return false
+    throw error
   }
 }
 

@@ -11,6 +11,7 @@ import { CairnError } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { LISTED_MAX, listPath, PAGE_ENTRIES } from '@cairn/page'
 import type { CID } from 'multiformats/cid'
+import { closeWhenRevoked } from '../http/revocation.ts'
 import { disconnectSignal, sendJson } from '../http/streams.ts'
 import { sendAsset } from '../http/web-ui-assets.ts'
 import { parseAddress } from '../web/address.ts'
@@ -87,6 +88,9 @@ export function createContentLinks(
         if (!wantsPage(req)) throw badLink()
         return await sendAsset({ req, res }, { name: 'dead-link.html', status: 404 })
       }
+      // A link without an id only starts a download of the web UI, like a presigned URL.
+      const { id, untilMs } = grant
+      if (id !== undefined) closeWhenRevoked(res, async () => node.links.has(id) && untilMs >= epochMs())
       res.setHeader('content-security-policy', POLICY)
       const signal = disconnectSignal(res)
       const request = { rest, req, res, signal, thumbnails }

@@ -1,5 +1,9 @@
 /** Authentication of S3 requests: selects the signature version, or the anonymous principal. */
+
+import type { ServerResponse } from 'node:http'
+import { closeWhenRevoked } from '../http/revocation.ts'
 import { queryValue } from './address.ts'
+import { S3Error } from './errors.ts'
 import { isVersion2, noSignedChunks, verifyV2 } from './signature-v2.ts'
 import {
   ANONYMOUS,
@@ -18,4 +22,17 @@ export async function authenticate(request: Signable, keys: Keys, nowMs: number)
     return await verifyV4(request, keys, nowMs)
   const payload = headerText(request.headers, 'x-amz-content-sha256') ?? UNSIGNED
   return { access: ANONYMOUS, payload, chain: { next: noSignedChunks } }
+}
+
+/** Ends the request once its key is removed, has expired, or has been replaced under the same id. */
+export function watchKey(res: ServerResponse, keys: Keys, { accessKeyId, access }: Signed): void {
+  if (accessKeyId === undefined) return
+  closeWhenRevoked(res, async () => {
+    try {
+      return (await keys.find(accessKeyId))?.secret === access.secret
+    } catch (error) {
+      if (error instanceof S3Error && error.code === 'InvalidAccessKeyId') return false
+      throw error
+    }
+  })
 }

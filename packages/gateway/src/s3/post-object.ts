@@ -7,6 +7,7 @@ import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { sendBody } from '../http/streams.ts'
 import { ACL_HEADER } from './acl-header.ts'
 import { encode, escapeBucketName, KEY_BYTES_MAX } from './address.ts'
+import { watchKey } from './authentication.ts'
 import { authorizeRequest } from './authorization.ts'
 import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
@@ -55,6 +56,7 @@ export async function postObject(received: S3Request): Promise<void> {
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
     const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
+    watchKey(res, s3.keys, signed)
     const request = await authorizeRequest({ ...received, key, signed })
     await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
     sendResult(request, fields)

@@ -11,7 +11,7 @@ import { createHttpServer, type Listening, type ListenOptions, listen } from '..
 import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { authenticate } from './authentication.ts'
+import { authenticate, watchKey } from './authentication.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
@@ -177,6 +177,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   refuseWatch(request)
   await setCorsHeaders(unsigned)
   const signed = await authenticate(request, s3.keys, s3.now())
+  watchKey(res, s3.keys, signed)
   annotateRequest(res, { accessKeyId: signed.accessKeyId })
   const checkHost = async () => hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.

@@ -9,7 +9,7 @@ export const STALE_HEADER = 'x-cairn-stale'
 
 export function withStaleReads(
   s3: S3Backend,
-  res: { setHeader(name: string, value: string): void }
+  res: { readonly headersSent?: boolean; setHeader(name: string, value: string): void }
 ): S3Backend {
   const { buckets, keys } = s3
   const orLastKnown = async <T>(latest: Promise<T>, lastKnown: () => Promise<T | undefined>): Promise<T> => {
@@ -21,7 +21,7 @@ export function withStaleReads(
         throw CairnError.is(second, 'NOT_FOUND') ? error : second
       })
       if (known === undefined) throw error
-      res.setHeader(STALE_HEADER, 'true')
+      if (!res.headersSent) res.setHeader(STALE_HEADER, 'true') // the key is checked again during a download
       return known
     }
   }

@@ -7,7 +7,7 @@ import { isInlined } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { originOf } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
-import { createTokenCheck, type TokenCheck } from '../http/bearer-token.ts'
+import { createTokenCheck, isTokenValid, type TokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import {
@@ -18,6 +18,7 @@ import {
   listen,
   rejectMalformedRequests
 } from '../http/listen.ts'
+import { closeWhenRevoked } from '../http/revocation.ts'
 import { SANDBOX } from '../http/sandbox.ts'
 import { disconnectSignal, errorHeaders, sendBody, toCairnError } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
@@ -126,6 +127,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
     await state.limitReads(res, signal, () => read(state, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
     checkScope(await state.checkToken(req), ['name'], address.root.name)
+    closeWhenRevoked(res, () => isTokenValid(state.site, req))
     const change = { req, res, nowMs: Date.now(), heartbeat: state.heartbeat }
     await state.limitWrites(res, signal, () => changeFile(state.site, address, change))
   } else {
