@@ -7,6 +7,7 @@ import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, checkAcl } from './acl-header.ts'
 import { ACTIONS, type Action, refusalOf } from './actions.ts'
 import { queryValue } from './address.ts'
+import { negotiateEncryption } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
 import { isPublic } from './public-access.ts'
@@ -22,6 +23,7 @@ export async function authorizeRequest(request: S3Request): Promise<S3Request> {
   const { s3, bucket, operation, signed } = request
   await authorize(request, operation.action)
   checkOwner(request.req.headers)
+  await negotiateEncryption(request)
   if (ACTIONS[operation.action].effect === 'reads') return request
   const acl = headerText(request.req.headers, ACL_HEADER)
   if (acl !== undefined) checkAcl(acl, operation.action === 'create-bucket' ? {} : await settingsOf(request))

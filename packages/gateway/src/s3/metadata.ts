@@ -4,6 +4,7 @@ import type { ObjectAttributes, StoredObject } from '@cairn/node'
 import { headerBytes, isPrintableAscii, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
+import { ENCRYPTION_HEADER, SSE_S3 } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
 
@@ -80,6 +81,7 @@ function isUtf8(value: string): boolean {
 
 /** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
+  [ENCRYPTION_HEADER]: [SSE_S3],
   'x-amz-storage-class': ['STANDARD'],
   'x-amz-object-ownership': []
 }
@@ -108,7 +110,8 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
 }
 
 function alternativeTo(header: string): string {
-  if (header.includes('encryption')) return 'Use an encrypted bucket: `cairn s3 bucket NAME --encrypt`.'
+  if (header.includes('encryption'))
+    return 'Only AES256 works, in an encrypted bucket: `cairn s3 bucket NAME --encrypt`.'
   return /grant|ownership/.test(header) ? ACL_ALTERNATIVE : ''
 }
 

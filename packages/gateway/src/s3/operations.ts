@@ -14,6 +14,7 @@ import {
 } from './bucket-versioning.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
+import { getBucketEncryption } from './encryption.ts'
 import { listObjects, listObjectsV2 } from './listing.ts'
 import {
   abortMultipartUpload,
@@ -127,6 +128,12 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     route: 'PUT /bucket?object-lock',
     headers: ['bucket-object-lock-token'],
     run: putObjectLockConfiguration
+  },
+  {
+    name: 'GetBucketEncryption',
+    action: 'read-settings',
+    route: 'GET /bucket?encryption',
+    run: getBucketEncryption
   },
   ...FIXED_SETTING_OPERATIONS,
   {

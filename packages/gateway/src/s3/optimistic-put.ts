@@ -6,6 +6,7 @@ import { CairnError } from '@cairn/core'
 import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { authorizeRequest } from './authorization.ts'
 import { declaredLength } from './body.ts'
+import { ENCRYPTION_HEADER } from './encryption.ts'
 import { COPY_READ } from './objects.ts'
 import { type S3Request, withStoredFile } from './request.ts'
 
@@ -32,6 +33,7 @@ export async function authorizeOptimistically(request: S3Request): Promise<S3Req
 
 async function knownState(request: S3Request): Promise<S3Request['known']> {
   const { s3, bucket, operation, req } = request
+  if (ENCRYPTION_HEADER in req.headers) return undefined
   const isPut =
     operation.name === 'UploadPart' ? s3.recentUploads.get(request) : operation.name === 'PutObject'
   const known = isPut ? await s3.buckets.knownPlain?.(bucket) : undefined

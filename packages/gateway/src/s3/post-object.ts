@@ -11,6 +11,7 @@ import { watchKey } from './authentication.ts'
 import { authorizeRequest } from './authorization.ts'
 import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
+import { ENCRYPTION_HEADER } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { refuseUnknown } from './metadata.ts'
 import { OBJECT_TAGS_MAX } from './object-tags.ts'
@@ -113,7 +114,8 @@ function headersOf(fields: Fields): IncomingHttpHeaders {
       headers[name] = headerBytes(value)
   }
   refuseUnknown(headers)
-  const isKnown = (name: string) => SIGNING_FIELD.test(name) || AMZ_HEADER_FIELD.test(name)
+  const isKnown = (name: string) =>
+    name === ENCRYPTION_HEADER || SIGNING_FIELD.test(name) || AMZ_HEADER_FIELD.test(name)
   const other = [...fields.keys()].find(
     (name) => name.startsWith('x-amz-') && !(isKnown(name) && HEADER_NAME.test(name))
   )

@@ -15,7 +15,7 @@ const SUBRESOURCES = new Set(ROWS.flatMap(({ route }) => route.split('?').slice(
 
 /** Parameters of any request: signatures, headers moved into a presigned URL, and `x-` names for logs. */
 const COMMON_QUERY = /^(x-.*|AWSAccessKeyId|Signature|Expires|cache-control|content-.*)$/i
-/** Headers of signing and transport, and those that concern only features that are always off. */
+/** Headers of signing, transport and encryption, and those of features that are always off. */
 const COMMON_HEADERS = [
   'api-version',
   'content-sha256',
@@ -26,6 +26,7 @@ const COMMON_HEADERS = [
   'request-payer',
   'sdk-checksum-algorithm',
   'security-token',
+  'server-side-encryption',
   'te',
   'trailer',
   'transition-default-minimum-object-size',

@@ -17,7 +17,6 @@ function operation(name: string, subresource: string, fixed: { root: string; con
 
 export const FIXED_SETTING_OPERATIONS = [
   operation('GetBucketAccelerateConfiguration', 'accelerate', { root: 'AccelerateConfiguration' }),
-  operation('GetBucketEncryption', 'encryption', 'ServerSideEncryptionConfigurationNotFoundError'),
   operation('GetBucketLogging', 'logging', { root: 'BucketLoggingStatus' }),
   operation('GetBucketNotificationConfiguration', 'notification', { root: 'NotificationConfiguration' }),
   operation('GetBucketOwnershipControls', 'ownershipControls', 'OwnershipControlsNotFoundError'),

@@ -7,6 +7,7 @@ import {
   CreateBucketCommand,
   CreateMultipartUploadCommand,
   DeleteObjectCommand,
+  GetBucketEncryptionCommand,
   GetObjectCommand,
   HeadBucketCommand,
   ListObjectsV2Command,
@@ -107,6 +108,7 @@ test('an encrypted bucket works normally with its key, and not at all without', 
     await two.client.send(new DeleteObjectCommand(upload))
     assert.ok((await bytesAt(client, 'copy')).equals(film))
     await betweenKinds(two.client, text)
+    await reportsEncryption(two.client)
   } finally {
     for (const { client, serving, node } of open.reverse()) {
       client.destroy()
@@ -115,6 +117,38 @@ test('an encrypted bucket works normally with its key, and not at all without', 
     }
   }
 })
+
+async function reportsEncryption(client: S3Client): Promise<void> {
+  const object = { Bucket: 'private', Key: 'sse' }
+  const put = { ...object, Body: 'text', ServerSideEncryption: 'AES256' } as const
+  const begun = await client.send(new CreateMultipartUploadCommand(put))
+  const part = { ...object, UploadId: begun.UploadId, PartNumber: 1 }
+  const sent = await client.send(new UploadPartCommand({ ...part, Body: 'text' }))
+  const MultipartUpload = { Parts: [{ PartNumber: 1, ETag: sent.ETag }] }
+  const responses = [
+    begun,
+    sent,
+    await client.send(new CompleteMultipartUploadCommand({ ...part, MultipartUpload })),
+    await client.send(new PutObjectCommand(put)),
+    await client.send(new CopyObjectCommand({ ...put, Key: 'sse-copy', CopySource: 'private/sse' })),
+    await client.send(new GetObjectCommand(object))
+  ]
+  for (const response of responses) assert.is(response.ServerSideEncryption, 'AES256')
+  assert.match(
+    JSON.stringify(await client.send(new GetBucketEncryptionCommand(object))),
+    '"SSEAlgorithm":"AES256"'
+  )
+  const plain = { ...object, Bucket: 'unencrypted' }
+  await client.send(new CreateBucketCommand(plain))
+  for (const other of [
+    plain,
+    { ServerSideEncryption: 'aws:kms' },
+    { SSECustomerAlgorithm: 'AES256' }
+  ] as const)
+    assert.is(await codeOf(client.send(new PutObjectCommand({ ...put, ...other }))), 'NotImplemented')
+  assert.is((await client.send(new PutObjectCommand({ ...plain, Body: '' }))).ServerSideEncryption, undefined)
+  assert.match(await codeOf(client.send(new GetBucketEncryptionCommand(plain))), 'NotFoundError')
+}
 
 async function refused(client: S3Client): Promise<void> {
   const object = { Bucket: 'private', Key: 'diary/monday' }
