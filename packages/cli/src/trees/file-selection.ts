@@ -5,7 +5,7 @@ import { basename, join, relative } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
 import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
 import type { Skipped } from '../local/backup-settings.ts'
-import { plural, safe } from '../output/format.ts'
+import { plural, quoted, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
 import { METADATA_FILE, type MetadataFlags } from './posix-metadata.ts'
@@ -51,6 +51,7 @@ export function selectFiles(
 ): FileSelection {
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
+  const unmatched = new Set<string>()
   let files = 0
   let modes = 0
   let specialBits = 0
@@ -67,7 +68,7 @@ export function selectFiles(
     how: {
       hidden,
       preserve,
-      ignores: ignoring(exclude),
+      ignores: ignoring(exclude, unmatched),
       onLeftOut(item) {
         if (basename(item.path) !== IGNORE_FILE) leftOut.push(item)
       },
@@ -100,6 +101,7 @@ export function selectFiles(
     skippedCount: () => leftOut.length + unread.length,
     report(out) {
       reportExcluded(out, leftOut)
+      reportUnmatched(out, [...unmatched])
       if (modes > 0 && !preserve) {
         out.info(
           `the modes of ${plural(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
@@ -132,6 +134,18 @@ export function isUserFile({ type, path }: Pick<TreeEntry, 'type' | 'path'>): bo
 /** True if losing the mode matters: the file is executable or private. */
 function hasModeOfItsOwn({ mode }: BigIntStats): boolean {
   return process.platform !== 'win32' && ((mode & 0o111n) !== 0n || (mode & 0o077n) === 0n)
+}
+
+/** `*.tmp` may have nothing to exclude today, but a path that matches nothing is probably a mistake. */
+function reportUnmatched(out: Output, patterns: readonly string[]): void {
+  const text = (some: string[]) => {
+    const more = some.length - LEFT_OUT_NAMED_MAX
+    const named = some.slice(0, LEFT_OUT_NAMED_MAX).map(quoted).join(', ')
+    return `nothing matches the exclusion ${named}${more > 0 ? ` and ${more} more` : ''}`
+  }
+  const { path, name } = Object.groupBy(patterns, (one) => (/(?<!^\*\*)[/\\]./.test(one) ? 'path' : 'name'))
+  if (name) out.info(text(name))
+  if (path) out.warn(`${text(path)}; write a path from the top of the folder, such as /cache`)
 }
 
 function reportExcluded(out: Output, leftOut: readonly LeftOut[]): void {

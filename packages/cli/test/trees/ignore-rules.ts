@@ -32,9 +32,9 @@ async function write(folder: string, files: Record<string, string | Uint8Array>)
   }
 }
 
-async function taken(folder: string, exclude: string[] = []): Promise<string[]> {
+async function taken(folder: string, exclude: string[] = [], unmatched?: Set<string>): Promise<string[]> {
   const paths: string[] = []
-  for await (const { type, path } of walkPath(folder, { ignores: ignoring(exclude) })) {
+  for await (const { type, path } of walkPath(folder, { ignores: ignoring(exclude, unmatched) })) {
     if (type === 'file') paths.push(path.join('/'))
   }
   return paths.sort()
@@ -105,5 +105,21 @@ ignored('a name is ignored in any Unicode normalisation form', async () => {
     })
   }
 })
+
+ignored('an argument may be a path as the shell completes it, and one without a match is listed', () =>
+  inTempFolder(async (parent) => {
+    const folder = join(parent, 'in')
+    await write(folder, { '#recycle/a': '', 'cache/b': '', 'sub/cache/c': '' })
+    const start = fc.constantFrom('/', './', 'in/', './in/', '../in/', `${folder}/`)
+    const property = fc.asyncProperty(start, fc.constantFrom('cache', 'cache/', 'c*e/**'), async (a, b) => {
+      const unmatched = new Set<string>()
+      assert.equal(await taken(folder, [a + b, '#recycle', 'out/sub', 'in/'], unmatched), ['sub/cache/c'])
+      assert.equal([...unmatched], ['out/sub', 'in/'])
+    })
+    await fc.assert(property, { seed: 7, numRuns: 50 })
+    await write(folder, { 'in/cache/d': '', [IGNORE_FILE]: 'a\rc\r' })
+    assert.equal(await taken(folder, ['in/cache']), ['cache/b'], "git's reading comes first")
+  })
+)
 
 ignored.run()
