@@ -55,6 +55,8 @@ export interface WriteTreeOptions extends WalkOptions {
   overwrite?: boolean
   /** Turn existing hard links within the tree into separate files, even if their attributes are equal. */
   separateLinks?: boolean
+  /** The same as `fileAttributes`, for a target that is an existing directory. */
+  targetAttributes?: (stored: Attributes | undefined) => Attributes | undefined
   /** Returns the attributes to apply to a file, in place of the stored ones. */
   fileAttributes?: (entry: WalkEntry) => Attributes | undefined
   /**
@@ -230,10 +232,11 @@ async function makeDirectory(job: Job, path: string, stored: Attributes | undefi
     if (existing?.isSymbolicLink()) throw conflictError('UNSAFE_PATH', path, 'a symlink')
     if (existing !== undefined && !existing.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a file')
     if (existing === undefined) throw diskError(cause, path)
+    if (path === job.target && job.options.targetAttributes) attributes = job.options.targetAttributes(stored)
     const mode = await unlockDirectory(path, existing)
     if (mode !== undefined) {
       job.unlocked.push({ path, attributes: { mode } })
-      attributes = { mode, ...stored }
+      attributes = { mode, ...attributes }
     }
   }
   if (attributes !== undefined) deferEntry(job, { path, attributes })

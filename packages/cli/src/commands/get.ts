@@ -1,5 +1,5 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
-import { stat as statOf } from 'node:fs/promises'
+import { lstat, realpath, stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { describeKeys, folderOf, stat, type UnreadablePart } from '@cairn/blocks'
 import { type WriteProgress, writeTree } from '@cairn/blocks/fs'
@@ -12,6 +12,7 @@ import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
 import { blocksOf, find, withRoot } from '../trees/dag.ts'
+import { existingTarget } from '../trees/existing-target.ts'
 import { type MetadataFlags, metadataRestore } from '../trees/posix-metadata.ts'
 import { writeContent } from './cat.ts'
 
@@ -91,12 +92,17 @@ export async function toDisk(session: Session, text: string, flags: GetFlags): P
   const target = await targetOf(output, called ?? name, type)
   const metadata = metadataRestore(target, flags)
   const unreadable = unreadableParts(session)
+  const showProgress = progressOf(session, dagSize)
   const written = await writeTree(cid, getBlock, target, {
     ...metadata.options,
+    ...(await existingTarget(target, type === 'symlink' || (type === 'file' && force === true), out)),
     overwrite: force === true,
     atOnce: true,
     done: client.done,
-    onProgress: progressOf(session, dagSize),
+    onProgress(progress) {
+      metadata.record(progress)
+      showProgress(progress)
+    },
     onUnreadable: unreadable.add
   })
   await metadata.finish(out).finally(() => unreadable.check(target, written.files))
@@ -145,13 +151,15 @@ function unreadableParts({ out }: Session) {
 
 /**
  * Resolves the target path. As with `cp`, a file goes into an existing directory; a directory becomes the
- * target itself.
+ * target itself. A link to a folder is followed only if the user named it.
  * @throws CairnError NOT_FOUND if the parent folder does not exist
  */
 export async function targetOf(output: string | undefined, name: string, type: string): Promise<string> {
   if (output === undefined) return resolve(name)
   const isInto = type !== 'directory' && (/\/$/.test(output) || (await isDirectoryAt(output)))
   const target = isInto ? resolve(output, name) : resolve(output)
+  if (!isInto && (await isDirectoryAt(target)) && (await lstat(target)).isSymbolicLink())
+    return realpath(target)
   const folder = dirname(target)
   if (await isDirectoryAt(folder)) return target
   throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {

@@ -6,10 +6,16 @@
 
 import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { lchown, link, lstat, lutimes, readFile, rename, rm } from 'node:fs/promises'
+import { lchown, link, lstat, lutimes, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
-import { diskPath, setMode, unlockDirectory, type WriteTreeOptions } from '@cairn/blocks/fs'
+import {
+  diskPath,
+  setMode,
+  unlockDirectory,
+  type WriteProgress,
+  type WriteTreeOptions
+} from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { plural } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -112,6 +118,7 @@ export async function* withMetadata(
 
 export interface MetadataRestore {
   readonly options: WriteTreeOptions
+  record(progress: WriteProgress): void
   /** Call it once the tree is written. @throws CairnError NOT_FOUND if it lacks the requested metadata */
   finish(out: Pick<Output, 'info' | 'warn'>): Promise<void>
 }
@@ -119,6 +126,7 @@ export interface MetadataRestore {
 /** Uses only a metadata file of the tree that is being written, never one that an earlier restore left. */
 export function metadataRestore(target: string, flags: MetadataFlags): MetadataRestore {
   let isInTree = false
+  let topEntries = 0
   return {
     options: {
       separateLinks: flags.hardLinks === true,
@@ -127,6 +135,9 @@ export function metadataRestore(target: string, flags: MetadataFlags): MetadataR
         isInTree = true
         return PRIVATE // version 0.2.0 stored no mode
       }
+    },
+    record({ path, done }) {
+      if (done && path !== target && dirname(path) === target) topEntries++
     },
     async finish(out) {
       if (!wantsMetadata(flags)) {
@@ -139,7 +150,10 @@ export function metadataRestore(target: string, flags: MetadataFlags): MetadataR
           hint: `${FLAGS} need a whole backup that was made with them`
         })
       }
-      const skipped = await applyMetadata(target, flags)
+      const isShared = (await readdir(diskPath(target))).length > topEntries
+      if (isShared && (flags.owners || flags.xattrs))
+        out.info('The target has other files too, so it keeps its owner and extended attributes.')
+      const skipped = await applyMetadata(target, flags, isShared)
       if (skipped > 0)
         out.warn(`could not restore the link, owner or attributes of ${plural(skipped, 'entry', 'entries')}`)
     }
@@ -151,7 +165,11 @@ export function metadataRestore(target: string, flags: MetadataFlags): MetadataR
  * they are missing, differ from their link partner, or refuse an extended attribute.
  * @throws CairnError BAD_DAG for an invalid file; EPERM from `chown`
  */
-export async function applyMetadata(target: string, flags: MetadataFlags): Promise<number> {
+export async function applyMetadata(
+  target: string,
+  flags: MetadataFlags,
+  skipsRoot = false
+): Promise<number> {
   const { links, owners, xattrs = {} } = await readMetadata(target)
   let skipped = 0
   for (const [first = '', ...others] of flags.hardLinks === true ? links : []) {
@@ -164,12 +182,14 @@ export async function applyMetadata(target: string, flags: MetadataFlags): Promi
   for (const [owner, paths] of Object.entries(flags.owners === true ? owners : {})) {
     const [uid = -1, gid = -1] = owner.split(':').map(Number)
     for (const path of paths) {
+      if (skipsRoot && path === '') continue
       if ((await statsWithin(target, path)) === undefined) skipped++
       else await lchown(diskPath(join(target, path)), uid, gid)
     }
   }
   // After the owners, because a change of owner clears capabilities.
   for (const [path, values] of Object.entries(flags.xattrs === true ? xattrs : {})) {
+    if (skipsRoot && path === '') continue
     const isPlain = (await statsWithin(target, path))?.isSymbolicLink() === false
     if (!isPlain || !(await writeXattrs(join(target, path), values))) skipped++
   }
