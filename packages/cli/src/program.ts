@@ -8,6 +8,7 @@ import { operand } from './output/format.ts'
 import { FIRST_STEPS, shortHelp } from './output/short-help.ts'
 import { collect, parseDuration } from './session/parse.ts'
 import type { Program } from './session/session.ts'
+import { checkTypedValues } from './session/typed-values.ts'
 
 const HELP_FOOTER = `
 Exit codes:
@@ -105,6 +106,7 @@ export async function buildProgram(program: Program, args: readonly string[]): P
     const added = await Promise.all(wanted.map((each) => commands[each]?.()))
     for (const add of added) add?.(root, program)
   }
+  checkTypedValues(root, program)
   return root
 }
 

@@ -1,8 +1,8 @@
 /** The flags and table columns that tokens and S3 keys have in common. */
-import { LIFETIME_MAX_MS, omitUndefined } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { momentText, safe } from '../output/format.ts'
-import { parseDuration } from '../session/parse.ts'
+import { parseExpires } from '../session/parse.ts'
 
 interface Credential {
   label?: string
@@ -13,9 +13,7 @@ interface Credential {
 export function credentialFlags(command: Command): Command {
   return command
     .option('--label <TEXT>', 'who uses it, e.g. "photo app"')
-    .option('--expires <TIME>', 'lifetime, e.g. 7d (default: until removed)', (text) =>
-      parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
-    )
+    .option('--expires <TIME>', 'lifetime, e.g. 7d (default: until removed)', parseExpires)
 }
 
 export function credentialRequest(command: Command): { label?: string; lifetimeMs?: number } {

@@ -1,8 +1,8 @@
 /** `cairn invite`: print the string with which another machine joins, or revoke all earlier ones. */
-import { LIFETIME_MAX_MS, omitUndefined } from '@cairn/core'
+import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
-import { parseDuration } from '../session/parse.ts'
+import { parseExpires } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { remainingText, warnOfUnconfirmed, withConsent } from './expel.ts'
 
@@ -14,9 +14,7 @@ export function addInvite(root: Command, program: Program): void {
       'Print an invite for another machine. It names up to three nodes, and works while one of them is ' +
         'online. Whoever has it can join and read all unencrypted data: keep it private.'
     )
-    .option('--expires <TIME>', 'lifetime, e.g. 1h (default: until revoked)', (text) =>
-      parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
-    )
+    .option('--expires <TIME>', 'lifetime, e.g. 1h (default: until revoked)', parseExpires)
     .option('--once', 'admit one node only; joining then needs a quorum')
     .addOption(
       new Option('--revoke', 'replace the network secret, so that no earlier invite works').conflicts([

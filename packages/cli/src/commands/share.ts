@@ -1,10 +1,10 @@
 /** `cairn share`: an expiring link to one file or folder. For encrypted content it carries the key. */
 import { networkInterfaces } from 'node:os'
-import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { momentText } from '../output/format.ts'
 import { publicLink, readRunning } from '../session/home.ts'
-import { parseDuration } from '../session/parse.ts'
+import { parseExpires } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 interface ShareFlags {
@@ -25,9 +25,7 @@ export function addShare(root: Command, program: Program): void {
         'Anyone with the link can read that file or folder as it is now, and nothing else. ' +
         'Encrypted links also work with cairn get, and can be revoked with the printed cairn rm command.'
     )
-    .option('--expires <TIME>', 'lifetime of the link (default: 7d)', (text) =>
-      parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
-    )
+    .option('--expires <TIME>', 'lifetime of the link (default: 7d)', parseExpires)
     .option('--at <URL>', "file server to name in the link (default: this node's)")
     .action(act(program, share))
 }

@@ -3,7 +3,7 @@
  * with BAD_REQUEST and an example.
  */
 import { isIP } from 'node:net'
-import { CairnError, REPLICAS_MAX } from '@cairn/core'
+import { CairnError, LIFETIME_MAX_MS, REPLICAS_MAX } from '@cairn/core'
 
 function refuse(what: string, text: string, hint: string): CairnError {
   return new CairnError('BAD_REQUEST', `"${text}" is not ${what}`, { hint })
@@ -92,6 +92,11 @@ export function parseDuration(text: string, what = 'a duration', maxMs = DURATIO
   const trimmed = text.trim()
   const parts = [...trimmed.matchAll(PART)]
   const isComplete = parts.length > 0 && parts.map(([part]) => part).join('') === trimmed
+  if (mayMeanMonths(trimmed) && parts.some(([, , unit]) => unit === 'M')) {
+    throw new CairnError('BAD_REQUEST', `"${text}" may mean months or minutes`, {
+      hint: 'write months as days, such as 180d, and minutes as 6min'
+    })
+  }
   const each = parts.map(([, number = '', text = '']) => {
     const unit = DURATIONS.find(([pattern]) => pattern.test(text.toLowerCase()))
     return numberIn(number) * (unit?.[1] ?? Number.NaN)
@@ -102,6 +107,20 @@ export function parseDuration(text: string, what = 'a duration', maxMs = DURATIO
     throw refuse(what, text, `write it with its unit: 500ms, 30s, 5m, 1h30m, 2 days (${maxDays}d at most)`)
   }
   return ms
+}
+
+/** True of `6m` and `1y6m`, but not of `1h30m`, where the other unit shows that they are minutes. */
+export function mayMeanMonths(text: string): boolean {
+  const units = [...text.toLowerCase().matchAll(PART)].map(([, , unit = '']) => unit)
+  return units.includes('m') && !units.some((unit) => /^[hs]/.test(unit))
+}
+
+/** The lifetime of a token, key, invite or link. */
+export function parseExpires(text: string): number {
+  const ms = parseDuration(text, 'a lifetime', LIFETIME_MAX_MS)
+  if (ms > 0) return ms
+  const hint = `give a time above 0 and up to ${Math.floor(LIFETIME_MAX_MS / 864e5)}d, or omit the option`
+  throw new CairnError('BAD_REQUEST', `--expires ${text} is too short`, { hint })
 }
 
 export function parseCount(text: string, what: string, range: { least: number; most: number }): number {
