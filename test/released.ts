@@ -140,15 +140,45 @@ released(
   })
 )
 
+async function s3KeysOf(release: Release) {
+  const { home, nodes } = release
+  const keys = await clientOf([nodes[0]], { secrets: await secretsOf(home) }).s3Keys.list()
+  const [key, privateKey] = [keys.find((one) => !one.private), keys.find((one) => one.private)]
+  assert.ok(key && privateKey)
+  mustBeListed(release, key)
+  return { key, privateKey }
+}
+
+async function checkLockedVersion({ nodes, sections }: Release, key: S3Key): Promise<void> {
+  const s3 = await s3ClientOf(nodes[1] as Node, key)
+  try {
+    const { Versions = [] } = await s3.send(
+      new ListObjectVersionsCommand({ Bucket: 'versions', Prefix: 'doc' })
+    )
+    const earlier = {
+      Bucket: 'versions',
+      Key: 'doc',
+      VersionId: Versions.find((one) => !one.IsLatest)?.VersionId
+    }
+    const { Body, ObjectLockRetainUntilDate } = await s3.send(new GetObjectCommand(earlier))
+    assert.match(
+      sections.values().next().value?.join() ?? '',
+      sha256((await Body?.transformToByteArray()) ?? '')
+    )
+    assert.is(ObjectLockRetainUntilDate?.getUTCFullYear(), 2099)
+    assert.equal((await s3.send(new GetObjectTaggingCommand(earlier))).TagSet, [{ Key: 'a', Value: 'b' }])
+    assert.is(await s3.send(new DeleteObjectCommand(earlier)).catch(({ name }) => name), 'AccessDenied')
+  } finally {
+    s3.destroy()
+  }
+}
+
 released(
   '354d8ba1: the same with a private S3 key, and a locked and tagged earlier version',
   withNodes(async (world) => {
     const release = await startRelease(world, '354d8ba1', WITH_S3)
-    const { home, nodes, sections, contents } = release
-    const keys = await clientOf([nodes[0]], { secrets: await secretsOf(home) }).s3Keys.list()
-    const [key, privateKey] = [keys.find((one) => !one.private), keys.find((one) => one.private)]
-    assert.ok(key && privateKey)
-    mustBeListed(release, key)
+    const { nodes, contents } = release
+    const { key, privateKey } = await s3KeysOf(release)
     assert.is(contents.size, 8)
     await eventually('the backup state has joined its claim group', HEAL_MS, async () => {
       const refs = await clientOf([nodes[0]]).refs.list({ all: true, pins: true })
@@ -157,28 +187,37 @@ released(
       )
     })
     await exercise(world, release, privateKey, [...BUCKETS, 'versions'])
+    await checkLockedVersion(release, key)
+  })
+)
 
-    const s3 = await s3ClientOf(nodes[1] as Node, key)
-    try {
-      const { Versions = [] } = await s3.send(
-        new ListObjectVersionsCommand({ Bucket: 'versions', Prefix: 'doc' })
-      )
-      const earlier = {
-        Bucket: 'versions',
-        Key: 'doc',
-        VersionId: Versions.find((one) => !one.IsLatest)?.VersionId
-      }
-      const { Body, ObjectLockRetainUntilDate } = await s3.send(new GetObjectCommand(earlier))
-      assert.match(
-        sections.values().next().value?.join() ?? '',
-        sha256((await Body?.transformToByteArray()) ?? '')
-      )
-      assert.is(ObjectLockRetainUntilDate?.getUTCFullYear(), 2099)
-      assert.equal((await s3.send(new GetObjectTaggingCommand(earlier))).TagSet, [{ Key: 'a', Value: 'b' }])
-      assert.is(await s3.send(new DeleteObjectCommand(earlier)).catch(({ name }) => name), 'AccessDenied')
-    } finally {
-      s3.destroy()
+released(
+  '77e0b0e4: the same with compressed backups, a trash entry, a token, and a log that was open at a kill',
+  withNodes(async (world) => {
+    const release = await startRelease(world, '77e0b0e4', WITH_S3)
+    const { home, nodes, sections, contents } = release
+    const client = clientOf([nodes[0]])
+    // The entry may be overdue, but a node's first sweep comes long after this test's limit.
+    const [entry] = await client.trash.list()
+    assert.ok(entry)
+    await client.trash.restore(entry)
+    const [, digest] = /in the trash, with the sha256 (\w+)/.exec([...sections.values()].join()) ?? []
+    contents.get('trashed')?.unshift(`${digest}  a.jpg`)
+    assert.equal(
+      (await client.tokens.list()).map(({ label }) => label),
+      ['fixture']
+    )
+    const { key, privateKey } = await s3KeysOf(release)
+    assert.is(contents.size, 12)
+    for (const name of ['chunked', 'chunked-secret']) {
+      const folder = join(world.folder, name)
+      await succeed(home, 'restore', name, '--target', folder)
+      await writeFile(join(folder, 'today.txt'), TEXT)
+      await succeed(home, 'backup', folder, '--name', name)
+      contents.get(name)?.push(`${sha256(TEXT)}  today.txt`)
     }
+    await exercise(world, release, privateKey, [...BUCKETS, 'versions', 'logged'])
+    await checkLockedVersion(release, key)
   })
 )
 
