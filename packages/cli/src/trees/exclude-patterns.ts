@@ -8,7 +8,7 @@ import { join, resolve, sep } from 'node:path'
 
 const segmentsOf = (path: string): string[] => resolve(path).normalize('NFC').replace(/\/$/, '').split(sep)
 
-/** For the folder `/home/me/in`, `./cache`, `in/cache`, `~/in/cache` and its full path become `/cache`. */
+/** For the folder `~/in`, `./cache`, `in/cache`, `~/in/cache` and its full path become `/cache`. */
 export function gitignoreLine(argument: string, root: string): string {
   const negation = argument.startsWith('!') ? '!' : ''
   const pattern = argument.slice(negation.length).normalize('NFC')

@@ -45,9 +45,7 @@ function versioningDifferences(option: XmlElement): string[] {
   const { name, text } = option
   if (name === 'Status' || !hasText(option) || /^(false|Disabled)$/.test(text)) return []
   if (name !== 'ExcludedPrefixes') return [`Cairn does not support ${name}`]
-  return [
-    `the excluded prefix ${childText(option, 'Prefix')} gets versions in Cairn; a lifecycle rule can expire them`
-  ]
+  return [`the excluded prefix ${childText(option, 'Prefix')} gets versions in Cairn`]
 }
 
 /** The settings that must be in force before the first object. The public access block restricts the rest. */

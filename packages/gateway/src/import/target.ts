@@ -73,7 +73,8 @@ async function sourceDoubt(job: Job, request: ImportRequest, importedFrom: strin
     return `${job.bucket} was imported from ${importedFrom}, not from ${server}`
   if (await sharesVersion(job)) return undefined
   if (importedFrom === server && !job.isVersioned && (await hasAllImportedKeys(job))) return undefined
-  return `the source has none of the objects that were imported ${importedFrom ? `from ${importedFrom}` : 'before'}`
+  const origin = importedFrom === undefined ? 'before' : `from ${importedFrom}`
+  return `the source has none of the objects that were imported ${origin}`
 }
 
 async function sharesVersion(job: Job): Promise<boolean> {
