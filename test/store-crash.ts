@@ -10,7 +10,7 @@
  * `CAIRN_PLACES=all` check all of them, which takes five minutes.
  */
 // campaign
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import { createReadStream } from 'node:fs'
 import { cp, mkdtemp, open, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -67,7 +67,7 @@ function traced(
   trace: readonly string[],
   stdio: (number | 'pipe')[]
 ) {
-  const command = [process.execPath, '--conditions=cairn-src', CHILD, directory, String(seed)]
+  const command = [process.execPath, ...process.execArgv, CHILD, directory, String(seed)]
   return spawn('strace', ['-f', '-q', ...trace, ...command], {
     env: {
       ...process.env,
@@ -224,6 +224,9 @@ async function killedTwice(path: string, call: string, nth: number): Promise<voi
 }
 
 if (hasStrace()) {
+  // Fills the loader's cache, whose writes would otherwise count as calls of the store.
+  execFileSync(process.execPath, [...process.execArgv, CHILD, '', '-'], { input: '' })
+
   for (const calls of [CACHE_CALLS, CALLS]) {
     crash(`at each ${calls.join(', ')} keeps what it acknowledged`, () =>
       within(async (path) => {
