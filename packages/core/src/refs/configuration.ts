@@ -1,7 +1,9 @@
 /**
  * Voter configurations of names in a private network: max(3, 2N - 1) voters, so that a name survives the same
  * N - 1 losses as its blocks. An offline voter is replaced when another node can take its place, and is
- * never dropped unless it has left or was forgotten. Pins and public networks use `electorateOf` instead.
+ * never dropped unless it has left or was forgotten. Only online nodes raise the size of the majority, so a
+ * change never lowers the number of further failures that a name survives. Pins and public networks use
+ * `electorateOf` instead.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
@@ -11,6 +13,8 @@ import { ELECTORATE_MAX, ELECTORATE_MIN, majorityOf, type RefRecord, refSlot } f
 interface View {
   holders: Holders
   roster: NodeRoster
+  /** Nodes that are catching up. They cannot vote yet, so they displace no voter that can. */
+  behind?: readonly PeerId[]
 }
 
 const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
@@ -33,20 +37,22 @@ export function firstConfiguration(roster: NodeRoster, id: string, replicas: num
 
 /** The configuration after `current`: online nodes in preference order, then its offline voters. */
 export function nextConfiguration(
-  { holders, roster }: View,
+  { holders, roster, behind = [] }: View,
   id: string,
   replicas: number,
   current: readonly PeerId[]
 ): PeerId[] {
   const offline = current.filter((peer) => !isOnline(holders, peer) && !roster.removed.has(peer))
-  const unlisted = offline.filter((peer) => !roster.nodes.has(peer))
-  const count = voterCount(replicas, roster.nodes.size + unlisted.length)
   const order = rosterOrder(roster, refSlot(id))
-  const online = order.filter((peer) => isOnline(holders, peer))
-  const voters = [...online, ...offline].slice(0, count)
-  if (voters.length === count || voters.length % 2 === 1) return voters
+  const isLastChoice = (peer: PeerId) => behind.includes(peer) && !current.includes(peer)
+  const online = order
+    .filter((peer) => isOnline(holders, peer))
+    .sort((a, b) => Number(isLastChoice(a)) - Number(isLastChoice(b)))
+  const remaining = offline.length + current.filter((peer) => online.includes(peer)).length
+  const voters = [...online, ...offline].slice(0, voterCount(replicas, Math.max(online.length, remaining)))
+  if (voters.length % 2 === 1 || voters.length === ELECTORATE_MAX) return voters
   // An extra offline voter leaves the majority size unchanged, and counts once it is online.
-  return [...voters, ...order.filter((peer) => !voters.includes(peer)).slice(0, 1)]
+  return [...voters, ...[...offline, ...order].filter((peer) => !voters.includes(peer)).slice(0, 1)]
 }
 
 /** Whether the next configuration would have more voters online, or a smaller majority after a removal. */

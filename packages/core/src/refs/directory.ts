@@ -8,6 +8,7 @@ import { advanceAdoption, isAdopted } from './adoption.ts'
 import { needsReconfiguration, nextConfiguration } from './configuration.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory } from './directory-state.ts'
+import { catchingUp } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceRegistration, directoryBytes } from './registration.ts'
 import { createNodeRoster, type NodeRoster } from './roster.ts'
@@ -99,7 +100,7 @@ export function draftDirectory(
   // A rival shows that its writer has found the same condition met.
   if (!isAllowed && !recover && entry.rivals.length === 0) return { type: 'unknown' }
   const metadata = before === undefined || recover ? [{ key: OPENING, value: '1' }] : []
-  const view = { holders: context.holders, roster: rosterOf(refs) }
+  const view = { holders: context.holders, roster: rosterOf(refs), behind: catchingUp(refs) }
   const electorate = () =>
     nextConfiguration(view, entry.id, replicas, recover ? [] : (before?.electorate ?? []))
   const want = { owner, name, root: undefined, keep: 0, replicas, metadata, settle, recover }

@@ -10,7 +10,7 @@ import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import { draftDirectory, isDirectoryUnknown, isRosterInForce } from './directory.ts'
-import { eligibilityFor } from './eligibility.ts'
+import { catchingUp, eligibilityFor } from './eligibility.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { announce } from './rollback-check.ts'
 import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
@@ -116,15 +116,14 @@ function buildDraft(
   const electorate = (factor: number): PeerId[] => {
     if (roster === undefined || isPin || want.anew === true) return electorateOf(holders, id, factor, before)
     const maxReplicas = Math.max(factor, replicas)
-    if (want.recover === true) return nextConfiguration({ holders, roster }, id, maxReplicas, [])
-    const current = before ?? rivals[0]?.record.electorate
-    if (current === undefined && isRosterInForce(refs)) return firstConfiguration(roster, id, maxReplicas)
-    return nextConfiguration(
-      { holders, roster },
-      id,
-      maxReplicas,
-      current ?? firstConfiguration(roster, id, maxReplicas)
-    )
+    const view = { holders, roster, behind: catchingUp(refs) }
+    if (want.recover === true) return nextConfiguration(view, id, maxReplicas, [])
+    // A new name starts from the registrars, because the roster still has the nodes that were replaced.
+    const registrars = isRosterInForce(refs) ? undefined : directoryRecord(refs.table)?.electorate
+    const current = before ?? rivals[0]?.record.electorate ?? registrars
+    return current === undefined
+      ? firstConfiguration(roster, id, maxReplicas)
+      : nextConfiguration(view, id, maxReplicas, current)
   }
   return draftRef(entry, want, { network, replicas, electorate })
 }

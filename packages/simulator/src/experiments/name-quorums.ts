@@ -9,6 +9,7 @@ import { type Cluster, later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { heal, LAN, partition } from '../engine/network.ts'
 import { feed, kill, nodeOf, peerOf, restart, runTo, runUntil } from '../engine/simulation.ts'
+import { join, startNetwork } from './directory.ts'
 
 const NODES = [0, 1, 2, 3, 4]
 /** Short timeouts, so that an outage outlasts the expiry of dead members, too. */
@@ -89,6 +90,23 @@ export function twoVotersLost(seed: number): string | undefined {
   const later = writeName(cluster, survivors[0] as number, 3)
   if (later?.type !== 'acknowledged') return 'the name cannot be written later'
   return later.record.electorate.length === NODES.length ? undefined : 'an offline voter was dropped'
+}
+
+/**
+ * Two of three nodes are destroyed and replaced in turn, and not forgotten. The name must survive the loss of
+ * the third. For even seeds it is created after the replacements.
+ */
+export function replacedVoters(seed: number): string | undefined {
+  const cluster = startNetwork({ seed, nodes: NODES.length }, 3)
+  if (seed % 2 === 1) writeName(cluster, 0, 1)
+  for (const node of [1, 2]) {
+    kill(cluster, node)
+    runTo(cluster, cluster.nowMs + 15_000)
+    join(cluster, [node + 2], 0)
+  }
+  if (writeName(cluster, 0, 2)?.type !== 'acknowledged') return 'no write after the replacements'
+  kill(cluster, 0)
+  return writeName(cluster, 4, 3)?.type === 'acknowledged' ? undefined : 'one more loss blocks the name'
 }
 
 /**

@@ -6,6 +6,7 @@ import {
   minorityCreation,
   OUTAGE_MS,
   readName,
+  replacedVoters,
   splitVote,
   twoVotersLost,
   writeName
@@ -20,6 +21,10 @@ quorums('a minority neither denies nor creates a name, however long the partitio
 
 quorums('a name survives the loss of any two of five nodes', () => {
   for (let seed = 1; seed <= 5; seed++) assert.is(twoVotersLost(seed), undefined, `seed ${seed}`)
+})
+
+quorums('nodes that were replaced do not return as voters', () => {
+  for (const seed of [1, 2]) assert.is(replacedVoters(seed), undefined, `seed ${seed}`)
 })
 
 quorums('a settlement does not supersede an acknowledged write', () => {
