@@ -299,7 +299,13 @@ export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
-export { isConfirmedProblem, type RefProblem, refProblems } from './safety/quorums.ts'
+export {
+  abstentions,
+  blockedByAbstentions,
+  isConfirmedProblem,
+  type RefProblem,
+  refProblems
+} from './safety/quorums.ts'
 export { type Count, type ShortCount, safeInMs, type Tally, takersIn } from './safety/replica-count.ts'
 export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
 export type { SurveyMessage } from './safety/survey.ts'

@@ -108,7 +108,7 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   if (rows.length === 0) return out.info('Nothing to recover. To search for lost blocks, add --yes.')
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
   throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
-    hint: `start ${safe(offline)}; if they are lost for good, run cairn recover --yes`
+    hint: `start ${safe(offline) || 'all offline nodes'}; if they are lost for good, run cairn recover --yes`
   })
 }
 

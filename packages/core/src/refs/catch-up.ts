@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
-import { canVote } from './eligibility.ts'
+import { canVote, hasLostState } from './eligibility.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { isRecovery, LOST_FLOOR } from './rules/ballot.ts'
 import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './rules/catch-up.ts'
@@ -43,7 +43,7 @@ export function createCatchUp({ table, voter }: Refs): CatchUp | undefined {
   const blocked = new Set(all.filter(isBelowFloor).map(({ entry }) => entry.id))
   if (!voter.isBehind && blocked.size === 0) return undefined
   const none = { running: new Map(), finished: new Map(), recovered: new Set<string>(), epochs: new Map() }
-  const catchUp = { startedMs: undefined, checkAtMs: 0, blocked, ...none }
+  const catchUp = { startedMs: undefined, checkAtMs: 0, knowsProposals: false, blocked, ...none }
   for (const { entry } of all) recordEpoch(catchUp, entry)
   return catchUp
 }
@@ -113,6 +113,7 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   const isCopied = (peer: PeerId) => peer === table.self || finished.has(peer)
   const hasRoster = roster !== undefined && directory?.hasRoster !== false && !context.isIsolated
   const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
+  catchUp.knowsProposals = knowsProposals
   const actions: RefAction[] = []
   for (const id of isBehind ? [...table.stored.keys()] : [...blocked]) {
     const local = table.stored.get(id) as LocalRef
@@ -241,4 +242,14 @@ export function isNewRecovery({ voter: { catchUp }, table }: Refs, from: PeerId,
   if (catchUp === undefined || !isRecovery(record)) return false
   const isCopied = from === table.self || catchUp.finished.has(from)
   return isCopied && record.epoch > (catchUp.epochs.get(record.id) ?? 0)
+}
+
+/**
+ * Whether a forgotten vote above `best` can only have been for this record, so that the floor need not bar
+ * it. Otherwise a proposal that is made while a majority is below its floor could never be finished.
+ */
+export function isOnlyProposal(refs: Refs, { id, best, rivals }: RefEntry, record: RefRecord): boolean {
+  if (refs.voter.catchUp?.knowsProposals !== true || hasLostState(refs, id)) return false
+  const isSuccessor = !isRecovery(record) && record.predecessors.join() === best?.record.hash
+  return isSuccessor && rivals.every((rival) => rival.record.hash === record.hash)
 }

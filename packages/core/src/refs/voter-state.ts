@@ -52,6 +52,8 @@ export interface CatchUp {
   checkAtMs: number
   readonly running: Map<PeerId, PeerCopy>
   readonly finished: Map<PeerId, PeerCopy>
+  /** Whether every node of the roster was copied, so that no earlier proposal is unknown. */
+  knowsProposals: boolean
   /** Names on whose next record this node may not vote. Filled once the node is no longer behind. */
   readonly blocked: Set<string>
   /** Names for which this node has voted for a recovery since. */

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { isNewRecovery } from './catch-up.ts'
+import { isNewRecovery, isOnlyProposal } from './catch-up.ts'
 import { hasLostState, rollbackCheckIn } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
@@ -68,7 +68,7 @@ interface VoteRequest {
 
 function decideRequest(refs: Refs, { entry, ballot }: LocalRef, request: VoteRequest): VoteDecision {
   const { from, proposal, isChecked } = request
-  const isExempt = isNewRecovery(refs, from, proposal.record)
+  const isExempt = isNewRecovery(refs, from, proposal.record) || isOnlyProposal(refs, entry, proposal.record)
   const decision = decideVote(isExempt ? { ...ballot, floor: 0 } : ballot, entry, proposal, refs.table.self)
   const mayVote = isChecked && (isExempt || !hasLostState(refs, entry.id))
   return mayVote || decision.type === 'refuse' ? decision : { type: 'refuse', why: 'unproven' }

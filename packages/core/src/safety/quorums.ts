@@ -4,10 +4,12 @@
  * them needs no quorum.
  */
 import type { PeerId } from '../base/block.ts'
+import { isBelowFloor, openGroups } from '../refs/rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
 import { PIN_MARK } from '../refs/rules/record.ts'
 import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
+import type { LocalRef } from '../refs/table.ts'
 
 export interface RefProblem {
   owner: PeerId
@@ -40,7 +42,7 @@ export function refProblems(
     const { owner, name, root, electorate, metadata } = record
     if (metadata.some(({ key }) => key === PIN_MARK)) continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
-    const groups = isDirectory ? registrarGroups(record) : [electorate]
+    const groups = isDirectory ? registrarGroups(record) : openGroups(entry)
     const counts = (peer: PeerId) => canVote(peer, entry.id)
     const lost = groups.find((group) => !hasMajorities([group], counts))
     const voters = lost ?? electorate
@@ -54,4 +56,34 @@ export function refProblems(
     if (entry.forks.length > 0 && !isDirectory) problems.push({ ...ref, problem: 'fork' })
   }
   return problems
+}
+
+/**
+ * The refs on whose next record this node may not vote after a restore, each with all voters that it knows
+ * cannot. No other node knows its floors. Sorted, so that the truncated lists of several nodes overlap.
+ */
+export function abstentions(
+  refs: Iterable<Pick<LocalRef, 'entry' | 'ballot'>>,
+  canVote: (peer: PeerId, id: string) => boolean
+): RefProblem[] {
+  return [...refs]
+    .filter(isBelowFloor)
+    .flatMap(({ entry }) => entry.best?.record ?? [])
+    .filter(({ name, root }) => root !== undefined || name === DIRECTORY_NAME)
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+    .map(({ id, owner, name, electorate }) => {
+      const offline = electorate.filter((peer) => !canVote(peer, id))
+      return { owner, name, problem: 'no-quorum', voters: electorate.length, offline }
+    })
+}
+
+/** The refs that the `abstentions` of all nodes together leave without a quorum. */
+export function blockedByAbstentions(reports: readonly RefProblem[]): RefProblem[] {
+  const merged = new Map<string, RefProblem>()
+  for (const report of reports) {
+    const key = `${report.owner} ${report.name}`
+    const offline = new Set([...(merged.get(key)?.offline ?? []), ...report.offline])
+    merged.set(key, { ...report, offline: [...offline] })
+  }
+  return [...merged.values()].filter(({ offline, voters }) => 2 * offline.length >= voters)
 }

@@ -44,6 +44,15 @@ quorums(
   }
 )
 
+quorums('a pending proposal needs its own voters too', () => {
+  const known = (electorate: number[]): KnownRef => {
+    const fields = { root: Uint8Array.of(1), metadata: [], voters: [], electorate: electorate.map(peer) }
+    return { record: fields as unknown as RefRecord, receipts: new Map() }
+  }
+  const entry: RefEntry = { id: '', best: known([0]), rivals: [known([0, 1, 2])], forks: [] }
+  assert.equal(refProblems([{ entry }], (id) => id === peer(0))[0]?.offline, [1, 2].map(peer))
+})
+
 quorums('a fork is reported although all voters are online', () => {
   assert.equal(problems(3, 3, {}, true), ['fork'])
 })

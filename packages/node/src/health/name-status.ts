@@ -5,6 +5,8 @@
  */
 
 import {
+  abstentions,
+  blockedByAbstentions,
   COPIES_NAME,
   type Codec,
   canVote,
@@ -31,6 +33,7 @@ import {
   varint
 } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
+import { otherNodes } from '../blocks/lost-blocks.ts'
 import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -55,14 +58,24 @@ const PROBLEMS = {
   request: list(peerId, DATA_LIMITS.lossMembers),
   response: list(problemCodec, PROBLEMS_MAX)
 }
+const ABSTENTIONS = { ...PROBLEMS, subject: 'ref-abstentions' }
 
 export function serveNameStatus(shell: NameStatusDeps): void {
-  if (shell.claimer.shared)
-    serveQuery(shell, PROBLEMS, (without) => localProblems(shell, without).slice(0, PROBLEMS_MAX))
+  if (!shell.claimer.shared) return
+  serveQuery(shell, PROBLEMS, (without) => localProblems(shell, without).slice(0, PROBLEMS_MAX))
+  serveQuery(shell, ABSTENTIONS, (without) => localAbstentions(shell, without).slice(0, PROBLEMS_MAX))
+}
+
+function localAbstentions(shell: NameStatusDeps, without: readonly PeerId[]): RefProblem[] {
+  return shell.core.refs.voter.catchUp === undefined ? [] : localProblems(shell, without, abstentions)
 }
 
 /** @param without nodes to treat as offline */
-export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] = []): RefProblem[] {
+function localProblems(
+  shell: NameStatusDeps,
+  without: readonly PeerId[],
+  find: typeof refProblems | typeof abstentions = refProblems
+): RefProblem[] {
   const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
   const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
   for (const { id, state } of members(shell.core.membership)) if (state === 'left') gone.add(id)
@@ -72,7 +85,7 @@ export function localProblems(shell: NameStatusDeps, without: readonly PeerId[] 
     return entry.forks.length > 0 || isStoredBy(refs.table, holders, entry.id, shell.id)
   })
   const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false
-  const all = refProblems(current, (peer, id) => online.has(peer) && canVote(refs, peer, id), isGone)
+  const all = find(current, (peer, id) => online.has(peer) && canVote(refs, peer, id), isGone)
   // Only its owner can update or recover a name that belongs to one node's key.
   return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
 }
@@ -82,7 +95,11 @@ export async function nameProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
-  const { answers, silent } = await queryNodes(shell, PROBLEMS, [...without])
+  const [{ answers, silent: unreported }, abstaining] = await Promise.all([
+    queryNodes(shell, PROBLEMS, [...without]),
+    queryNodes(shell, ABSTENTIONS, [...without])
+  ])
+  const silent = [...new Set([...unreported, ...abstaining.silent])]
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
   const behind = catchingUp(shell.core.refs)
   // A node that reports its own vote as missing is catching up on that name.
@@ -91,7 +108,10 @@ export async function nameProblems(
       isConfirmedProblem(one, (peer) => hasAnswered(peer) && peer !== by && !behind.includes(peer))
     )
   )
-  const found = [...reported, ...localProblems(shell, without)]
+  const blocked = blockedByAbstentions(
+    [...abstaining.answers.values(), localAbstentions(shell, without)].flat()
+  )
+  const found = [...reported, ...localProblems(shell, without), ...blocked]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return { problems: sorted.map(([, one]) => describe(shell, one, without)), silent }
@@ -128,7 +148,9 @@ function missingVotes(
   )
   const count = `${voters - offline.length} of ${counted(voters, 'voter')}`
   if (behind === '') return `(${count} online). Start ${down}, or if lost for good`
-  const remedy = down === '' ? 'If that does not end' : `Start ${down}, or if lost for good`
+  // Any offline node may have a proposal with a vote that the restored nodes have forgotten.
+  const awaited = otherNodes(shell).offline.map(shell.nameOf).join(', ') || down
+  const remedy = awaited === '' ? 'If that does not end' : `Start ${awaited}, or if lost for good`
   return `(${count} can vote; ${behind} must first catch up with the others). ${remedy}`
 }
 

@@ -2,6 +2,9 @@
  * Directed scenarios of lost state and lost quorums. Each plays one seed, and returns the violation, if any.
  */
 import {
+  abstentions,
+  bestRef,
+  blockedByAbstentions,
   type Core,
   canVote,
   DIRECTORY_NAME,
@@ -16,7 +19,7 @@ import { SHARED, setRef } from '../cluster/refs.ts'
 import type { RefDisk } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { heal, partition } from '../engine/network.ts'
-import { feed, kill, peerOf } from '../engine/simulation.ts'
+import { feed, kill, nodeOf, peerOf } from '../engine/simulation.ts'
 import { createHistory, UNKNOWN, violationOf } from './history.ts'
 import { LOSS_WAIT_MS_MAX, NAME, play, type Stage, writeThrough } from './scenarios.ts'
 import { damageState, emptySnapshot, restoreSnapshot, snapshotOf, startNode } from './state-loss.ts'
@@ -63,6 +66,11 @@ function* recover(stage: Stage, node: number, lost: readonly number[]): Task<str
   if (!names.includes(NAME) || !names.includes(DIRECTORY_NAME))
     return `only [${names}] are reported without a quorum`
   feed(cluster, node, { type: 'ref-forget-nodes', ids: lost.map(peerOf) })
+  return yield* recoverNames(stage, node, names)
+}
+
+function* recoverNames(stage: Stage, node: number, names: readonly string[]): Task<string> {
+  const { cluster } = stage.world
   for (const name of names) {
     const want = { owner: SHARED, name, root: 'same', recover: true } as const
     const { type } = yield* suspend<RefResult>((resolve) => setRef(cluster, node, want, resolve))
@@ -130,6 +138,40 @@ export function lossAfterRestore(seed: number): Promise<string | undefined> {
     const result = yield* created.perform(b, { type: 'write', changes: [{ key: 'a', value: '1' }] })
     if (result !== 'ok') return `a write to the bucket that the backup lacks gives ${result}`
     return yield* writeThrough(stage, [b, c], LOSS_WAIT_MS_MAX)
+  })
+}
+
+/**
+ * Two of three voters lose state while the fourth node is off. The bucket is blocked, which must be reported.
+ * It must work again once that node is started or forgotten, or after a recovery.
+ */
+export function twoRestoredVoters(seed: number): Promise<string | undefined> {
+  return play({ seed, nodes: 4 }, function* (stage) {
+    const { world, write, wait } = stage
+    const { cluster } = world
+    const refsOf = (node: number) => (cluster.cores[node] as Core).refs
+    const voters = bestRef(refsOf(stage.nodes[0] as number), idOf(NAME))?.electorate.map(nodeOf) ?? []
+    const [a = 0, b = 0, c = 0] = voters
+    const off = stage.nodes.find((node) => !voters.includes(node)) as number
+    const abstentionsOf = (node: number) =>
+      abstentions(refsOf(node).table.stored.values(), (peer, id) => canVote(refsOf(node), peer, id))
+    const blocked = () => blockedByAbstentions(voters.flatMap(abstentionsOf)).map(({ name }) => name)
+    kill(cluster, off)
+    const snapshots = [yield* backUp(stage, b, 1), yield* backUp(stage, c, 1)]
+    yield* write(a, { key: 'a', value: '1' })
+    yield* wait(SETTLE_MS)
+    for (const [i, node] of [b, c].entries()) loseState(stage, node, snapshots[i] as RefDisk, 1)
+    yield* wait(SETTLE_MS)
+    if ((yield* write(a, { key: 'b', value: '2' })) === 'ok') return 'a vote below the floor has counted'
+    if (!blocked().includes(NAME)) return 'the blocked bucket is not reported'
+    if (seed % 3 === 1) startNode(world, off)
+    else if (seed % 3 === 2)
+      for (const node of voters) feed(cluster, node, { type: 'ref-forget-nodes', ids: [peerOf(off)] })
+    else yield* recoverNames(stage, a, blocked())
+    yield* wait(2 * SETTLE_MS)
+    if (blocked().length > 0) return `[${blocked()}] are still blocked`
+    yield* stage.history.perform(b, { type: 'get', key: 'a' })
+    return yield* writeThrough(stage, voters, LOSS_WAIT_MS_MAX)
   })
 }
 

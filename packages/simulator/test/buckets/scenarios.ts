@@ -52,6 +52,7 @@ const LOG_SCENARIOS = {
 for (const [name, scenario, seeds] of [
   ...Object.entries(SCENARIOS).map(([name, scenario]) => [name, scenario, 2] as const),
   ...Object.entries(RECOVERY_SCENARIOS).map(([name, scenario]) => [name, scenario, 5] as const),
+  ['two restored voters block a bucket, which is reported and ends', recovery.twoRestoredVoters, 3] as const,
   ...Object.entries(LOG_SCENARIOS).map(([name, rest]) => [name, ...rest] as const)
 ]) {
   scenarios(name, async () => {
