@@ -215,12 +215,18 @@ export {
   toReplace,
   uploadToAbandon
 } from './refs/rules/claims.ts'
+export {
+  CREDENTIAL_CREATED,
+  CREDENTIAL_PREFIXES,
+  credentialTombstone,
+  mergeCredentials
+} from './refs/rules/credential-merge.ts'
 export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export { isFinal } from './refs/rules/finality.ts'
-export { RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
+export { checkInternalForksRetained, RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
 export {
   collectionHorizon,
   directClaimSequence,
@@ -280,6 +286,8 @@ export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention
 export {
   DIRECTORY_NAME,
   INVITE_NAME_PREFIX,
+  type InternalRefKind,
+  internalRefKind,
   isClaimGroupName,
   isTrashName,
   KEYS_BUCKET,

@@ -50,6 +50,7 @@ import { sealingSecrets } from './home/gatekeeper.ts'
 import { isPeerId } from './home/identity.ts'
 import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
+import { startForkMerges } from './internal-forks.ts'
 import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
@@ -90,6 +91,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
+  void closed.then(startForkMerges(shell, buckets))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
   const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared })
   let client: Client | undefined

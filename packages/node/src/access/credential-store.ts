@@ -3,7 +3,8 @@
  * with the network secret. Lookups use the local copy, which a background quorum read keeps current. A node
  * that may have missed a revocation for too long refuses every shared credential.
  */
-import { CairnError, createLru, KEYS_BUCKET } from '@cairn/core'
+import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
+import { CairnError, CREDENTIAL_CREATED, createLru, credentialTombstone, KEYS_BUCKET } from '@cairn/core'
 import type { Buckets, GetOptions } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
 import type { PeerInfo } from '../api/node.ts'
@@ -99,7 +100,8 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
       const file = await files.put(once(await options.seal(bytes)))
       try {
         const { cid, size, md5 } = file
-        const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: createdMs }
+        const metadata = { [CREDENTIAL_CREATED]: `${createdMs}` }
+        const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: createdMs, metadata }
         const changes = [...new Set([...remove, ...set])].map((key) => ({
           key,
           ...(set.includes(key) ? { object } : {}),
@@ -112,11 +114,20 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
       }
     },
     async remove(entries) {
-      if (!(await Promise.all(entries.map(has))).includes(true)) return false
-      await buckets.change(
-        KEYS_BUCKET,
-        entries.map((key) => ({ key }))
-      )
+      const found = await Promise.all(entries.map((entry) => objectOf(entry)))
+      const tombstones = found
+        .filter((one) => one !== undefined)
+        .map((one) => ({
+          key: credentialTombstone(one),
+          object: { cid: EMPTY_FILE, size: 0, etag: NO_ETAG, modifiedMs: one.modifiedMs }
+        }))
+      if (tombstones.length === 0) return false
+      const deletes = entries.map((key) => ({ key }))
+      await buckets.change(KEYS_BUCKET, [...deletes, ...tombstones]).catch((error: unknown) => {
+        // A full network accepts only deletes, and a revocation must not wait for space.
+        if (!CairnError.is(error, 'FULL')) throw error
+        return buckets.change(KEYS_BUCKET, deletes)
+      })
       return true
     },
     cache: (lookUp) => createCache(lookUp, confirm, monotonicMs)

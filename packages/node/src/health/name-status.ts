@@ -15,6 +15,7 @@ import {
   DATA_LIMITS,
   DIRECTORY_NAME,
   fromRefName,
+  internalRefKind,
   isClaimGroupName,
   isConfirmedProblem,
   isStoredBy,
@@ -39,6 +40,8 @@ import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/qu
 import type { Shell } from '../shell/shell.ts'
 
 type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
+
+type ProblemSearch = (...args: [...Parameters<typeof abstentions>, (peer: PeerId) => boolean]) => RefProblem[]
 
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
 export const PROBLEMS_MAX = 400
@@ -74,7 +77,7 @@ function localAbstentions(shell: NameStatusDeps, without: readonly PeerId[]): Re
 function localProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[],
-  find: typeof refProblems | typeof abstentions = refProblems
+  find: ProblemSearch = refProblems
 ): RefProblem[] {
   const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
   const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
@@ -126,6 +129,11 @@ function describe(shell: NameStatusDeps, found: RefProblem, without: readonly Pe
     const [command, message] = ['cairn invite', `${title}: no quorum. Voters are ${lockout}`]
     return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
   }
+  if (problem === 'fork' && internalRefKind(name) !== undefined) {
+    const command = 'cairn fsck'
+    const message = `${title}: two versions are being merged. If that does not end, start all nodes, and run`
+    return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+  }
   const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'
@@ -157,6 +165,7 @@ function missingVotes(
 export function titleOf(name: string): string {
   if (name === KEYS_BUCKET) return 'the S3 keys'
   if (name === DIRECTORY_NAME) return 'the directory of names'
+  if (internalRefKind(name) === 'invite') return 'a single-use invite'
   if (isTrashName(name)) return 'a trash entry'
   if (isClaimGroupName(name)) return 'the states of a backup'
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)

@@ -34,7 +34,7 @@ export interface ClaimGroups {
    * @throws NO_PROVIDER, TOO_FEW_REPLICAS, TOO_LARGE
    */
   add(group: string, joiner: Joiner): Promise<TreeSize | undefined>
-  /** Drops the entries that no pin needs, and restores those that a recovery has lost. */
+  /** Drops the entries that no pin needs, restores those that a recovery has lost, and merges forks. */
   reconcile(group: string): Promise<void>
 }
 
@@ -72,8 +72,11 @@ async function update(
 ): Promise<{ size?: TreeSize | undefined }> {
   const { shell } = state
   const stored = await storedEntries(shell, ref?.root)
+  // A new state does not wait for a fork, whose blocks may be offline.
+  const forks = joiner === undefined ? (ref?.forks ?? []) : []
+  const forked = await forkedEntries(shell, forks, stored)
   const members = (await shell.refs.list(shell.claimer.id)).filter((pin) => groupOfPin(pin) === group)
-  const entries = await neededEntries(state, group, stored, members)
+  const entries = await neededEntries(state, group, [...forked, ...stored], members)
   const joiners = [...(await withoutEntry(shell, members, entries)), ...(joiner ? [joiner] : [])]
   for (const one of joiners) if (!(await append(shell, entries, one))) return {}
   if (entries.length > ENTRIES_MAX) {
@@ -82,8 +85,6 @@ async function update(
     })
   }
   const index = encodeIndex(entries)
-  // A fork adds nothing to the entries once every node has listed its pins.
-  const forks = otherNodes(shell).offline.length === 0 ? (ref?.forks ?? []) : []
   if (joiners.length === 0 && `${index?.root}` === `${ref?.root}` && forks.length === 0) return {}
   const inherited = omitUndefined({
     [DAMAGED_MARK]: ref?.root && ref.metadata[DAMAGED_MARK],
@@ -95,10 +96,24 @@ async function update(
     metadata: forks.length === 0 ? inherited : resolvingForks(inherited, forks)
   }
   // An update that only drops entries frees space, so it may use the reserve of a full cluster.
-  const isPartial = joiners.length > 0
+  const isPartial = joiners.length > 0 || forked.length > 0
   const added = index && { ...index, ...(ref?.root && { before: ref.root }), isPartial, reserve: !isPartial }
-  await shell.refs.set(group, request, shell.claimer, { added, claimGroup: true })
+  await shell.refs.set(group, request, shell.claimer, { added, claimGroup: true, hasMergedForks: true })
   return { size: entries.at(-1)?.size }
+}
+
+/** The entries that only forks have. A listing of the pins could miss some of them. */
+async function forkedEntries(
+  shell: Shell,
+  forks: readonly RefRecordView[],
+  stored: readonly GroupEntry[]
+): Promise<GroupEntry[]> {
+  const idOf = ({ pin, after, tree }: GroupEntry) => `${pin} ${after} ${tree}`
+  const entries = new Map<string, GroupEntry>()
+  for (const { root } of forks)
+    for (const entry of await storedEntries(shell, root)) entries.set(idOf(entry), entry)
+  for (const entry of stored) entries.delete(idOf(entry))
+  return [...entries.values()]
 }
 
 /** An index that is lost for good counts as empty, and is rebuilt from the pins. */

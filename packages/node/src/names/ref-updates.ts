@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import {
   bestRef,
   CairnError,
+  checkInternalForksRetained,
   checkRefName,
   claimsToEnd,
   DIRECTORY_NAME,
@@ -188,6 +189,7 @@ export async function draftOf(
   const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
   if (draft.type !== 'draft') return draft
   const before = draft.chain.at(-1)?.record
+  if (updateOptions.hasMergedForks !== true) checkInternalForksRetained(before, draft.body)
   const isOpen = before !== undefined && hasOpenLog(state, before)
   if (isOpen && updateOptions.bucket !== true && !leavesLogIntact(want)) {
     await state.shell().refs.logs.close(want.name)

@@ -179,6 +179,8 @@ export interface RefUpdateOptions {
   bucket?: boolean
   /** The update maintains a claim group, whose root nobody else may change. */
   claimGroup?: boolean
+  /** The forks of an internal ref have been merged, so the update may resolve them. */
+  hasMergedForks?: boolean
   /** The update comes from a restricted token. */
   restricted?: boolean | undefined
   /** Reports the progress of removing a name. */

@@ -2,7 +2,9 @@
  * Fork resolution. A fork stays in a name's entry, and its blocks stay stored, until a later record lists it
  * in its metadata as resolved. Every record after that one inherits the list.
  */
+import { CairnError } from '../../base/errors.ts'
 import type { RefRecord } from './record.ts'
+import { internalRefKind } from './system-names.ts'
 
 /** Metadata key: hash prefixes of the resolved forks, the latest first, separated by spaces. */
 export const RESOLVED_FORKS = 'resolved-forks'
@@ -23,4 +25,17 @@ export function resolvingForks(
   const earlier = metadata[RESOLVED_FORKS]?.split(' ') ?? []
   const all = [...forks.map(({ hash }) => hash.slice(0, PREFIX_CHARS)), ...earlier]
   return { ...metadata, [RESOLVED_FORKS]: all.slice(0, RESOLVED_MAX).join(' ') }
+}
+
+/** Only a merge may resolve the fork of an internal ref. @throws CairnError BAD_REQUEST */
+export function checkInternalForksRetained(
+  before: Pick<RefRecord, 'metadata'> | undefined,
+  { name, metadata }: Pick<RefRecord, 'name' | 'metadata'>
+): void {
+  if (before === undefined || internalRefKind(name) === undefined) return
+  const resolved = metadata.find(({ key }) => key === RESOLVED_FORKS)?.value.split(' ') ?? []
+  if (resolved.every((hash) => isResolvedFork(before, { hash }))) return
+  throw new CairnError('BAD_REQUEST', `nothing was discarded: Cairn merges the versions of ${name} itself`, {
+    hint: 'cairn status shows whether the merge is pending'
+  })
 }

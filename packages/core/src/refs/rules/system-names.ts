@@ -1,3 +1,5 @@
+import { COPIES_NAME } from './name.ts'
+
 /** The bucket that holds the S3 access keys. Listings for users leave it out. */
 export const KEYS_BUCKET = '.cairn-s3'
 
@@ -19,4 +21,15 @@ export const CLAIM_GROUP_NAME_PREFIX = '.cairn-claims-'
 
 export function isClaimGroupName(name: string): boolean {
   return name.startsWith(CLAIM_GROUP_NAME_PREFIX)
+}
+
+export type InternalRefKind = 'credentials' | 'invite' | 'trash' | 'claim-group' | 'replication-factor'
+
+/** The kind of a ref whose forks the nodes merge. Undefined for the names of users. */
+export function internalRefKind(name: string): InternalRefKind | undefined {
+  if (name === KEYS_BUCKET) return 'credentials'
+  if (name === COPIES_NAME) return 'replication-factor'
+  if (name.startsWith(INVITE_NAME_PREFIX)) return 'invite'
+  if (isTrashName(name)) return 'trash'
+  return isClaimGroupName(name) ? 'claim-group' : undefined
 }

@@ -1,0 +1,87 @@
+/**
+ * Merge of the forks of internal refs, by each ref's collector. What a fork retains is first added to the
+ * current state, and only then is the fork resolved, so an interrupted merge loses nothing and is repeated.
+ */
+import { trashEntryOf } from '@cairn/blocks'
+import { type InternalRefKind, internalRefKind, resolvingForks } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { mergeCredentialFork } from './access/credential-forks.ts'
+import type { Buckets } from './api/buckets.ts'
+import type { RefRecordView, RefRequest } from './api/refs.ts'
+import { asCairnError } from './base/errors.ts'
+import { runPeriodically } from './base/periodic.ts'
+import { createBucketRefs } from './buckets/bucket-refs.ts'
+import { createTrashRefs } from './buckets/trash-refs.ts'
+import { createClaimGroups } from './names/claim-groups.ts'
+import { withLossScan } from './names/loss-scan.ts'
+import { isCollectorOf } from './names/ref-claims.ts'
+import type { Shell } from './shell/shell.ts'
+
+/** Interval between scans for forks, ms. That of the core's scans of refs. */
+const SCAN_MS = 2_000
+
+type Fork = RefRecordView & { root: CID }
+
+/** Returns the function that stops the merging. */
+export function startForkMerges(shell: Shell, buckets: Buckets): () => void {
+  const merges: Record<InternalRefKind, (name: string) => Promise<void>> = {
+    'claim-group': createClaimGroups(shell).reconcile,
+    credentials: (name) => merge(shell, name, ({ root }) => mergeCredentialFork(shell, buckets, root)),
+    trash: (name) => merge(shell, name, (fork) => mergeTrashEntry(shell, fork)),
+    'replication-factor': (name) => merge(shell, name, (fork) => mergeReplicationFactor(shell, fork)),
+    invite: (name) => merge(shell, name) // both sides say that it was used
+  }
+  const scan = async (): Promise<void> => {
+    const failures: unknown[] = []
+    for (const { entry } of shell.core.refs.table.stored.values()) {
+      const record = entry.forks.length > 0 ? entry.best?.record : undefined
+      if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) continue
+      const kind = internalRefKind(record.name)
+      if (kind !== undefined)
+        await shell.during(merges[kind](record.name)).catch((error) => failures.push(error))
+    }
+    if (failures.length > 0) throw failures[0]
+  }
+  return runPeriodically(SCAN_MS, scan, (error) =>
+    shell.log('warn', `a fork was not merged, and will be tried again: ${asCairnError(error).message}`)
+  )
+}
+
+const latest = ({ refs, claimer }: Shell, name: string) =>
+  refs.get({ owner: claimer.id, name }, { latest: true })
+
+async function swap({ refs, claimer }: Shell, { name, sequence }: RefRecordView, next: RefRequest) {
+  await refs.set(name, { ...next, ifSequence: sequence, settle: true }, claimer, { hasMergedForks: true })
+}
+
+async function merge(shell: Shell, name: string, add?: (fork: Fork) => Promise<void>): Promise<void> {
+  const { forks = [] } = (await latest(shell, name)) ?? {}
+  for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root })
+  const ref = await latest(shell, name)
+  if (ref === undefined || forks.length === 0) return
+  await swap(shell, ref, { root: ref.root && 'same', metadata: resolvingForks(ref.metadata, forks) })
+}
+
+function isComplete(shell: Shell, root: CID): Promise<boolean> {
+  return withLossScan(shell, {}, (scan) => scan.add([root]).then(() => scan.count() === 0))
+}
+
+/** Both sides give the same numbers to different entries, so the fork's entry moves to a free one. */
+async function mergeTrashEntry(shell: Shell, fork: Fork): Promise<void> {
+  const entry = trashEntryOf(fork)
+  if (entry === undefined) return
+  const entries = createTrashRefs(shell, createBucketRefs(shell))
+  const current = await entries.find(entry.id, true)
+  // An entry only grows, with each batch of its edit.
+  if (current !== undefined && current.objects >= entry.objects) return
+  if (await isComplete(shell, entry.root))
+    await entries.write(entry, { before: current?.root, nodes: [], files: [entry.root] }, fork.replicas)
+  else shell.log('warn', `trash entry ${entry.id} of ${entry.name} was dropped: some of its blocks are gone`)
+}
+
+/** The higher factor wins. */
+async function mergeReplicationFactor(shell: Shell, { name, root, replicas }: Fork): Promise<void> {
+  const ref = await latest(shell, name)
+  if (ref === undefined || ref.replicas >= replicas) return
+  await swap(shell, ref, { root: (await isComplete(shell, root)) ? root : ref.root, replicas })
+}
