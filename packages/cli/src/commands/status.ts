@@ -6,6 +6,7 @@ import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { settledStatus } from '../session/settled-status.ts'
 import { backupProblems } from './backup-problems.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
@@ -37,7 +38,10 @@ async function status(session: Session, text: string | undefined, command: Comma
   const { out, signal } = session
   const client = await session.client()
   if (text === undefined) {
-    const [seen, backups] = await Promise.all([client.status(), backupProblems(session)])
+    const [seen, backups] = await Promise.all([
+      settledStatus(() => client.status(), signal),
+      backupProblems(session)
+    ])
     const lines = backups.map(({ message }) => `\n  ! ${message}`).join('')
     out.result({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
     return EXITS[seen.verdict]
