@@ -1,7 +1,7 @@
 /**
  * Detection of blocks that have lost all their copies. A survey counts blocks through their copies, so it
- * cannot see them. Once the operator gives up only copies, or a lease may have expired, a marker file makes
- * `status` walk the user's names and pins, until a walk finds them complete.
+ * cannot see them. Once the operator gives up only copies, N nodes are gone together, or a lease may have
+ * expired, a marker file makes `status` walk the user's names and pins, until a walk finds them complete.
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -37,7 +37,7 @@ export interface LossCheck {
 type Finding = Pick<Safety, 'verdict' | 'reason' | 'lostRoots'> & { blocks: number }
 
 const OUT_OF_CONTACT = 'a lease may have expired while your node was offline'
-const COPIES_DROPPED = 'a disk or node with the only copy of its blocks was given up'
+const COPIES_DROPPED = 'disks or nodes are gone that may have had all copies of a block'
 
 export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheckDeps): LossCheck {
   const path = join(home, MARKER_FILE)
@@ -99,7 +99,7 @@ function lostText(titles: readonly string[]): string {
   const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
-    'Store the data again or remove it; cairn status NAME shows how much is missing'
+    'Start any offline nodes. Otherwise store the data again or remove it; cairn status NAME shows how much is missing'
   )
 }
 

@@ -10,6 +10,7 @@ import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { watchAbsentNodes } from './absent-nodes.ts'
 import { createDamageReporter } from './damaged-names.ts'
 import { offlineNodes } from './forget.ts'
 import type { LossCheck } from './loss-check.ts'
@@ -35,6 +36,7 @@ export function createSafetyReporter(shell: Shell, losses: LossCheck): SafetyRep
   }
   const forecasts = createForecasts(shell, isSafe, storedBlocks)
   const settledSurvey = createSettledSurvey(() => survey(shell), storedBlocks)
+  const checkAbsentNodes = watchAbsentNodes(shell, losses.mark)
   return {
     async assess(without, recordsForecast = true) {
       const [current, names, damaged] = await Promise.all([
@@ -47,6 +49,7 @@ export function createSafetyReporter(shell: Shell, losses: LossCheck): SafetyRep
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
       const surveyed = safetyFromSurvey(shell, answer, without)
+      if (without === undefined && surveyed.verdict === 'healthy') await checkAbsentNodes()
       const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
       const report = withNames(withCatchUp(shell, blocks), [...names.problems, ...damaged])
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
