@@ -25,6 +25,7 @@ import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
+import { startCredentialCopy } from './buckets/credential-copy.ts'
 import type { Folds } from './buckets/folds.ts'
 import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
@@ -92,6 +93,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
   void closed.then(startForkMerges(shell, buckets))
+  void closed.then(startCredentialCopy(shell))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
   const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared })
   let client: Client | undefined

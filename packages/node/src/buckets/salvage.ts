@@ -52,6 +52,7 @@ import { rootsOfView } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
+import { restoreCredentials } from './credential-copy.ts'
 import type { BucketRef } from './trees.ts'
 
 interface Job extends SalvageOptions {
@@ -73,6 +74,7 @@ export function salvage(shell: Shell, refs: BucketRefs, name: string, options: S
 
 async function salvageName(job: Job, name: string, options: SalvageOptions): Promise<Damage> {
   const { shell, refs, owner = shell.claimer.id } = job
+  if (name === KEYS_BUCKET && owner === shell.claimer.id) await restoreCredentials(shell)
   let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Losses> => {
     if (ref?.root === undefined) return noLosses()
