@@ -99,7 +99,8 @@ function lostText(titles: readonly string[]): string {
   const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
-    'Start any offline nodes. Otherwise store the data again or remove it; cairn status NAME shows how much is missing'
+    'Start any offline nodes. Otherwise store the data again or remove it; ' +
+    'cairn status NAME shows how much is missing'
   )
 }
 

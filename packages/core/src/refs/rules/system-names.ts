@@ -1,3 +1,4 @@
+/** The names of the refs that Cairn maintains for itself. */
 import { COPIES_NAME } from './name.ts'
 
 /** The bucket that holds the S3 access keys. Listings for users leave it out. */
