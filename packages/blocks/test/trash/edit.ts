@@ -38,7 +38,16 @@ async function bucketWith(keys: string[], onRetain = async (_: EditedBucket): Pr
   const retain = async (update: TrashUpdate): Promise<TrashEntry> => {
     for (const bytes of update.nodes) blocks.set(`${cidOf(bytes, { codec: 'dag-pb' })}`, bytes)
     await onRetain(bucket)
-    return { ...update, id: '', name: '', encrypted: false, createdMs: 0, lifetimeMs: 0, expiresMs: 0 }
+    return {
+      ...update,
+      id: '',
+      owner: '' as TrashEntry['owner'],
+      name: '',
+      encrypted: false,
+      createdMs: 0,
+      lifetimeMs: 0,
+      expiresMs: 0
+    }
   }
   await bucket.change(keys.map((key) => ({ key, object: objectOf(1) })))
   return {

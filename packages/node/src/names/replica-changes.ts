@@ -22,7 +22,7 @@ import { knownClaims } from '../blocks/known-claims.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefClaims } from './ref-claims.ts'
-import { openReplicaNotes, type ReplicaNotes } from './replica-notes.ts'
+import { openReplicaIntents, type ReplicaIntents } from './replica-intents.ts'
 import { nameClaimer, rootsOf } from './trees.ts'
 
 /** Walks in a row, each of a later record, while garbage collection overtakes them. */
@@ -52,7 +52,7 @@ export interface ReplicaChanges {
 interface Context {
   shell(): Shell
   readonly claims: Pick<RefClaims, 'holdAll'>
-  readonly notes: ReplicaNotes
+  readonly intents: ReplicaIntents
 }
 
 export function createReplicaChanges(
@@ -60,18 +60,18 @@ export function createReplicaChanges(
   home: string,
   claims: Context['claims']
 ): ReplicaChanges {
-  const context: Context = { shell, claims, notes: openReplicaNotes(home) }
+  const context: Context = { shell, claims, intents: openReplicaIntents(home) }
   const inFlight = new Set<{ id: string }>()
   const retryAtMs = createLru<string, number>({ max: DELAYED_MAX })
   const serial = serialQueueByKey()
   const settle = (id: string, exact?: RefRecord) =>
     serial(id, async () => {
-      if (await settleNotes(context, id, exact)) retryAtMs.delete(id)
+      if (await settleIntents(context, id, exact)) retryAtMs.delete(id)
       else retryAtMs.set(id, performance.now() + RETRY_MS)
     })
   let resuming: Promise<void> | undefined
   const resumeAll = async (): Promise<void> => {
-    for (const id of new Set((await context.notes.list()).map((note) => note.id))) {
+    for (const id of new Set((await context.intents.list()).map((intent) => intent.id))) {
       const isDue = performance.now() >= (retryAtMs.get(id) ?? 0)
       if (isDue && ![...inFlight].some((update) => update.id === id)) await settle(id)
     }
@@ -90,16 +90,16 @@ export function createReplicaChanges(
       /** A proposal whose blocks all have its factor before the vote. */
       let exact: RefRecord | undefined
       let isUnfinished = false
-      const note = (sequence: number) => {
+      const addIntent = (sequence: number) => {
         inFlight.add(update)
-        return context.notes.add({ id, sequence })
+        return context.intents.add({ id, sequence })
       }
       return {
         async prepare(replicas) {
           const last = await latestOf(shell(), id)
           if (last?.root === undefined) return
           // Also for an unchanged factor, so that repeating a change completes it on any node.
-          await note(claimSequence(last) + 1)
+          await addIntent(claimSequence(last) + 1)
           const holding = claimsToRaise(nameClaimer(shell()), last, replicas)
           if (holding === undefined) return
           const missing = await claims.holdAll(holding)
@@ -109,7 +109,7 @@ export function createReplicaChanges(
         },
         async onProposal(record, last) {
           if (last === undefined || !changesReplicas(nameClaimer(shell()), record, last)) return last
-          await note(claimSequence(record))
+          await addIntent(claimSequence(record))
           isUnfinished ||= needsSecondUpdate(record, last)
           if (record.replicas < last.replicas) return last
           if (raised === undefined || raised.hash === last.hash) exact = record
@@ -130,20 +130,20 @@ async function latestOf({ refs }: Shell, id: string): Promise<RefRecord | undefi
 }
 
 /**
- * Adjusts the claims for the changes whose outcome is known, and drops their notes. Returns false if that
+ * Adjusts the claims for the changes whose outcome is known, and drops their intents. Returns false if that
  * failed. @param exact a final record that needs no adjustment
  */
-async function settleNotes(context: Context, id: string, exact: RefRecord | undefined): Promise<boolean> {
-  const { shell, notes } = context
+async function settleIntents(context: Context, id: string, exact: RefRecord | undefined): Promise<boolean> {
+  const { shell, intents } = context
   let final = exact
   try {
-    const noted = (await notes.list()).filter((note) => note.id === id)
+    const recorded = (await intents.list()).filter((intent) => intent.id === id)
     final ??= await latestOf(shell(), id)
     const sequence = final === undefined ? 0 : claimSequence(final)
-    const decided = noted.filter((note) => note.sequence <= sequence)
+    const decided = recorded.filter((intent) => intent.sequence <= sequence)
     if (final === undefined || decided.length === 0) return true
     if (exact === undefined && !(await adjust(context, final))) return false
-    for (const note of decided) await notes.remove(note)
+    for (const intent of decided) await intents.remove(intent)
     return true
   } catch (error) {
     shell().usable()

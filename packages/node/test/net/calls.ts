@@ -2,8 +2,8 @@ import { randomBytes } from 'node:crypto'
 import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ByteChannel } from '../../src/channels/channel.ts'
 import { createCalls } from '../../src/net/calls.ts'
+import type { ScheduledChannel } from '../../src/net/scheduled-channel.ts'
 import { eventually } from '../support/nodes.ts'
 import { codeOf, openPair, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -46,7 +46,9 @@ calls('a lane that takes requests and answers none is bypassed, and then closed'
     abort: (reason: Error) => gone.abort(reason)
   }
   const { call, close } = createCalls({
-    open: async () => channel as unknown as ByteChannel,
+    open: async () => channel as unknown as ScheduledChannel,
+    isReporting: () => false,
+    onFetchProgress() {},
     rejected() {},
     stallMs: 200,
     fallback: async () => ONE

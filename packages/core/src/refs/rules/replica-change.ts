@@ -1,7 +1,7 @@
 /**
  * Plans for a change of a name's replication factor. A claim replaces the name's earlier claim on its block,
  * whether or not the update commits. So a higher factor is claimed before the vote, and a lower one only for
- * a final record. The proposer notes the change durably first, and adjusts the claims to its outcome.
+ * a final record. The proposer records the change durably first, and adjusts the claims to its outcome.
  */
 import { type HeldClaim, outranks } from '../../claims/claim.ts'
 import { claimsToMake, type Holding, type NameClaimer } from './claims.ts'
