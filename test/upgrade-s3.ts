@@ -1,8 +1,8 @@
 /**
- * Rolling upgrade from the real code of 0.2.0 while it serves S3 and names, with a node killed halfway: every
- * acknowledged write survives, old and new nodes read each other's changes, and the old library and CLI work
- * against the new nodes. Then the claims are converted, a downgrade is refused, and an old node can still
- * join. Needs the git history and npm.
+ * Rolling upgrade from the real code of 0.2.0 and of 0.3.0 while it serves S3 and names, with a node killed
+ * halfway: every acknowledged write survives, old and new nodes read each other's changes, the old library
+ * and CLI work against the new nodes, and an old node can still join. From 0.2.0, the claims are converted
+ * and a downgrade is refused. Needs the git history and npm.
  */
 // limit: 600 s
 // beside others
@@ -27,7 +27,7 @@ import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-const RELEASED = '354d8ba1'
+const RELEASES = { '0.2.0': '354d8ba1', '0.3.0': '77e0b0e4' }
 const Bucket = 'upgrade'
 /** Written only before the upgrade. */
 const IDLE = 'idle'
@@ -156,10 +156,10 @@ async function storeFormat({ home }: Node): Promise<number> {
 
 const upgrade = suite('upgrade under S3 load')
 
-upgrade(
-  'S3 and names are served throughout, nothing acknowledged is lost, and the old library and CLI work',
+const upgradeFrom = (release: keyof typeof RELEASES) =>
   withNodes(async (world) => {
-    const earlier = checkOut(RELEASED, join(world.folder, 'earlier'))
+    const hasOldFormats = release === '0.2.0'
+    const earlier = checkOut(RELEASES[release], join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
     const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
     const first = nodes[0] as Node
@@ -185,6 +185,7 @@ upgrade(
       })
       await Promise.all([step, updateNameDuring(others[0] as Node, step)])
       await changeThroughEach(nodes, key, i)
+      if (!hasOldFormats) continue
       if (i === 0) await checkNewCredentials(nodes[0] as Node, nodes[1] as Node, oldToken)
       if (i < 2) assert.equal(await Promise.all(nodes.map(storeFormat)), [1, 1, 1], 'a downgrade is possible')
     }
@@ -246,6 +247,7 @@ upgrade(
     await met([...nodes, late])
     await healed([...nodes, late], WAIT_MS)
     assert.ok((await clientOf([late]).node()).usage.blocks > 0, 'an old node takes its share')
+    if (!hasOldFormats) return await assertConsistent(clientOf([first]))
     await stop([late, nodes[0] as Node])
     const downgrade = await cairn(['start', '--home', first.home], { main: earlier.main })
     assert.is.not(downgrade.exit, 0)
@@ -259,6 +261,11 @@ upgrade(
     await healed(nodes, WAIT_MS)
     await assertConsistent(clientOf([nodes[0]]))
   })
-)
+
+for (const release of ['0.2.0', '0.3.0'] as const)
+  upgrade(
+    `from ${release}: all is served, nothing is lost, and the old library and CLI work`,
+    upgradeFrom(release)
+  )
 
 upgrade.run()
