@@ -15,13 +15,13 @@ import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
 import type { Client, ClientOptions } from './api.ts'
-import { blocksByUrl } from './download/by-url.ts'
 import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
 import { storedSpelling } from './download/unicode-paths.ts'
 import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
+import { lazyBlocksByUrl } from './lazy-by-url.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { lazyTrash } from './lazy-trash.ts'
 import { nameDecryptor, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
@@ -74,8 +74,9 @@ export function createClient(options: ClientOptions): Client {
   const known = isGatewayOnly ? [{ url: files, token: undefined }] : listed
   const nodes = createNodes(known, fetch, { post: ownPost, onProgress: options.onProgress })
   const fetchAny = createFetchBlock(nodes, { stallMs, direct: options.direct ?? ownPost !== undefined })
-  const fetchBlock =
-    files === undefined ? fetchAny : blocksByUrl(files, fetch, isGatewayOnly ? undefined : fetchAny)
+  const byUrl =
+    files === undefined ? undefined : lazyBlocksByUrl(files, fetch, isGatewayOnly ? undefined : fetchAny)
+  const fetchBlock = byUrl ?? fetchAny
   const encryption = { secrets, byDefault: encrypt }
   return clientOver({ nodes, fetchBlock, key: options.key, holdOutMs: options.holdOutMs, encryption })
 }

@@ -1,5 +1,6 @@
 /** Rarely used calls, loaded lazily to keep the browser bundle small. */
 
+export { blocksByUrl } from './download/by-url.ts'
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
 export { createMirrors } from './names/mirrors.ts'
 export { safetyWithout, whatIf } from './names/what-if.ts'
