@@ -96,7 +96,10 @@ versions('cairn s3 quota sets a limit and shows the usage, and cairn ls shows th
         .catch((error) => error.code),
       'QUOTA_EXCEEDED'
     )
-    await quota('notes', '--size', '1kB')
+    await Promise.all([quota('notes', '--size', '1kB'), quota('notes', '--objects', '5')])
+    assert.equal((await bucket.usage()).quota, { bytes: 1_000, objects: 5 }, 'neither undoes the other')
+    await bucket.setQuota({ bytes: 1 }, { only: 'objects' })
+    assert.equal((await bucket.usage()).quota, { bytes: 1_000 })
     assert.equal((await quota('notes', '--objects', '7'))?.quota, { bytes: 1_000, objects: 7 })
     assert.match((await cairn('s3', 'quota', 'notes')).stdout, /current +1 +5 B\n[^$]*quota +7 +1(\.0+)? kB/)
     assert.match((await cairn('ls')).stdout, /\nnotes +5 B /)

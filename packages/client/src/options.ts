@@ -189,7 +189,7 @@ const BUCKET: Calls<Bucket> = {
   rm: [1, { ...SIGNAL, ...PRECONDITIONS }],
   list: [0, { ...SIGNAL, prefix: true, delimiter: true, after: true, limit: true }],
   usage: [0, SIGNAL],
-  setQuota: [1, SIGNAL]
+  setQuota: [1, { ...SIGNAL, only: true }]
 }
 
 /** @throws TypeError */

@@ -44,12 +44,12 @@ async function quota(session: Session, name: string, command: Command): Promise<
   if (flags.size !== undefined || flags.objects !== undefined) {
     const next = (flag: Limit | undefined, now: number | undefined) =>
       flag === 'none' ? undefined : (flag ?? now)
+    const only = flags.size === undefined ? 'objects' : flags.objects === undefined ? 'bytes' : undefined
+    // A node of 0.3.0 ignores `only`, so the other limit is sent as it was read.
     const { bytes, objects } = usage.quota
     await bucket.setQuota(
       omitUndefined({ bytes: next(flags.size, bytes), objects: next(flags.objects, objects) }),
-      {
-        signal
-      }
+      { signal, only }
     )
     usage = await bucket.usage({ signal })
   }

@@ -99,10 +99,10 @@ export interface Bucket {
   usage(options?: Signalled): Promise<BucketUsage & { quota: BucketQuota }>
   /**
    * Limits the bytes and the number of objects, including noncurrent versions. A put beyond a limit fails
-   * with QUOTA_EXCEEDED. An omitted limit is removed.
+   * with QUOTA_EXCEEDED. An omitted limit is removed. With `only`, the other limit stays as it is.
    * @throws NOT_FOUND
    */
-  setQuota(quota: BucketQuota, options?: Signalled): Promise<void>
+  setQuota(quota: BucketQuota, options?: Signalled & { only?: keyof BucketQuota | undefined }): Promise<void>
 }
 
 export interface BucketDependencies extends UploadDependencies {
@@ -234,11 +234,11 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       (await nodes.anyJson({ method: 'GET', path: `${path}/usage`, signal })) as BucketUsage & {
         quota: BucketQuota
       },
-    setQuota: (quota, { signal } = {}) =>
+    setQuota: (quota, { signal, only } = {}) =>
       change(
         { quota: Object.values(quota).some((limit) => limit !== undefined) ? quota : null },
         signal,
-        '/settings'
+        only === undefined ? '/settings' : `/settings?only=${only}`
       ),
     info: (key, { signal } = {}) => info(key, signal),
     async get(key, options = {}) {

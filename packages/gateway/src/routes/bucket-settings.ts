@@ -2,7 +2,7 @@
 
 import type { BucketSettings } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { bucketIn, checkIssuedHere, QUOTA } from '@cairn/node/routes'
+import { bucketIn, checkIssuedHere, QUOTA, QUOTA_QUERY } from '@cairn/node/routes'
 import * as z from 'zod'
 import { S3Error } from '../s3/errors.ts'
 import { changeSettings } from '../s3/settings-change.ts'
@@ -87,12 +87,15 @@ export const BUCKET_SETTINGS_ROUTES = [
     body: z.strictObject(Object.fromEntries(removable) as Removable<typeof FIELDS>),
     bodyBytesMax: BODY_BYTES_MAX,
     response,
-    async run({ node, params, body, principal }) {
+    query: QUOTA_QUERY,
+    async run({ node, params, query, body, principal }) {
       // A policy would publish what only this node's key decrypts.
       if (principal?.issuedElsewhere && (await node.buckets.encrypted(bucketIn(params))))
         checkIssuedHere({ node, principal }, 'change the settings of an encrypted bucket')
       try {
-        return { settings: publicPartOf(await changeSettings(node.buckets, bucketIn(params), body)) }
+        return {
+          settings: publicPartOf(await changeSettings(node.buckets, bucketIn(params), body, query.only))
+        }
       } catch (error) {
         if (!(error instanceof S3Error)) throw error
         throw new CairnError('BAD_REQUEST', error.message, { hint: 'no setting was changed' })

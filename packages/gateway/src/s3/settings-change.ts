@@ -2,6 +2,7 @@
 
 import type { BucketSettings } from '@cairn/blocks'
 import type { Buckets } from '@cairn/node'
+import { changedQuota } from '@cairn/node/routes'
 import { checkAcl } from './acl-header.ts'
 import { escapeBucketName } from './address.ts'
 import { checkProtection } from './bucket-protection.ts'
@@ -18,7 +19,8 @@ export type SettingsChange = { readonly [Name in keyof BucketSettings]?: BucketS
 export async function changeSettings(
   buckets: Buckets,
   bucket: string,
-  change: SettingsChange
+  change: SettingsChange,
+  onlyLimit?: 'bytes' | 'objects'
 ): Promise<BucketSettings> {
   const { acl, cors, lifecycle, policy, tags } = change
   if (cors) checkCors(cors)
@@ -27,7 +29,10 @@ export async function changeSettings(
   const statements = typeof policy === 'string' ? parsePolicy(policy) : []
   checkResources(statements, escapeBucketName(bucket))
   return await buckets.updateSettings(bucket, (current) => {
-    const entries = Object.entries({ ...current, ...change }).filter(([, value]) => value !== null)
+    const quota = change.quota !== undefined && {
+      quota: changedQuota(current.quota, change.quota, onlyLimit)
+    }
+    const entries = Object.entries({ ...current, ...change, ...quota }).filter(([, value]) => value !== null)
     const next: BucketSettings = Object.fromEntries(entries)
     checkProtection(current, next)
     if (acl) checkAcl(acl, next)

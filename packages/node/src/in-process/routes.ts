@@ -7,11 +7,13 @@ import { toJson } from '../base/json.ts'
 import { blocksIn } from '../blocks/small-car.ts'
 import {
   bucketIn,
+  changedQuota,
   matchRoute,
   type NodeContext,
   PUT_QUERY,
   putOptionsIn,
   QUOTA,
+  QUOTA_QUERY,
   type RouteDefinition,
   routeBuilder,
   SHARED_ROUTES,
@@ -36,8 +38,12 @@ const ROUTES: readonly RouteDefinition<Context>[] = [
   route('change-bucket-settings', 'POST /v1/buckets/:name/settings', {
     summary: 'Sets the quota. The other settings are those of S3, which only the server can validate.',
     body: z.strictObject({ quota: QUOTA.nullable() }),
-    async run({ node, params, body: { quota } }) {
-      const update = ({ quota: _, ...others }: BucketSettings) => (quota ? { ...others, quota } : others)
+    query: QUOTA_QUERY,
+    async run({ node, params, query, body }) {
+      const update = ({ quota: current, ...others }: BucketSettings) => {
+        const quota = changedQuota(current, body.quota, query.only)
+        return quota ? { ...others, quota } : others
+      }
       return { settings: await node.buckets.updateSettings(bucketIn(params), update) }
     }
   })

@@ -1,4 +1,5 @@
 /** Routes of buckets and their objects. */
+import type { BucketQuota } from '@cairn/blocks'
 import { checkNotLost, HIDDEN, parseCid, STEP_PATTERN } from '@cairn/blocks'
 import { CairnError, checkRefName, omitUndefined, type PeerId } from '@cairn/core'
 import * as z from 'zod'
@@ -17,6 +18,22 @@ export const KEY = z
   .max(1_024)
   .refine((key) => !key.startsWith(HIDDEN), 'a key must not begin with U+0000')
 export const QUOTA = z.strictObject({ bytes: COUNT.exactOptional(), objects: COUNT.exactOptional() })
+export const QUOTA_QUERY = z.object({
+  only: z.enum(['bytes', 'objects']).exactOptional().describe('changes only this limit of the quota')
+})
+
+/** The quota after a change of one limit, or of both. Null if no limit is left. */
+export function changedQuota(
+  current: BucketQuota | undefined,
+  change: BucketQuota | null,
+  only: keyof BucketQuota | undefined
+): BucketQuota | null {
+  if (only === undefined) return change
+  const limits = Object.entries({ ...current, [only]: change?.[only] }).filter(
+    ([, limit]) => limit !== undefined
+  )
+  return limits.length === 0 ? null : Object.fromEntries(limits)
+}
 const ETAG = z.string().max(100).exactOptional()
 const NODE_ID = z.string().max(64) as unknown as z.ZodType<PeerId>
 

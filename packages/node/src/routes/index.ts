@@ -12,7 +12,7 @@ import { UPLOAD_ROUTES } from './uploads.ts'
 
 export { CREDENTIAL_FIELDS, LAST_USE, originOf } from './access.ts'
 export * from './bucket-access.ts'
-export { KEY, QUOTA } from './buckets.ts'
+export { changedQuota, KEY, QUOTA, QUOTA_QUERY } from './buckets.ts'
 export * from './match.ts'
 export { API_VERSION } from './node.ts'
 export * from './route.ts'
