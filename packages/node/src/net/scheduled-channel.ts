@@ -71,7 +71,11 @@ function scheduledChannel(
       // The bytes are in use until the last write has ended.
       const fail = (): void => void writing.then(() => reject(channel.gone.reason))
       const begin = (): number => {
-        rest = partsOf(parts).filter(({ length }) => length > 0)
+        try {
+          rest = partsOf(parts).filter(({ length }) => length > 0)
+        } catch (cause) {
+          reject(cause) // the scheduler may be running for another message
+        }
         return rest.reduce((sum, { length }) => sum + length, 0)
       }
       const write = (bytes: number): void => {
