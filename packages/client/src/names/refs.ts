@@ -78,7 +78,8 @@ async function listRefs(context: RefContext, options: RefListOptions): Promise<R
   const filter = { metadataKey, ...(name === undefined ? {} : { name: toRefName(name) }) }
   const owners = await ownersToList(context, options)
   // Strangers may have any number of names, so those are not even fetched.
-  const isByOwner = owners !== undefined && (owners.length === 1 || (await networkInfo(context, signal)).open)
+  const isNamed = (options.owner ?? context.key) !== undefined
+  const isByOwner = owners !== undefined && (isNamed || (await networkInfo(context, signal)).open)
   const lists = (isByOwner ? owners : [undefined]).map((owner) => list(context, { ...filter, owner }, signal))
   return (await Promise.all(lists))
     .flat()
