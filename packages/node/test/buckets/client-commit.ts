@@ -1,6 +1,6 @@
 /** At-most-once commits of trees that a client built, against an in-memory ref. */
-import { cidOf, emptyBucket } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { cidOf, emptyBucket, systemRuntime } from '@cairn/blocks'
+import { CairnError, createCommitPauses } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ChangedBucket } from '../../src/api/buckets.ts'
@@ -43,7 +43,13 @@ function bucket() {
     files: []
   })
   const core = { refs: { table: {} }, config: { collectGraceMs: 0 } }
-  const shell = { usable() {}, claimer: {}, core, rpcHandlers: new Map(), refs: { logs: NO_LOGS } }
+  const shell = {
+    usable() {},
+    claimer: {},
+    core,
+    rpcHandlers: new Map(),
+    refs: { logs: NO_LOGS, pauses: createCommitPauses(systemRuntime) }
+  }
   const { replace } = createCommitter(shell as unknown as Shell, { refs } as CommitterParts)
   const send = (commit: ChangedBucket) => replace('b', commit)
   const others = async (count: number) => {

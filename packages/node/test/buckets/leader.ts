@@ -1,7 +1,15 @@
 /** Forwarding and commits of real leaders over an in-memory ref and a network that delays messages. */
 import { createHash } from 'node:crypto'
-import { cidOf, emptyBucket, getObject, sealFile } from '@cairn/blocks'
-import { applyMember, CairnError, createHolders, onlineSlotLearners, type PeerId, refId } from '@cairn/core'
+import { cidOf, emptyBucket, getObject, sealFile, systemRuntime } from '@cairn/blocks'
+import {
+  applyMember,
+  CairnError,
+  createCommitPauses,
+  createHolders,
+  onlineSlotLearners,
+  type PeerId,
+  refId
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -74,7 +82,14 @@ function cluster() {
       },
       ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
       ...{
-        refs: { get: async () => ref, set, canInline: () => false, local: () => ref, logs: NO_LOGS },
+        refs: {
+          get: async () => ref,
+          set,
+          canInline: () => false,
+          local: () => ref,
+          logs: NO_LOGS,
+          pauses: createCommitPauses(systemRuntime)
+        },
         transport: { ask }
       }
     } as unknown as Shell
