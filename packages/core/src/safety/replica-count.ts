@@ -240,6 +240,7 @@ export function safeInMs(
   }
   if (backlog.blocks > 0 && writableNodes < config.replicas) return undefined
   const online = onlineMembers(holders).length
+  if (short.some(({ copies }) => copies >= online)) return undefined
   // Each node holds SLOTS * N / nodes slots, and shares each with N - 1 peers.
   const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, online)
   const compareMs = config.settleMs + 2 * roundWaitMs(config, Math.min(online - 1, sharing))

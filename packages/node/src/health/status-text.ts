@@ -24,10 +24,15 @@ export interface ReasonInput {
   fewer?: number
   /** Under-replicated blocks. */
   short: number
+  /** The most copies that one of them has. It reaches `wanted` if its name asks for more. */
+  copiesMax?: number
   silent: readonly PeerId[]
 }
 
-export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }: ReasonInput): string {
+export function reasonOf(
+  shell: Shell,
+  { verdict, wanted, fewer, short, copiesMax = 0, silent }: ReasonInput
+): string {
   const eligible = membersInPlacement(shell)
   const caveat = silentText(shell, silent)
   const blocks = counted(short, 'block')
@@ -47,6 +52,10 @@ export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }
     return `every block has ${copiesText(wanted, fewer)}${zones}${offlineText(shell)}${caveat}`
   }
   if (short === 0) return `no block is known to have fewer than ${counted(wanted, 'copy', 'copies')}${caveat}`
+  if (copiesMax >= eligible.length) {
+    const cause = `a name or pin asks for more copies than there are nodes (${eligible.length})`
+    return `${blocks} to copy once a node joins or comes back: ${cause}${offlineText(shell)}${caveat}`
+  }
   const writable = takersIn(shell.core.holders).length
   if (writable < wanted) {
     const full = eligible.length - writable
@@ -59,7 +68,8 @@ export function reasonOf(shell: Shell, { verdict, wanted, fewer, short, silent }
   const all = members(shell.core.membership)
   const dead = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
   const why = dead.length === 0 ? '' : ` since ${dead.map(({ id }) => shell.nameOf(id)).join(', ')} died`
-  return `${blocks} with fewer than ${wanted} copies${why}; being fetched${caveat}`
+  const shortage = copiesMax < wanted ? `fewer than ${wanted} copies` : 'fewer copies than were requested'
+  return `${blocks} with ${shortage}${why}; being fetched${caveat}`
 }
 
 /** `3 copies, except 4 that were stored with fewer` */

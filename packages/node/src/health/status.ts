@@ -109,7 +109,7 @@ function safetyFromSurvey(shell: Shell, answer: Surveyed, without?: readonly Pee
   const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
   const reason =
     without === undefined
-      ? reasonOf(shell, { verdict, wanted, fewer, short, silent }) + comparing
+      ? reasonOf(shell, { verdict, wanted, fewer, short, copiesMax: lacking.length - 1, silent }) + comparing
       : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
   const repairing = { blocks: short, bytes }
   const { blocks } = tally
@@ -126,11 +126,10 @@ function byCopiesOf(
   const bytesByCopies = [...byCopies]
   const totals = { blocks: tally.blocks, bytes: tally.bytes }
   for (const { copies, blocks, bytes } of tally.short) {
-    // These have a copy, and are below their own higher replication factor.
-    if (copies > 0 && wanted === 1) continue
-    const at = Math.min(copies, wanted - 1)
-    byCopies[at] = (byCopies[at] ?? 0) + blocks
-    bytesByCopies[at] = (bytesByCopies[at] ?? 0) + bytes
+    // These are only below their own higher replication factor.
+    if (copies >= wanted) continue
+    byCopies[copies] = (byCopies[copies] ?? 0) + blocks
+    bytesByCopies[copies] = (bytesByCopies[copies] ?? 0) + bytes
     totals.blocks -= blocks
     totals.bytes -= bytes
   }

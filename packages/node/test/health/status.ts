@@ -227,4 +227,16 @@ safety(
   })
 )
 
+safety(
+  'blocks that ask for more copies than there are nodes show their true count, and no ETA',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    await uploadOn(net.at(0)).put(blocksOf(4), { replicas: 5 })
+    await eventually(async () => (await net.at(0).status()).byCopies[3] === 4, 'all have three')
+    const { verdict, reason, etaSeconds } = await net.at(0).status()
+    assert.equal([verdict, etaSeconds], ['under-replicated', undefined])
+    assert.match(reason, 'more copies than there are nodes (3)')
+  })
+)
+
 safety.run()
