@@ -62,6 +62,7 @@ test('every machine uses the remembered retention and selection, until flags cha
     const { stdout } = await b.elsewhere('-q')
     assert.match(stdout, `removed ${first}, which expired under --keep-last 2\n`)
     assert.equal(await b.files(), ['.env', 'version'])
+    assert.match(`${await scope.cairn('backup', '.', '--exclude', '').catch(String)}`, '--exclude is empty')
     const before = await b.states()
     const changed = jsonLines((await b.run('--json', '--keep', '1', '--no-hidden', '--no-exclude')).stdout)
     assert.equal(

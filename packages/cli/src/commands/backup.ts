@@ -135,7 +135,11 @@ function backupFlags(command: Command): Command {
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
     .option('--hidden', 'include hidden files')
     .option('--no-hidden', 'leave out hidden files (default)')
-    .option('--exclude <PATTERN>', 'exclude paths that match a .gitignore pattern (repeatable)', collect)
+    .option(
+      '--exclude <PATTERN>',
+      'exclude paths that match a .gitignore pattern (repeatable)',
+      collectPattern
+    )
     .option('--no-exclude', 'forget the remembered patterns')
     .option('--preserve', 'store modes and modification times (default)')
     .option('--no-preserve', 'store file contents only')
@@ -199,4 +203,12 @@ const now = (): Clocks => ({ dayMs: Date.now(), runMs: performance.now() })
  */
 export function leftOf(ms: number, { dayMs, runMs }: Clocks, at: Clocks): number {
   return Math.max(0, ms - Math.max(at.dayMs - dayMs, at.runMs - runMs))
+}
+
+/** An empty pattern, as from an unset variable, would replace the remembered ones. */
+function collectPattern(pattern: string, earlier: string[] | undefined): string[] {
+  if (pattern.trim() !== '') return collect(pattern, earlier)
+  throw new CairnError('BAD_REQUEST', 'the value of --exclude is empty', {
+    hint: 'give a pattern, or forget the remembered ones with --no-exclude'
+  })
 }

@@ -9,12 +9,12 @@ export function addLent(root: Command, program: Program): void {
     .command('lent')
     .summary('show disk and upload usage and their limits')
     .description(
-      "Show this node's disk usage and its uploads to other nodes in this hour and the last 24 hours. " +
+      "Show this node's disk usage and what other nodes fetched from it in this hour and the last 24 hours. " +
         'Set limits with: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
     )
     .option(
       '--upload-rate <RATE>',
-      'limit the upload rate to other nodes from now on: 5Mbit/s, 600kB/s or none',
+      'limit the upload rate to other nodes from now on: 5Mbit/s, 600kB/s or none (also 0)',
       parseRate
     )
     .action(act(program, showEgress))

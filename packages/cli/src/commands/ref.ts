@@ -36,7 +36,7 @@ export function addRef(root: Command, program: Program): void {
     )
     .option('--if-match <CID>', 'update only if the name points to this CID')
     .option('--settle', 'override conflicting proposals that reached no quorum')
-    .action(act(program, setRef))
+    .action(act(program, setRef, { again: 'the change may have taken effect: check it with cairn ref get' }))
   ref
     .command('get')
     .argument('<NAME>')
