@@ -247,7 +247,7 @@ const upgradeFrom = (release: keyof typeof RELEASES) =>
     await met([...nodes, late])
     await healed([...nodes, late], WAIT_MS)
     assert.ok((await clientOf([late]).node()).usage.blocks > 0, 'an old node takes its share')
-    if (!hasOldFormats) return await assertConsistent(clientOf([first]))
+    if (!hasOldFormats) return void (await assertConsistent(clientOf([first])))
     await stop([late, nodes[0] as Node])
     const downgrade = await cairn(['start', '--home', first.home], { main: earlier.main })
     assert.is.not(downgrade.exit, 0)

@@ -100,7 +100,7 @@ export async function checkHasFiles({ sources, put, flags }: Plan): Promise<void
   for (const { onDisk } of sources.paths) {
     if (await hasFiles(onDisk, put)) continue
     throw new CairnError('NOT_FOUND', `${safe(onDisk)} contains no files`, {
-      hint: 'check that the drive is mounted and not all is excluded; to back up an empty folder, add --allow-shrink'
+      hint: 'check the exclusions and that the drive is mounted; for an empty folder, add --allow-shrink'
     })
   }
 }

@@ -9,7 +9,7 @@ export function addLent(root: Command, program: Program): void {
     .command('lent')
     .summary('show disk and upload usage and their limits')
     .description(
-      "Show this node's disk usage and what other nodes fetched from it in this hour and the last 24 hours. " +
+      "Show this node's disk usage and what others fetched from it in this hour and the last 24 hours. " +
         'Set limits with: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
     )
     .option(
