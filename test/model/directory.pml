@@ -1,6 +1,6 @@
 /*
  * The directory of names: two nodes create or look up one name while the registrars change. The steps are
- * those of "The directory of names" in packages/core/src/refs/README.md. Every variable of a node is on its
+ * those of packages/core/src/refs/directory.md. Every variable of a node is on its
  * disk, and any request may be delayed for ever.
  */
 #include "common.pml"
