@@ -12,10 +12,12 @@ import { asCairnError } from './base/errors.ts'
 import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
-import { createClaimGroups } from './names/claim-groups.ts'
+import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { withLossScan } from './names/loss-scan.ts'
 import { isCollectorOf } from './names/ref-claims.ts'
 import type { Shell } from './shell/shell.ts'
+
+type InternalForksDeps = ClaimGroupsDeps & Pick<Shell, 'home' | 'during'>
 
 /** Interval between scans for forks, ms. That of the core's scans of refs. */
 const SCAN_MS = 2_000
@@ -23,7 +25,7 @@ const SCAN_MS = 2_000
 type Fork = RefRecordView & { root: CID }
 
 /** Returns the function that stops the merging. */
-export function startForkMerges(shell: Shell, buckets: Buckets): () => void {
+export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () => void {
   const merges: Record<InternalRefKind, (name: string) => Promise<void>> = {
     'claim-group': createClaimGroups(shell).reconcile,
     credentials: (name) => merge(shell, name, ({ root }) => mergeCredentialFork(shell, buckets, root)),
@@ -47,14 +49,22 @@ export function startForkMerges(shell: Shell, buckets: Buckets): () => void {
   )
 }
 
-const latest = ({ refs, claimer }: Shell, name: string) =>
+const latest = ({ refs, claimer }: InternalForksDeps, name: string) =>
   refs.get({ owner: claimer.id, name }, { latest: true })
 
-async function swap({ refs, claimer }: Shell, { name, sequence }: RefRecordView, next: RefRequest) {
+async function swap(
+  { refs, claimer }: InternalForksDeps,
+  { name, sequence }: RefRecordView,
+  next: RefRequest
+) {
   await refs.set(name, { ...next, ifSequence: sequence, settle: true }, claimer, { hasMergedForks: true })
 }
 
-async function merge(shell: Shell, name: string, add?: (fork: Fork) => Promise<void>): Promise<void> {
+async function merge(
+  shell: InternalForksDeps,
+  name: string,
+  add?: (fork: Fork) => Promise<void>
+): Promise<void> {
   const { forks = [] } = (await latest(shell, name)) ?? {}
   for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root })
   const ref = await latest(shell, name)
@@ -62,12 +72,12 @@ async function merge(shell: Shell, name: string, add?: (fork: Fork) => Promise<v
   await swap(shell, ref, { root: ref.root && 'same', metadata: resolvingForks(ref.metadata, forks) })
 }
 
-function isComplete(shell: Shell, root: CID): Promise<boolean> {
+function isComplete(shell: InternalForksDeps, root: CID): Promise<boolean> {
   return withLossScan(shell, {}, (scan) => scan.add([root]).then(() => scan.count() === 0))
 }
 
 /** Both sides give the same numbers to different entries, so the fork's entry moves to a free one. */
-async function mergeTrashEntry(shell: Shell, fork: Fork): Promise<void> {
+async function mergeTrashEntry(shell: InternalForksDeps, fork: Fork): Promise<void> {
   const entry = trashEntryOf(fork)
   if (entry === undefined) return
   const entries = createTrashRefs(shell, createBucketRefs(shell))
@@ -80,7 +90,10 @@ async function mergeTrashEntry(shell: Shell, fork: Fork): Promise<void> {
 }
 
 /** The higher factor wins. */
-async function mergeReplicationFactor(shell: Shell, { name, root, replicas }: Fork): Promise<void> {
+async function mergeReplicationFactor(
+  shell: InternalForksDeps,
+  { name, root, replicas }: Fork
+): Promise<void> {
   const ref = await latest(shell, name)
   if (ref === undefined || ref.replicas >= replicas) return
   await swap(shell, ref, { root: (await isComplete(shell, root)) ? root : ref.root, replicas })

@@ -8,13 +8,15 @@ import type { PrivateAdmission } from './net/private-handshake.ts'
 import { type ExclusionDeps, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
 
+type PrivateNetworkDeps = Pick<Shell, 'claimer' | 'refs'>
+
 /** The wait for an answer from the nodes that a restarted node was told to join, ms. */
 const ANSWER_MS = 1_000
 
 /** Undefined unless the credentials are those of a private network. */
 export async function openPrivateAdmission(
   credentials: Credentials,
-  { home, log, there: getShell }: Pick<Shell, 'home' | 'log'> & { there(): Shell }
+  { home, log, there: getShell }: Pick<Shell, 'home' | 'log'> & { there(): PrivateNetworkDeps }
 ): Promise<PrivateAdmission | undefined> {
   if (credentials.id === undefined || !isPrivate(credentials)) return undefined
   return {

@@ -1,11 +1,13 @@
 /** The public `Upload` interface: a client's upload, which spans several requests. */
 import type { Pin, Upload } from './api/node.ts'
-import { claimExistingBlocks } from './blocks/claim-existing.ts'
-import { endUpload } from './files/files.ts'
+import { type ClaimExistingDeps, claimExistingBlocks } from './blocks/claim-existing.ts'
+import { endUpload, type FilesDeps } from './files/files.ts'
 import type { Pins } from './names/pins.ts'
 import type { Shell } from './shell/shell.ts'
 
-export function uploadOf(shell: Shell, pins: Pins, id: string): Upload {
+type UploadDeps = ClaimExistingDeps & FilesDeps & Pick<Shell, 'events'>
+
+export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
   const uploads = shell.refs.uploads.clients
   return {
     id,

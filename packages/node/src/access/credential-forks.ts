@@ -3,12 +3,13 @@ import { type Page, type PageOptions, pageOf, type StoredObject } from '@cairn/b
 import { CREDENTIAL_PREFIXES, isUnreadable, KEYS_BUCKET, mergeCredentials } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Buckets } from '../api/buckets.ts'
-import { withLossScan } from '../names/loss-scan.ts'
-import type { Shell } from '../shell/shell.ts'
+import { type LossScanDeps, withLossScan } from '../names/loss-scan.ts'
 import { CREDENTIALS_MAX } from './credential-store.ts'
 
+type CredentialForksDeps = LossScanDeps
+
 /** Repeating it changes nothing. @throws CairnError UNREACHABLE if an offline node may have missing blocks */
-export function mergeCredentialFork(shell: Shell, buckets: Buckets, root: CID): Promise<void> {
+export function mergeCredentialFork(shell: CredentialForksDeps, buckets: Buckets, root: CID): Promise<void> {
   return withLossScan(shell, {}, async (scan) => {
     await scan.add([root])
     if (scan.count() > 0)

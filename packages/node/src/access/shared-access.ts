@@ -2,10 +2,13 @@
 import { bool, struct, text } from '@cairn/core'
 import { peersOf } from '../health/peer-list.ts'
 import { sealingSecrets } from '../home/gatekeeper.ts'
-import { queryNodes, serveQuery } from '../shell/queries.ts'
+import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type CredentialStoreOptions, createCredentialStore, isInMajority } from './credential-store.ts'
 import type { SharedAccess } from './registry.ts'
+
+type SharedAccessDeps = QueryDeps &
+  Pick<Shell, 'home' | 'network' | 'privateNetwork' | 'crypto' | 'store' | 'reads' | 'events'>
 
 /** A code has up to 64 characters of UTF-8. The wait is long, because a timeout wastes the code. */
 const USE_CODE = {
@@ -16,7 +19,10 @@ const USE_CODE = {
 }
 
 /** Undefined in an open or public network. */
-export function sharedAccessOf(shell: Shell, options: CredentialStoreOptions): SharedAccess | undefined {
+export function sharedAccessOf(
+  shell: SharedAccessDeps,
+  options: CredentialStoreOptions
+): SharedAccess | undefined {
   const { privateNetwork, network } = shell
   const { secret } = network
   if (privateNetwork === undefined || secret === undefined) return undefined

@@ -19,10 +19,15 @@ import { asCairnError, attempt } from '../base/errors.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type AuditsDeps = Pick<
+  Shell,
+  'crypto' | 'core' | 'store' | 'reads' | 'events' | 'dispatch' | 'nameOf' | 'log'
+>
+
 type Of<T extends CoreAction['type']> = Extract<CoreAction, { type: T }>
 
 /** Builds a challenge from verified local replicas: a nonce, a range per block, and the expected answer. */
-export async function makeChallenge(shell: Shell, action: Of<'make-challenge'>): Promise<void> {
+export async function makeChallenge(shell: AuditsDeps, action: Of<'make-challenge'>): Promise<void> {
   const { token, holder } = action
   const nonce = randomBytes(NONCE_BYTES)
   const items: (Range & { digest: Uint8Array | undefined })[] = []
@@ -40,7 +45,7 @@ export function randomFraction(): number {
   return randomInt(2 ** 32) / 2 ** 32
 }
 
-export async function prove(shell: Shell, action: Of<'prove'>): Promise<void> {
+export async function prove(shell: AuditsDeps, action: Of<'prove'>): Promise<void> {
   const { token, holder, nonce, items, anywhere } = action
   const digests: (Uint8Array | undefined)[] = []
   for (const item of items) {
@@ -51,12 +56,12 @@ export async function prove(shell: Shell, action: Of<'prove'>): Promise<void> {
 }
 
 /** The store verifies the copy. If the disk can't be read, the answer is that there is none. */
-async function own(shell: Shell, key: BlockKey): Promise<Uint8Array | undefined> {
+async function own(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undefined> {
   const what = `cannot read ${cidOfKey(key, 'raw')} for another node's audit`
   return attempt(shell, what, () => shell.store.get(key))
 }
 
-async function readFromAnyNode(shell: Shell, key: BlockKey): Promise<Uint8Array | undefined> {
+async function readFromAnyNode(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undefined> {
   try {
     return await shell.reads.get(cidOfKey(key, 'raw'))
   } catch (error) {
@@ -74,7 +79,7 @@ const WHAT = {
   'asked-for-it': 'signed a receipt for, but then requested,'
 } as const
 
-export function reportFault(shell: Shell, { peer, fault }: Of<'fault'>): void {
+export function reportFault(shell: AuditsDeps, { peer, fault }: Of<'fault'>): void {
   const cid = cidOfKey(fault.key, 'raw')
   const { kind, accuser } = fault
   const name = shell.nameOf(peer)
@@ -86,7 +91,7 @@ export function reportFault(shell: Shell, { peer, fault }: Of<'fault'>): void {
 }
 
 /** The audit state of a node, for display. Undefined before its first audit. */
-export function auditOf({ core }: Shell, peer: PeerId): AuditState | undefined {
+export function auditOf({ core }: AuditsDeps, peer: PeerId): AuditState | undefined {
   const { audits, faults } = core.auditing
   const record = audits.records.get(peer)
   const found = faults.found.get(peer)

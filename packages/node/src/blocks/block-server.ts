@@ -17,18 +17,22 @@ import { asCairnError } from '../base/errors.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
 import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
-import { peerClaimReader, proofsFor } from './claim-versions.ts'
+import { peerClaimReader, proofsFor, type ReadDeps } from './claim-versions.ts'
 import { acceptsCompressed } from './compression.ts'
 import { fetchForwarded } from './forwarded.ts'
-import { createQuotas, type Quotas } from './quotas.ts'
+import { createQuotas, type Quotas, type QuotasDeps } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { storeWrittenEntries } from './storing.ts'
 
+type BlockServerDeps = QuotasDeps &
+  ReadDeps &
+  Pick<Shell, 'home' | 'egress' | 'reads' | 'damage' | 'dispatch' | 'recordForeground' | 'changed' | 'nameOf'>
+
 /** Blocks that are read at a time. The callers limit their bytes. */
 const READ_MAX = 256
 
-export function bulkServer(shell: () => Shell): BulkServer {
+export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   let rotation = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
@@ -95,7 +99,7 @@ function windowOf(claims: readonly HeldClaim[], rotation: number): HeldClaim[] {
 }
 
 async function receive(
-  shell: Shell,
+  shell: BlockServerDeps,
   quotas: Quotas,
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {

@@ -8,6 +8,8 @@ import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 import { otherNodes } from './lost-blocks.ts'
 
+type ClaimedNodesDeps = Pick<Shell, 'id' | 'core' | 'store' | 'transport' | 'rpcHandlers'>
+
 const SUBJECT = 'claimed-nodes'
 /** Keys in one answer, which must fit an RPC message. */
 const KEYS_MAX = 16_384
@@ -23,14 +25,14 @@ const NODE_BYTES_MAX = 256 * 1024
 const request = struct({ claimant: text(128), slot: varint })
 const response = struct({ keys: list(blockKeyCodec, KEYS_MAX), next: varint })
 
-export function serveClaimedNodes(shell: Shell): void {
+export function serveClaimedNodes(shell: ClaimedNodesDeps): void {
   if (shell.core.refs.roster === undefined) return // strangers must not start a scan of the disk
   shell.rpcHandlers.set(SUBJECT, async (_from, content) =>
     encode(response, await search(shell, decode(request, content)))
   )
 }
 
-async function search({ store }: Shell, { claimant, slot }: { claimant: string; slot: number }) {
+async function search({ store }: ClaimedNodesDeps, { claimant, slot }: { claimant: string; slot: number }) {
   const keys: BlockKey[] = []
   const untilMs = performance.now() + WORK_MS
   let next = slot
@@ -48,7 +50,7 @@ async function search({ store }: Shell, { claimant, slot }: { claimant: string; 
 }
 
 /** Nodes of version 0.2.0 report none. @throws the error of a node that does not answer */
-export async function claimedNodes(shell: Shell, claimant: string): Promise<CID[]> {
+export async function claimedNodes(shell: ClaimedNodesDeps, claimant: string): Promise<CID[]> {
   const found = new Set<BlockKey>()
   const ask = async (peer: typeof shell.id, slot: number) => {
     if (peer === shell.id) return await search(shell, { claimant, slot })

@@ -14,8 +14,8 @@ import type { FetchedBlock } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type ReadDeps, readPeerClaim } from './claim-versions.ts'
 
-type ClaimCheckDeps = ReadDeps & Pick<Shell, 'nameOf' | 'log'>
-type KnownClaimsDeps = ClaimCheckDeps & Pick<Shell, 'id' | 'core' | 'store' | 'transport'>
+export type ClaimCheckDeps = ReadDeps & Pick<Shell, 'nameOf' | 'log'>
+export type KnownClaimsDeps = ClaimCheckDeps & Pick<Shell, 'id' | 'core' | 'store' | 'transport'>
 
 /** Asks the holders in turn, including this node. An unreachable holder counts as having no claims. */
 export async function* knownClaims(

@@ -6,7 +6,9 @@ import { keyOf } from '@cairn/blocks'
 import { CairnError, isUnreadable, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
-import { checkedClaims } from './known-claims.ts'
+import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
+
+export type LostBlocksDeps = ClaimCheckDeps & Pick<Shell, 'id' | 'core' | 'store' | 'transport' | 'reads'>
 
 /** Concurrent reads that confirm a loss. Each block has at most 2 MiB. */
 const READS_AT_ONCE = 32
@@ -17,7 +19,7 @@ const READS_AT_ONCE = 32
  * @throws CairnError UNREACHABLE if an offline node may have one; the error of a node that does not answer
  */
 export async function lostAmong(
-  shell: Shell,
+  shell: LostBlocksDeps,
   cids: readonly CID[],
   gone: readonly PeerId[] = []
 ): Promise<CID[]> {
@@ -53,7 +55,7 @@ export async function lostAmong(
 
 /** Whether a read failed because its block is lost. @throws as `lostAmong` does */
 export async function isLost(
-  shell: Shell,
+  shell: LostBlocksDeps,
   cid: CID,
   error: unknown,
   gone?: readonly PeerId[]

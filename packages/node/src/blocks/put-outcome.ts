@@ -15,7 +15,7 @@ import { ownExclusion, withExclusion } from '../shell/exclusion.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork'>
+export type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork'>
 
 /** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100

@@ -8,7 +8,7 @@ import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
 
-type QuotasDeps = Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'during' | 'log'>
+export type QuotasDeps = Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'during' | 'log'>
 
 /** Interval between recounts, ms. Deleted blocks count against their owner until then. A guess. */
 const COUNT_MS = 6 * 3_600_000

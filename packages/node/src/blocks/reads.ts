@@ -22,10 +22,14 @@ import type { FetchedBlock } from '../net/bulk.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Reads } from '../shell/subsystems.ts'
-import { checkedClaims } from './known-claims.ts'
+import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
 import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
-import { storeEntries } from './storing.ts'
+import { type StoringDeps, storeEntries } from './storing.ts'
+
+type ReadsDeps = ClaimCheckDeps &
+  StoringDeps &
+  Pick<Shell, 'id' | 'transport' | 'damage' | 'events' | 'changed' | 'during' | 'usable'>
 
 interface Waiting {
   cid: CID
@@ -52,7 +56,7 @@ type Fetch = CoreAction & { type: 'fetch-blocks' }
 
 /** State of the reads and transfers in progress. */
 interface State {
-  shell(): Shell
+  shell(): ReadsDeps
   /** Readers of blocks that are not on this disk. */
   waiting: Map<BlockKey, Set<Waiting>>
   /** Transfers under way, by the core's number. */
@@ -87,7 +91,7 @@ interface Wanted {
   forwarder?: PeerId
 }
 
-export function createReads(shell: () => Shell): Reads {
+export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
   const store = (blocks: readonly Repair[]) => shell().during(storeFetched(shell(), blocks))
   const readLocal = (unverified: boolean) =>
@@ -148,7 +152,7 @@ export function createReads(shell: () => Shell): Reads {
   }
 }
 
-function wantAll(shell: Shell, blocks: readonly Wanted[]): void {
+function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
   for (const some of Map.groupBy(blocks, (one) => one.forwarder ?? one.ref).values()) {
     const [{ ref, forwarder }] = some as [Wanted]
@@ -306,7 +310,7 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
 }
 
 /** Stores all that came in one turn with one call, which shares a record, a sync and a step of the core. */
-async function storeFetched(shell: Shell, blocks: readonly Repair[]): Promise<Answer['items']> {
+async function storeFetched(shell: ReadsDeps, blocks: readonly Repair[]): Promise<Answer['items']> {
   const byKey = new Map(blocks.map(({ entry }) => [entry.key, entry]))
   const { items } = await storeEntries(shell, [...byKey.values()])
   shell.changed()
@@ -319,7 +323,7 @@ async function storeFetched(shell: Shell, blocks: readonly Repair[]): Promise<An
 }
 
 async function lastAttempt(
-  shell: Shell,
+  shell: ReadsDeps,
   key: BlockKey,
   { readers, tried }: { readers: ReadonlySet<Waiting>; tried: readonly Tried[] }
 ): Promise<void> {
@@ -339,7 +343,7 @@ async function lastAttempt(
 }
 
 /** Counts repaired blocks, and emits an event at most once a second. */
-function repairs(shell: () => Shell) {
+function repairs(shell: () => ReadsDeps) {
   const all = { blocks: 0, bytes: 0 }
   let progress = { ...all }
   let timer: NodeJS.Timeout | undefined
@@ -377,12 +381,12 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
   return tried.some(isDamaged) && tried.every((one) => isDamaged(one) || one.outcome === 'absent')
 }
 
-function describeAttempts(shell: Shell, tried: readonly Tried[]): string {
+function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
-function noProvider(shell: Shell, cid: CID, tried: readonly Tried[]): CairnError {
+function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const failures = tried.filter(({ reason }) => reason !== ABSENT)
   const reasons = failures.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {

@@ -30,10 +30,17 @@ import type { Shell } from '../shell/shell.ts'
 import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
 import { makeClaims } from './claim-versions.ts'
 import { acceptsCompressed, compressAll } from './compression.ts'
-import { announceReserved } from './delete-reserve.ts'
-import { outcomeOf } from './put-outcome.ts'
+import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
+import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { storeWrittenEntries } from './storing.ts'
+
+export type UploadsDeps = DeleteReserveDeps &
+  PutOutcomeDeps &
+  Pick<
+    Shell,
+    'compression' | 'crypto' | 'claimer' | 'clocks' | 'dispatch' | 'changed' | 'during' | 'usable' | 'log'
+  >
 
 /** A block in flight, in the form that both the store and a frame accept. All holders share the object. */
 interface Sent extends Entry, OutEntry {
@@ -74,13 +81,13 @@ const UPLOAD_ID = /^[0-9a-f]{32}$/
 
 /** State of the uploads and puts in progress. */
 interface State {
-  shell(): Shell
+  shell(): UploadsDeps
   journal: ReturnType<typeof openUploadJournal>
   puts: Map<number, Put>
   nextPut: number
 }
 
-export function createUploads(shell: () => Shell, home: string): Uploads {
+export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
   const journal = openUploadJournal(home, async (upload, keys, { begun: startedAt, replicas }) => {
     const id = idOf(shell(), upload, startedAt)
     const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
@@ -148,7 +155,7 @@ interface UploadRequest {
 
 /** The replication factor of a put. @throws CairnError BAD_REQUEST */
 export function replicasOf(
-  shell: Shell,
+  shell: UploadsDeps,
   { upload, keys }: Pick<UploadRequest, 'upload' | 'keys'>,
   options: Options
 ): number {
@@ -226,7 +233,7 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
 }
 
 /** Sends blocks to a holder, and reports the result to core. */
-function send(shell: Shell, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
+function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
   const { transfer, to, keys } = action
   put.users++
   const isCompressed = acceptsCompressed(shell, to)
@@ -294,7 +301,7 @@ function bytesOf(entries: ReadonlyMap<BlockKey, Entry>): number {
 
 /** The blocks of a put, each with the claims on it. */
 function claimed(
-  shell: Shell,
+  shell: UploadsDeps,
   { blocks, keys }: { blocks: readonly Pending[]; keys: readonly BlockKey[] },
   { replicas, claimants }: { replicas: number; claimants: readonly Claimant[] }
 ): Map<BlockKey, Sent> {
@@ -308,7 +315,7 @@ function claimed(
 }
 
 /** Stores blocks of which this node is a holder. */
-async function storeLocally(shell: Shell, entries: readonly Entry[], put: Put): Promise<Answer> {
+async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: Put): Promise<Answer> {
   const answer = await storeWrittenEntries(shell, entries)
   shell.changed()
   if (put.receipts === undefined) return answer // the put's own node needs no receipt of itself
@@ -318,7 +325,7 @@ async function storeLocally(shell: Shell, entries: readonly Entry[], put: Put): 
 }
 
 /** The blocks that an answer says are held, as a receipt names them. */
-function heldItems(shell: Shell, answer: Answer, put: Put): ReceiptItem[] {
+function heldItems(shell: UploadsDeps, answer: Answer, put: Put): ReceiptItem[] {
   return answer.items
     .filter(({ outcome }) => outcome === 'held')
     .map(({ key }) => {
@@ -329,7 +336,7 @@ function heldItems(shell: Shell, answer: Answer, put: Put): ReceiptItem[] {
 }
 
 async function sendTo(
-  shell: Shell,
+  shell: UploadsDeps,
   { transfer, to, forwarder }: CoreAction & { type: 'send-blocks' },
   entries: readonly OutEntry[],
   put: Put
@@ -348,7 +355,7 @@ async function sendTo(
 }
 
 /** Checks a holder's answer. "Held" without a valid receipt counts as a failure. */
-function checkAnswer(shell: Shell, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
+function checkAnswer(shell: UploadsDeps, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
   if (put.unsigned) return answer.items
   const items = heldItems(shell, answer, put)
   if (items.length === 0) return answer.items

@@ -39,13 +39,15 @@ import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime, withCorrectedDates } from './locked-writes.ts'
 import { createPeerClocks } from './peer-clocks.ts'
-import { salvage } from './salvage.ts'
+import { type SalvageDeps, salvage } from './salvage.ts'
 import { updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
 import { createTrashRefs } from './trash-refs.ts'
 import { startTrashSweeps } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
+
+type BucketsDeps = SalvageDeps & Pick<Shell, 'recordForeground'>
 
 /**
  * Minimum interval between reads that several callers share, ms. Each costs this node and another a message,
@@ -56,7 +58,7 @@ const READ_SPACING_MS = 1
 const SETTINGS_ROOTS_MAX = 256
 
 export function createBuckets(
-  shell: Shell,
+  shell: BucketsDeps,
   uploads: Pick<ClientUploads, 'find'>
 ): { buckets: NodeBuckets } & Pick<Folds, 'foldAll'> {
   const { refs, claimer } = shell
@@ -203,7 +205,7 @@ async function newPlainBucket(): Promise<NewBucket> {
 }
 
 /** @throws CairnError WRONG_SECRET */
-async function newEncryptedBucket({ secrets }: Shell): Promise<NewBucket> {
+async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> {
   const [secret] = await secrets()
   if (secret !== undefined) return await emptyEncryptedBucket(secret)
   throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {

@@ -38,7 +38,6 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
-import type { Shell } from '../shell/shell.ts'
 import type { ClaimedChange, Request } from './batch.ts'
 import type { BucketRefs, Update } from './bucket-refs.ts'
 import { clientTree } from './client-commit.ts'
@@ -47,10 +46,10 @@ import { claimsOfFiles, type FileClaimsDeps } from './file-claims.ts'
 import { createForwardedPayloads } from './forwarded-payloads.ts'
 import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
 import { io } from './io.ts'
-import { createNodeBucketLog, type NodeBucketLog } from './log.ts'
+import { createNodeBucketLog, type LogDeps, type NodeBucketLog } from './log.ts'
 import { type BucketRef, type BucketTree, type BucketTrees, sinceMarkOf } from './trees.ts'
 
-type CommitterDeps = FileClaimsDeps & ForwardingDeps & Pick<Shell, 'id'>
+type CommitterDeps = FileClaimsDeps & ForwardingDeps & LogDeps
 
 export interface Committer {
   readonly log: NodeBucketLog
@@ -77,7 +76,7 @@ export interface CommitterParts {
   nowMs(): Promise<number>
 }
 
-export function createCommitter(shell: Shell, parts: CommitterParts): Committer {
+export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Committer {
   const register: BucketRegister<RefRecordView, Update> = {
     read: (name) => io(parts.refs.readRecord(name)),
     swap: (name, proposal) => io(swap(shell, parts, name, proposal))

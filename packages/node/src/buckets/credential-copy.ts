@@ -12,11 +12,13 @@ import { asCairnError } from '../base/errors.ts'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
 import { runPeriodically } from '../base/periodic.ts'
 import { NOTHING } from '../blocks/dag.ts'
-import { batchWriter } from '../names/tree-claims.ts'
+import { batchWriter, type TreeClaimsDeps } from '../names/tree-claims.ts'
 import { nameClaimer } from '../names/trees.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
+import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+
+export type CredentialCopyDeps = TreeClaimsDeps & QueryDeps & Pick<Shell, 'home'>
 
 const FOLDER = 'credential-blocks'
 /** Interval between checks for a new root, ms. */
@@ -24,10 +26,10 @@ const CHECK_MS = 2_000
 /** The time allows for reading the blocks of the most credentials that a network can have. */
 const RESTORE = { subject: 'restore-credentials', request: NO_CONTENT, response: NO_CONTENT, workMs: 60_000 }
 
-const keysRef = ({ claimer }: Shell) => ({ owner: claimer.id, name: KEYS_BUCKET })
+const keysRef = ({ claimer }: CredentialCopyDeps) => ({ owner: claimer.id, name: KEYS_BUCKET })
 
 /** Returns the function that stops the copying. */
-export function startCredentialCopy(shell: Shell): () => void {
+export function startCredentialCopy(shell: CredentialCopyDeps): () => void {
   if (!shell.claimer.shared) return () => {}
   serveQuery(shell, RESTORE, () => restoreFromCopy(shell).then(() => ({})))
   let copied: CID | undefined
@@ -45,12 +47,12 @@ export function startCredentialCopy(shell: Shell): () => void {
 }
 
 /** Undefined also for a damaged file. */
-async function readCopy({ home }: Shell, cid: CID): Promise<Uint8Array | undefined> {
+async function readCopy({ home }: CredentialCopyDeps, cid: CID): Promise<Uint8Array | undefined> {
   const bytes = await readIfExists(join(home.path, FOLDER, keyOf(cid)))
   return bytes && keyOf(cidOf(bytes)) === keyOf(cid) ? bytes : undefined
 }
 
-async function copyTree(shell: Shell, root: CID): Promise<void> {
+async function copyTree(shell: CredentialCopyDeps, root: CID): Promise<void> {
   const folder = join(shell.home.path, FOLDER)
   await makeDirectory(folder)
   const obsolete = new Set(await readdirIfExists(folder))
@@ -68,7 +70,7 @@ async function copyTree(shell: Shell, root: CID): Promise<void> {
 }
 
 /** Has every node store the lost blocks that it has copied. @throws CairnError UNREACHABLE */
-export async function restoreCredentials(shell: Shell): Promise<void> {
+export async function restoreCredentials(shell: CredentialCopyDeps): Promise<void> {
   if (await restoreFromCopy(shell)) return
   const { silent } = await queryNodes(shell, RESTORE, {})
   if (silent.length === 0) return
@@ -77,7 +79,7 @@ export async function restoreCredentials(shell: Shell): Promise<void> {
 }
 
 /** Only the current tree is restored, so no revoked key returns. Returns whether that tree is complete. */
-async function restoreFromCopy(shell: Shell): Promise<boolean> {
+async function restoreFromCopy(shell: CredentialCopyDeps): Promise<boolean> {
   const ref = await shell.refs.get(keysRef(shell), { latest: true })
   if (ref?.root === undefined) return true
   const restored: Block[] = []

@@ -5,11 +5,12 @@
 import { type BucketSnapshot, type GetBlock, getObject, isInlined, pageOf } from '@cairn/blocks'
 import { CairnError, DAMAGED_MARK, fromRefName } from '@cairn/core'
 import { isLost } from '../blocks/lost-blocks.ts'
-import { withLossScan } from '../names/loss-scan.ts'
-import type { Shell } from '../shell/shell.ts'
+import { type LossScanDeps, withLossScan } from '../names/loss-scan.ts'
 import type { BucketRef, BucketTree } from './trees.ts'
 
-export function withLossChecks(shell: Shell, ref: BucketRef, tree: BucketTree): BucketSnapshot {
+type DamagedBaseDeps = LossScanDeps
+
+export function withLossChecks(shell: DamagedBaseDeps, ref: BucketRef, tree: BucketTree): BucketSnapshot {
   if (!tree.isOverBase || !(DAMAGED_MARK in ref.metadata)) return tree
   const getBlock: GetBlock = (cid) =>
     tree.getBlock(cid).catch(async (cause: unknown) => {

@@ -4,14 +4,16 @@
  */
 import { cidOf, REQUEST_TRAITS } from '@cairn/blocks'
 import { BATCH_BYTES_MAX } from '@cairn/core'
-import { openOwnUpload } from '../files/files.ts'
+import { type FilesDeps, openOwnUpload } from '../files/files.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkChanges } from './codec.ts'
 import type { Committer } from './committer.ts'
 
+type LargeChangesDeps = FilesDeps & Pick<Shell, 'claimer'>
+
 type Change = Committer['change']
 
-export function withLargeChanges(shell: Shell, change: Change): Change {
+export function withLargeChanges(shell: LargeChangesDeps, change: Change): Change {
   if (!shell.claimer.shared) return change // each node leads its own buckets
   return async (name, changes) => {
     if (REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX) return await change(name, changes)

@@ -16,7 +16,7 @@ import {
   unsignedClaim
 } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
-import { abandonClaims } from './file-claims.ts'
+import { abandonClaims, type FileClaimsDeps } from './file-claims.ts'
 import { io } from './io.ts'
 import {
   type Changes,
@@ -28,12 +28,15 @@ import {
   replicaRecord
 } from './log-codec.ts'
 
+export type LogStorageDeps = FileClaimsDeps &
+  Pick<Shell, 'id' | 'network' | 'store' | 'dispatch' | 'recordForeground' | 'changed' | 'during' | 'usable'>
+
 /** Payloads from this size on bypass the write-ahead log, bytes. For less, a second sync costs more. */
 const STORED_BYTES_MIN = 64 * 1024
 
 const isStoredAtOnce = ({ bytes, isHolder }: LoggedBlock) => isHolder && bytes.length >= STORED_BYTES_MIN
 
-export function createLogStorage(shell: Shell): LogStorage<Changes> {
+export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
   const { journal } = shell.refs.logs
   const live = replayRecords(journal.replayed)
   /** By replica: the write of its last entry. */
@@ -103,13 +106,16 @@ export function createLogStorage(shell: Shell): LogStorage<Changes> {
 }
 
 /** The holders of the change's payload, if it has one. */
-export function holdersOf({ core }: Shell, { object, claim, bytes }: LoggedChange): readonly PeerId[] {
+export function holdersOf(
+  { core }: LogStorageDeps,
+  { object, claim, bytes }: LoggedChange
+): readonly PeerId[] {
   return object && claim && bytes
     ? actingHolders(core.holders, slotOf(keyOf(object.cid)), claim.replicas)
     : []
 }
 
-function payloadsOf(shell: Shell, name: string, { changes }: LogEntry<Changes>): LoggedBlock[] {
+function payloadsOf(shell: LogStorageDeps, name: string, { changes }: LogEntry<Changes>): LoggedBlock[] {
   const { claimer, network, crypto } = shell
   const id = refId({ owner: claimer.id, name }, crypto.sha256)
   const claimant = {
@@ -135,7 +141,7 @@ function payloadsOf(shell: Shell, name: string, { changes }: LogEntry<Changes>):
 }
 
 /** Abandons the claims that these changes have made, if any. */
-export async function abandonFiles(shell: Shell, name: string, changes: Changes): Promise<void> {
+export async function abandonFiles(shell: LogStorageDeps, name: string, changes: Changes): Promise<void> {
   const claimed = changes.flatMap(({ object, claim }) =>
     object && claim ? { cid: object.cid, ...claim } : []
   )

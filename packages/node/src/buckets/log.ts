@@ -50,8 +50,10 @@ import {
   encodeRequest,
   type LoggedChange
 } from './log-codec.ts'
-import { abandonFiles, createLogStorage, holdersOf } from './log-storage.ts'
+import { abandonFiles, createLogStorage, holdersOf, type LogStorageDeps } from './log-storage.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
+
+export type LogDeps = LogStorageDeps & Pick<Shell, 'transport' | 'rpcHandlers' | 'log'>
 
 export type NodeBucketLog = BucketLog<RefRecordView, Request, Changes>
 type Ports = LogCommitPorts<RefRecordView, Request, Update, Changes>
@@ -71,7 +73,7 @@ export interface LogParts extends Pick<Ports, 'prepare'> {
   nowMs(): Promise<number>
 }
 
-export function createNodeBucketLog(shell: Shell, parts: LogParts): NodeBucketLog {
+export function createNodeBucketLog(shell: LogDeps, parts: LogParts): NodeBucketLog {
   const { claimer, core, refs } = shell
   const { payloads } = parts
   const view = logView(core, claimer.id, monotonicMs)
@@ -120,13 +122,13 @@ export function createNodeBucketLog(shell: Shell, parts: LogParts): NodeBucketLo
 }
 
 /** A node that is no member gets only the payloads that it holds. */
-function partFor(shell: Shell, peer: PeerId, request: LogRequest<Changes>): LogRequest<Changes> {
+function partFor(shell: LogDeps, peer: PeerId, request: LogRequest<Changes>): LogRequest<Changes> {
   if (request.type !== 'store') return request
   const changes = request.entry.changes.filter((change) => holdersOf(shell, change).includes(peer))
   return { ...request, entry: { dedup: '', changes } }
 }
 
-async function isLoggable(shell: Shell, { trees }: LogParts, ref: BucketRef, requests: readonly Request[]) {
+async function isLoggable(shell: LogDeps, { trees }: LogParts, ref: BucketRef, requests: readonly Request[]) {
   const isEntry = (change: Request[number]): boolean => {
     const { key, object, bytes, claimedAt } = change
     if (key === FOLD_KEY || key === SETTINGS_KEY || isStepChange(change)) return false
@@ -150,7 +152,7 @@ async function isLoggable(shell: Shell, { trees }: LogParts, ref: BucketRef, req
 }
 
 async function decide(
-  shell: Shell,
+  shell: LogDeps,
   parts: LogParts,
   ref: BucketRef,
   requests: readonly Request[]
@@ -195,7 +197,7 @@ function ifUnreadable<T>(instead: () => T): (error: unknown) => T {
 }
 
 async function fold(
-  shell: Shell,
+  shell: LogDeps,
   { trees }: LogParts,
   ref: BucketRef,
   { entries, isLastInDoubt }: { entries: readonly LogEntry<Changes>[]; isLastInDoubt: boolean }

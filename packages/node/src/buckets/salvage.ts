@@ -52,11 +52,13 @@ import { rootsOfView } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
-import { restoreCredentials } from './credential-copy.ts'
+import { type CredentialCopyDeps, restoreCredentials } from './credential-copy.ts'
 import type { BucketRef } from './trees.ts'
 
+export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'trusted'>
+
 interface Job extends SalvageOptions {
-  readonly shell: Shell
+  readonly shell: SalvageDeps
   readonly refs: BucketRefs
   readonly scan: LossScan
   orphans?: Promise<readonly CID[]>
@@ -66,7 +68,7 @@ interface Job extends SalvageOptions {
 }
 
 /** Implements `NodeBuckets.salvage`. */
-export function salvage(shell: Shell, refs: BucketRefs, name: string, options: SalvageOptions) {
+export function salvage(shell: SalvageDeps, refs: BucketRefs, name: string, options: SalvageOptions) {
   return withLossScan(shell, options, (scan) =>
     salvageName({ ...options, shell, refs, scan, rebuilt: 0, isNew: false }, name, options)
   )
@@ -234,7 +236,11 @@ async function openRemains(job: Job, ref: BucketRef) {
 }
 
 /** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it is unknown */
-function secretWithoutIndex(shell: Shell, { name, metadata }: BucketRef, secrets: readonly Uint8Array[]) {
+function secretWithoutIndex(
+  shell: SalvageDeps,
+  { name, metadata }: BucketRef,
+  secrets: readonly Uint8Array[]
+) {
   if (COUNTED_MARK in metadata || shell.network.genesis !== undefined) return secrets[0] ?? noKey(name)
   // Rules need counters, which mark an encrypted bucket. A put may have replaced a plain tree.
   const isPlain = RULES_MARK in metadata || (PLAIN_MARK in metadata && metadata.put === undefined)

@@ -31,6 +31,11 @@ import { inlinedFile, inlineLimit, readIfInlinable } from './inline.ts'
 import { acquireMemoryShare, type MemoryShare } from './memory-share.ts'
 import { grouped, type Release, type StoreBlocks } from './small-files.ts'
 
+export type FilesDeps = Pick<
+  Shell,
+  'home' | 'secrets' | 'core' | 'store' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
+>
+
 const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
@@ -38,17 +43,17 @@ const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => fa
 /** Before the line is measured, a usual S3 part of 8 MiB still takes a single round trip. */
 const INITIAL_WINDOW_BYTES = 9 * CHUNK_BYTES
 /** The window of each node, for its plain and its encrypted files. */
-const windows = new WeakMap<Shell, UploadWindow>()
+const windows = new WeakMap<FilesDeps, UploadWindow>()
 
 /** Ends an upload. Its claims are released in the background. */
-export async function endUpload(shell: Shell, id: string): Promise<void> {
+export async function endUpload(shell: FilesDeps, id: string): Promise<void> {
   await shell.uploads.finish(id)
   const swept = shell.during(shell.uploads.sweep())
   void swept.catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
 /** Starts an upload with claims of its own. */
-export function openOwnUpload(shell: Shell): OpenUpload {
+export function openOwnUpload(shell: FilesDeps): OpenUpload {
   const id = randomBytes(UPLOAD_ID_BYTES).toString('hex')
   return { put: (blocks, options) => shell.uploads.put(id, blocks, options), end: () => endUpload(shell, id) }
 }
@@ -67,7 +72,7 @@ interface StoreFileOptions extends PutFileOptions {
 }
 
 /** @param secret encrypts every file, for use in an encrypted bucket */
-export function createFiles(shell: Shell, secret?: Uint8Array): Files {
+export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   const window = windows.get(shell) ?? createUploadWindow(INITIAL_WINDOW_BYTES)
   windows.set(shell, window)
   /** Starts an upload, which claims its blocks until it is released. */

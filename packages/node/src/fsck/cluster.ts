@@ -1,10 +1,11 @@
 /** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
 import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
 import { otherNodes } from '../blocks/lost-blocks.ts'
-import { type ClusterProgress, callNodes } from '../shell/queries.ts'
-import type { Shell } from '../shell/shell.ts'
+import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { StoredBlock } from './ledger.ts'
-import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, SCAN } from './rpc.ts'
+import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, type RpcDeps, SCAN } from './rpc.ts'
+
+export type ClusterDeps = QueryDeps & RpcDeps
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000
@@ -23,7 +24,7 @@ export interface Cluster {
   release(waitMs: number): Promise<ClusterProgress & { inUse: Set<string> }>
 }
 
-export function clusterOf(shell: Shell): Cluster {
+export function clusterOf(shell: ClusterDeps): Cluster {
   const members = new Set([shell.id, ...(shell.claimer.shared ? otherNodes(shell).online : [])])
   const answering = new Set(members)
   const unresponsive: PeerId[] = []

@@ -8,11 +8,13 @@ import { type BlockFinding, type BlockKey, CairnError, checkBlock, covers } from
 import type { FsckOptions } from '../api/node.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type Cluster, clusterOf } from './cluster.ts'
+import { type Cluster, type ClusterDeps, clusterOf } from './cluster.ts'
 import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
 import { type CheckedName, claimantsOf, readName, refreshName, walkName } from './names.ts'
-import { endClaims, restoreClaims } from './repair.ts'
+import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
+
+type FsckDeps = ClusterDeps & RepairDeps & Pick<Shell, 'home'>
 
 type Finding = BlockFinding<CheckedName> & { key: BlockKey }
 
@@ -24,7 +26,7 @@ const SUSPECTS_MAX = 1_024
 const RELEASE_MS = 90_000
 
 interface Check {
-  readonly shell: Shell
+  readonly shell: FsckDeps
   readonly options: FsckOptions
   readonly cluster: Cluster
   readonly names: readonly CheckedName[]
@@ -36,7 +38,7 @@ interface Check {
   readonly reclaimed: Set<CheckedName>
 }
 
-export function createFsck(shell: Shell): (options?: FsckOptions) => Promise<FsckReport> {
+export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<FsckReport> {
   let isRunning = false
   return async (options = {}) => {
     shell.usable()
@@ -60,7 +62,7 @@ export function createFsck(shell: Shell): (options?: FsckOptions) => Promise<Fsc
   }
 }
 
-async function run(shell: Shell, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
+async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
   const cluster = clusterOf(shell)
   const progress = (phase: 'walk' | 'scan' | 'compare') => {
     let blocks = 0
@@ -96,7 +98,7 @@ async function run(shell: Shell, ledger: Ledger, options: FsckOptions): Promise<
   return check.tally.report(names, gapsOf(check))
 }
 
-async function walkAll(shell: Shell, cluster: Cluster, walk: Parameters<typeof walkName>[3]) {
+async function walkAll(shell: FsckDeps, cluster: Cluster, walk: Parameters<typeof walkName>[3]) {
   const records = await cluster.listNames()
   const names: CheckedName[] = []
   const waiting = records.values()

@@ -9,10 +9,15 @@ import { serialQueue } from '../base/serial-queue.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 
+type AbsentNodesDeps = Pick<Shell, 'id' | 'home' | 'network' | 'claimer' | 'core' | 'log'>
+
 const FILE = 'absent-nodes'
 
 /** Returns the function to call after a healthy survey. It calls `onPossibleLoss` once per such event. */
-export function watchAbsentNodes(shell: Shell, onPossibleLoss: () => Promise<void>): () => Promise<void> {
+export function watchAbsentNodes(
+  shell: AbsentNodesDeps,
+  onPossibleLoss: () => Promise<void>
+): () => Promise<void> {
   const path = join(shell.home.path, FILE)
   const serial = serialQueue()
   const check = async (): Promise<void> => {

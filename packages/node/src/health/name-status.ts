@@ -39,7 +39,7 @@ import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
+export type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
 
 type ProblemSearch = (...args: [...Parameters<typeof abstentions>, (peer: PeerId) => boolean]) => RefProblem[]
 

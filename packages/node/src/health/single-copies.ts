@@ -7,9 +7,11 @@ import type { Shell } from '../shell/shell.ts'
 import { forgetNode, listedNodes } from './forget.ts'
 import { createLossCheck, type LossCheck } from './loss-check.ts'
 import { titleOf } from './name-status.ts'
-import { countLost } from './status.ts'
+import { countLost, type StatusDeps } from './status.ts'
 
-export function lossCheckOf(shell: Shell, listRefs: () => Promise<RefRecordView[]>): LossCheck {
+type SingleCopiesDeps = StatusDeps
+
+export function lossCheckOf(shell: SingleCopiesDeps, listRefs: () => Promise<RefRecordView[]>): LossCheck {
   return createLossCheck({
     home: shell.home.path,
     hasLeases: shell.network.genesis !== undefined,

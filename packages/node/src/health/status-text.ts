@@ -12,10 +12,12 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Verdict } from '../api/node.ts'
-import { knownClaims } from '../blocks/known-claims.ts'
+import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { offlineNodes } from './forget.ts'
+
+export type StatusTextDeps = KnownClaimsDeps & Pick<Shell, 'home'>
 
 export interface ReasonInput {
   verdict: Verdict
@@ -30,7 +32,7 @@ export interface ReasonInput {
 }
 
 export function reasonOf(
-  shell: Shell,
+  shell: StatusTextDeps,
   { verdict, wanted, fewer, short, copiesMax = 0, silent }: ReasonInput
 ): string {
   const eligible = membersInPlacement(shell)
@@ -87,7 +89,7 @@ interface DagCounts extends Pick<ReasonInput, 'wanted' | 'silent'> {
 
 /** The reason for a DAG that has blocks without a copy, or that nobody claims. Undefined for others. */
 export async function unpinnedReason(
-  shell: Shell,
+  shell: StatusTextDeps,
   root: CID,
   { blocks, byCopies, wanted, silent }: DagCounts
 ): Promise<string | undefined> {
@@ -113,7 +115,7 @@ export async function unpinnedReason(
  * `short` has the numbers of under-replicated blocks, indexed by the copies that would be left.
  */
 export function whatIfReason(
-  shell: Shell,
+  shell: StatusTextDeps,
   lost: readonly PeerId[],
   { short, wanted, fewer, silent }: Omit<ReasonInput, 'verdict' | 'short'> & { short: readonly number[] }
 ): string {
@@ -132,7 +134,7 @@ export function whatIfReason(
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
-function offlineText(shell: Shell): string {
+function offlineText(shell: StatusTextDeps): string {
   const offline = offlineNodes(shell)
   if (offline.length === 0) return ''
   const text = `; offline: ${namesOf(shell, offline)}`
@@ -142,7 +144,7 @@ function offlineText(shell: Shell): string {
 }
 
 /** A peer that is connected but counts as offline is talking to another process with this node's identity. */
-function isolationHint({ transport }: Shell, offline: readonly PeerId[]): string {
+function isolationHint({ transport }: StatusTextDeps, offline: readonly PeerId[]): string {
   const connected = new Set(transport.connectedPeers())
   return offline.some((id) => connected.has(id)) ? DUPLICATE_IDENTITY_HINT : ADDRESS_CHANGE_HINT
 }
@@ -156,7 +158,7 @@ const ADDRESS_CHANGE_HINT =
   '(`cairn invite` prints it there)'
 
 /** Warning for a node that reaches none of the peers it remembers. */
-export function isolationText(shell: Shell, missed: readonly PeerId[]): string {
+export function isolationText(shell: StatusTextDeps, missed: readonly PeerId[]): string {
   const discovery = shell.transport.usesDiscovery()
     ? ' This node is searching for them on the local network.'
     : ''
@@ -165,13 +167,13 @@ export function isolationText(shell: Shell, missed: readonly PeerId[]): string {
   return `no answer from ${names} for a minute or longer: are they running?${discovery} ${why}`
 }
 
-function silentText(shell: Shell, silent: readonly PeerId[]): string {
+function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
   if (silent.length === 0) return ''
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
 /** Nodes whose replicas count. In a public network they need a seat. */
-function membersInPlacement({ core: { membership, holders } }: Shell): Member[] {
+function membersInPlacement({ core: { membership, holders } }: StatusTextDeps): Member[] {
   const { standing, newcomers } = holders
   return members(membership).filter(({ id }) => standing.get(id)?.online && !newcomers.has(id))
 }

@@ -14,11 +14,15 @@ import { watchAbsentNodes } from './absent-nodes.ts'
 import { createDamageReporter } from './damaged-names.ts'
 import { offlineNodes } from './forget.ts'
 import type { LossCheck } from './loss-check.ts'
-import { nameProblems, summaryOf } from './name-status.ts'
+import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { createSettledSurvey, type Surveyed } from './settled-survey.ts'
-import { reasonOf, unpinnedReason, whatIfReason } from './status-text.ts'
+import { reasonOf, type StatusTextDeps, unpinnedReason, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
+
+export type StatusDeps = NameStatusDeps &
+  StatusTextDeps &
+  Pick<Shell, 'reads' | 'refs' | 'events' | 'expediteSummaries'>
 
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
@@ -27,7 +31,7 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(shell: Shell, losses: LossCheck): SafetyReporter {
+export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): SafetyReporter {
   const damagedNames = createDamageReporter(shell, (root) => countLost(shell, root))
   const storedBlocks = (): number => shell.store.usage().blocks
   const isSafe = async (): Promise<boolean> => {
@@ -62,7 +66,7 @@ export function createSafetyReporter(shell: Shell, losses: LossCheck): SafetyRep
 }
 
 /** With one copy of each block, those of an offline node are in no tally. */
-function withOfflineCopies(shell: Shell, safety: Safety): Safety {
+function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
   const offline = safety.wanted === 1 && !shell.network.open ? offlineNodes(shell) : []
   if (offline.length === 0) return safety
   const reason =
@@ -72,7 +76,7 @@ function withOfflineCopies(shell: Shell, safety: Safety): Safety {
 }
 
 /** A voter that is catching up counts in no quorum, so one more loss may block names. */
-function withCatchUp(shell: Shell, safety: Safety): Safety {
+function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
   const { refs, holders } = shell.core
   const lagging = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
   if (lagging.length === 0) return safety
@@ -91,11 +95,11 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   return { ...blocks, verdict, reason, nameProblems: problems }
 }
 
-function etaMsOf({ core }: Shell, tally: Tally): number | undefined {
+function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
   return safeInMs(core.holders, core.config, tally)
 }
 
-function safetyFromSurvey(shell: Shell, answer: Surveyed, without?: readonly PeerId[]): Safety {
+function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
   const { tally, silent } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
@@ -167,7 +171,11 @@ export interface DagStatusOptions {
 }
 
 /** Asks every online node which blocks of a DAG it holds. */
-export async function safetyOfDag(shell: Shell, root: CID, request: DagStatusOptions): Promise<DagStatus> {
+export async function safetyOfDag(
+  shell: StatusDeps,
+  root: CID,
+  request: DagStatusOptions
+): Promise<DagStatus> {
   const { wanted, onProgress, signal, without, prefix } = request
   const lostNodes = new Set(without)
   const counted = newCount(wanted)
@@ -205,7 +213,7 @@ export async function safetyOfDag(shell: Shell, root: CID, request: DagStatusOpt
 }
 
 /** The number of blocks below a root that no online node has. */
-export async function countLost(shell: Shell, root: CID): Promise<number> {
+export async function countLost(shell: StatusDeps, root: CID): Promise<number> {
   return (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
 }
 
@@ -238,7 +246,7 @@ function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly Pe
 }
 
 async function dagStatus(
-  shell: Shell,
+  shell: StatusDeps,
   root: CID,
   counted: DagCount,
   { wanted, without }: DagStatusOptions
@@ -268,6 +276,6 @@ async function dagStatus(
   }
 }
 
-async function networkEtaMs(shell: Shell): Promise<number | undefined> {
+async function networkEtaMs(shell: StatusDeps): Promise<number | undefined> {
   return etaMsOf(shell, (await survey(shell)).tally)
 }

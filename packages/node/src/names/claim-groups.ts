@@ -12,11 +12,13 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { isLost, otherNodes } from '../blocks/lost-blocks.ts'
+import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-group-index.ts'
 import { type TreeSize, treeSize } from './tree-diff.ts'
 import { rootsOfView } from './trees.ts'
+
+export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'>
 
 /** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
 const JOINING_MS_MAX = 3_600_000
@@ -39,12 +41,12 @@ export interface ClaimGroups {
 }
 
 interface State {
-  readonly shell: Shell
+  readonly shell: ClaimGroupsDeps
   /** Per group: when this node first saw each entry that is still joining, by the monotonic clock. */
   readonly joiningSinceMs: Map<string, Map<string, number>>
 }
 
-export function createClaimGroups(shell: Shell): ClaimGroups {
+export function createClaimGroups(shell: ClaimGroupsDeps): ClaimGroups {
   const state: State = { shell, joiningSinceMs: new Map() }
   const serial = serialQueueByKey()
   const run = (group: string, joiner?: Joiner) =>
@@ -60,7 +62,7 @@ export function createClaimGroups(shell: Shell): ClaimGroups {
   }
 }
 
-const latest = ({ refs, claimer }: Shell, name: string) =>
+const latest = ({ refs, claimer }: ClaimGroupsDeps, name: string) =>
   refs.get({ owner: claimer.id, name }, { latest: true })
 
 /** Every update restores lost entries first, so that it never releases a block that a member shares. */
@@ -104,7 +106,7 @@ async function update(
 
 /** The entries that only forks have. A listing of the pins could miss some of them. */
 async function forkedEntries(
-  shell: Shell,
+  shell: ClaimGroupsDeps,
   forks: readonly RefRecordView[],
   stored: readonly GroupEntry[]
 ): Promise<GroupEntry[]> {
@@ -117,7 +119,7 @@ async function forkedEntries(
 }
 
 /** An index that is lost for good counts as empty, and is rebuilt from the pins. */
-async function storedEntries(shell: Shell, root: CID | undefined): Promise<GroupEntry[]> {
+async function storedEntries(shell: ClaimGroupsDeps, root: CID | undefined): Promise<GroupEntry[]> {
   let reading = root
   const get = (cid: CID) => {
     reading = cid
@@ -158,7 +160,7 @@ async function neededEntries(
   return needed
 }
 
-async function latestPin(shell: Shell, name: string): Promise<RefView | undefined | 'unknown'> {
+async function latestPin(shell: ClaimGroupsDeps, name: string): Promise<RefView | undefined | 'unknown'> {
   try {
     return await latest(shell, name)
   } catch (error) {
@@ -169,7 +171,7 @@ async function latestPin(shell: Shell, name: string): Promise<RefView | undefine
 
 /** The members that have no entry. A listing may be outdated, so each is read again. */
 async function withoutEntry(
-  shell: Shell,
+  shell: ClaimGroupsDeps,
   members: readonly RefRecordView[],
   entries: readonly GroupEntry[]
 ): Promise<Joiner[]> {
@@ -185,7 +187,7 @@ async function withoutEntry(
 }
 
 /** Adds the entries of a pin, that of its root last. Returns false if a tree is no UnixFS tree. */
-async function append(shell: Shell, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
+async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
   const { pin, after, trees } = joiner
   const get = (cid: CID) => shell.reads.get(cid)
   const newest = entries.at(-1)

@@ -9,6 +9,8 @@ import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { background, type State } from './ref-state.ts'
 
+type CommitPausesDeps = Pick<Shell, 'claimer' | 'rpcHandlers' | 'refs'>
+
 /** Longest wait for the commits in flight, ms. The rest of the pause is left for the update. */
 const DRAIN_MS_MAX = 2_000
 
@@ -25,11 +27,14 @@ export interface NetworkPause {
   end(): void
 }
 
-export function servePauses(shell: Shell): void {
+export function servePauses(shell: CommitPausesDeps): void {
   if (shell.claimer.shared) serveQuery(shell, PAUSE, (request) => apply(shell, request))
 }
 
-async function apply({ refs: { pauses } }: Shell, { name, id, isOver }: Decoded<typeof PAUSE.request>) {
+async function apply(
+  { refs: { pauses } }: CommitPausesDeps,
+  { name, id, isOver }: Decoded<typeof PAUSE.request>
+) {
   if (isOver) pauses.resume(name, id)
   else await within(DRAIN_MS_MAX, runTask(pauses.pause(name, id)))
   return {}

@@ -25,6 +25,11 @@ import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
 import type { Siblings } from './siblings.ts'
 
+type LeaseRenewalDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'secrets' | 'core' | 'refs' | 'during' | 'usable' | 'nameOf' | 'log'
+>
+
 /**
  * The first wait between rounds, ms. It doubles up to the round's length, because a new node knows few peers.
  */
@@ -51,13 +56,13 @@ export interface LeaseRenewer {
 }
 
 interface State {
-  shell: Shell
+  shell: LeaseRenewalDeps
   siblings: Siblings
   /** The hashes of the records in the last round, by ref id. */
   listed: Map<string, string>
 }
 
-export function createLeaseRenewer(shell: Shell, siblings: Siblings): LeaseRenewer {
+export function createLeaseRenewer(shell: LeaseRenewalDeps, siblings: Siblings): LeaseRenewer {
   const state: State = { shell, siblings, listed: new Map() }
   const serial = serialQueueByKey()
   const stopped = new AbortController()
@@ -98,11 +103,14 @@ export function createLeaseRenewer(shell: Shell, siblings: Siblings): LeaseRenew
   }
 }
 
-async function awaitSecret({ secrets }: Shell, pause: (ms: number) => Promise<void>): Promise<void> {
+async function awaitSecret(
+  { secrets }: LeaseRenewalDeps,
+  pause: (ms: number) => Promise<void>
+): Promise<void> {
   while ((await secrets()).length === 0) await pause(SECRET_POLL_MS)
 }
 
-function hasPeers({ id, core }: Shell): boolean {
+function hasPeers({ id, core }: LeaseRenewalDeps): boolean {
   return [...core.holders.standing].some(([peer, { online }]) => peer !== id && online)
 }
 
@@ -139,7 +147,7 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   return { owners, failed }
 }
 
-function recordOf({ network, crypto }: Shell, { record }: RefRecordView): RefRecord {
+function recordOf({ network, crypto }: LeaseRenewalDeps, { record }: RefRecordView): RefRecord {
   return readRef(record, network.id, { ...crypto, verify: () => true }) // listed records are verified
 }
 

@@ -8,10 +8,12 @@ import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
-import { isLost, lostAmong } from '../blocks/lost-blocks.ts'
+import { isLost, type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import { addNew, walkTrees } from '../blocks/tree-walk.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
+
+export type LossScanDeps = LostBlocksDeps & Pick<Shell, 'home'>
 
 /** Leaves that the other nodes are asked about at a time. */
 const LEAVES_AT_ONCE = 2_048
@@ -34,11 +36,15 @@ interface ScanOptions {
   signal?: AbortSignal | undefined
 }
 
-export function withLossScan<T>(shell: Shell, options: ScanOptions, work: (scan: LossScan) => Promise<T>) {
+export function withLossScan<T>(
+  shell: LossScanDeps,
+  options: ScanOptions,
+  work: (scan: LossScan) => Promise<T>
+) {
   return withScratchSet(shell.home.path, (set) => work(createLossScan(shell, set, options)))
 }
 
-function createLossScan(shell: Shell, set: ScratchSet, { gone, signal }: ScanOptions): LossScan {
+function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: ScanOptions): LossScan {
   const lost = cidSet()
   let count = 0
   const entryOf = (cid: CID) => FOUND + keyOf(cid)

@@ -19,6 +19,11 @@ import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 
+export type MirrorWalkDeps = Pick<
+  Shell,
+  'id' | 'network' | 'crypto' | 'store' | 'reads' | 'changed' | 'during' | 'log'
+>
+
 /** Batching of block lookups and writes. */
 const BATCHING = { max: 256, schedule: setImmediate }
 /** Keys per index scan. Their claims end in one batch. */
@@ -93,7 +98,7 @@ export interface Walk {
   onProgress(walked: Walked): void
 }
 
-function mirrorClaimant({ id: owner, crypto }: Shell, id: string): string {
+function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): string {
   return claimantOf({ kind: 'mirror', owner, id }, crypto.sha256)
 }
 
@@ -105,7 +110,7 @@ export interface MirrorProgress {
 }
 
 /** @throws NO_PROVIDER, BLOCK_CORRUPT, FULL, BAD_DAG, or the signal's reason */
-export async function holdAll(shell: Shell, walk: Walk): Promise<MirrorProgress> {
+export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<MirrorProgress> {
   const { signal } = walk
   const [first, ...rest] = walk.roots as [CID, ...CID[]]
   const hold = holder(shell, walk)
@@ -124,7 +129,7 @@ export async function holdAll(shell: Shell, walk: Walk): Promise<MirrorProgress>
 }
 
 /** Returns a function that claims all blocks below a root, and reports what was walked so far. */
-function holder(shell: Shell, walk: Walk): (root: CID) => Promise<Walked> {
+function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walked> {
   const { marks, signal } = walk
   const walked: Walked = { blocks: 0, bytes: 0 }
   const visited = cidSet()
@@ -169,7 +174,7 @@ function holder(shell: Shell, walk: Walk): (root: CID) => Promise<Walked> {
 }
 
 async function storeAll(
-  shell: Shell,
+  shell: MirrorWalkDeps,
   { id, generation }: Walk,
   blocks: readonly { key: BlockKey; bytes: Uint8Array }[]
 ): Promise<void> {
@@ -196,7 +201,7 @@ async function storeAll(
 }
 
 function claimsOf(
-  { network, id: owner, crypto }: Shell,
+  { network, id: owner, crypto }: MirrorWalkDeps,
   { id, generation, live }: { id: string; generation: number; live: boolean },
   keys: readonly BlockKey[]
 ): Map<BlockKey, HeldClaim> {
@@ -210,7 +215,7 @@ function claimsOf(
  * @throws the signal's reason
  */
 export async function freeRest(
-  shell: Shell,
+  shell: MirrorWalkDeps,
   { id, generation, signal }: Pick<Walk, 'id' | 'generation' | 'signal'>,
   retains: (key: BlockKey) => boolean
 ): Promise<number> {
@@ -233,7 +238,7 @@ export async function freeRest(
 }
 
 /** Reads a block from the local disk only. @throws NO_PROVIDER */
-export async function getLocal({ store }: Shell, cid: CID): Promise<Uint8Array> {
+export async function getLocal({ store }: MirrorWalkDeps, cid: CID): Promise<Uint8Array> {
   const bytes = await store.get(keyOf(cid))
   if (bytes !== undefined) return bytes
   throw new CairnError('NO_PROVIDER', `${cidOfKey(keyOf(cid), 'raw')} is not on this disk`)

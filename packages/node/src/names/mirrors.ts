@@ -24,9 +24,18 @@ import type { MirrorFile, MirrorFiles } from '../home/mirror-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeMirrors, RefName } from '../shell/subsystems.ts'
-import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirror-walk.ts'
-import { promote } from './promotion.ts'
+import {
+  createMarks,
+  freeRest,
+  holdAll,
+  type Marks,
+  type MirrorWalkDeps,
+  type Walked
+} from './mirror-walk.ts'
+import { type PromotionDeps, promote } from './promotion.ts'
 import { parseCid, rootsOf } from './trees.ts'
+
+type MirrorsDeps = MirrorWalkDeps & PromotionDeps & Pick<Shell, 'eventsProcessed' | 'usable'>
 
 /** Minimum lag, ms, which bounds the polling rate. */
 const LAG_MS_MIN = 1_000
@@ -45,7 +54,7 @@ interface Work {
 
 /** State shared by the functions below. */
 interface State {
-  shell(): Shell
+  shell(): MirrorsDeps
   files: MirrorFiles
   works: Map<string, Work>
   /** The highest generation with which each mirror claimed blocks, also of removed ones. */
@@ -54,7 +63,7 @@ interface State {
   dropping: Map<string, Promise<void>>
 }
 
-export function createNodeMirrors(shell: () => Shell, files: MirrorFiles): NodeMirrors {
+export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles): NodeMirrors {
   const generations = new Map(files.found.map(({ id, kept: saved }) => [id, saved.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {

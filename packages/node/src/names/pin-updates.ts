@@ -9,11 +9,31 @@ import type { ClaimGroups } from './claim-groups.ts'
 import type { PinLocations } from './pin-lookup.ts'
 import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
 
+export type PinUpdatesDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'secrets'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'uploads'
+  | 'reads'
+  | 'refs'
+  | 'trusted'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
 
 export interface PinsState {
-  shell: Shell
+  shell: PinUpdatesDeps
   locations: PinLocations
   groups: ClaimGroups
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
@@ -29,7 +49,7 @@ export interface Next {
   isJoining?: boolean
 }
 
-export function background(shell: Shell, work: Promise<unknown>): void {
+export function background(shell: PinUpdatesDeps, work: Promise<unknown>): void {
   void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
 }
 
@@ -76,7 +96,7 @@ export async function leaveGroup({ shell, groups }: PinsState, group: string | u
 }
 
 /** Marks the first pin as having siblings, before one is created. */
-async function markSiblings(shell: Shell, first: RefRecordView): Promise<void> {
+async function markSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }

@@ -23,7 +23,6 @@ import { cidSet } from '../base/cid-set.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import type { Shell } from '../shell/shell.ts'
 import { createClaimGroups } from './claim-groups.ts'
 import { ownRefs } from './own-refs.ts'
 import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
@@ -34,11 +33,14 @@ import {
   leaveGroup,
   type Next,
   type PinsState,
+  type PinUpdatesDeps,
   requestOf,
   setPinRef
 } from './pin-updates.ts'
 import { createStateSweeper, joinGroup } from './state-pins.ts'
 import { blocksBelow } from './trees.ts'
+
+type PinsDeps = PinUpdatesDeps
 
 /** Interval between scans for finished uploads, ms. */
 const SCAN_MS = 20_000
@@ -64,7 +66,7 @@ export interface Pins {
   stop(): void
 }
 
-export function createPins(shell: Shell, siblings: () => readonly Claimer[] = () => []): Pins {
+export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
   const state: PinsState = {
     shell,
     locations: pinLocations(shell),
@@ -109,7 +111,7 @@ export function createPins(shell: Shell, siblings: () => readonly Claimer[] = ()
 }
 
 /** Ends the claims of finished and abandoned uploads. */
-async function endUploads(shell: Shell): Promise<void> {
+async function endUploads(shell: PinsDeps): Promise<void> {
   const { uploads, refs, log } = shell
   background(shell, refs.uploads.sweep())
   for (const id of await uploads.abandon(uploadIdleMsOf(shell))) {
@@ -119,12 +121,12 @@ async function endUploads(shell: Shell): Promise<void> {
 }
 
 /** Whether this node knows no pin of the root, which is the usual case. */
-function isUnknownLocally({ core, claimer, crypto }: Shell, root: CID): boolean {
+function isUnknownLocally({ core, claimer, crypto }: PinsDeps, root: CID): boolean {
   return bestRef(core.refs, refId({ owner: claimer.id, name: `${root.toV1()}` }, crypto.sha256)) === undefined
 }
 
 /** Creates a root's first pin without a read before the vote. Returns false if there is one. */
-async function addFirst({ refs, claimer }: Shell, next: Next): Promise<boolean> {
+async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolean> {
   try {
     await refs.set(`${next.pin.root.toV1()}`, { ...requestOf(next, undefined), settle: true }, claimer)
     return true
@@ -246,7 +248,7 @@ function selectPin<T extends LocatedPin>(
 }
 
 /** Builds a new pin for content that is already stored. */
-async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin> {
+async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<Pin> {
   const size = contentSize()
   const get = async (cid: CID): Promise<Uint8Array> => {
     const block = await shell.reads.get(cid)
@@ -262,7 +264,7 @@ async function newPin(shell: Shell, root: CID, onProgress?: OnWork): Promise<Pin
 }
 
 /** The content size of a tree. Also works for a bucket, a single leaf, and a tree with unreadable entries. */
-async function contentBytes(shell: Shell, root: CID): Promise<number> {
+async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
   const read = (cid: CID): Promise<Uint8Array> => shell.reads.get(cid)
   const { type, size = 0 } = await stat(root, read)
   if (type !== 'directory') return size

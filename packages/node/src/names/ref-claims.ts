@@ -22,8 +22,10 @@ import type { Shell } from '../shell/shell.ts'
 import type { Added } from '../shell/subsystems.ts'
 import { openClaimLog } from './claim-log.ts'
 import { createStandbyRoots } from './standby-roots.ts'
-import { batchWriter, claimTrees } from './tree-claims.ts'
+import { batchWriter, claimTrees, type TreeClaimsDeps } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
+
+type RefClaimsDeps = TreeClaimsDeps
 
 /** Checks of one record that wait for another node to collect it: two minutes of scans. */
 const DELEGATED_CHECKS = 6
@@ -68,7 +70,7 @@ export interface RefClaims {
 /** Resolves to false if the claims must be ended by a later check. */
 type EndClaims = (claims: TreeClaims) => Promise<boolean>
 
-export function createRefClaims(shell: () => Shell, home: string, end: EndClaims): RefClaims {
+export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: EndClaims): RefClaims {
   const claimLog = openClaimLog(home)
   const standby = createStandbyRoots()
   const due = new Set<string>()

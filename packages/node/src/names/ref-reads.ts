@@ -11,11 +11,12 @@ import {
   refId
 } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
-import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
+import { type ActionOf, ask, type RefStateDeps, type State, votersOnline } from './ref-state.ts'
 import { claimAndPropose, renewRef } from './ref-updates.ts'
 import { viewOf } from './ref-views.ts'
+
+type RefReadsDeps = RefStateDeps
 
 function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-finished'>> {
   const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
@@ -66,7 +67,7 @@ export async function readLatest<T extends object | undefined>(
   return view
 }
 
-function unconfirmed(shell: Shell, { name }: RefName, failure: string): CairnError {
+function unconfirmed(shell: RefReadsDeps, { name }: RefName, failure: string): CairnError {
   const what = `${shell.nameOf(shell.id)} cannot confirm the latest state of ${fromRefName(name)}`
   return new CairnError('TOO_FEW_REPLICAS', `${what}: ${failure}`, {
     hint: 'use another node, and check this one with cairn status'
@@ -83,7 +84,7 @@ function split(name: string): CairnError {
   )
 }
 
-function unreadable(shell: Shell, ref: RefName): CairnError {
+function unreadable(shell: RefReadsDeps, ref: RefName): CairnError {
   const count = votersOnline(shell, ref)
   return noQuorum(
     ref.name,

@@ -9,6 +9,30 @@ import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { ReplicaChanges } from './replica-changes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 
+export type RefStateDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'secrets'
+  | 'core'
+  | 'store'
+  | 'transport'
+  | 'rpcHandlers'
+  | 'uploads'
+  | 'reads'
+  | 'refs'
+  | 'events'
+  | 'coreRequests'
+  | 'dispatch'
+  | 'recordForeground'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
+>
+
 export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
 type CoreRequest =
   Extract<RefEvent, { request: number }> extends infer E
@@ -23,7 +47,7 @@ interface Waiting {
 }
 
 export interface State {
-  shell(): Shell
+  shell(): RefStateDeps
   files: RefFiles
   tombstones: TombstoneWriter
   indexes: ReferenceIndexes
@@ -51,6 +75,6 @@ export function background({ shell }: State, work: Promise<unknown>): void {
   void shell().during(work).catch(toLog)
 }
 
-export function votersOnline({ core, crypto }: Shell, ref: RefName): ReturnType<typeof quorumCount> {
+export function votersOnline({ core, crypto }: RefStateDeps, ref: RefName): ReturnType<typeof quorumCount> {
   return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
 }

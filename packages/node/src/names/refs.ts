@@ -29,7 +29,7 @@ import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
 import { checkClaims, claimForks, claimKnownForks, collectorsOf, collectRef, finalEntry } from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
-import { type ActionOf, ask, background, type State } from './ref-state.ts'
+import { type ActionOf, ask, background, type RefStateDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
 import { openReferenceIndexes } from './reference-indexes.ts'
@@ -37,6 +37,8 @@ import { releaseNow } from './release-now.ts'
 import { createReplicaChanges } from './replica-changes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
+
+type RefsDeps = RefStateDeps & Pick<Shell, 'counters' | 'trusted' | 'changed'>
 
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
@@ -47,7 +49,7 @@ const BEHIND_TEXT =
   'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
   'them from a majority of the other nodes'
 
-export function createNodeRefs(shell: () => Shell, files: RefFiles, home: string): NodeRefs {
+export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
   const indexes = openReferenceIndexes(shell, home)
   const tombstones = createTombstoneWriter(shell, indexes)
   const claims = createRefClaims(shell, home, (released) => handOverRoots(state, released))

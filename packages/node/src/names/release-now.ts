@@ -7,6 +7,8 @@ import { finalEntry, raiseHorizon } from './ref-gc.ts'
 import type { State } from './ref-state.ts'
 import { release } from './ref-updates.ts'
 
+type ReleaseNowDeps = Pick<Shell, 'core'>
+
 /** See `NodeRefs.releaseNow`. */
 export async function releaseNow(
   state: State,
@@ -55,7 +57,7 @@ export async function releaseNow(
   }
 }
 
-function hasOldRoots({ core }: Shell, record: RefRecord): boolean {
+function hasOldRoots({ core }: ReleaseNowDeps, record: RefRecord): boolean {
   const seen = core.refs.gc.seen.get(record.id)
   return (seen?.hash !== record.hash || seen.done === 'no') && toEnd(record, false).roots.length > 0
 }

@@ -18,12 +18,14 @@ import {
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { knownClaims } from '../blocks/known-claims.ts'
+import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefClaims } from './ref-claims.ts'
 import { openReplicaIntents, type ReplicaIntents } from './replica-intents.ts'
 import { nameClaimer, rootsOf } from './trees.ts'
+
+type ReplicaChangesDeps = KnownClaimsDeps & Pick<Shell, 'refs' | 'usable'>
 
 /** Walks in a row, each of a later record, while garbage collection overtakes them. */
 const WALKS_MAX = 3
@@ -50,13 +52,13 @@ export interface ReplicaChanges {
 }
 
 interface Context {
-  shell(): Shell
+  shell(): ReplicaChangesDeps
   readonly claims: Pick<RefClaims, 'holdAll'>
   readonly intents: ReplicaIntents
 }
 
 export function createReplicaChanges(
-  shell: () => Shell,
+  shell: () => ReplicaChangesDeps,
   home: string,
   claims: Context['claims']
 ): ReplicaChanges {
@@ -125,7 +127,7 @@ export function createReplicaChanges(
   }
 }
 
-async function latestOf({ refs }: Shell, id: string): Promise<RefRecord | undefined> {
+async function latestOf({ refs }: ReplicaChangesDeps, id: string): Promise<RefRecord | undefined> {
   return (await refs.finalEntry(id))?.best?.record
 }
 
@@ -166,7 +168,7 @@ async function adjust({ shell, claims }: Context, first: RefRecord): Promise<boo
   return false
 }
 
-async function claimsOnRoots(shell: Shell, record: RefRecord): Promise<HeldClaim[]> {
+async function claimsOnRoots(shell: ReplicaChangesDeps, record: RefRecord): Promise<HeldClaim[]> {
   const claimant = claimantOf({ kind: 'ref', owner: shell.claimer.id, id: record.id }, shell.crypto.sha256)
   const found: HeldClaim[] = []
   for (const root of rootsOf(record)) {

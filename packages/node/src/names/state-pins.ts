@@ -26,7 +26,9 @@ import { pinOf } from './pin-record.ts'
 import { background, change, type PinsState } from './pin-updates.ts'
 import { rootsOfView } from './trees.ts'
 
-const isEnabled = ({ claimer, core }: Shell): boolean =>
+type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs'>
+
+const isEnabled = ({ claimer, core }: StatePinsDeps): boolean =>
   claimer.shared && allNodesSupport(core, 'claim-groups')
 
 /** Creates or changes a pin as a member of a group. Undefined if it must have claims of its own instead. */
@@ -54,7 +56,7 @@ export async function joinGroup(
  * encrypted name that has, or recently had, the same root. A wrong answer only makes claims less shared.
  */
 async function backupOf(
-  shell: Shell,
+  shell: StatePinsDeps,
   { root, name: label = '' }: Pick<Pin, 'root' | 'name'>,
   list: () => Promise<readonly RefRecordView[]>
 ): Promise<string | undefined> {
@@ -106,7 +108,7 @@ async function join(
 }
 
 /** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
-async function endReplacedClaims({ refs, claimer }: Shell, name: string): Promise<void> {
+async function endReplacedClaims({ refs, claimer }: StatePinsDeps, name: string): Promise<void> {
   const id = { owner: claimer.id, name }
   const ref = refs.local(id) // the record that `endReplacedClaims` acts on
   const group = groupOfPin(ref)

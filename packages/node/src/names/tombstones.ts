@@ -18,10 +18,12 @@ import {
 import { CID } from 'multiformats/cid'
 import type { OnWork } from '../api/node.ts'
 import { knownClaims } from '../blocks/known-claims.ts'
-import { lostAmong } from '../blocks/lost-blocks.ts'
+import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
+
+type TombstonesDeps = LostBlocksDeps & Pick<Shell, 'uploads'>
 
 export interface TombstoneWriter {
   /**
@@ -31,7 +33,10 @@ export interface TombstoneWriter {
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
 }
 
-export function createTombstoneWriter(shell: () => Shell, indexes: ReferenceIndexes): TombstoneWriter {
+export function createTombstoneWriter(
+  shell: () => TombstonesDeps,
+  indexes: ReferenceIndexes
+): TombstoneWriter {
   return {
     async end(claims, onProgress) {
       const { kind, id, roots, except, next } = claims
@@ -58,7 +63,7 @@ function blockLinks(cids: readonly CID[]): BlockLink[] {
   return cids.filter(canName).map((cid) => ({ key: keyOf(cid), codec: cid.code }))
 }
 
-function claimedBlocks(shell: Shell, claims: TreeClaims): ClaimedBlocks {
+function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks {
   const { kind, id, sequence, live, replicas } = claims
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
@@ -87,7 +92,7 @@ function claimedBlocks(shell: Shell, claims: TreeClaims): ClaimedBlocks {
   }
 }
 
-async function readLinks(shell: Shell, node: BlockLink): Promise<BlockLink[] | CairnError> {
+async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockLink[] | CairnError> {
   const cid = cidOfKey(node.key, node.codec)
   try {
     return blockLinks(linksOf(cid, await shell.reads.get(cid)).map((link) => link.cid))
@@ -98,7 +103,7 @@ async function readLinks(shell: Shell, node: BlockLink): Promise<BlockLink[] | C
 }
 
 /** False in a network without a roster, where that cannot be known. */
-function isAllOnline({ core: { refs, holders } }: Shell): boolean {
+function isAllOnline({ core: { refs, holders } }: TombstonesDeps): boolean {
   return (
     refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.online)
   )

@@ -7,9 +7,11 @@ import { makeClaims } from '../blocks/claim-versions.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
-import { getLocal } from './mirror-walk.ts'
+import { getLocal, type MirrorWalkDeps } from './mirror-walk.ts'
 import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
+
+export type TreeClaimsDeps = MirrorWalkDeps & Pick<Shell, 'claimer' | 'core' | 'uploads' | 'refs'>
 
 /** Claims per batch. */
 const CLAIM_BLOCKS = 2_048
@@ -27,7 +29,7 @@ type BatchWriter = (batch: readonly Pending[]) => Promise<unknown>
  * Makes the claims of `holding`. Its trees are compared with the excluded ones first, so that shared subtrees
  * are skipped, like those that an upload has claimed. Returns the number of unreadable blocks left out.
  */
-export async function claimTrees(shell: Shell, holding: Holding): Promise<number> {
+export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promise<number> {
   const { alone, incomplete } = holding
   const isIncomplete = (root: Uint8Array) => incomplete.some((one) => equalBytes(one, root))
   const getAnywhere: GetBlock = (cid) => shell.reads.get(cid)
@@ -63,7 +65,7 @@ export async function claimTrees(shell: Shell, holding: Holding): Promise<number
 
 /** Claims blocks, except those on which an upload has made the same claim. */
 export function batchWriter(
-  shell: Shell,
+  shell: TreeClaimsDeps,
   holding: Holding,
   added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
@@ -102,7 +104,11 @@ export function batchWriter(
  * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
  * like any surplus replica. Returns the blocks that are not local.
  */
-async function claimLocally(shell: Shell, holding: Holding, blocks: readonly Pending[]): Promise<Pending[]> {
+async function claimLocally(
+  shell: TreeClaimsDeps,
+  holding: Holding,
+  blocks: readonly Pending[]
+): Promise<Pending[]> {
   const { store, changed, during } = shell
   const heads = await store.heads(blocks.map(({ cid }) => keyOf(cid)))
   const keys = heads.flatMap((head) => (head === undefined ? [] : [head.key]))
@@ -115,7 +121,7 @@ async function claimLocally(shell: Shell, holding: Holding, blocks: readonly Pen
 }
 
 async function claimBelow(
-  shell: Shell,
+  shell: TreeClaimsDeps,
   root: CID,
   { shared, put, find }: { shared: CidSet; put: BatchWriter; find: FindBlock }
 ): Promise<void> {
@@ -132,7 +138,7 @@ async function claimBelow(
 
 /** The blocks of the claimed trees at which a walk of `roots` can stop. */
 async function claimedBlocks(
-  shell: Shell,
+  shell: TreeClaimsDeps,
   roots: readonly Uint8Array[],
   claimed: readonly Uint8Array[],
   find: FindBlock
@@ -148,7 +154,11 @@ async function claimedBlocks(
 }
 
 /** The blocks below these roots, as far as they can be found. */
-async function blocksIn(shell: Shell, roots: readonly Uint8Array[], find: FindBlock): Promise<CidSet> {
+async function blocksIn(
+  shell: TreeClaimsDeps,
+  roots: readonly Uint8Array[],
+  find: FindBlock
+): Promise<CidSet> {
   const found = cidSet({ byCodec: true })
   for (const root of roots.map((bytes) => CID.decode(bytes))) {
     try {

@@ -1,6 +1,6 @@
 /**
- * The context of a running node: core, event loop, store, transport and subsystems. Most subsystems take
- * all of it; a module that needs only a few members declares them with `Pick`.
+ * The context of a running node: core, event loop, store, transport and subsystems. Only the wiring takes
+ * all of it. Every other module declares the ports that it uses with `Pick`.
  */
 import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
 import type { Store } from '@cairn/store'
