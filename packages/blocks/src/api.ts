@@ -250,6 +250,8 @@ export interface NodeStatus extends Safety {
   forecast?: Forecast | undefined
   /** In a public network: how long data put through this node is retained while the node is offline, ms. */
   leaseMs?: number | undefined
+  /** Absent unless the network is private, and up to release 0.3.0. */
+  protocol?: ProtocolStatus | undefined
 }
 
 export interface ScrubResult {
@@ -475,4 +477,13 @@ export interface Promoted {
     /** Updates that were started but are not known to be acknowledged. */
     begun: number
   }
+}
+
+/** The protocol level of a private network. Level 4 is that of release 0.4.0. */
+export interface ProtocolStatus {
+  level: number
+  /** The highest level of the answering node. */
+  supported: number
+  /** The nodes that keep `level` below `supported`. */
+  heldBackBy: { id: string; name: string; reason: string }[]
 }

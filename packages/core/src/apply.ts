@@ -3,6 +3,7 @@
  * follow-up work run afterwards, in `coreStep`.
  */
 
+import { onLevelPersisted } from './admission/level-agreement.ts'
 import { restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import {
@@ -135,6 +136,9 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
         { ...event, members: restorePersisted(core, event, dataMs) },
         nowMs
       )
+    case 'level-persisted':
+      onLevelPersisted(core, event)
+      return []
     case 'admit-only':
       if (core.refs.roster !== undefined) restrictRoster(core.refs.roster, event)
       return membershipStep(core.membership, event, nowMs)

@@ -5,6 +5,7 @@
  * in order; (3) report finished I/O as events; (4) send a `tick` at `coreDeadline`.
  */
 
+import { levelDeadline, levelTick, onLevelMember } from './admission/level-agreement.ts'
 import type { CompareAction } from './anti-entropy/messages.ts'
 import {
   reconcileDeadline,
@@ -18,12 +19,12 @@ import { recordRequested } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
 import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
 import { isOnline, type Member } from './membership/member.ts'
+import { LEVEL_0_4, peerLevel } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
 import { members, deadline as membershipDeadline, step as membershipStep } from './membership/swim.ts'
 import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { applyMember, removeExpiredMembers, vacancyDeadline } from './placement/holders.ts'
-import { hasFeature } from './refs/features.ts'
 import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
@@ -64,6 +65,7 @@ function otherModulesDeadline(core: Core): number {
     gcDeadline(core.gc, core),
     surveysDeadline(core.surveys),
     refsDeadline(core.refs),
+    levelDeadline(core),
     mirrorsDeadline(core.mirrors),
     core.mirrorDirectory.advertiseAtMs,
     core.mirrorDirectory.reportReadsAtMs,
@@ -119,6 +121,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(answerRecounts(core.surveys, core, dataMs))
   emit(queriesTick(core.surveys.open, surveyContext(core, dataMs)))
   emit(refsTick(core.refs, refContext(core, dataMs)))
+  emit(levelTick(core, dataMs))
   emit(mirrorsTick(core.mirrors, mirrorContext(core, dataMs), dataMs))
   const learnersOf = (id: string) => onlineLearners(core.refs.table, core.holders, id)
   emit(
@@ -180,11 +183,8 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
-  setReporting(
-    core.uplink,
-    member.id,
-    isOnline(member.state) && hasFeature(member.version, 'delivery-reports')
-  )
+  onLevelMember(core, member.id, dataMs)
+  setReporting(core.uplink, member.id, isOnline(member.state) && peerLevel(core, member.id) >= LEVEL_0_4)
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))
   if (isOnline(member.state)) {
     if (core.incarnations.get(member.id) !== member.incarnation) {

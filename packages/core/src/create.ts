@@ -1,5 +1,6 @@
 /** Construction of a core from the state of its modules. */
 
+import { createLevelAgreement } from './admission/level-agreement.ts'
 import { createReconciler } from './anti-entropy/reconciler.ts'
 import { createAuditing } from './audits/audits.ts'
 import type { PeerId } from './base/block.ts'
@@ -60,6 +61,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     self: id,
     config,
     membership,
+    levelAgreement: createLevelAgreement(nowMs),
     holders,
     uplink,
     writes: createWrites(id, config, lines),

@@ -13,6 +13,7 @@ export {
   ledgerCodec,
   NETWORK_SECRET_BYTES
 } from './admission/ledger.ts'
+export { levelHeldBackBy } from './admission/level-agreement.ts'
 export {
   credibleRefusal,
   EXCLUDED_MARK,
@@ -129,6 +130,14 @@ export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
 export * from './membership/member.ts'
 export * from './membership/messages.ts'
+export {
+  LEVEL_0_4,
+  LEVEL_MAX,
+  LEVEL_MIN,
+  levelOfVersion,
+  networkLevel,
+  peerLevel
+} from './membership/protocol-level.ts'
 export { BEHIND_ROUTER } from './membership/reachability.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
 export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'

@@ -3,6 +3,7 @@
  * each member's requests are rate-limited.
  */
 
+import { onLevelMessage } from './admission/level-agreement.ts'
 import { onCompareMessage } from './anti-entropy/reconciler.ts'
 import { onAuditMessage } from './audits/audits.ts'
 import { recordMessageFrom } from './audits/faults.ts'
@@ -45,6 +46,8 @@ export function receive(
   if (isGossip(message)) {
     return membershipStep(core.membership, { type: 'message', from, message }, nowMs)
   }
+  // A node that is joining asks before gossip has made it a member.
+  if (message.type === 'level') return onLevelMessage(core, from, message)
   if (!admit(core, from, message, nowMs)) return []
   if (isSeat(message)) {
     return core.rounds === undefined ? [] : onSeatMessage(core.rounds, from, message, dataMs)

@@ -1,5 +1,6 @@
 /** Events, actions and state of the state machine in `core.ts`. */
 
+import type { LevelAction, LevelAgreement, LevelEvent } from './admission/level-agreement.ts'
 import type { CompareAction, Listed } from './anti-entropy/messages.ts'
 import type { Reconciler } from './anti-entropy/state.ts'
 import type { AuditEvent, Auditing } from './audits/audits.ts'
@@ -83,6 +84,7 @@ export type CoreEvent =
   /** An update could not be an inline commit. The other nodes are asked whether the next one can. */
   | { type: 'ref-probe' }
   | MirrorEvent
+  | LevelEvent
 
 export type CoreAction =
   | { type: 'send'; to: PeerId; message: Message }
@@ -90,7 +92,7 @@ export type CoreAction =
   | { type: 'check-copy'; key: BlockKey; from: PeerId; reason: string }
   | Exclude<
       | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | GcAction)
-      | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction),
+      | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction | LevelAction),
       { type: 'send' } | { type: 'mirror-poll' } | { type: 'missing' } | { type: 'differing' }
     >
 
@@ -113,6 +115,7 @@ export interface Core {
   readonly self: PeerId
   readonly config: Config
   readonly membership: Membership
+  readonly levelAgreement: LevelAgreement
   readonly holders: Holders
   readonly uplink: Uplink
   readonly writes: Writes

@@ -3,6 +3,7 @@
  * arrival; no later code checks their shape again.
  */
 
+import { LEVEL_MESSAGES, type LevelMessage } from './admission/level-agreement.ts'
 import { CLAIM_SYNC_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'
 import { AUDIT_MESSAGES, type AuditMessage } from './audits/messages.ts'
 import { blockKeyCodec } from './base/block.ts'
@@ -42,14 +43,14 @@ export type CopyMessage = Tagged<typeof COPY_MESSAGES>
 export type Message =
   | (Gossip | CompareMessage | SurveyMessage | AtRiskMessage | CopyMessage)
   | (GcMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
-  | SeatMessage
+  | (SeatMessage | LevelMessage)
 
 const GC_MESSAGES = { ...RELEASE_MESSAGES, ...CLAIM_SYNC_MESSAGES, ...COLLECT_MESSAGES }
 
 const MESSAGES = {
   ...{ ...COMPARE_MESSAGES, ...SURVEY_MESSAGES, ...COPY_MESSAGES, ...GC_MESSAGES, ...REF_MESSAGES },
   ...{ ...AUDIT_MESSAGES, ...SCRUB_MESSAGES, ...MIRROR_MESSAGES, ...HEAT_MESSAGES, ...AT_RISK_MESSAGES },
-  ...SEAT_MESSAGES
+  ...{ ...SEAT_MESSAGES, ...LEVEL_MESSAGES }
 }
 const messageCodec = union(
   { ...GOSSIP_CASES, ...MESSAGES },

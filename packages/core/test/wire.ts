@@ -99,6 +99,7 @@ const refMessages = {
     items: some(fc.record({ id: hex(32), digest: hex(8) })),
     last: fc.boolean()
   }),
+  level: fc.record({ level: fc.nat(255), roster: hex(32), wantsReply: fc.boolean() }),
   'ref-next': fc.record({ after: hex(32) }),
   'ref-want': fc.record({ ids: some(hex(32)) }),
   'ref-boot': fc.record({ id: hex(32), boot: varint, start: hex(8) }),

@@ -42,6 +42,7 @@ import { withLocalFaults } from './health/local-faults.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
 import { peersOf } from './health/peer-list.ts'
+import { protocolStatus } from './health/protocol-level.ts'
 import { outlookOf } from './health/reachability.ts'
 import { lossCheckOf, withLossMarks } from './health/single-copies.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
@@ -325,6 +326,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         scrub: disk.scrubStatus(),
         damage: shell.damage.status(),
         forecast: safety.forecast(),
+        protocol: protocolStatus(shell),
         leaseMs: leaseHereMs(core)
       }
     },

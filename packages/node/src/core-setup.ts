@@ -44,6 +44,7 @@ export function coreOf(parts: CoreParts): Core {
       facts: metadata,
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
+      level: home.level(network.id),
       life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
       ...(network.genesis && { seats: network.genesis.rules, founds }),

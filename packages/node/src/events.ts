@@ -1,15 +1,21 @@
 /** Conversion of transport events to core events. Control messages from peers are decoded only here. */
 import {
   CairnError,
+  type Core,
   type CoreEvent,
   type Crypto,
   decodeMessage,
+  isGossip,
+  LEVEL_MIN,
+  levelOfVersion,
   type Message,
-  type PeerId
+  networkLevel,
+  type PeerId,
+  withoutFeatures
 } from '@cairn/core'
 import { throttleLog } from './base/log-throttle.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
-import { outdatedPeer } from './net/handshake-errors.ts'
+import { belowNetworkLevel, outdatedPeer } from './net/handshake-errors.ts'
 import type { DiscoveredPeers } from './net/joining.ts'
 import type { TransportEvents } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
@@ -42,8 +48,8 @@ export function transportEvents(to: {
       clearTimeout(duplicateTimer)
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
-      if (runsFirstRelease(from, message)) throw outdatedPeer(from)
       const shell = to.shell()
+      checkVersion(from, message, shell?.core)
       if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
       const error = shell && duplicate.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
@@ -79,10 +85,18 @@ export function transportEvents(to: {
   }
 }
 
-/** Whether the sender reports version 0.1.0. In open and public networks the handshake does not show it. */
-function runsFirstRelease(from: PeerId, message: Message): boolean {
+/** Refuses an outdated peer whose handshake did not show its release. @throws CairnError WRONG_VERSION */
+function checkVersion(from: PeerId, message: Message, core: Core | undefined): void {
   const reports = message.type === 'entries' ? message.entries : 'rumours' in message ? message.rumours : []
-  return reports.some((one) => 'member' in one && one.member.id === from && one.member.version === '0.1.0')
+  const [reported] = reports.flatMap((one) => ('member' in one && one.member.id === from ? one.member : []))
+  const required = core === undefined ? LEVEL_MIN : networkLevel(core)
+  // A peer that others have introduced need not introduce itself. Its gossip may announce an upgrade.
+  const known = required > LEVEL_MIN || isGossip(message) ? undefined : core?.membership.table.known.get(from)
+  const version = reported?.version ?? (known?.member.state === 'alive' ? known.member.version : undefined)
+  if (version === undefined || levelOfVersion(version) >= required) return
+  throw required > LEVEL_MIN
+    ? belowNetworkLevel(from, required)
+    : outdatedPeer(from, withoutFeatures(version))
 }
 
 function decoded(from: PeerId, bytes: Uint8Array, warn: (text: string) => void): Message | undefined {

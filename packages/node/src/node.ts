@@ -4,7 +4,15 @@
  * reports through `events`.
  */
 
-import { CairnError, type CoreAction, type CoreEvent, configure, DEFAULTS, isError } from '@cairn/core'
+import {
+  CairnError,
+  type CoreAction,
+  type CoreEvent,
+  configure,
+  DEFAULTS,
+  isError,
+  LEVEL_MAX
+} from '@cairn/core'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
@@ -237,6 +245,7 @@ async function start(
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
+  if (founds && claimer.shared) await home.saveLevel(network.id, LEVEL_MAX)
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await compression.merge(NEW_NETWORK)

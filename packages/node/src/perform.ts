@@ -9,6 +9,7 @@ import { collect, fetchClaims, forgetClaims, listTombstoned, lookUpClaims } from
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { updateForgotten } from './health/forget.ts'
+import { persistLevel } from './health/protocol-level.ts'
 import { isolationText } from './health/status-text.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
 
@@ -51,6 +52,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
   },
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),
   'persist-members': persistMembers,
+  'persist-level': persistLevel,
   discover: ({ transport }, { how }) => transport.discover(how),
   alone: (shell, { missed }) => shell.log('warn', isolationText(shell, missed)),
   log: ({ log }, { text }) => log('info', text),

@@ -18,9 +18,11 @@ export async function openPrivateAdmission(
   credentials: Credentials,
   { home, log, there: getShell }: Pick<Shell, 'home' | 'log'> & { there(): PrivateNetworkDeps }
 ): Promise<PrivateAdmission | undefined> {
-  if (credentials.id === undefined || !isPrivate(credentials)) return undefined
+  const { id } = credentials
+  if (id === undefined || !isPrivate(credentials)) return undefined
   return {
-    gatekeeper: await openGatekeeper(home, credentials.id),
+    gatekeeper: await openGatekeeper(home, id),
+    level: () => home.level(id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
     log: (text) => log('warn', text)

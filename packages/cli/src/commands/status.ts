@@ -94,12 +94,22 @@ function networkText(out: Output, seen: NodeStatus): string {
   return [
     safetyText(out, seen),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
+    ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     ...(seen.leaseMs === undefined ? [] : [`  lease    ${leaseText(seen.leaseMs)}`]),
     ...(seen.forecast === undefined ? [] : [`  forecast ${lastForecastText(seen.forecast, Date.now())}`])
   ].join('\n')
+}
+
+function protocolLines({ protocol }: NodeStatus): string[] {
+  if (protocol === undefined) return []
+  const { level, supported, heldBackBy } = protocol
+  return [
+    `  protocol level ${level}${heldBackBy.length > 0 ? `; level ${supported} is held back by` : ''}`,
+    ...heldBackBy.map(({ name, reason }) => `           ${safe(name)} (${safe(reason)})`)
+  ]
 }
 
 /** The disks by state if there are several, and one line for each problem. */

@@ -56,6 +56,8 @@ export interface Membership {
   readonly isAttested: (id: PeerId) => boolean
   /** The only possible members, once a private network has replaced its secret. */
   admitted: ReadonlySet<PeerId> | undefined
+  /** The network's protocol level. */
+  level: number
   readonly table: Table
   readonly rumours: Rumours
   readonly suspicions: Map<PeerId, Suspicion>

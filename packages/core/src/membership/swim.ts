@@ -3,6 +3,7 @@
  * al. 2017) and digest-based table sync. `step` applies an event and returns the actions to perform, in
  * order. `deadline` gives the time of the next `tick`.
  */
+
 import type { PeerId } from '../base/block.ts'
 import type { Config } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
@@ -36,6 +37,7 @@ import {
   startUrgent,
   tickProbing
 } from './probe.ts'
+import { LEVEL_MIN } from './protocol-level.ts'
 import {
   BEHIND_ROUTER,
   createReach,
@@ -101,6 +103,8 @@ export interface MembershipOptions {
   isVouched?: (id: PeerId) => boolean
   /** Whether this member was undialable in its previous run. */
   isHidden?: boolean
+  /** The stored protocol level of a private network. */
+  level?: number | undefined
 }
 
 /** @throws CairnError BAD_CONFIG for invalid `facts` */
@@ -116,6 +120,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     isPublic,
     isAttested: isVouched,
     admitted: undefined,
+    level: options.level ?? LEVEL_MIN,
     table: createTable(),
     rumours: createRumours(),
     suspicions: new Map(),

@@ -7,7 +7,15 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
+import {
+  CairnError,
+  LEVEL_MAX,
+  LEVEL_MIN,
+  NETWORK_ID_BYTES,
+  type PeerId,
+  REPLICAS_MAX,
+  type SeatRules
+} from '@cairn/core'
 import * as z from 'zod'
 import type { Access, SharedLinks } from '../api/access.ts'
 import { makeDirectory, makePrivate, readIfExists, writeAtomically } from '../base/files.ts'
@@ -88,6 +96,8 @@ const forgottenFile = z.object({
 })
 
 const admissionFile = z.object({ ...version, network: z.string(), ledger: z.base64() })
+
+const levelFile = z.object({ ...version, network: z.string(), level: z.int().min(LEVEL_MIN) })
 
 const linksFile = z.object({
   ...version,
@@ -173,6 +183,9 @@ export interface Home {
   /** The encoded admission ledger of this network, if it has one. */
   ledger(network: string): Promise<Uint8Array | undefined>
   saveLedger(network: string, ledger: Uint8Array): Promise<void>
+  /** The stored protocol level of this network. */
+  level(network: string): number
+  saveLevel(network: string, level: number): Promise<void>
   settings(): Promise<Settings | undefined>
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<SavedMember[]>
@@ -217,6 +230,7 @@ export async function openHome(path: string): Promise<Home> {
   const lock = await takeLock(home)
   try {
     await readRecord(home, 'node.json', settingsFile)
+    let protocol = await readLevel(home)
     const identity = await openIdentity(join(home, 'identity.key'))
     const token = await openToken(join(home, 'token'))
     const forgotten = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
@@ -251,6 +265,11 @@ export async function openHome(path: string): Promise<Home> {
       },
       saveLedger: (network, ledger) =>
         writeRecord(home, 'admission.json', { network, ledger: Buffer.from(ledger).toString('base64') }),
+      level: (network) => (protocol?.network === network ? protocol.level : LEVEL_MIN),
+      async saveLevel(network, level) {
+        await writeRecord(home, 'protocol.json', { network, level })
+        protocol = { network, level }
+      },
       settings: () => readRecord(home, 'node.json', settingsFile),
       saveSettings: (settings) => writeRecord(home, 'node.json', settings),
       members: async () =>
@@ -264,6 +283,13 @@ export async function openHome(path: string): Promise<Home> {
     await lock.release()
     throw cause
   }
+}
+
+async function readLevel(home: string): Promise<{ network: string; level: number } | undefined> {
+  const stored = await readRecord(home, 'protocol.json', levelFile)
+  if (stored === undefined || stored.level <= LEVEL_MAX) return stored
+  const text = `this node's network uses protocol level ${stored.level}; this cairn speaks up to ${LEVEL_MAX}`
+  throw new CairnError('NEWER_VERSION', text, { hint: 'run the release that the other nodes run' })
 }
 
 async function openToken(path: string): Promise<string> {

@@ -1,5 +1,5 @@
 /** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
-import { CairnError, isError, type PeerId } from '@cairn/core'
+import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { isLoopback, usableAddresses, withoutPeer } from '../channels/address.ts'
@@ -150,7 +150,7 @@ export function serveHandshake(state: LinkState, handshake: Handshake): Promise<
       if (connection.direction === 'outbound' || handshakes.has(connection)) throw new Error('a second hello')
       handshakes.set(connection, Promise.reject(new Error('the other side starts the handshake')))
       handshakes.get(connection)?.catch(() => {}) // only marks that the handshake has started
-      const context = { ...contextOf(state, connection), isOutdated: outdated.get(id) === true }
+      const context = { ...contextOf(state, connection), outdated: outdated.get(id) }
       outdated.delete(id) // its next connection may come from an upgraded node
       await handshake.accept(stream, context, (result) => admit(state, connection, result))
       await stream.close()
@@ -173,9 +173,10 @@ export function onlyAdmitted({ admitted, handshakes }: LinkState, role: Role, se
   }
 }
 
-/** The handshake of this node's kind of network, then the open one, which explains any mismatch. */
+/** The handshakes of this node's kind of network, then the open one, which explains any mismatch. */
 export function handshakesOf({ credentials, privateAdmission }: LinkState): Handshake[] {
-  if (privateAdmission !== undefined) return [privateHandshake(privateAdmission), openHandshake]
+  if (privateAdmission !== undefined)
+    return [privateHandshake(privateAdmission), privateHandshake(privateAdmission, LEVEL_MIN), openHandshake]
   return isPublic(credentials) ? [publicHandshake, openHandshake] : [openHandshake]
 }
 

@@ -113,10 +113,18 @@ export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnE
 }
 
 /** The advice is in the message, because the log omits hints. */
-export function outdatedPeer(peer: PeerId): CairnError {
+export function outdatedPeer(peer: PeerId, release: string): CairnError {
+  const steps = release.startsWith('0.1.') ? '0.2.0, then to 0.3.0' : '0.3.0'
   return new CairnError(
     'WRONG_VERSION',
-    `refused ${peer}: it runs cairn 0.1.0, and must be upgraded to 0.2.0 or later`,
-    { hint: 'upgrade a running network to 0.2.0 first, node by node; a stopped one can skip that release' }
+    `refused ${peer}: it runs cairn ${release}. Upgrade every node to ${steps}, and only then to this release`,
+    { hint: 'a network whose nodes are all stopped can skip releases' }
+  )
+}
+
+export function belowNetworkLevel(peer: PeerId, level: number): CairnError {
+  return new CairnError(
+    'WRONG_VERSION',
+    `refused ${peer}: this network uses protocol level ${level}. Upgrade that node to cairn 0.${level}.0 or later`
   )
 }

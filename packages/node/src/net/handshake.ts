@@ -27,7 +27,7 @@ export const NONCE_BYTES = 32
 export const PROOF_BYTES = 32
 const ADDRESSES_MAX = 8
 const ADDRESS_BYTES_MAX = 100
-/** Higher than the version of every handshake, so that a node of 0.1.0 asks its operator to update. */
+/** Higher than the version of every handshake, so that an older node asks its operator to update. */
 const UPDATE_REQUIRED_VERSION = 1_002
 
 /** The role of a connection. Separate connections keep control messages from queueing behind bulk data. */
@@ -50,8 +50,8 @@ export interface HandshakeContext {
   credentials: Credentials
   /** This node's addresses, without `/p2p`. */
   addresses: string[]
-  /** The peer is known to run 0.1.0. */
-  isOutdated?: boolean
+  /** Set if the peer's gossip has shown a release that is too old. */
+  outdated?: CairnError | undefined
   signal: AbortSignal
 }
 
@@ -62,7 +62,8 @@ export interface Exchange<M extends Typed> extends HandshakeContext {
   receive<T extends M['type']>(type: T): Promise<Extract<M, { type: T }>>
   /** Sends a refusal, and throws this side's error. */
   refuse(reason: Reason, theirNetwork?: string): Promise<never>
-  refuseOutdated(): Promise<never>
+  /** Asks the peer to update, and throws the error: by default, that for a node of 0.1.0. */
+  refuseOutdated(error?: CairnError): Promise<never>
   /** Changes the size limit of messages. The peer must be waiting for one. */
   limitTo(bytesMax: number): void
 }
@@ -86,6 +87,8 @@ export interface HandshakeSteps<M extends Typed> {
     opening: Extract<M, { type: 'opening' }>,
     own: { network: Network; admit(addresses: string[]): void }
   ): Promise<void>
+  /** The error for a peer that is too old, if `outdated` alone does not decide that. */
+  versionError?(context: HandshakeContext): CairnError | undefined
   onRefusal?(peer: PeerId, reason: Reason): void
 }
 
@@ -97,10 +100,15 @@ export interface Handshake {
 }
 
 export function defineHandshake<M extends Typed>(steps: HandshakeSteps<M>): Handshake {
+  const checkVersion = async (exchange: Exchange<M>): Promise<void> => {
+    const error = steps.versionError === undefined ? exchange.outdated : steps.versionError(exchange)
+    if (error !== undefined) await exchange.refuseOutdated(error)
+  }
   return {
     protocol: steps.protocol,
     async initiate(stream, context, role) {
       const exchange = createExchange(stream, context, steps)
+      await checkVersion(exchange)
       return { ...(await steps.dial(exchange, role)), role, rttMs: exchange.rttMs() }
     },
     async accept(stream, context, admit) {
@@ -109,7 +117,7 @@ export function defineHandshake<M extends Typed>(steps: HandshakeSteps<M>): Hand
       const network = completeNetwork(context.credentials)
       if (network === undefined) return exchange.refuse('unready')
       if ((opening.network ?? network.id) !== network.id) return exchange.refuse('network', opening.network)
-      if (context.isOutdated === true) return exchange.refuseOutdated()
+      await checkVersion(exchange)
       await steps.listen(exchange, opening, {
         network,
         admit: (addresses) => admit({ network, addresses, role: opening.role, rttMs: exchange.rttMs() })
@@ -167,9 +175,9 @@ function createExchange<M extends Typed>(
       await send({ type: 'refusal', reason, network })
       throw refusalSent(context, reason, theirNetwork)
     },
-    async refuseOutdated() {
+    async refuseOutdated(error = outdatedPeer(peer, '0.1.0')) {
       await sendVersion(UPDATE_REQUIRED_VERSION)
-      throw outdatedPeer(peer)
+      throw error
     },
     limitTo(bytes) {
       frames = lpStream(frames.unwrap(), limits(bytes))

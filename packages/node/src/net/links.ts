@@ -54,7 +54,7 @@ export interface Links {
   serve(protocol: string, role: Role, streamsMax: number, server: StreamServer): Promise<void>
   /** Starts to answer handshakes. */
   listen(): Promise<void>
-  /** Disconnects and refuses a peer of 0.1.0 that has passed the handshake. */
+  /** Disconnects and refuses an outdated peer that has passed the handshake. */
   refuseOutdated(peer: PeerId, error: CairnError): void
   /** The observed host of a connected peer. */
   hostOf(peer: PeerId): string | undefined
@@ -112,7 +112,7 @@ export function createLinks(options: LinkOptions): Links {
       for (const handshake of handshakesOf(state)) await serveHandshake(state, handshake)
     },
     refuseOutdated(id, error) {
-      state.outdated.set(id, true)
+      state.outdated.set(id, error)
       recordRefusal(state, id, error)
       disconnect(id)
     },

@@ -68,8 +68,8 @@ export interface LinkState extends LinkOptions {
   /** Handshakes started by either side, at most one per connection. */
   handshakes: WeakMap<Connection, Promise<Admitted>>
   refusals: Lru<PeerId, CairnError>
-  /** Peers whose gossip has shown version 0.1.0. Their next handshake is refused, which tells them why. */
-  outdated: Lru<PeerId, true>
+  /** Peers whose gossip has shown an old release. Their next handshake is refused, which tells them why. */
+  outdated: Lru<PeerId, CairnError>
   unadmitted: Map<Connection, () => void>
   hostLimit: HostLimit
   /** Runs outbound handshakes one at a time. */

@@ -1,8 +1,9 @@
 /**
- * Handshake of private networks, `/cairn/hello/3`. A peer is admitted if the ledger lists its id, which Noise
+ * Handshake of private networks, `/cairn/hello/N`. A peer is admitted if the ledger lists its id, which Noise
  * has authenticated, or if it proves the current secret or a valid invite. Each side proves every secret that
  * it has, because the other may have missed a rotation. The ledgers are merged before any other protocol
- * runs, so a node that was offline learns of an expulsion from the first member that it meets.
+ * runs, so a node that was offline learns of an expulsion from the first member that it meets. N is the
+ * highest protocol level of both ends, and a peer below the network's level is refused.
  *
  *     dialler   opening   { role, network, nonce, terms? }
  *     listener  challenge { nonce, proofs }                                  or a refusal
@@ -20,6 +21,7 @@ import {
   fixed,
   hex,
   LEDGER_LIMITS,
+  LEVEL_MAX,
   ledgerCodec,
   list,
   NETWORK_SECRET_BYTES,
@@ -49,7 +51,7 @@ import {
   ROLES,
   refusalCodec
 } from './handshake.ts'
-import { REASONS, type Reason } from './handshake-errors.ts'
+import { belowNetworkLevel, REASONS, type Reason } from './handshake-errors.ts'
 
 /** A proof of each secret, and of the invite under each. */
 const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
@@ -79,6 +81,8 @@ type Steps = HandshakeSteps<Message>
 
 export interface PrivateAdmission {
   gatekeeper: Gatekeeper
+  /** The network's stored protocol level. */
+  level(): number
   /** The peers that have refused this node as a former member, until they admit it again. */
   refusals: Map<PeerId, Exclusion>
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
@@ -88,9 +92,13 @@ export interface PrivateAdmission {
 
 type Session = Exchange<Message> & PrivateAdmission
 
-export function privateHandshake(admission: PrivateAdmission): Handshake {
+export function privateHandshake(admission: PrivateAdmission, level = LEVEL_MAX): Handshake {
   return defineHandshake({
-    protocol: '/cairn/hello/3',
+    protocol: `/cairn/hello/${level}`,
+    versionError({ peer, outdated }) {
+      if (level < admission.level()) return belowNetworkLevel(peer, admission.level())
+      return level < LEVEL_MAX ? outdated : undefined // 0.2.0 has the handshake of 0.3.0
+    },
     version: PROTOCOL_VERSION,
     bytesMax: UNTRUSTED_BYTES_MAX,
     messages: privateMessages,

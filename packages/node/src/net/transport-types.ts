@@ -20,7 +20,7 @@ export interface TransportLimits {
 }
 
 export interface TransportEvents extends LinkEvents {
-  /** A control frame has arrived. @throws CairnError WRONG_VERSION to refuse a peer that runs 0.1.0 */
+  /** A control frame has arrived. @throws CairnError WRONG_VERSION to refuse a peer that is too old */
   message(peer: PeerId, bytes: Uint8Array): void
   /** A peer was discovered on the LAN. Recently refused peers are omitted. */
   found(peer: PeerId, addresses: string[]): void

@@ -77,6 +77,13 @@ const status = shapeOf<NodeStatus>()(
       latest: z.array(z.object({ cid, foundMs: atMs, healedMs: atMs.optional(), besides: flag.optional() }))
     }),
     forecast: z.object(forecast).optional(),
+    protocol: z
+      .object({
+        level: number,
+        supported: number,
+        heldBackBy: z.array(z.object({ id: text, name: text, reason: text }))
+      })
+      .optional(),
     leaseMs: number.optional()
   }),
   'NodeStatus'

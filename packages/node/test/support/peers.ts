@@ -66,6 +66,7 @@ export async function membershipOf(
   const privateAdmission: PrivateAdmission = {
     gatekeeper: await openGatekeeper(home, admission.id ?? ''),
     refusals: new Map(),
+    level: () => 3,
     redeem: async () => false,
     log() {}
   }

@@ -19,6 +19,9 @@ import {
   enqueue,
   type HeldClaim,
   isInRange,
+  LEVEL_MAX,
+  LEVEL_MIN,
+  levelOfVersion,
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
@@ -57,6 +60,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   const cores: NodeCore[] = []
   const disks = Array.from({ length: nodes }, () => createDisk(hash256))
   const refs = createRefWorld(nodes)
+  const firstLevel = firstLevelOf(options)
   const sim = emptySimulation<Message, CoreEvent, CoreAction>({
     ...{ seed, nodes, link, wire, messageBytesMax: MESSAGE_BYTES_MAX },
     create(node, boot, random, nowMs) {
@@ -76,8 +80,9 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const isPublic = seats && { seats, founds: node === 0 && boot === 0 }
       if (seats !== undefined) metadata.addresses.push(addressOf(node))
       const uplink = createUplink((peer) => isFastPair(cluster.network, node, nodeOf(peer)))
+      const level = refs.levels.get(node) ?? firstLevel
       const core = createCore(
-        { ...details, ...isPublic, uplink, refs: { ...refsOf(refs, node), directory } },
+        { ...details, ...isPublic, level, uplink, refs: { ...refsOf(refs, node), directory } },
         nowMs
       )
       cores[node] = core
@@ -125,6 +130,13 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   }
   startNodes(cluster)
   return cluster
+}
+
+/** A private network starts at the level of its oldest node. */
+function firstLevelOf({ nodes, seats, version }: ClusterOptions): number {
+  const versions = Array.from({ length: nodes }, (_, node) => version?.(node))
+  const hasOlder = versions.some((one) => one !== undefined && levelOfVersion(one) < LEVEL_MAX)
+  return seats !== undefined || hasOlder ? LEVEL_MIN : LEVEL_MAX
 }
 
 function roleOf({ directory = false }: ClusterOptions, node: number, boot: number) {
@@ -266,6 +278,12 @@ function perform(cluster: Cluster, node: number, action: CoreAction): void {
 
 const ACTS: Acts = {
   send: recordReleaseMessages,
+  'persist-level'(cluster, node, { level }) {
+    later(cluster, node, SYNC_MS, () => {
+      cluster.refs.levels.set(node, level)
+      feed(cluster, node, { type: 'level-persisted', level, isDurable: true })
+    })
+  },
   'persist-members': ({ refs }, node, { members }) => void refs.remembered.set(node, members),
   'send-blocks': (cluster, node, action) => sendBlocks(cluster, node, action),
   'fetch-blocks': fetchBlocks,

@@ -38,7 +38,15 @@ export function createRefWorld(nodes: number): RefWorld {
     onSigned: () => undefined,
     onHold: (_node: number, _record: RefRecord, propose: () => void) => propose()
   }
-  return { disks, remembered: new Map(), starts: 0, requests: new Map(), ...event, syncsLate: false }
+  return {
+    disks,
+    remembered: new Map(),
+    levels: new Map(),
+    starts: 0,
+    requests: new Map(),
+    ...event,
+    syncsLate: false
+  }
 }
 
 /** A node's persisted ref state at startup. */

@@ -198,6 +198,8 @@ export interface RefWorld {
   readonly disks: RefDisk[]
   /** The members that each node has stored for its next run. */
   readonly remembered: Map<number, (CoreEvent & { type: 'remember' })['members']>
+  /** The protocol level that each node has stored. */
+  readonly levels: Map<number, number>
   /** The number of starts of all nodes so far. */
   starts: number
   readonly requests: Map<number, { node: number; boot: number; onAction: (action: RefAction) => void }>
