@@ -1,8 +1,8 @@
 /**
- * Rolling upgrade from the real code of 0.2.0 and of 0.3.0 while it serves S3 and names, with a node killed
- * halfway: every acknowledged write survives, old and new nodes read each other's changes, the old library
- * and CLI work against the new nodes, and an old node can still join. From 0.2.0, the claims are converted
- * and a downgrade is refused. Needs the git history and npm.
+ * Rolling upgrade from the real code of 0.3.0 while it serves S3 and names, with a node killed halfway: every
+ * acknowledged write survives, old and new nodes read each other's changes, the protocol level rises with the
+ * last node, and the old library and CLI work. A network of 0.2.0 can only be upgraded while it is stopped.
+ * Needs the git history and npm.
  */
 // limit: 600 s
 // beside others
@@ -120,25 +120,16 @@ async function changeThroughEach(nodes: readonly Node[], key: S3Key, step: numbe
   }
 }
 
-/** A node of 0.2.0 knows no expiry of keys and no shared tokens, so it must refuse both. */
-async function checkNewCredentials(upgraded: Node, old: Node, oldToken: string): Promise<void> {
-  const client = clientOf([upgraded])
-  const key = await client.s3Keys.add({ lifetimeMs: 3_600_000 })
-  const { token } = await client.tokens.add({ may: ['read'] })
-  const outcomes = async (node: Node) => {
-    const s3 = await s3ClientOf(node, key)
-    const got = await s3.send(new GetObjectCommand({ Bucket: IDLE, Key: 'early' })).then(
-      ({ Body }) => Body?.transformToString(),
-      ({ name }: Error) => name
-    )
-    s3.destroy()
-    const statusOf = async (text: string) =>
-      (await fetch(`${node.url}/v1/token`, { headers: { authorization: `Bearer ${text}` } })).status
-    return [got, await statusOf(token), await statusOf(oldToken)]
-  }
-  assert.equal(await outcomes(upgraded), ['early', 200, 200])
-  assert.equal(await outcomes(old), ['InvalidAccessKeyId', 401, 401])
-  assert.is((await clientOf([old]).s3Keys.list()).length, 1)
+function levelRaised(node: Node): Promise<true> {
+  return eventually(`${node.name} is at level 4`, WAIT_MS, async () => {
+    return (await clientOf([node]).status()).protocol?.level === 4 || undefined
+  })
+}
+
+async function run(main: string, ...args: string[]): Promise<string> {
+  const { exit, stdout, stderr } = await cairn(args, { main })
+  assert.is(exit, 0, stderr)
+  return stdout
 }
 
 async function deltasWritten(node: Node): Promise<void> {
@@ -156,10 +147,10 @@ async function storeFormat({ home }: Node): Promise<number> {
 
 const upgrade = suite('upgrade under S3 load')
 
-const upgradeFrom = (release: keyof typeof RELEASES) =>
+upgrade(
+  'from 0.3.0: all is served, nothing is lost, and the old library and CLI work',
   withNodes(async (world) => {
-    const hasOldFormats = release === '0.2.0'
-    const earlier = checkOut(RELEASES[release], join(world.folder, 'earlier'))
+    const earlier = checkOut(RELEASES['0.3.0'], join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
     const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
     const first = nodes[0] as Node
@@ -173,8 +164,6 @@ const upgradeFrom = (release: keyof typeof RELEASES) =>
     creator.destroy()
     await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
 
-    const { token: oldToken } = await clientOf([first]).tokens.add({ may: ['read'] })
-
     const acknowledged: string[] = []
     for (const [i, node] of [...nodes].entries()) {
       const others = nodes.filter((other) => other !== node)
@@ -185,16 +174,12 @@ const upgradeFrom = (release: keyof typeof RELEASES) =>
       })
       await Promise.all([step, updateNameDuring(others[0] as Node, step)])
       await changeThroughEach(nodes, key, i)
-      if (!hasOldFormats) continue
-      if (i === 0) await checkNewCredentials(nodes[0] as Node, nodes[1] as Node, oldToken)
-      if (i < 2) assert.equal(await Promise.all(nodes.map(storeFormat)), [1, 1, 1], 'a downgrade is possible')
+      if (i !== 1) continue
+      const { stdout } = await cairn(['--home', first.home, 'status'])
+      assert.match(stdout, /protocol level 3; level 4 is held back by\n +\S+ \(runs 0.3.0: upgrade it\)\n/)
     }
+    await Promise.all(nodes.map(levelRaised))
 
-    const run = async (main: string, ...args: string[]): Promise<string> => {
-      const { exit, stdout, stderr } = await cairn(args, { main })
-      assert.is(exit, 0, stderr)
-      return stdout
-    }
     const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
     const program = join(world.folder, 'earlier/packages/client/src/program.ts')
     await writeFile(program, OLD_PROGRAM)
@@ -243,29 +228,42 @@ const upgradeFrom = (release: keyof typeof RELEASES) =>
     )
 
     const invite = await clientOf([first]).invite()
-    const late = await world.start('late', { main: earlier.main, join: invite, flags: FLAGS })
-    await met([...nodes, late])
-    await healed([...nodes, late], WAIT_MS)
-    assert.ok((await clientOf([late]).node()).usage.blocks > 0, 'an old node takes its share')
-    if (!hasOldFormats) return void (await assertConsistent(clientOf([first])))
-    await stop([late, nodes[0] as Node])
-    const downgrade = await cairn(['start', '--home', first.home], { main: earlier.main })
-    assert.is.not(downgrade.exit, 0)
-    assert.match(downgrade.stderr, 'written by a newer Cairn')
-    nodes[0] = await world.restart(first, { flags: FLAGS })
-    nodes.push(await world.restart(late, { flags: FLAGS }))
-    await met(nodes)
-    await eventually('a store is converted without a write', WAIT_MS, async () => {
-      return (await storeFormat(late)) === 2 || undefined
-    })
-    await healed(nodes, WAIT_MS)
-    await assertConsistent(clientOf([nodes[0]]))
+    const late = await cairn(['join', invite, '--home', join(world.folder, 'late')], earlier)
+    assert.is(late.exit, 1, late.stderr)
+    assert.match(late.stderr, 'update cairn on this machine')
+    await assertConsistent(clientOf([first]))
   })
+)
 
-for (const release of ['0.2.0', '0.3.0'] as const)
-  upgrade(
-    `from ${release}: all is served, nothing is lost, and the old library and CLI work`,
-    upgradeFrom(release)
-  )
+upgrade(
+  'from 0.2.0: a running node is refused, the data of crashed nodes opens, and the old library and CLI work',
+  withNodes(async (world) => {
+    const earlier = checkOut(RELEASES['0.2.0'], join(world.folder, 'earlier'))
+    if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
+    const [one, other] = (await world.network(2, { ...earlier, flags: ['--replicas', '2'] })) as [Node, Node]
+    await clientOf([one]).bucket(Bucket).put('early', 'early')
+    assert.is(await (await clientOf([other]).bucket(Bucket).get('early'))?.text(), 'early')
+    await kill([other])
+    const upgraded = await world.restart(other, {})
+    await eventually('the old node is refused', WAIT_MS, () => {
+      return JSON.stringify(upgraded.events).includes('cairn 0.2.0. Upgrade every node to 0.3.0') || undefined
+    })
+    await kill([one])
+    const nodes = [upgraded, await world.restart(one, {})]
+    await Promise.all(nodes.map(levelRaised))
+    const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+    await writeFile(program, OLD_PROGRAM)
+    const seen = JSON.parse(await run(program, upgraded.url, upgraded.token, 'early'))
+    assert.equal(seen, { keys: ['early', 'kept'], texts: ['early', 'kept'] })
+    assert.is(await run(earlier.main, '--home', one.home, 'cat', `${Bucket}/kept`), 'kept')
+    await eventually(
+      'the claims are converted',
+      WAIT_MS,
+      async () => (await storeFormat(one)) === 2 || undefined
+    )
+    await healed(nodes, WAIT_MS)
+    await assertConsistent(clientOf([upgraded]))
+  })
+)
 
 upgrade.run()
