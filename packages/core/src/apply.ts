@@ -33,7 +33,7 @@ import { startSurvey } from './safety/survey.ts'
 import { onDropped } from './seats/lease-expiry.ts'
 import { onOwnedListed } from './seats/rounds.ts'
 import { onReached } from './seats/witness.ts'
-import { cancelRead, onBlocksRead, onFetchEnd, onFetched, onWantStored, want } from './transfer/fetch.ts'
+import { cancelRead, onFetchEnd, onFetched, onWantStored, want } from './transfer/fetch.ts'
 import { onFetchProgress } from './transfer/fetch-progress.ts'
 import { recordServed } from './transfer/repair-throttle.ts'
 import { cancelPut, onAnswered, onSendEnd, onSendProgress, startPut } from './transfer/write.ts'
@@ -82,7 +82,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'fetched':
       return onFetchedEvent(core, event, dataMs)
     case 'delivered':
-      return onBlocksRead(fetches, event, dataMs)
+      return event.keys.flatMap((key) => onFetched(fetches, { ...event, key, outcome: 'held' }, dataMs))
     case 'repaired': {
       const { transfer, keys } = event
       const fetched = { type: 'fetched', transfer, outcome: 'held' } as const

@@ -62,7 +62,7 @@ export type CoreEvent =
   | { type: 'served' }
   | { type: 'fetched'; transfer: number; key: BlockKey; outcome: FetchOutcome; reason?: string }
   /** `fetched` with the outcome `held` for each of these blocks of a read, in one step. */
-  | { type: 'delivered'; transfer: number; keys: readonly BlockKey[]; bytes: number }
+  | { type: 'delivered'; transfer: number; keys: readonly BlockKey[] }
   /** `fetched` with the outcome `held` for each of these blocks, and then `stored`, in one step. */
   | { type: 'repaired'; transfer: number; keys: readonly BlockKey[] }
   | { type: 'fetch-finished'; transfer: number; reason: string | undefined }

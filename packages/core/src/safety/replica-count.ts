@@ -13,7 +13,9 @@ import { REPLICAS_MAX } from '../claims/claim.ts'
 import { type Holders, isWriteTarget, onlineMembers, vacantInMs } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Fetches } from '../transfer/fetch.ts'
+import { arrivingBytesPerMs, isLineBound } from '../transfer/fetch-progress.ts'
 import { rateOf } from '../transfer/throughput.ts'
+import { isForwarded } from '../transfer/want-list.ts'
 import { countWithout, type PartitionReport, reportedPartitions } from './partition-reports.ts'
 import { etaOf } from './repair-eta.ts'
 
@@ -34,7 +36,7 @@ export interface Tally extends Count {
   enough: ShortCount[]
   /** Fully replicated blocks in slots that changed since the last anti-entropy round. */
   unconfirmed: Count
-  /** Blocks in this node's repair queue. */
+  /** Blocks that this node has queued to fetch and store. */
   wanted: number
   /** Recent repair throughput of this node, bytes per second. */
   rate: number
@@ -109,8 +111,11 @@ export const tallyCodec: Codec<Tally> = {
 export function tally(context: TallyContext, { nowMs, without = NO_NODES, sample }: TallyOptions): Tally {
   const { holders, fetches } = context
   const total = emptyTally()
-  total.wanted = fetches.wants.byKey.size
-  total.rate = rateOf(fetches.repaired, nowMs)
+  const { byKey, reads } = fetches.wants
+  total.wanted = byKey.size - [...reads].filter((want) => !want.repair && !isForwarded(want)).length
+  // On a slow line few blocks are completed, and many come by forwarding instead of repair.
+  const arriving = total.wanted > 0 && isLineBound(fetches, nowMs) ? arrivingBytesPerMs(fetches, nowMs) : 0
+  total.rate = Math.round(1_000 * arriving) || rateOf(fetches.repaired, nowMs)
   total.waitMs = vacantInMs(holders, nowMs)
   for (const report of reportedPartitions(context, without, nowMs)) {
     const { value, isSuspect, role } = report

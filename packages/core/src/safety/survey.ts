@@ -82,7 +82,8 @@ export type SurveyAction =
   | { type: 'send'; to: PeerId; message: Message }
   | { type: 'look-up'; token: number; keys: BlockKey[] }
   | { type: 'list-slots'; token: number; slots: { slot: number; after: undefined }[]; limit: number }
-  | { type: 'surveyed'; request: number; tally: Tally; silent: PeerId[] }
+  /** `lagging`: the nodes that are fetching copies, the one with the most first. */
+  | { type: 'surveyed'; request: number; tally: Tally; silent: PeerId[]; lagging?: PeerId[] }
   | { type: 'inquired'; request: number; holders: Map<BlockKey, PeerId[]>; silent: PeerId[] }
   | ({ type: 'at-risk-listed'; request: number } & AtRiskPage)
   | { type: 'rpc'; request: number; token: number; to: PeerId }
@@ -138,7 +139,9 @@ export function startSurvey(surveys: Surveys, context: SurveyContext, event: Sur
         request: send({ type: 'survey', token, without: lostNodes(event) }),
         result(answers, silent) {
           const tally = addTallies([...answers.values()].map((one) => one.tally))
-          return { type: 'surveyed', request, tally, silent }
+          const wantedBy = (peer: PeerId) => answers.get(peer)?.tally.wanted ?? 0
+          const lagging = [...answers.keys()].filter(wantedBy).sort((a, b) => wantedBy(b) - wantedBy(a))
+          return { type: 'surveyed', request, tally, silent, ...(lagging.length > 0 && { lagging }) }
         }
       })
     case 'inquire': {

@@ -5,7 +5,7 @@
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
-import { lastProgressMs } from './fetch-progress.ts'
+import { isLineBound, lastProgressMs } from './fetch-progress.ts'
 import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
 import { recordHedge, recordPrimary } from './hedge.ts'
@@ -55,6 +55,7 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
   const { throttle } = fetches
+  const isScheduled = isLineBound(fetches, pass.nowMs)
   let skipped = 0
   for (const sameRank of fetches.wants.ready) {
     for (const want of sameRank) {
@@ -65,7 +66,8 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
         return
       }
       const replicas = knownReplicasOf(fetches, holders, want, pass.nowMs)
-      if (fetches.repairingBytes >= windowFor(throttle, replicas, pass.nowMs)) {
+      const windowBytes = isScheduled ? LIMITS.repairWindowBytes : windowFor(throttle, replicas, pass.nowMs)
+      if (fetches.repairingBytes >= windowBytes) {
         if (pass.nowMs < throttle.pausedUntilMs)
           fetches.wakeMs = Math.min(fetches.wakeMs, throttle.pausedUntilMs)
         return
@@ -160,6 +162,7 @@ function fetchFrom(
     keys: [...keys.keys()],
     purpose,
     yields,
-    isBackground
+    isBackground,
+    isForwarded: wants.every(isForwarded)
   }
 }

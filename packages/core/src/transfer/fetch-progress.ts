@@ -5,9 +5,9 @@
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { BYTES_PER_MS_MIN } from '../uplink/uplink.ts'
+import { BYTES_PER_MS_MIN, FAST_BYTES_PER_MS } from '../uplink/uplink.ts'
 import type { Fetches } from './fetch-state.ts'
-import { loadOf } from './peer-load.ts'
+import { loadOf, slowRateOf } from './peer-load.ts'
 import type { Transfer } from './transfers.ts'
 import type { Want } from './want-list.ts'
 
@@ -67,7 +67,14 @@ function recordArrival({ loads }: Fetches, from: PeerId, bytes: number, nowMs: n
   return nowMs > arrival.firstMs + PERIOD_MS
 }
 
-function arrivingBytesPerMs({ loads }: Fetches, nowMs: number): number {
+/** Whether slow lines limit what arrives. The senders' schedulers then ration repair, and disks are idle. */
+export function isLineBound(fetches: Fetches, nowMs: number): boolean {
+  const rates = [...fetches.loads.keys()].flatMap((peer) => slowRateOf(fetches, peer, nowMs) ?? [])
+  return rates.length > 0 && Math.max(...rates) < FAST_BYTES_PER_MS
+}
+
+/** The present rate of all blocks that arrive slowly. */
+export function arrivingBytesPerMs({ loads }: Fetches, nowMs: number): number {
   let sum = 0
   for (const { arrival, bytesPerMs = 0 } of loads.values())
     if (arrival !== undefined && nowMs <= arrival.lastMs + PERIOD_MS) sum += bytesPerMs

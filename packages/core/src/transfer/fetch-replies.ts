@@ -3,13 +3,11 @@
  * ends or requeues the blocks concerned.
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
-import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { endRead, endWant } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
 import { quietSinceMs } from './fetch-timeouts.ts'
 import { recordFirstReply } from './hedge.ts'
 import { forgetLoad, loadOf, raiseLatency, recordLatency } from './peer-load.ts'
-import { adaptWindow, recordBlockSize } from './read-window.ts'
 import { recordGap } from './rto.ts'
 import { recordBytes, restartMeter } from './throughput.ts'
 import { leaveWindow, releaseWindow, type Transfer } from './transfers.ts'
@@ -33,7 +31,7 @@ export function onFetched(
     const quietMs = nowMs - quietSinceMs(fetches.loads, transfer)
     if (transfer.lastReplyMs === undefined) recordFirstReply(fetches.hedge, quietMs)
     recordGap(fetches.readRto, quietMs)
-    adaptWindow(load.window, { elapsedMs, inFlight: load.reading }, LIMITS.fetchWindow, nowMs)
+    load.answeredRead = Math.max(load.answeredRead, transfer.id)
   }
   if (transfer.purpose === 'repair')
     recordGap(
@@ -55,18 +53,6 @@ export function onFetched(
   queueWant(fetches.wants, want, nowMs)
   fetches.wakeMs = nowMs
   return []
-}
-
-/** Handles blocks that arrived together, and adapts the source's window to their size. */
-export function onBlocksRead(
-  fetches: Fetches,
-  { transfer, keys, bytes }: { transfer: number; keys: readonly BlockKey[]; bytes: number },
-  nowMs: number
-): FetchAction[] {
-  const from = fetches.transfers.get(transfer)?.from
-  if (from !== undefined)
-    recordBlockSize(loadOf(fetches.loads, from).window, bytes / keys.length, keys.length)
-  return keys.flatMap((key) => onFetched(fetches, { transfer, key, outcome: 'held' }, nowMs))
 }
 
 /** Handles a delivered block. A read transfer hands the bytes to the reader without storing them. */

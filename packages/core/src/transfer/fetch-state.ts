@@ -13,6 +13,7 @@ export type FetchAction =
   /**
    * Fetch these blocks. Report each with `fetched`, and the end of the transfer with `fetch-finished`.
    * `yields`: the source may give its clients priority. `isBackground`: no reader waits for the blocks.
+   * `isForwarded`: they are part of another node's large write.
    */
   | {
       type: 'fetch-blocks'
@@ -22,6 +23,7 @@ export type FetchAction =
       purpose: FetchPurpose
       yields: boolean
       isBackground?: boolean
+      isForwarded?: boolean
     }
   | { type: 'cancel-fetch'; transfer: number }
   /** A read has ended: the reader got the bytes, or no member delivered them. */

@@ -13,7 +13,7 @@ import type { Transfer } from './transfers.ts'
 /** The fields of a transfer that timeouts depend on. */
 export type TransferTiming = Pick<
   Transfer,
-  'from' | 'purpose' | 'startedMs' | 'lastReplyMs' | 'progressMs'
+  'id' | 'from' | 'purpose' | 'startedMs' | 'lastReplyMs' | 'progressMs'
 > & {
   keys: { size: number }
 }
@@ -96,6 +96,9 @@ export function abandonAtMs(
 
 function waitUntilMs({ loads, lines }: FetchTimeouts, transfer: TransferTiming, waitMs: number): number {
   const { from, startedMs, lastReplyMs = startedMs, progressMs = startedMs } = transfer
-  const busyUntilMs = Math.max(lastReplyMs, progressMs) + BUSY_FACTOR * waitMs
+  const isQueued = transfer.purpose === 'read' && transfer.id > (loads.get(from)?.answeredRead ?? 0)
+  const busyUntilMs = isQueued
+    ? Number.POSITIVE_INFINITY
+    : Math.max(lastReplyMs, progressMs) + BUSY_FACTOR * waitMs
   return Math.min(quietSinceMs(loads, transfer) + waitMs, busyUntilMs) + distanceAllowanceMs(lines, from)
 }

@@ -12,7 +12,7 @@ import { raiseLatency } from './peer-load.ts'
 import { updateThrottle } from './repair-throttle.ts'
 import { wantsDeadline } from './want-list.ts'
 
-export { fetchForget, onBlocksRead, onFetchEnd, onFetched } from './fetch-replies.ts'
+export { fetchForget, onFetchEnd, onFetched } from './fetch-replies.ts'
 export { cancelRead, hasRepairCapacity, onWantStored, type WantRequest, want } from './fetch-requests.ts'
 export { createFetches, type FetchAction, type Fetches } from './fetch-state.ts'
 

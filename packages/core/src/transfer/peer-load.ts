@@ -4,15 +4,14 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Lines } from '../uplink/uplink.ts'
-import { createWindow, type Window } from './read-window.ts'
 
 interface Load {
   /** Outstanding blocks. */
   pending: number
   /** Of these, the blocks that only a read waits for. */
   reading: number
-  /** The limit on outstanding blocks for reads. */
-  readonly window: Window
+  /** The newest read that it has begun to answer. Later ones are still in its queue. */
+  answeredRead: number
   /** The time of its last reply, or of the request that ended its idle period. */
   lastReplyMs: number
   /** When it last showed that it is working on a request that takes long. */
@@ -32,7 +31,7 @@ export function loadOf(loads: Loads, peer: PeerId): Load {
   let load = loads.get(peer)
   if (load === undefined) {
     const none = { pending: 0, reading: 0, lastReplyMs: 0, latencyMs: undefined, reported: 0 }
-    load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, window: createWindow() }
+    load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, answeredRead: 0 }
     loads.set(peer, load)
   }
   return load

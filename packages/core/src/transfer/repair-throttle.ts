@@ -1,8 +1,8 @@
 /**
- * Repair throttle. While the node serves clients, repair runs in small batches and pauses after each in
- * proportion to the time it took. So repair gets a fixed share of whatever disk, link and peers can deliver,
- * without knowing their speed. It is unthrottled when the node is idle or a block is down to its last
- * replica. An operator's limit in bytes per second applies in addition, and always.
+ * Repair throttle for the disk and CPU, which the send scheduler does not see. While the node serves clients
+ * over fast links, repair runs in small batches and pauses after each in proportion to the time it took. It
+ * is unthrottled when the node is idle or a block is down to its last replica. An operator's limit in bytes
+ * per second applies in addition, and always.
  */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 

@@ -9,7 +9,6 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, readOrder } from '../placement/holders.ts'
 import { distanceAllowanceMs, type Lines } from '../uplink/uplink.ts'
 import { type Loads, latencyScore, slowRateOf } from './peer-load.ts'
-import { blocksAllowed } from './read-window.ts'
 import { isForwarded, type Want } from './want-list.ts'
 
 /** Among members whose backlogs differ by less than this factor, latency decides. */
@@ -118,6 +117,6 @@ function answersUntilMs({ loads, config, lines }: Requester, peer: PeerId): numb
 function hasWindow({ loads }: Requester, peer: PeerId, { read, repair }: Want): boolean {
   const load = loads.get(peer)
   if (load === undefined) return true
-  if (!repair) return load.reading < blocksAllowed(load.window)
+  if (!repair) return load.reading < LIMITS.fetchWindow
   return load.pending < LIMITS.fetchWindow + (read ? 0 : LIMITS.repairWindow)
 }

@@ -12,7 +12,14 @@ import {
   windowOf
 } from './congestion-window.ts'
 import { flightMsOf, queueTargetMs, recordDelay } from './path-delay.ts'
-import type { Outgoing, QueuedMessage, SendFlow, SendPriority, Uplink } from './uplink.ts'
+import {
+  isConstrained,
+  type Outgoing,
+  type QueuedMessage,
+  type SendFlow,
+  type SendPriority,
+  type Uplink
+} from './uplink.ts'
 
 export const UPLINK_TICK_MS = 100
 /** A receiver reports at most this often, and a slice takes about as long to send, ms. */
@@ -81,7 +88,10 @@ export function closeSendFlow(uplink: Uplink, flow: SendFlow, nowMs: number): vo
 export function uplinkTick(uplink: Uplink, nowMs: number): void {
   const elapsedMs = Math.min(nowMs - uplink.tickedMs, 2 * UPLINK_TICK_MS)
   uplink.tickedMs = nowMs
-  for (const flow of uplink.active) if (flow.inFlight.length > 0) flow.quietMs += elapsedMs
+  for (const flow of uplink.active) {
+    if (flow.inFlight.length > 0) flow.quietMs += elapsedMs
+    flow.isYielding = false
+  }
   sendSlices(uplink, nowMs)
   for (const flow of [...uplink.active]) {
     if (isStalled(flow)) continue
@@ -153,7 +163,8 @@ function nextFlow(uplink: Uplink, windowBytes: number): SendFlow | undefined {
   let next: SendFlow | undefined
   for (const flow of uplink.active) {
     if (flow.queue.length + flow.inFlight.length === 0) uplink.active.delete(flow)
-    if (flow.queue.length === 0 || (isFull && isWindowed(flow)) || isPathFull(flow)) continue
+    if (flow.queue.length === 0 || flow.isYielding || (isFull && isWindowed(flow)) || isPathFull(flow))
+      continue
     if (next === undefined || flow.virtualTime < next.virtualTime) next = flow
   }
   return uplink.tokens.bytes > 0 ? next : undefined
@@ -164,7 +175,10 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
   queued.size ??= queued.message.begin()
   const bytes = Math.min(queued.size - queued.writtenBytes, sliceBytesOf(uplink, flow))
   queued.writtenBytes += bytes
-  if (queued.writtenBytes === queued.size) flow.queue.shift()
+  if (queued.writtenBytes === queued.size) {
+    flow.queue.shift()
+    flow.isYielding = mustYield(uplink, flow, queued.message)
+  }
   flow.writtenBytes += bytes
   uplink.tokens.bytes -= bytes
   uplink.virtualTime = Math.max(uplink.virtualTime, flow.virtualTime)
@@ -184,6 +198,18 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
     })
   }
   queued.message.write(bytes)
+}
+
+/**
+ * A fast link is seldom full, so the weights do not protect the disk and CPU. While large requests are under
+ * way, repair therefore sends one message per tick there.
+ */
+function mustYield(uplink: Uplink, { peer }: SendFlow, { priority }: Outgoing): boolean {
+  if (priority !== 'repair' || isConstrained(uplink, peer)) return false
+  return [...uplink.active].some(({ queue, inFlight }) => {
+    const current = queue[0] ?? inFlight[0]?.of
+    return current?.message.priority === 'large'
+  })
 }
 
 function sliceBytesOf({ limitBytesPerSecond, bottleneck }: Uplink, flow: SendFlow): number {

@@ -52,6 +52,8 @@ export interface SendFlow {
   virtualTime: number
   /** How long bytes have been in flight without a report. Pauses of this node do not count. */
   quietMs: number
+  /** Whether it waits for the next tick, in favour of requests. */
+  isYielding: boolean
 }
 
 export interface PeerPath {
@@ -94,7 +96,16 @@ export function createSendFlow(uplink: Uplink, peer: PeerId, isReported: boolean
   const path = uplink.paths.get(peer) ?? { bottleneck: createBottleneck(), delay: createPathDelay() }
   if (uplink.reporting.has(peer)) uplink.paths.set(peer, path)
   const counts = { writtenBytes: 0, reportedBytes: 0, virtualTime: 0, quietMs: 0 }
-  return { peer, path, isReported, isLocal: uplink.isLocal(peer), queue: [], inFlight: [], ...counts }
+  return {
+    peer,
+    path,
+    isReported,
+    isLocal: uplink.isLocal(peer),
+    queue: [],
+    inFlight: [],
+    isYielding: false,
+    ...counts
+  }
 }
 
 /** Applies a change of membership. The measurements of a peer that went offline are discarded. */
@@ -109,7 +120,7 @@ export function setReporting(uplink: Uplink, peer: PeerId, isReporting: boolean)
 /** Assumed until more has been delivered: 256 kbit/s, the slowest supported line. */
 export const BYTES_PER_MS_MIN = 32
 /** From this rate on, forwarding a block costs more time than it saves. Above Fast Ethernet. */
-const FAST_BYTES_PER_MS = 16_000
+export const FAST_BYTES_PER_MS = 16_000
 
 export function uplinkBytesPerMs({ bottleneck, limitBytesPerSecond }: Uplink): number {
   // With local peers alone, nothing is measured.
@@ -168,8 +179,8 @@ export function localLines(): Lines {
   return { uplink: createUplink(), roundTripMs: () => 0 }
 }
 
-/** Opening a lane takes up to six round trips, and a lost packet two more. */
-const SETUP_ROUND_TRIPS = 8
+/** Opening the lanes for a first read takes up to eight round trips, and a lost packet two more. */
+const SETUP_ROUND_TRIPS = 10
 
 /** How much longer a peer may stay silent because of its distance, ms. */
 export function distanceAllowanceMs({ uplink, roundTripMs }: Lines, peer: PeerId): number {

@@ -1,9 +1,9 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { BlockKey } from '../../src/base/block.ts'
+import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { createFetches, fetchTick, onFetched, want } from '../../src/transfer/fetch.ts'
-import { createWindow } from '../../src/transfer/read-window.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 import { adds, keysHeldBy0, script } from '../support/fetching.ts'
 
@@ -39,7 +39,7 @@ selection('a full read window does not block repair', () => {
   const one = script(2)
   for (let i = 0; i < 100; i++) one.read(keyIn(i))
   one.tick()
-  assert.is(one.sent.flatMap(({ keys }) => keys).length, createWindow().blocks)
+  assert.is(one.sent.flatMap(({ keys }) => keys).length, DATA_LIMITS.fetchWindow)
   one.repair(keyIn(200), 1)
   one.tick()
   assert.is(one.sent.at(-1)?.purpose, 'repair')
@@ -90,7 +90,7 @@ selection('read throughput scales with the number of slow sources', () => {
 selection('waits for busy holders, and asks members beyond N only when they are silent', () => {
   const one = script(8)
   const acting = actingHolders(one.holders, 5, 3).filter((holder) => holder !== peer(0))
-  const capacity = acting.length * createWindow().blocks
+  const capacity = acting.length * DATA_LIMITS.fetchWindow
   for (let i = 0; i < capacity + 10; i++) one.read(keyIn(5, i))
   one.tick()
   assert.is(one.sent.flatMap(({ keys }) => keys).length, capacity)

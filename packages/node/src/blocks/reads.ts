@@ -219,8 +219,7 @@ function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array, stored: S
 function finishReads(state: State, arrivals: readonly Arrival[]): void {
   for (const { key, block, stored } of arrivals) deliver(state, key, block, stored)
   for (const [transfer, some] of Map.groupBy(arrivals, (one) => one.transfer)) {
-    const bytes = some.reduce((sum, { block }) => sum + block.length, 0)
-    state.shell().dispatch({ type: 'delivered', transfer, keys: some.map(({ key }) => key), bytes })
+    state.shell().dispatch({ type: 'delivered', transfer, keys: some.map(({ key }) => key) })
   }
 }
 
@@ -258,8 +257,9 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
     while (bytes > STORING_BYTES_MAX) await Promise.race(storing.keys())
   }
   try {
-    const { from, keys, yields, isBackground } = action
-    await state.shell().transport.fetchBlocks(from, keys, { signal, yields, isBackground, onBlock })
+    const { from, keys, yields, isBackground, isForwarded } = action
+    const options = { signal, yields, isBackground, isForwarded, onBlock }
+    await state.shell().transport.fetchBlocks(from, keys, options)
     await Promise.all(storing.keys())
     return undefined
   } catch (error) {

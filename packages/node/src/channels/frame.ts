@@ -107,6 +107,8 @@ const message = union(
     forward: struct({ id: varint, entries: listing, forwarder: peerIdCodec, bytes: varint }),
     /** Like `pull`, for a block that may be down to its last replica. It has the priority of a `want`. */
     'urgent-pull': struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
+    /** Like `want`, but the server refuses the blocks that exceed a small request. */
+    'small-want': struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
     /** A request is waiting for other transfers of the server. */
     working: struct({ id: varint })
   },
@@ -120,7 +122,8 @@ const message = union(
       report: 14,
       forward: 15,
       'urgent-pull': 16,
-      working: 17
+      working: 17,
+      'small-want': 18
     }
   }
 )

@@ -29,11 +29,13 @@ export interface ReasonInput {
   /** The most copies that one of them has. It reaches `wanted` if its name asks for more. */
   copiesMax?: number
   silent: readonly PeerId[]
+  /** The nodes that are fetching the missing copies. */
+  lagging?: readonly PeerId[] | undefined
 }
 
 export function reasonOf(
   shell: StatusTextDeps,
-  { verdict, wanted, fewer, short, copiesMax = 0, silent }: ReasonInput
+  { verdict, wanted, fewer, short, copiesMax = 0, silent, lagging = [] }: ReasonInput
 ): string {
   const eligible = membersInPlacement(shell)
   const caveat = silentText(shell, silent)
@@ -71,7 +73,8 @@ export function reasonOf(
   const dead = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
   const why = dead.length === 0 ? '' : ` since ${dead.map(({ id }) => shell.nameOf(id)).join(', ')} died`
   const shortage = copiesMax < wanted ? `fewer than ${wanted} copies` : 'fewer copies than were requested'
-  return `${blocks} with ${shortage}${why}; being fetched${caveat}`
+  const by = dead.length > 0 || lagging.length === 0 ? '' : ` by ${namesOf(shell, lagging)}`
+  return `${blocks} with ${shortage}${why}; being fetched${by}${caveat}`
 }
 
 /** `3 copies, except 4 that were stored with fewer` */

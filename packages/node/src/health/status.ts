@@ -100,7 +100,7 @@ function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
 }
 
 function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
-  const { tally, silent } = answer
+  const { tally, silent, lagging } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
   const short = tally.short.reduce((sum, { blocks }) => sum + blocks, 0)
@@ -113,7 +113,8 @@ function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonl
   const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
   const reason =
     without === undefined
-      ? reasonOf(shell, { verdict, wanted, fewer, short, copiesMax: lacking.length - 1, silent }) + comparing
+      ? reasonOf(shell, { verdict, wanted, fewer, short, copiesMax: lacking.length - 1, silent, lagging }) +
+        comparing
       : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
   const repairing = { blocks: short, bytes }
   const { blocks } = tally

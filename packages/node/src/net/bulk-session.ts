@@ -4,7 +4,6 @@ import type { StoredBytes } from '@cairn/store'
 import { type Budget, createSemaphore, type Semaphore } from '../base/semaphore.ts'
 import type { ByteChannel } from '../channels/channel.ts'
 import { encodeHeader, type Outcome, type OutEntry } from '../channels/frame.ts'
-import { createReadPriority, type ReadPriority } from './read-priority.ts'
 
 /** Unacknowledged pushed bytes per stream. */
 export const PUSH_CREDIT_BYTES = 16 * 1024 * 1024
@@ -15,6 +14,10 @@ const FRAME_COST_MIN = 256 * 1024
 /** Unconsumed bytes per request, and concurrent requests per stream. */
 export const WANT_CREDIT_BYTES = 4 * 1024 * 1024
 export const WANTS_MAX = 4
+/** Concurrent requests of the type `small-want`, which need less memory together than those do. */
+export const SMALL_WANTS_MAX = 64
+/** The reason with which such a request refuses a block. */
+export const TOO_LARGE = 'too large for this lane'
 /**
  * Memory limits across all peers, for pushed blocks and for reads. Estimates, to keep a node within 300 MB.
  */
@@ -24,7 +27,8 @@ const READING_BYTES_MAX = 32 * 1024 * 1024
 const FORWARDED_BYTES_MAX = 32 * 1024 * 1024
 /** Interval of `working` messages, ms. Below the least silence after which a writer uses a stand-in. */
 const WORKING_MS = 2 * UPLINK_TICK_MS
-/** A separate read limit for repair, so that readers and repair do not block each other. */
+/** Separate read limits for small requests and for repair, so that no class blocks another. */
+const SMALL_READS_BYTES_MAX = 16 * 1024 * 1024
 const PULLING_BYTES_MAX = 16 * 1024 * 1024
 /** The outcomes of the entries in one frame. */
 export interface Answer {
@@ -65,8 +69,8 @@ export interface ServerBudgets {
   receiving: Budget
   forwarded: Semaphore
   readingBytes: Budget
+  smallReads: Budget
   pulling: Budget
-  readPriority: ReadPriority
   /** Block bytes served to other nodes since startup. */
   servedBytes: number
   /** Block bytes pushed to this node since startup. */
@@ -78,8 +82,8 @@ export function serverBudgets(): ServerBudgets {
     receiving: createSemaphore(RECEIVING_BYTES_MAX),
     forwarded: createSemaphore(FORWARDED_BYTES_MAX),
     readingBytes: createSemaphore(READING_BYTES_MAX),
+    smallReads: createSemaphore(SMALL_READS_BYTES_MAX),
     pulling: createSemaphore(PULLING_BYTES_MAX),
-    readPriority: createReadPriority(),
     servedBytes: 0,
     receivedBytes: 0
   }
@@ -96,7 +100,7 @@ export interface Read {
 }
 
 /** `ask`: only the claims. `pull` and `urgent-pull`: for a repair. */
-export type WantType = 'want' | 'pull' | 'urgent-pull' | 'ask'
+export type WantType = 'want' | 'small-want' | 'pull' | 'urgent-pull' | 'ask'
 
 export interface Want {
   id: number
@@ -104,6 +108,8 @@ export interface Want {
   keys: BlockKey[]
   /** Bytes of each block; 0 if it is not held. */
   sizes: number[]
+  /** The keys that exceed the size of a `small-want`. */
+  excess: Set<BlockKey>
   nextIndex: number
   /** Reads in progress, in key order, and their total size. */
   reads: Promise<Read>[]

@@ -1,32 +1,16 @@
 /**
  * Client side of block transfer: `sendBlocks` and `fetchBlocks`, with credit-based flow control. Blocks share
  * frames, which are acknowledged once durable. Pushes, reads and repair use separate lanes, to avoid
- * head-of-line blocking, and so do small pushes where bandwidth is scarce.
+ * head-of-line blocking, and so do small requests where bandwidth is scarce.
  */
 import { type BlockKey, CairnError, type PeerId, SMALL_REQUEST_BYTES } from '@cairn/core'
-import {
-  checkEntry,
-  creditOf,
-  encodeHeader,
-  malformed,
-  type OutEntry,
-  readEntries,
-  savedBytesOf,
-  WANT_KEYS_MAX
-} from '../channels/frame.ts'
-import { WANT_CREDIT_BYTES, type WantType } from './bulk-server.ts'
-import { type Lane, type LaneOptions, openLane, type Pending } from './lane.ts'
+import { checkEntry, type OutEntry, savedBytesOf, WANT_KEYS_MAX } from '../channels/frame.ts'
+import { TOO_LARGE, type WantType } from './bulk-server.ts'
+import { type Lane, type LaneOptions, openLane } from './lane.ts'
 import { framesOf, pushFrame, type SendOptions, sumOf } from './push-frames.ts'
+import { type BlockConsumer, type FetchedBlock, requestBlocks } from './want-client.ts'
 
-/** Credit is returned in steps of a quarter of the window, to keep credit frames rare. */
-const CREDIT_STEP_BYTES = WANT_CREDIT_BYTES / 4
-
-export interface FetchedBlock extends Pick<OutEntry, 'uncompressedSize'> {
-  key: BlockKey
-  /** Absent if the peer does not have it. The caller must verify the bytes. */
-  bytes?: Uint8Array
-  proofs: readonly Uint8Array[]
-}
+export type { FetchedBlock }
 
 export interface FetchOptions {
   signal?: AbortSignal
@@ -35,8 +19,9 @@ export interface FetchOptions {
   yields?: boolean
   /** No reader waits, so the peer may refuse blocks that a put is about to deliver. */
   isBackground?: boolean | undefined
-  /** Called once per key, in any order. The returned promise applies backpressure to the sender. */
-  onBlock(block: FetchedBlock): void | Promise<void>
+  /** The blocks are part of a large write. */
+  isForwarded?: boolean | undefined
+  onBlock: BlockConsumer
 }
 
 export interface Bulk {
@@ -54,7 +39,7 @@ interface TransferStats {
   fetchedBytes: number
 }
 
-type Purpose = 'push' | 'small push' | 'fetch' | 'repair'
+type Purpose = 'push' | 'small push' | 'fetch' | 'small fetch' | 'repair'
 
 export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId): boolean }): Bulk {
   const lanes = new Map<string, Promise<Lane>>()
@@ -69,8 +54,8 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
     const name = `${purpose} ${peer}`
     const known = lanes.get(name)
     if (known !== undefined) return known
-    const openOptions = { signal: closing.signal, isPush: purpose.endsWith('push'), carriesBlocks: true }
-    const opening = openLane(peer, options, openOptions)
+    const mode = { isPush: purpose.endsWith('push'), isSmall: purpose.startsWith('small') }
+    const opening = openLane(peer, options, { ...mode, signal: closing.signal, carriesBlocks: true })
     const forget = (): void => {
       if (lanes.get(name) === opening) lanes.delete(name)
     }
@@ -80,6 +65,30 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
       else lane.channel.gone.addEventListener('abort', forget)
     }, forget)
     return opening
+  }
+
+  const fetchOn = async (
+    purpose: Purpose,
+    from: PeerId,
+    keys: readonly BlockKey[],
+    request: FetchOptions
+  ) => {
+    request.signal?.throwIfAborted()
+    if (keys.length === 0) return
+    const lane = await orAbort(laneOf(from, purpose), request.signal)
+    const type = purpose === 'small fetch' ? 'small-want' : wantTypeOf(lane, request)
+    const onWorking = () => options.onFetchProgress(from, 0)
+    const onBlock: BlockConsumer = (block) => {
+      stats.fetchedBytes += block.bytes?.length ?? 0
+      return request.onBlock(block)
+    }
+    const fetching = runConcurrently([lane.channel.gone, request.signal], async (start, until) => {
+      for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
+        await lane.wants.take(1, until)
+        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { until, type, onBlock, onWorking }))
+      }
+    })
+    await counted(fetching)
   }
 
   return {
@@ -110,40 +119,18 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
       })
       await counted(pushing)
     },
-    async fetchBlocks(
-      from,
-      keys,
-      { signal, claimsOnly = false, yields = false, isBackground = false, onBlock }
-    ) {
-      signal?.throwIfAborted()
-      if (keys.length === 0) return
-      const lane = await orAbort(laneOf(from, yields ? 'repair' : 'fetch'), signal)
-      const type = claimsOnly
-        ? 'ask'
-        : yields
-          ? 'pull'
-          : isBackground && lane.isReported
-            ? 'urgent-pull'
-            : 'want'
-      const onWorking = () => options.onFetchProgress(from, 0)
-      const deliver = (block: FetchedBlock): void | Promise<void> => {
-        stats.fetchedBytes += block.bytes?.length ?? 0
-        return onBlock(block)
-      }
-      const fetching = runConcurrently([lane.channel.gone, signal], async (start, signal) => {
-        for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
-          await lane.wants.take(1, signal)
-          start(
-            requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), {
-              until: signal,
-              type,
-              onBlock: deliver,
-              onWorking
-            })
-          )
-        }
-      })
-      await counted(fetching)
+    async fetchBlocks(from, keys, request) {
+      const { claimsOnly, yields, isBackground, isForwarded } = request
+      if (claimsOnly || yields || isBackground || isForwarded || !options.isConstrained(from))
+        return await fetchOn(yields ? 'repair' : 'fetch', from, keys, request)
+      // Only the holder knows the sizes. A large block takes much longer than the additional round trip.
+      const large: BlockKey[] = []
+      const onBlock: BlockConsumer = (block) =>
+        isTooLarge(block) ? void large.push(block.key) : request.onBlock(block)
+      await fetchOn('small fetch', from, keys, { ...request, onBlock })
+      if (large.length === 0) return
+      options.onFetchProgress(from, 0)
+      await fetchOn('fetch', from, large, request)
     },
     stats: () => ({ ...stats }),
     close() {
@@ -157,6 +144,16 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
       }
     }
   }
+}
+
+function wantTypeOf({ isReported }: Lane, { claimsOnly, yields, isBackground }: FetchOptions): WantType {
+  if (claimsOnly) return 'ask'
+  if (yields) return 'pull'
+  return isBackground && isReported ? 'urgent-pull' : 'want'
+}
+
+function isTooLarge({ bytes, proofs: [reason] }: FetchedBlock): boolean {
+  return bytes === undefined && reason !== undefined && Buffer.from(reason).toString() === TOO_LARGE
 }
 
 /**
@@ -196,73 +193,4 @@ function orAbort<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<
     signal.addEventListener('abort', abort, { once: true })
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort))
   })
-}
-
-/** Requests keys and delivers the responses, within the credit of one request. */
-async function requestBlocks(
-  lane: Lane,
-  keys: readonly BlockKey[],
-  {
-    until: signal,
-    type,
-    onBlock,
-    onWorking
-  }: { until: AbortSignal; type: WantType; onBlock: FetchOptions['onBlock']; onWorking(): void }
-): Promise<void> {
-  const id = lane.nextId++
-  const missing = new Set(keys)
-  let unconsumedBytes = 0
-  let consumedBytes = 0
-  let consuming: Promise<void> = Promise.resolve()
-  try {
-    await new Promise<void>((resolve, reject) => {
-      const pending: Pending = {
-        busy: false,
-        lastMessageMs: performance.now(),
-        async receive(message) {
-          if (message.type === 'failed') {
-            return reject(
-              new CairnError('NO_PROVIDER', `${lane.peer} can't serve the blocks: ${message.reason}`)
-            )
-          }
-          if (message.type !== 'blocks') throw malformed('a response that matches no request')
-          const bytes = creditOf(message.entries)
-          unconsumedBytes += bytes
-          if (unconsumedBytes > WANT_CREDIT_BYTES) throw malformed('more than the credit allows')
-          for (const { key } of message.entries) {
-            if (!missing.delete(key)) throw malformed('a block that was not asked for')
-          }
-          const entries = await readEntries(lane.channel, message.entries)
-          consuming = consuming.then(async () => {
-            pending.busy = true
-            for (const entry of entries) if (!signal.aborted) await onBlock(entry)
-            pending.busy = false
-            pending.lastMessageMs = performance.now()
-            unconsumedBytes -= bytes
-            consumedBytes += bytes
-            if (missing.size === 0) return
-            if (consumedBytes < CREDIT_STEP_BYTES) return
-            const credit = consumedBytes
-            consumedBytes = 0
-            await lane.channel.send([encodeHeader({ type: 'credit', id, bytes: credit })])
-          })
-          consuming.catch(reject)
-          if (missing.size === 0) consuming.then(resolve, reject)
-        },
-        onWorking,
-        fail: reject
-      }
-      if (signal.aborted) return reject(signal.reason)
-      signal.addEventListener('abort', () => reject(signal.reason), { once: true })
-      lane.pending.set(id, pending)
-      lane.channel.send([encodeHeader({ type, id, keys: [...missing] })]).catch(reject)
-    })
-  } catch (cause) {
-    if (!lane.channel.gone.aborted)
-      void lane.channel.send([encodeHeader({ type: 'cancel', id })]).catch(() => {})
-    throw cause
-  } finally {
-    lane.pending.delete(id)
-    lane.wants.give(1)
-  }
 }

@@ -5,7 +5,13 @@
 import { CairnError, type PeerId, UPLINK_TICK_MS } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
 import { bytesOf, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
-import { PUSH_CREDIT_BYTES, UNSIGNED_FROM, WANT_CREDIT_BYTES, WANTS_MAX } from './bulk-server.ts'
+import {
+  PUSH_CREDIT_BYTES,
+  SMALL_WANTS_MAX,
+  UNSIGNED_FROM,
+  WANT_CREDIT_BYTES,
+  WANTS_MAX
+} from './bulk-server.ts'
 import type { ScheduledChannel } from './scheduled-channel.ts'
 
 /** A transfer with no frame for this many stall timeouts fails, even if others progress. An estimate. */
@@ -15,9 +21,19 @@ const PROGRESS_BYTES_MIN = 1024
 /** Idle timeout of a lane, ms. An estimate. */
 const IDLE_MS = 60_000
 
+export interface LaneMode {
+  signal: AbortSignal
+  isPush: boolean
+  /**
+   * For small requests between sites. The lane is a stream of the control connection and stays open, so that
+   * they need no handshake and no slow start.
+   */
+  isSmall?: boolean
+}
+
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
-  open(peer: PeerId, openOptions: { signal: AbortSignal; isPush: boolean }): Promise<ScheduledChannel>
+  open(peer: PeerId, mode: LaneMode): Promise<ScheduledChannel>
   /** Whether the peer has the feature `delivery-reports`. */
   isReporting(peer: PeerId): boolean
   /** Requested blocks are arriving slowly. With 0 bytes, they are waiting for other transfers of the peer. */
@@ -58,10 +74,10 @@ export interface Lane {
 export async function openLane(
   peer: PeerId,
   options: LaneOptions,
-  openOptions: { signal: AbortSignal; isPush: boolean; carriesBlocks?: boolean }
+  openOptions: LaneMode & { carriesBlocks?: boolean }
 ): Promise<Lane> {
   const channel = await options.open(peer, openOptions)
-  const { isPush, carriesBlocks = false } = openOptions
+  const { isPush, isSmall = false, carriesBlocks = false } = openOptions
   const isReported = carriesBlocks && options.isReporting(peer)
   if (isReported) {
     channel.startReports(isPush ? 'sender' : 'receiver')
@@ -77,9 +93,9 @@ export async function openLane(
     pending: new Map(),
     nextId: 1,
     pushCredit: createSemaphore(PUSH_CREDIT_BYTES),
-    wants: createSemaphore(WANTS_MAX),
+    wants: createSemaphore(isSmall ? SMALL_WANTS_MAX : WANTS_MAX),
     stallTimer: setInterval(
-      watchStalls(() => lane, options.stallMs),
+      watchStalls(() => lane, options.stallMs, isSmall ? Number.POSITIVE_INFINITY : IDLE_MS),
       options.stallMs / 4
     )
   }
@@ -97,7 +113,7 @@ export async function openLane(
 }
 
 /** Fails stalled transfers, and closes the lane when it is idle. */
-function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
+function watchStalls(laneOf: () => Lane, stallMs: number, idleMs: number): () => void {
   let lastBytes = -1
   let progressMs = performance.now()
   let usedMs = performance.now()
@@ -108,7 +124,7 @@ function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
     if (bytes !== lastBytes) progressMs = now
     lastBytes = bytes
     if (lane.pending.size > 0) usedMs = now
-    else if (now - usedMs > IDLE_MS) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
+    else if (now - usedMs > idleMs) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
     for (const pending of [...lane.pending.values()]) {
       const quietMs = pending.busy ? 0 : now - pending.lastMessageMs
       const stuck = quietMs > stallMs && now - progressMs > stallMs
@@ -126,6 +142,7 @@ function watchStalls(laneOf: () => Lane, stallMs: number): () => void {
 const CLIENT_MESSAGES: readonly Message['type'][] = [
   'push',
   'want',
+  'small-want',
   'pull',
   'ask',
   'credit',

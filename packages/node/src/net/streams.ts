@@ -10,17 +10,19 @@ import type { Links } from './links.ts'
 import { connectionLost, type LinkEvents } from './peers.ts'
 
 export const BULK_PROTOCOL = '/cairn/bulk/1'
+/** The bulk protocol on the control connection, for small requests. */
+export const SMALL_BULK_PROTOCOL = '/cairn/small-bulk/1'
 export const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
 
 export async function openChannel(
   links: Links,
   peer: PeerId,
   role: Role,
-  stallMs: number
+  { stallMs, protocol = PROTOCOLS[role] }: { stallMs: number; protocol?: string }
 ): Promise<ByteChannel> {
   const connection = await links.connection(peer, role)
   const stream = await connection
-    .newStream(PROTOCOLS[role], { maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX })
+    .newStream(protocol, { maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX })
     .catch((cause) => Promise.reject(connectionLost(peer, cause)))
   const channel = streamChannel(stream, peer, { stallMs })
   if (role === 'bulk') closeWhenUnused(connection, channel)

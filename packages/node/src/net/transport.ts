@@ -39,7 +39,7 @@ import {
 } from './own-addresses.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
 import { createChannelScheduler } from './scheduled-channel.ts'
-import { cacheChannels, openChannel, PROTOCOLS, serveUntilEnd } from './streams.ts'
+import { cacheChannels, openChannel, PROTOCOLS, SMALL_BULK_PROTOCOL, serveUntilEnd } from './streams.ts'
 import type { Transport, TransportOptions } from './transport-types.ts'
 
 const BULK_STALL_MS = 10_000
@@ -96,7 +96,7 @@ function createComponents(
   })
   const connection = (peer: PeerId) => links.connection(peer, 'control')
   const control = createControl({
-    open: cacheChannels((peer) => openChannel(links, peer, 'control', stallMs.control)),
+    open: cacheChannels((peer) => openChannel(links, peer, 'control', { stallMs: stallMs.control })),
     deliver(peer, bytes) {
       try {
         on.message(peer, bytes)
@@ -129,8 +129,13 @@ function createComponents(
   })
   const lanes: LaneOptions = {
     async open(peer, mode) {
+      const limits = { stallMs: stallMs.bulk }
+      if (mode.isSmall === true) {
+        const stream = await openChannel(links, peer, 'control', { ...limits, protocol: SMALL_BULK_PROTOCOL })
+        return withScheduler(stream, peer)
+      }
       const direct = options.bulkPort === false ? undefined : await tls.open(peer, mode)
-      return withScheduler(direct ?? (await openChannel(links, peer, 'bulk', stallMs.bulk)), peer)
+      return withScheduler(direct ?? (await openChannel(links, peer, 'bulk', limits)), peer)
     },
     isReporting: (peer) => uplink.reporting.has(peer),
     onFetchProgress: (peer, bytes) => on.fetchProgress?.(peer, bytes),
@@ -182,6 +187,9 @@ async function listen(options: TransportOptions, components: Components): Promis
       serveUntilEnd(peer, streamChannel(stream, peer, { stallMs: stallMs[role] }), serve[role], on)
     )
   }
+  await links.serve(SMALL_BULK_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, (stream, peer) =>
+    serveUntilEnd(peer, streamChannel(stream, peer, { stallMs: stallMs.bulk }), serve.bulk, on)
+  )
   await links.serve(RPC_PROTOCOL, 'control', REQUESTS_PER_PEER_MAX, (stream, peer) =>
     rpc.answer(peer, stream)
   )

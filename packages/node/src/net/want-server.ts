@@ -19,6 +19,8 @@ import {
   type Read,
   reportWorking,
   type Session,
+  SMALL_WANTS_MAX,
+  TOO_LARGE,
   WANT_CREDIT_BYTES,
   WANTS_MAX,
   type Want
@@ -36,9 +38,11 @@ const CLAIMS_BYTES_MAX = PROOFS_MAX * PROOF_BYTES_MAX
 
 export function startWant(session: Session, { type, id, keys }: Message & { type: Want['type'] }): void {
   if (session.wants.has(id)) throw malformed('a duplicate request id')
-  if (session.wants.size >= WANTS_MAX) throw malformed(`more than ${WANTS_MAX} requests at once`)
+  const wantsMax = type === 'small-want' ? SMALL_WANTS_MAX : WANTS_MAX
+  if (session.wants.size >= wantsMax) throw malformed(`more than ${wantsMax} requests at once`)
   const fresh = {
     sizes: [],
+    excess: new Set<BlockKey>(),
     nextIndex: 0,
     reads: [],
     readingBytes: 0,
@@ -70,17 +74,16 @@ export function cancelWant(session: Session, id: number): void {
 
 /** Reads ahead only within the credit, so that a slow requester cannot exhaust the shared memory budget. */
 async function serveWant(session: Session, want: Want): Promise<void> {
-  const { budgets, wants, server, from } = session
+  const { wants, server, from } = session
   const { type } = want
-  const endRead = type === 'want' ? budgets.readPriority.beginRead() : undefined
   const stopWorking = reportWorking(session, want.id, () => want.waitingReads > 0)
   try {
     want.sizes =
       type === 'ask'
         ? want.keys.map(() => CLAIMS_BYTES_MAX)
         : (await server.sizes(from, want.keys)).map((size) => size ?? 0)
+    if (type === 'small-want') excludeLarge(want)
     while (!want.cancelled && (want.nextIndex < want.keys.length || want.reads.length > 0)) {
-      if (type === 'pull') await budgets.readPriority.yieldToReaders()
       while (canStartRead(want)) startRead(session, want)
       if (want.reads.length > 0) await appendRead(session, want)
       else if (want.frame.length > 0) await flush(session, want)
@@ -90,11 +93,21 @@ async function serveWant(session: Session, want: Want): Promise<void> {
   } catch (cause) {
     await fail(session, want, cause)
   } finally {
-    endRead?.()
     stopWorking()
     const memory = memoryFor(session, want)
     for (const read of [...want.frame, ...(await settled(want.reads))]) memory.give(read.bytes)
     if (wants.get(want.id) === want) wants.delete(want.id)
+  }
+}
+
+function excludeLarge({ keys, sizes, excess }: Want): void {
+  let leftBytes = SMALL_REQUEST_BYTES
+  for (const [i, size] of sizes.entries()) {
+    if (size <= leftBytes) leftBytes -= size
+    else {
+      excess.add(keys[i] as BlockKey)
+      sizes[i] = 0
+    }
   }
 }
 
@@ -148,6 +161,7 @@ async function flush(session: Session, want: Want, last = false): Promise<void> 
 }
 
 function memoryFor({ budgets }: Session, { type }: Want): Budget {
+  if (type === 'small-want') return budgets.smallReads
   return type === 'pull' ? budgets.pulling : budgets.readingBytes
 }
 
@@ -187,13 +201,14 @@ async function readOne(
   { key, bytes }: { key: BlockKey; bytes: number }
 ): Promise<Read> {
   const { channel, server, from } = session
+  if (want.excess.has(key)) return { entry: entryOf(key, { reason: TOO_LARGE }), bytes }
   const memory = memoryFor(session, want)
   want.waitingReads++
   await memory.take(bytes, channel.gone)
   want.waitingReads--
   try {
     if (want.type === 'ask') return { entry: { key, proofs: await server.claims(from, key) }, bytes }
-    const block = await server.read(from, key, want.type !== 'want')
+    const block = await server.read(from, key, want.type === 'pull' || want.type === 'urgent-pull')
     return { entry: entryOf(key, block), bytes }
   } catch (cause) {
     memory.give(bytes)

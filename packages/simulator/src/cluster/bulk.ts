@@ -221,14 +221,13 @@ export function fetchBlocks(
   const id = `${node} ${cluster.nodes[node]?.boot} ${transfer}`
   const isIntact = !cluster.garbling.has(from)
   const boot = cluster.nodes[from]?.boot
-  const report = (key: BlockKey, outcome: FetchOutcome, bytes?: number) => {
+  const report = (key: BlockKey, outcome: FetchOutcome) => {
     if (outcome === 'held') cluster.delivered(node, key, isIntact)
-    if (bytes === undefined) feed(cluster, node, { type: 'fetched', transfer, key, outcome })
-    else feed(cluster, node, { type: 'delivered', transfer, keys: [key], bytes })
+    feed(cluster, node, { type: 'fetched', transfer, key, outcome })
   }
   const receive = (key: BlockKey, block: { size: number; claims: readonly HeldClaim[] }) => {
     if (!isIntact) return report(key, 'corrupt')
-    if (purpose === 'read') return report(key, 'held', block.size)
+    if (purpose === 'read') return report(key, 'held')
     const claims = sharedClaims(block.claims)
     // a mirror has no shared claims, and a holder stores no block without one
     if (claims.length === 0) return report(key, 'failed')
@@ -255,11 +254,9 @@ export function fetchBlocks(
     if (!isFastPair(cluster.network, from, node)) {
       const size = () => (cluster.cancelled.has(id) ? 0 : (block?.size ?? CLAIM_BYTES))
       const message = { size, onWritten: () => sendNext(at + 1), onArrived: arrive, fail }
-      sendOnLane(
-        cluster,
-        { from, to: node, owner: node, priority: action.yields ? 'repair' : 'large' },
-        message
-      )
+      const isSmall = !action.isBackground && !action.isForwarded && size() <= SMALL_REQUEST_BYTES
+      const priority = action.yields ? 'repair' : isSmall ? 'small' : 'large'
+      sendOnLane(cluster, { from, to: node, owner: node, priority }, message)
       return
     }
     const ms = transferMs(cluster, from, node, block?.size ?? 0)
