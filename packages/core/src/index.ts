@@ -363,6 +363,7 @@ export {
   DELIVERY_REPORT_MS,
   type DeliveryReport,
   onDeliveryReport,
+  resumeSending,
   scheduleSend,
   UPLINK_TICK_MS,
   uplinkTick

@@ -1,7 +1,8 @@
 /**
  * Congestion window of a bottleneck, after BBR (Cardwell et al. 2016): its delivery rate, times the time that
- * bytes may spend in flight. The estimate rises only with slices that met no long queue. It falls only while
- * a full window causes a standing queue (as in CoDel, RFC 8289), so it survives idle periods and jitter.
+ * bytes may spend in flight. The estimate rises with single deliveries, or with the mean of a period while TCP
+ * is repairing losses. It falls only if a full window has caused a standing queue (as in CoDel, RFC 8289), so
+ * it survives idle times and jitter.
  */
 
 /** Two TCP segments, and the least that is sent at a time: 88 ms at 256 kbit/s. */
@@ -11,8 +12,14 @@ export const WINDOW_BYTES_MIN = 2 * SLICE_BYTES_MIN
 const WINDOW_BYTES_INITIAL = 5 * SLICE_BYTES_MIN
 /** Factor on the window until it has first filled the line. */
 const STARTUP_GAIN = 2
-/** A queue is standing once it has lasted this long, plus a round trip, ms. */
-const STANDING_MS = 300
+/** A period lasts this long, plus a round trip, ms. */
+const PERIOD_MS = 300
+/** A single slow period of up to this length may be a pause of TCP or of this process, ms. */
+const PAUSE_MS_MAX = 1_000
+/** Start-up begins again after this many periods in which a full window hardly met a queue. */
+const CLEAR_PERIODS = 2
+/** The share of a period's bytes that decides whether the line was full or clear. */
+const MOSTLY = 0.85
 /** A queue of this many times the target shows a full line, even if the window is not full. */
 const OVERFULL_FACTOR = 4
 
@@ -26,10 +33,25 @@ export interface Bottleneck {
   bytesPerMs: number
   /** The most bytes that a receiver has read at once. It was busy then, and they were in no queue. */
   burstBytes: number
-  /** The period during which every slice has met a queue. Undefined after one that has not. */
-  queueing: { sinceMs: number; deliveredBytes: number; burstBytes: number } | undefined
+  /** Undefined while it is idle. */
+  period: Period | undefined
+  clearPeriods: number
+  /** When a late slice was last acknowledged. Samples that include it overstate the rate. */
+  lateMs: number
+  /** The rate in the previous period. */
+  lastBytesPerMs: number
   /** Whether the window still grows at `STARTUP_GAIN`. */
   isStarting: boolean
+}
+
+interface Period {
+  readonly sinceMs: number
+  sentBytes: number
+  deliveredBytes: number
+  /** Of these, the bytes that met a full line, and those that met no queue although the window was used. */
+  fullBytes: number
+  clearBytes: number
+  burstBytes: number
 }
 
 /** The state of a bottleneck when a slice was sent. */
@@ -49,6 +71,8 @@ export interface Delivery {
   targetMs: number
   /** Whether nothing is left in flight to the receiver. */
   isDrained: boolean
+  /** Whether one of its slices took much longer than intended, as it does behind a lost packet. */
+  hadLateSlice: boolean
 }
 
 export function createBottleneck(): Bottleneck {
@@ -59,7 +83,10 @@ export function createBottleneck(): Bottleneck {
     isMeasured: false,
     bytesPerMs: 0,
     burstBytes: 0,
-    queueing: undefined,
+    period: undefined,
+    clearPeriods: 0,
+    lateMs: 0,
+    lastBytesPerMs: 0,
     isStarting: true
   }
 }
@@ -78,9 +105,10 @@ export function recordSend(
   nowMs: number
 ): SendState {
   if (bottleneck.inFlightBytes === 0) {
-    bottleneck.queueing = undefined
+    if (nowMs > bottleneck.deliveredMs + PERIOD_MS) bottleneck.period = undefined
     bottleneck.deliveredMs = nowMs
   }
+  if (bottleneck.period !== undefined) bottleneck.period.sentBytes += bytes
   bottleneck.inFlightBytes += bytes
   const { deliveredBytes, deliveredMs, inFlightBytes } = bottleneck
   return { deliveredBytes, deliveredMs, wasWindowUsed: inFlightBytes >= (3 * windowBytes) / 4 }
@@ -89,7 +117,7 @@ export function recordSend(
 export function recordDelivery(
   bottleneck: Bottleneck,
   sent: SendState,
-  { bytes, elapsedMs, undelayedMs, queuedMs, targetMs, isDrained }: Delivery,
+  { bytes, elapsedMs, undelayedMs, queuedMs, targetMs, isDrained, hadLateSlice }: Delivery,
   nowMs: number
 ): void {
   bottleneck.inFlightBytes -= bytes
@@ -99,23 +127,44 @@ export function recordDelivery(
   const { deliveredBytes } = bottleneck
   const burstBytes = isDrained ? bytes : 0
   bottleneck.burstBytes = Math.max(bottleneck.burstBytes, burstBytes)
-  if (queuedMs <= 2 * targetMs || isDrained) {
+  if (hadLateSlice && !bottleneck.isStarting) bottleneck.lateMs = nowMs
+  if (bottleneck.isStarting ? queuedMs <= 2 * targetMs || isDrained : nowMs - elapsedMs > bottleneck.lateMs) {
     const sample =
       (deliveredBytes - sent.deliveredBytes) / Math.max(1, elapsedMs, undelayedMs - sent.deliveredMs)
     bottleneck.bytesPerMs = Math.max(bottleneck.bytesPerMs, sample)
   }
-  const isFull = queuedMs > (sent.wasWindowUsed ? targetMs / 2 : OVERFULL_FACTOR * targetMs)
-  const queueing = isFull
-    ? (bottleneck.queueing ?? { sinceMs: nowMs, deliveredBytes, burstBytes })
-    : undefined
-  bottleneck.queueing = queueing
-  if (queueing === undefined) return
-  queueing.burstBytes = Math.max(queueing.burstBytes, burstBytes)
-  // Only a slice that was sent during the period ends it, so that one long pause does not.
-  if (nowMs - elapsedMs < queueing.sinceMs + STANDING_MS) return
-  bottleneck.isMeasured = true
-  bottleneck.isStarting = false
-  bottleneck.bytesPerMs = (deliveredBytes - queueing.deliveredBytes) / (nowMs - queueing.sinceMs)
-  bottleneck.burstBytes = queueing.burstBytes
-  bottleneck.queueing = undefined
+  const { period } = bottleneck
+  if (period !== undefined) {
+    period.deliveredBytes += bytes
+    period.burstBytes = Math.max(period.burstBytes, burstBytes)
+    if (queuedMs > (sent.wasWindowUsed ? targetMs / 2 : OVERFULL_FACTOR * targetMs)) period.fullBytes += bytes
+    else if (sent.wasWindowUsed) period.clearBytes += bytes
+    // Only a slice that was sent late in the period ends it, so that one long pause does not.
+    if (nowMs - elapsedMs < period.sinceMs + PERIOD_MS) return
+    endPeriod(bottleneck, period, nowMs)
+  }
+  bottleneck.period = {
+    sinceMs: nowMs,
+    sentBytes: 0,
+    deliveredBytes: 0,
+    fullBytes: 0,
+    clearBytes: 0,
+    burstBytes: 0
+  }
+}
+
+function endPeriod(bottleneck: Bottleneck, period: Period, nowMs: number): void {
+  const { sentBytes, deliveredBytes, fullBytes, clearBytes, sinceMs } = period
+  const elapsedMs = nowMs - sinceMs
+  const sustained = Math.min(sentBytes, deliveredBytes) / elapsedMs
+  if (fullBytes >= MOSTLY * deliveredBytes) {
+    bottleneck.isMeasured = true
+    bottleneck.isStarting = false
+    const mayBePause = elapsedMs < PAUSE_MS_MAX
+    bottleneck.bytesPerMs = Math.max(deliveredBytes / elapsedMs, mayBePause ? bottleneck.lastBytesPerMs : 0)
+    bottleneck.burstBytes = period.burstBytes
+  } else bottleneck.bytesPerMs = Math.max(bottleneck.bytesPerMs, sustained)
+  bottleneck.lastBytesPerMs = sustained
+  bottleneck.clearPeriods = clearBytes > MOSTLY * deliveredBytes ? bottleneck.clearPeriods + 1 : 0
+  if (bottleneck.clearPeriods >= CLEAR_PERIODS) bottleneck.isStarting = true
 }

@@ -11,8 +11,11 @@ import {
   WINDOW_BYTES_MIN,
   windowOf
 } from './congestion-window.ts'
+import { chargePacer, recordQueue } from './pacer.ts'
 import { flightMsOf, queueTargetMs, recordDelay } from './path-delay.ts'
 import {
+  BYTES_PER_MS_MIN,
+  FAST_BYTES_PER_MS,
   isConstrained,
   type Outgoing,
   type QueuedMessage,
@@ -28,6 +31,8 @@ export const DELIVERY_REPORT_MS = 10
 const WEIGHTS: Record<SendPriority, number> = { small: 64, large: 4, repair: 1 }
 /** A flow without a report for this many flight times, and two ticks, has stalled. */
 const STALL_FLIGHTS = 3
+/** This share of the window is sent without pacing, so that a short transfer leaves at once. */
+const UNPACED_SHARE = 1 / 2
 
 export interface DeliveryReport {
   /** All bytes received on the flow so far. */
@@ -52,6 +57,7 @@ export function onDeliveryReport(
   if (reported <= flow.reportedBytes) return
   flow.reportedBytes = Math.min(reported, flow.writtenBytes)
   flow.quietMs = 0
+  flow.reportedMs = nowMs
   const arrived = flow.inFlight.splice(0, flow.inFlight.findLastIndex(({ end }) => end <= reported) + 1)
   const last = arrived.at(-1)
   if (last === undefined) return
@@ -65,12 +71,22 @@ export function onDeliveryReport(
     bytes,
     elapsedMs,
     undelayedMs: Math.max(last.sentMs, undelayedMs),
+    baseMs: delay.baseMs ?? 0,
     queuedMs,
     targetMs: queueTargetMs(delay),
-    isDrained
+    isDrained,
+    hadLateSlice: queuedMs + last.sentMs - (arrived[0] ?? last).sentMs > 2 * queueTargetMs(delay)
   }
   recordDelivery(bottleneck, last.onPath, delivery, nowMs)
-  if (last.onUplink !== undefined) recordDelivery(uplink.bottleneck, last.onUplink, delivery, nowMs)
+  if (last.onUplink !== undefined) {
+    recordDelivery(uplink.bottleneck, last.onUplink, delivery, nowMs)
+    recordQueue(uplink.pacer, delivery, nowMs)
+  }
+  sendSlices(uplink, nowMs)
+}
+
+export function resumeSending(uplink: Uplink, nowMs: number): void {
+  uplink.isResumeDue = false
   sendSlices(uplink, nowMs)
 }
 
@@ -115,8 +131,8 @@ function isWindowed({ isReported, isLocal }: SendFlow): boolean {
 }
 
 /** It allows twice the queue that the uplink's window does, so it binds only if the peer is the slower. */
-function pathWindowOf({ path: { bottleneck, delay } }: SendFlow): number {
-  return windowOf(bottleneck, flightMsOf(delay) + queueTargetMs(delay))
+function pathWindowOf({ path: { bottleneck, delay }, overdueBytes }: SendFlow): number {
+  return overdueBytes + windowOf(bottleneck, flightMsOf(delay) + queueTargetMs(delay))
 }
 
 /** A flow with nothing in flight may always send, so that a stalled connection blocks no other. */
@@ -135,18 +151,39 @@ function uplinkWindowOf({ active, bottleneck }: Uplink): number {
     const bytes = first === undefined ? 1 : flow.writtenBytes - first.end + first.bytes
     if (isStalled(flow)) stalledBytes += bytes
     else {
+      stalledBytes += Math.min(bytes, flow.overdueBytes)
       movingBytes += bytes
       bytesPerMs += bytes / flightMsOf(flow.path.delay)
     }
   }
-  return stalledBytes + windowOf(bottleneck, movingBytes === 0 ? 0 : movingBytes / bytesPerMs)
+  const flightMs = movingBytes === 0 ? 0 : movingBytes / bytesPerMs
+  return stalledBytes + windowOf(bottleneck, flightMs)
 }
 
 function sendSlices(uplink: Uplink, nowMs: number): void {
   refillTokens(uplink, nowMs)
+  for (const flow of uplink.active) flow.overdueBytes = overdueBytesOf(flow, nowMs)
   const windowBytes = uplinkWindowOf(uplink)
-  for (let flow = nextFlow(uplink, windowBytes); flow !== undefined; flow = nextFlow(uplink, windowBytes))
+  const isFull = () => uplink.pacer.sentUntilMs > nowMs || uplink.bottleneck.inFlightBytes >= windowBytes
+  for (let flow = nextFlow(uplink, isFull()); flow !== undefined; flow = nextFlow(uplink, isFull()))
     sendSlice(uplink, flow, windowBytes, nowMs)
+  const pauseMs = uplink.pacer.sentUntilMs - nowMs
+  if (pauseMs <= 0 || uplink.isResumeDue) return
+  uplink.isResumeDue = true
+  uplink.resumeAfter(Math.ceil(pauseMs))
+}
+
+/** During start-up the rate is not known yet, and a fast line would need finer timers. */
+function isPacing({ bottleneck }: Uplink): boolean {
+  return !bottleneck.isStarting && bottleneck.bytesPerMs < FAST_BYTES_PER_MS
+}
+
+/** TCP delivers nothing while it repairs a loss. A flow therefore continues at its rate for one flight time. */
+function overdueBytesOf({ inFlight: [first], reportedMs, path }: SendFlow, nowMs: number): number {
+  if (first === undefined || path.bottleneck.isStarting) return 0
+  const flightMs = flightMsOf(path.delay)
+  const dueMs = Math.max(first.sentMs + flightMs, reportedMs + first.bytes / path.bottleneck.bytesPerMs)
+  return Math.min(flightMs, Math.max(0, nowMs - dueMs)) * path.bottleneck.bytesPerMs
 }
 
 function refillTokens({ tokens, limitBytesPerSecond }: Uplink, nowMs: number): void {
@@ -157,13 +194,19 @@ function refillTokens({ tokens, limitBytesPerSecond }: Uplink, nowMs: number): v
   tokens.atMs = nowMs
 }
 
+/** The first slice of a small request does not wait for large ones whose packets are being retransmitted. */
+function waitsForUplink(flow: SendFlow): boolean {
+  const [next] = flow.queue
+  const isFirstSlice = next?.message.priority === 'small' && next.writtenBytes + flow.inFlight.length === 0
+  return isWindowed(flow) && !isFirstSlice
+}
+
 /** Also removes the flows that have become idle. */
-function nextFlow(uplink: Uplink, windowBytes: number): SendFlow | undefined {
-  const isFull = uplink.bottleneck.inFlightBytes >= windowBytes
+function nextFlow(uplink: Uplink, isFull: boolean): SendFlow | undefined {
   let next: SendFlow | undefined
   for (const flow of uplink.active) {
     if (flow.queue.length + flow.inFlight.length === 0) uplink.active.delete(flow)
-    if (flow.queue.length === 0 || flow.isYielding || (isFull && isWindowed(flow)) || isPathFull(flow))
+    if (flow.queue.length === 0 || flow.isYielding || (isFull && waitsForUplink(flow)) || isPathFull(flow))
       continue
     if (next === undefined || flow.virtualTime < next.virtualTime) next = flow
   }
@@ -186,6 +229,14 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
   if (flow.isReported && bytes > 0) {
     const wasAlone = uplink.bottleneck.inFlightBytes < WINDOW_BYTES_MIN
     const onUplink = flow.isLocal ? undefined : recordSend(uplink.bottleneck, bytes, windowBytes, nowMs)
+    if (
+      onUplink !== undefined &&
+      isPacing(uplink) &&
+      uplink.bottleneck.inFlightBytes > UNPACED_SHARE * windowBytes
+    ) {
+      chargePacer(uplink.pacer, bytes / Math.max(BYTES_PER_MS_MIN, uplink.bottleneck.bytesPerMs), nowMs)
+      onUplink.wasWindowUsed ||= uplink.pacer.sentUntilMs > nowMs
+    }
     const onPath = recordSend(flow.path.bottleneck, bytes, pathWindowOf(flow), nowMs)
     flow.inFlight.push({
       of: queued,

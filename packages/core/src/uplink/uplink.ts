@@ -1,6 +1,7 @@
 /** State of a node's send scheduler (`scheduler.ts`), and the measurements that routing takes from it. */
 import type { PeerId } from '../base/block.ts'
 import { type Bottleneck, createBottleneck, type SendState } from './congestion-window.ts'
+import { createPacer, type Pacer } from './pacer.ts'
 import { createPathDelay, type PathDelay } from './path-delay.ts'
 
 /** Up to this size, a request overtakes larger ones: an inlined payload with its tree blocks, bytes. */
@@ -48,6 +49,9 @@ export interface SendFlow {
   readonly inFlight: Slice[]
   writtenBytes: number
   reportedBytes: number
+  reportedMs: number
+  /** Bytes that have probably arrived behind a lost packet, and occupy no window. */
+  overdueBytes: number
   /** Its position in fair queueing: the flow with the lowest one sends next. */
   virtualTime: number
   /** How long bytes have been in flight without a report. Pauses of this node do not count. */
@@ -67,6 +71,10 @@ export interface Uplink {
   /** The online peers that report progress and fetch from forwarders, which nodes of 0.3.0 do not. */
   readonly reporting: Set<PeerId>
   readonly bottleneck: Bottleneck
+  readonly pacer: Pacer
+  /** Set by the driver, which must call `resumeSending` after this delay. One call is due at a time. */
+  resumeAfter(ms: number): void
+  isResumeDue: boolean
   readonly paths: Map<PeerId, PeerPath>
   /** The flows with bytes queued or in flight. */
   readonly active: Set<SendFlow>
@@ -83,6 +91,9 @@ export function createUplink(isLocal: Uplink['isLocal'] = () => true): Uplink {
     isLocal,
     reporting: new Set(),
     bottleneck: createBottleneck(),
+    pacer: createPacer(),
+    resumeAfter() {},
+    isResumeDue: false,
     paths: new Map(),
     active: new Set(),
     limitBytesPerSecond: Number.POSITIVE_INFINITY,
@@ -95,7 +106,14 @@ export function createUplink(isLocal: Uplink['isLocal'] = () => true): Uplink {
 export function createSendFlow(uplink: Uplink, peer: PeerId, isReported: boolean): SendFlow {
   const path = uplink.paths.get(peer) ?? { bottleneck: createBottleneck(), delay: createPathDelay() }
   if (uplink.reporting.has(peer)) uplink.paths.set(peer, path)
-  const counts = { writtenBytes: 0, reportedBytes: 0, virtualTime: 0, quietMs: 0 }
+  const counts = {
+    writtenBytes: 0,
+    reportedBytes: 0,
+    reportedMs: 0,
+    overdueBytes: 0,
+    virtualTime: 0,
+    quietMs: 0
+  }
   return {
     peer,
     path,

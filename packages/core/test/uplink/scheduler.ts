@@ -4,6 +4,7 @@ import { createQueue, dequeue, enqueue, nextMs } from '../../src/base/timer-queu
 import {
   closeSendFlow,
   onDeliveryReport,
+  resumeSending,
   scheduleSend,
   UPLINK_TICK_MS,
   uplinkTick
@@ -25,6 +26,7 @@ function behindRouter(bytesPerMs: number) {
   const uplink = createUplink(() => false)
   const timers = createQueue<() => void>()
   const line = { bytesPerMs, nowMs: 0, idleAtMs: 0, jitterMs: 0 }
+  uplink.resumeAfter = (ms) => enqueue(timers, line.nowMs + ms, () => resumeSending(uplink, line.nowMs))
   const tick = (): void => {
     uplinkTick(uplink, line.nowMs)
     enqueue(timers, line.nowMs + UPLINK_TICK_MS, tick)

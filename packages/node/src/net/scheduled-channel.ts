@@ -10,6 +10,7 @@ import {
   type DeliveryReport,
   onDeliveryReport,
   type PeerId,
+  resumeSending,
   type SendFlow,
   type SendPriority,
   scheduleSend,
@@ -31,6 +32,7 @@ export type ChannelScheduler = (channel: ByteChannel, peer: PeerId) => Scheduled
 /** @param stallMs a channel is aborted if its receiver reports nothing for this long */
 export function createChannelScheduler(uplink: Uplink, stallMs: number): ChannelScheduler {
   const channels = new WeakMap<SendFlow, ByteChannel>()
+  uplink.resumeAfter = (ms) => void setTimeout(() => resumeSending(uplink, performance.now()), ms).unref()
   let isTickDue = false
   const tick = (): void => {
     isTickDue = false

@@ -8,6 +8,7 @@ import {
   createSendFlow,
   enqueue,
   onDeliveryReport,
+  resumeSending,
   type SendFlow,
   type SendPriority,
   scheduleSend,
@@ -87,6 +88,7 @@ function laneOf(cluster: Cluster, ends: LaneEnds): Lane {
   const known = lanes.get(id)
   if (known !== undefined) return known
   const { uplink } = cluster.cores[ends.from] as Core
+  uplink.resumeAfter = (ms) => later(cluster, ends.from, ms, () => resumeSending(uplink, cluster.nowMs))
   const flow = createSendFlow(uplink, peerOf(ends.to), uplink.reporting.has(peerOf(ends.to)))
   const fresh = {
     arrivesMs: 0,
