@@ -30,7 +30,7 @@ export function cairnAt({ sites, directory }: Deployment, k: number, ...args: st
   return (sites[k] as Site).command(process.execPath, argsOf('--home', join(directory, `${k}`), ...args))
 }
 
-async function startCairn(deployment: Deployment): Promise<Endpoint> {
+export async function startCairn(deployment: Deployment): Promise<Endpoint> {
   const { sites, daemons } = deployment
   const json = async (k: number, ...args: string[]) => {
     const output = await run(...cairnAt(deployment, k, '--json', ...args))

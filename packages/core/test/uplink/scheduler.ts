@@ -85,12 +85,14 @@ scheduler('fills the line with a short queue, also after its rate has changed', 
 })
 
 scheduler('jitter is not taken for a full line', () => {
-  const { open, run, line } = behindRouter(2_500)
+  const { open, run, line, uplink } = behindRouter(2_500)
   line.jitterMs = 200
   for (let i = 0; i < 3; i++) open('large')
   run(5_000)
   const { share } = run(5_000)
   assert.ok(share > 0.8, `${share}`)
+  const { bytesPerMs } = uplink.bottleneck
+  assert.ok(bytesPerMs < 1.5 * line.bytesPerMs, `the rate is overestimated: ${bytesPerMs} kB/s`)
 })
 
 scheduler('small requests come before large ones and those before repair, but no class starves', () => {
@@ -99,6 +101,19 @@ scheduler('small requests come before large ones and those before repair, but no
   run(10_000)
   const [small = 0, large = 0, repair = 0] = senders.map(({ flow }) => flow.reportedBytes)
   assert.ok(small > 8 * large && large > 2 * repair && repair > small / 100, `${[small, large, repair]}`)
+})
+
+scheduler('on a fast link, repair sends one message per tick while a large request is under way', () => {
+  const uplink = createUplink()
+  const [reader, repairer] = [createSendFlow(uplink, peer(1), true), createSendFlow(uplink, peer(2), true)]
+  const message = { begin: () => 1e6, write() {} }
+  scheduleSend(uplink, reader, { ...message, priority: 'large' }, 0)
+  for (let i = 0; i < 9; i++) scheduleSend(uplink, repairer, { ...message, priority: 'repair' }, 0)
+  uplinkTick(uplink, UPLINK_TICK_MS)
+  assert.is(repairer.writtenBytes, 2e6)
+  onDeliveryReport(uplink, reader, { bytes: 1e6, arrivedMs: 1 }, UPLINK_TICK_MS)
+  uplinkTick(uplink, 2 * UPLINK_TICK_MS)
+  assert.is(repairer.writtenBytes, 9e6)
 })
 
 scheduler('a stalled flow reports no progress, and does not slow the others', () => {

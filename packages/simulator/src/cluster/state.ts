@@ -94,7 +94,7 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   readonly cores: NodeCore[]
   readonly disks: SimulatedDisk[]
   readonly puts: Map<number, Put & { bytes: boolean }>
-  readonly surveys: Map<number, { tally: Tally; silent: PeerId[] }>
+  readonly surveys: Map<number, { tally: Tally; silent: PeerId[]; lagging?: PeerId[] }>
   /** The members that did not answer an inquiry, by request number. */
   readonly inquiries: Map<number, readonly PeerId[]>
   readonly reads: Read[]

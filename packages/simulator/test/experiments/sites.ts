@@ -1,6 +1,6 @@
 // limit: 300 s
 /** Transfers between sites. By default: 100 ms apart, with two seconds of queue in each router. */
-import type { Core } from '@cairn/core'
+import { type Core, safeInMs } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -12,7 +12,18 @@ import {
   simulateSites,
   startUpload
 } from '../../src/experiments/sites.ts'
-import { type Cluster, copiesOf, cut, freeze, kill, nodeOf, runTo, runUntil } from '../../src/index.ts'
+import {
+  type Cluster,
+  copiesOf,
+  cut,
+  feed,
+  freeze,
+  kill,
+  nodeOf,
+  read,
+  runTo,
+  runUntil
+} from '../../src/index.ts'
 
 const HOME = [20, 100] as const
 const S3 = { ack: 'quorum', graceful: true } as const
@@ -119,6 +130,33 @@ sites('small and medium puts overtake half a minute of queued uploads', () => {
     const { tookMs, failed } = finishUploads(cluster, [startUpload(cluster, 0, 1, { ...S3, size })])
     assert.ok(failed === 0 && tookMs < limitMs, `${size} bytes took ${tookMs} ms`)
   }
+})
+
+sites('a small read overtakes the large reads from the same holders', () => {
+  const cluster = simulateSites({ lines: homes(4) })
+  const [large, small] = [startUpload(cluster, 0, 48), startUpload(cluster, 0, 12, { size: 4_096 })]
+  finishUploads(cluster, [large, small])
+  for (const key of large.keys) read(cluster, 1, key)
+  runTo(cluster, cluster.nowMs + 500)
+  const { tookMs, blocks, failed } = download(cluster, 1, small.keys)
+  assert.ok(blocks > 0 && failed === 0 && tookMs < 400, `${blocks} blocks took ${tookMs} ms`)
+})
+
+sites('a survey names the site that lags, and estimates when it will have caught up', () => {
+  const cluster = simulateSites({ lines: [HOME, HOME, [1, 4]] })
+  const upload = startUpload(cluster, 0, 24, S3)
+  finishUploads(cluster, [upload])
+  runTo(cluster, cluster.nowMs + 5_000)
+  feed(cluster, 0, { type: 'survey', request: 1, verified: true })
+  runUntil(cluster, 20_000, () => cluster.surveys.has(1), 10)
+  const { holders, config } = cluster.cores[0] as Core
+  const answer = cluster.surveys.get(1)
+  assert.ok(answer)
+  assert.is(answer.lagging?.map(nodeOf)[0], 2)
+  const etaMs = safeInMs(holders, config, answer.tally) ?? 0
+  const isComplete = () => upload.keys.every((key) => copiesOf(cluster, key).length === 3)
+  const tookMs = runUntil(cluster, 600_000, isComplete, 1_000) ?? 0
+  assert.ok(etaMs > tookMs / 2 && etaMs < 2 * tookMs, `estimated ${etaMs} ms, took ${tookMs}`)
 })
 
 sites('a slow site does not slow a quorum of the others, and catches up', () => {
