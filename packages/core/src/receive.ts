@@ -84,7 +84,6 @@ const RATE_LIMITED: readonly Message['type'][] = [
     'bad-copy',
     'release',
     'more-claims',
-    'gc-query',
     'gc-query-batch'
   ] as const),
   ...([

@@ -37,7 +37,6 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     nowMs,
     isStarting,
     slackMs: requestSlackMs(membership.probing.roundTrips),
-    supports: (peer, feature) => hasFeature(membership.table.known.get(peer)?.member.version ?? '', feature),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
 }

@@ -102,8 +102,6 @@ const refMessages = {
   level: fc.record({ level: fc.nat(255), roster: hex(32), wantsReply: fc.boolean() }),
   'ref-next': fc.record({ after: hex(32) }),
   'ref-want': fc.record({ ids: some(hex(32)) }),
-  'ref-boot': fc.record({ id: hex(32), boot: varint, start: hex(8) }),
-  'ref-booted': fc.record({ id: hex(32), boot: varint, sequence: varint }),
   'ref-mark': fc.record({ history: some(fc.record(mark)), signature: bytes(64), isBehind: fc.boolean() }),
   'ref-marked': fc.record({
     mark: fc.record(mark),
@@ -200,13 +198,6 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   }),
   promise: fc.record({ runId: hex(8), attempt: varint, keys: some(key) }),
   'more-claims': fc.record({ blocks: some(fc.record({ key, claims: hex(8) })) }),
-  'gc-query': fc.record({
-    runId: hex(8),
-    round: varint,
-    copies: some(fc.record({ key, replicas, claims: some(register) })),
-    forS: some(varint)
-  }),
-  'gc-agree': fc.record({ runId: hex(8), round: varint, keys: some(key) }),
   'gc-query-batch': fc.record({
     ...{ runId: hex(8), round: varint, part: varint },
     groups: some(fc.record({ replicas, forS: varint, claims: some(register), keys: some(key) }))

@@ -49,14 +49,12 @@ export async function openDisk(parts: DiskParts) {
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
   let damaged = 0
-  /** The running node, once it knows which other nodes there are. */
-  let member: Shell | undefined
   const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
     counters: parts.counters,
     isCompressing: parts.compression.isOn,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
-    unsignedOwner: (isUpgraded) => member && unsignedOwner(member, isUpgraded),
+    unsignedOwner: () => shell() && unsignedOwner(getShell()),
     onLost: (...one) => {
       damaged++
       const running = shell()
@@ -127,10 +125,6 @@ export async function openDisk(parts: DiskParts) {
     scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isBesides),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
-    /** Lets the store convert its claims. Before the roster is restored, this node would seem to be alone. */
-    rosterRestored(running: Shell): void {
-      member = running
-    },
     opened(running: Shell): void {
       for (const one of lost) reportLostBlock(running, ...one)
       for (const one of saved) reportSalvaged(running, one)

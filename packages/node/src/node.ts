@@ -295,7 +295,6 @@ async function start(
   ending.add(() => withinLimit(stopSync()))
   void accessSync.exchange(transport.connectedPeers())
   await startParticipating(shell, ending)
-  disk.rosterRestored(shell)
   if (joins) await withinLimit(learning) // so that the first puts through this node are compressed
   const unfinished = joins ? await awaitHandover(shell) : undefined
   if (unfinished !== undefined) notices.push(unfinished)

@@ -81,9 +81,8 @@ export const DATA_LIMITS = {
   collectAsked: 4_096,
   /** Of these, blocks queried per member, which is also the size of one batch. */
   collectMany: 1_024,
-  /** Blocks per step of a tombstone broadcast, and in one unbatched query. */
+  /** Blocks per step of a tombstone broadcast. */
   collectPerMember: 128,
-  collectKeys: 32,
   /** Blocks with tombstones: per page of a store listing, and in memory. */
   endedListed: 1_024,
   endedKnown: 65_536,

@@ -16,7 +16,7 @@ export const NO_FINGERPRINT = '00'.repeat(FINGERPRINT_BYTES)
 
 /**
  * `sum`: the sum of a keyed hash of each block, which a change updates in constant time. `sorted`: a hash of
- * the sorted blocks, which needs them all. Public networks have no secret, and 0.2.0 knows only `sorted`.
+ * the sorted blocks, which needs them all. Public networks have no secret.
  */
 export type FingerprintScheme = 'sum' | 'sorted'
 

@@ -55,7 +55,7 @@ const QUERY_GAP_MS = Math.ceil(2_000 / LIMITS.questionsPerSecond)
 /** A peer's query, with the blocks on which our claims are already known to match. */
 interface Query {
   from: PeerId
-  message: MessageOf<'gc-query' | 'gc-query-batch'>
+  message: MessageOf<'gc-query-batch'>
   copies: readonly QueriedCopy[]
   agreed: Set<BlockKey>
 }
@@ -250,9 +250,8 @@ export function onCollectMessage(
   message: CollectMessage,
   nowMs: number
 ): CollectAction[] {
-  if (message.type === 'gc-agree') return []
   if (message.type === 'gc-agree-batch') return onAgreed(state, from, message, nowMs)
-  const copies = message.type === 'gc-query' ? copiesOf(message) : copiesIn(message.groups)
+  const copies = copiesIn(message.groups)
   if (copies.length > LIMITS.collectMany) return []
   const agreed = matchingTombstones(state, from, copies, nowMs)
   const query = { from, message, copies, agreed }
@@ -263,10 +262,6 @@ export function onCollectMessage(
   state.queries.set(token, query)
   const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
   return [{ type: 'look-up-claims', token, keys }]
-}
-
-function copiesOf({ copies, forS }: MessageOf<'gc-query'>): QueriedCopy[] {
-  return copies.map((copy, i) => ({ ...copy, forMs: 1_000 * (forS[i] ?? 0) }))
 }
 
 /**
@@ -292,9 +287,6 @@ function matchingTombstones(
 function replyTo({ from: to, message, copies, agreed }: Query): CollectAction[] {
   const { runId, round } = message
   if (round === NO_ROUND) return []
-  if (message.type === 'gc-query') {
-    return [{ type: 'send', to, message: { type: 'gc-agree', runId, round, keys: [...agreed] } }]
-  }
   const same = { part: message.part, same: bitsOf(copies, ({ key }) => agreed.has(key)) }
   return [{ type: 'send', to, message: { type: 'gc-agree-batch', runId, round, ...same } }]
 }

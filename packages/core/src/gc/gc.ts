@@ -181,8 +181,6 @@ export function onGcMessage(
       return onReleaseMessage(state.surplus, deps, from, message)
     case 'more-claims':
       return onMoreClaims(state.claiming, from, message)
-    case 'gc-query':
-    case 'gc-agree':
     case 'gc-query-batch':
     case 'gc-agree-batch':
       return collected(state, onCollectMessage(state.collecting, from, message, nowMs))

@@ -4,7 +4,7 @@ import { bytes, hex, list, struct, type Tagged, tagged, varint } from '../base/c
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { registerCodec } from '../claims/claim.ts'
 import { replicasCodec } from '../placement/partition.ts'
-import { copyCodec, RUN_ID_BYTES } from './release.ts'
+import { RUN_ID_BYTES } from './release.ts'
 
 const number = { runId: hex(RUN_ID_BYTES), round: varint }
 
@@ -17,13 +17,7 @@ const groupCodec = struct({
 })
 
 export const COLLECT_MESSAGES = {
-  /** The unbatched query and its reply. A node of 0.2.0 sends it until it has seen a batch from the peer. */
-  'gc-query': tagged(53, {
-    ...number,
-    copies: list(copyCodec, LIMITS.collectKeys),
-    forS: list(varint, LIMITS.collectKeys)
-  }),
-  'gc-agree': tagged(54, { ...number, keys: list(blockKeyCodec, LIMITS.collectKeys) }),
+  // Tags 53 and 54 were those of 0.2.0's unbatched query.
   /**
    * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
    * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.

@@ -13,7 +13,7 @@ export const LEVEL_MAX = LEVEL_0_4
 
 type Node = { membership: Pick<Membership, 'level' | 'table'> }
 
-/** The level of a gossiped version: the number that ends its build metadata, or N for a release 0.N before. */
+/** The level of a gossiped version: the number that ends its build metadata, or else N for release 0.N. */
 export function levelOfVersion(version: string): number {
   return Number((/\+\D*(\d+)$/.exec(version) ?? /^0\.([12])\./.exec(version))?.[1] ?? LEVEL_MIN)
 }

@@ -1,23 +1,18 @@
 /**
- * Feature negotiation in a private network. A node gossips its features as build metadata of its version,
- * such as `0.2.0+d`, which every release forwards unchanged. A feature may be used once all nodes of the
- * roster are known to have it, online or not. The answer can turn false again when an older node joins.
+ * The build metadata of a gossiped version, such as `0.4.0+drnxivgbfhplz4`: the feature letters that nodes of
+ * 0.3.0 wait for, and then the protocol level (`membership/protocol-level.ts`). This release reads only the
+ * letter `f`, which a node withholds while it cannot compute fingerprint sums.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Membership } from '../membership/state.ts'
 
-/** The features of 0.2.0. Every admitted peer has them, but nodes of 0.2.0 wait for their letters. */
-const BASELINE = {
+/** One character each, because a gossiped version has at most 20. */
+const FEATURES = {
   'bucket-deltas': 'd',
   'bucket-rules': 'r',
   'name-directory': 'n',
   expulsion: 'x',
-  'inline-commits': 'i'
-} as const
-
-/** One letter each, because a gossiped version has at most 20 characters. A letter is never reused. */
-const FEATURES = {
-  ...BASELINE,
+  'inline-commits': 'i',
   'voter-marks': 'v',
   'bucket-log': 'g',
   'claim-groups': 'b',
@@ -26,7 +21,6 @@ const FEATURES = {
   'unsigned-claims': 'p',
   'lost-objects': 'l',
   compression: 'z',
-  // The last character that fits. It stands for the whole protocol of 0.4.0.
   'delivery-reports': '4'
 } as const
 export type Feature = keyof typeof FEATURES
@@ -51,7 +45,7 @@ interface Network {
   membership: Pick<Membership, 'table'>
 }
 
-/** False in a network without a roster, and while a node has not been heard of since this one started. */
+/** @deprecated Use `networkLevel`, which does not depend on the nodes that have been heard of. */
 export function allNodesSupport({ refs: { roster }, membership }: Network, feature: Feature): boolean {
   if (roster === undefined) return false
   const { known } = membership.table

@@ -1,12 +1,10 @@
 /**
  * Conditions of inline commits. They are used only far from a full disk, because a voter cannot refuse blocks
- * without leaving the proposal undecided, and not while a node of 0.1.0 may be on the roster: through nodes
- * of 0.2.0 it could finish a proposal without its blocks.
+ * without leaving the proposal undecided.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { type Uplink, unscheduledBytesMax } from '../uplink/uplink.ts'
-import { allNodesSupport } from './features.ts'
 import type { RefMessage } from './messages.ts'
 import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX, inlineBytes } from './rules/inline.ts'
 import type { RefAction, Refs } from './state.ts'
@@ -18,11 +16,11 @@ const NODES_MAX = 256
 /** Bytes of all inline proposals in flight. They share the connection with failure detection. */
 const IN_FLIGHT_BYTES_MAX = 1024 * 1024
 
-type Node = Parameters<typeof allNodesSupport>[0] & { refs: Refs; holders: Holders; uplink?: Uplink }
+type Node = { refs: Refs; holders: Holders; uplink?: Uplink }
 type Blocks = readonly { bytes: Uint8Array }[]
 
 function isSupported(node: Node): boolean {
-  return node.holders.standing.size <= NODES_MAX && allNodesSupport(node, 'inline-commits')
+  return node.holders.standing.size <= NODES_MAX && node.refs.roster !== undefined
 }
 
 /** Whether these blocks can travel with a proposal now. If not, they must be stored before it. */

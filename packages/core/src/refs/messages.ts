@@ -18,7 +18,6 @@ import {
 import { SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { PART_BYTES_MAX } from '../claims/claim.ts'
 import { DIRECTORY_MESSAGES } from './directory-messages.ts'
-import { START_BYTES } from './rules/ballot.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
 import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX } from './rules/inline.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
@@ -74,12 +73,7 @@ export const REF_MESSAGES = {
   }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
-  /**
-   * Rollback detection of 0.2.0: requests the highest boot counter that the receiver has seen from the
-   * sender.
-   */
-  'ref-boot': tagged(91, { id, boot: varint, start: hex(START_BYTES) }),
-  'ref-booted': tagged(92, { id, boot: varint, sequence: varint }),
+  // Tags 91 and 92 were those of 0.2.0's rollback detection.
   /** Rollback detection: announces the sender's history, whose last mark is signed. */
   'ref-mark': tagged(97, { history: historyCodec, signature: bytes(SIGNATURE_BYTES), isBehind: bool }),
   /** Answers the announcement of `mark` with the mark that the sender had stored before. */

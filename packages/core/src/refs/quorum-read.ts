@@ -185,7 +185,7 @@ function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAct
   for (const peer of next) requestedAt.set(peer, nowMs)
   const { request: token, known } = pending
   return next.map((to) =>
-    isStillKnown(refs, pending) && known !== undefined && context.supports(to, 'bucket-log')
+    isStillKnown(refs, pending) && known !== undefined
       ? { type: 'send', to, message: { type: 'ref-check', token, id, digest: known.digest } }
       : queryAction(refs, pending, to)
   )

@@ -47,15 +47,7 @@ import {
 } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
 import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
-import {
-  onBoot,
-  onBooted,
-  onMark,
-  onMarked,
-  onVoterSaved,
-  rollbackCheckDeadline,
-  rollbackCheckTick
-} from './rollback-check.ts'
+import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
 import { createNodeRoster, removeFromRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { KnownRef } from './rules/entry.ts'
@@ -274,10 +266,6 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
       return onEntryReply(refs, context, from, message)
     case 'ref-unchanged':
       return onUnchanged(refs, context, from, message.token)
-    case 'ref-boot':
-      return onBoot(refs, context, from, message)
-    case 'ref-booted':
-      return onBooted(refs, context, from, message)
     case 'ref-mark':
       return onMark(refs, context, from, message)
     case 'ref-marked':

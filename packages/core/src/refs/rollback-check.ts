@@ -6,28 +6,12 @@
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
 import { onlineMembers } from '../placement/holders.ts'
-import { hasLostState, STRAGGLER_WAIT_MS } from './eligibility.ts'
+import { STRAGGLER_WAIT_MS } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
-import { includesMark, MARKS_MAX, markStatement, recordBoot, withMark } from './rules/rollback-detection.ts'
+import { includesMark, MARKS_MAX, markStatement, withMark } from './rules/rollback-detection.ts'
 import { nextRetryMs } from './rules/update.ts'
-import {
-  type AfterPersist,
-  type DeferredRequest,
-  type LoopbackContext,
-  persistSoon,
-  type RefAction,
-  type RefContext,
-  type Refs
-} from './state.ts'
-import {
-  type Announcement,
-  advanceMark,
-  fallBehind,
-  latestMark,
-  voterStateBytes,
-  type Witness,
-  witnessOf
-} from './voter-state.ts'
+import type { AfterPersist, DeferredRequest, LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
+import { advanceMark, fallBehind, latestMark, voterStateBytes, witnessOf } from './voter-state.ts'
 
 /** Interval between the marks of a node that votes, ms. Each costs a sync on every witness. */
 export const MARK_INTERVAL_MS = 10_000
@@ -92,32 +76,13 @@ export function announce(refs: Refs, context: RefContext): RefAction[] {
   for (const [to, witness] of voter.witnesses) {
     if (holders.standing.get(to)?.online !== true) continue
     if (nowMs >= witness.sendAtMs) {
-      const message = announcementFor(refs, context, to, witness)
       witness.firstSentMs ??= nowMs
       witness.sendAtMs = nextRetryMs({ startedMs: witness.firstSentMs }, STRAGGLER_WAIT_MS, nowMs)
-      if (message === undefined) Object.assign(witness, ANSWERED)
-      else actions.push({ type: 'send', to, message })
+      actions.push({ type: 'send', to, message: { type: 'ref-mark', ...voter.announcement } })
     }
     voter.announceAtMs = Math.min(voter.announceAtMs, witness.sendAtMs)
   }
   return actions
-}
-
-const ANSWERED = { hasAnswered: true, sendAtMs: Number.POSITIVE_INFINITY }
-
-/** An older node stores boot counters per name. The directory is the one name that every node has. */
-function announcementFor(
-  refs: Refs,
-  context: RefContext,
-  to: PeerId,
-  witness: Witness
-): RefMessage | undefined {
-  const { announcement, boot, start } = refs.voter
-  if (witness.hasMarks || context.supports(to, 'voter-marks')) {
-    return { type: 'ref-mark', ...(announcement as Announcement) }
-  }
-  const id = refs.directory?.id
-  return id === undefined || witness.hasAnswered ? undefined : { type: 'ref-boot', id, boot, start }
 }
 
 function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
@@ -168,9 +133,7 @@ export function onMark(
   const previous = voter.marks.get(from)
   const witness = witnessOf(voter, from)
   // A peer that has just started may have dropped this node's mark, or lost it.
-  if (!witness.hasMarks || !witness.hasAnswered || previous?.start !== mark.start)
-    witness.sendAtMs = voter.announceAtMs = 0
-  witness.hasMarks = true
+  if (!witness.hasAnswered || previous?.start !== mark.start) witness.sendAtMs = voter.announceAtMs = 0
   const reply = { type: 'send', to: from, message: { type: 'ref-marked', mark, previous } } as const
   if (previous !== undefined && !includesMark(history, previous)) return [reply, ...announce(refs, context)]
   witness.isBehind = isBehind
@@ -205,40 +168,6 @@ export function onMarked(
     advanceMark(voter, count)
   }
   witness.hasAnswered = true
-  if (mark.count === latestMark(voter.announcement).count) Object.assign(witness, ANSWERED)
+  if (mark.count === latestMark(voter.announcement).count) witness.sendAtMs = Number.POSITIVE_INFINITY
   return rollbackCheckTick(refs, context)
-}
-
-/** An older witness has answered with the highest boot counter that it had seen. */
-export function onBooted(
-  refs: Refs,
-  context: LoopbackContext,
-  from: PeerId,
-  { id, boot }: RefMessage & { type: 'ref-booted' }
-): RefAction[] {
-  const { voter } = refs
-  const witness = voter.witnesses.get(from)
-  if (witness === undefined || witness.hasAnswered || id !== refs.directory?.id) return []
-  if (boot >= voter.boot) {
-    fallBehind(voter)
-    advanceMark(voter, boot)
-  }
-  Object.assign(witness, ANSWERED)
-  return rollbackCheckTick(refs, context)
-}
-
-/** Answers an older voter with the boot counter last seen from it, and the highest sequence known here. */
-export function onBoot(
-  refs: Refs,
-  context: RefContext,
-  from: PeerId,
-  { id, boot, start }: RefMessage & { type: 'ref-boot' }
-): RefAction[] {
-  // The sender derives its floor from the sequence.
-  if (hasLostState(refs, id) && id !== refs.directory?.id) return []
-  const local = refs.table.stored.get(id)
-  const highestBoot = local === undefined ? 0 : recordBoot(local.ballot, from, { boot, start })
-  const sequence = Math.max(local?.ballot.vote?.sequence ?? 0, local?.entry.best?.record.sequence ?? 0)
-  if (local !== undefined && boot > highestBoot) persistSoon(refs, context, local)
-  return [{ type: 'send', to: from, message: { type: 'ref-booted', id, boot: highestBoot, sequence } }]
 }

@@ -9,7 +9,6 @@ import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, AntiEntropyAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
-import type { Feature } from './features.ts'
 import type { ForksClaimed, RefCollected, RefGc, RefGcAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
@@ -181,8 +180,6 @@ export interface RefContext {
   isIsolated: boolean
   /** This node has just started, and may not know all other nodes yet. */
   isStarting: boolean
-  /** Whether a node's gossiped version has this feature. */
-  supports(peer: PeerId, feature: Feature): boolean
 }
 
 /** The context inside this module, where a message to the node itself is delivered at once. */

@@ -12,7 +12,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { actingHolders, type Holders, onlineMembers, onlyCounted } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
-import { type Ballot, BOOTS_MAX, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
+import { type Ballot, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
 import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
   emptyEntry,
@@ -101,8 +101,7 @@ function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'
   }
   const entry = emptyEntry(first.record.id)
   mergeEntry(entry, records, state.vote?.hash)
-  const boots = new Map(state.boots.map(({ peer, boot }) => [peer as PeerId, boot]))
-  const ballot = { ...newBallot(), vote: state.vote, floor: state.floor, boots }
+  const ballot = { vote: state.vote, floor: state.floor }
   return { entry, ballot, stored: true, isUnconfirmed: true }
 }
 
@@ -117,13 +116,12 @@ export function joinStates(
 ): Uint8Array {
   const local = readState(one, options)
   const { entry, ballot } = readState(other, options)
-  const { vote, floor, boots } = local.ballot
+  const { vote, floor } = local.ballot
   const isLater = vote === undefined || (ballot.vote !== undefined && compareRefs(ballot.vote, vote) > 0)
   local.ballot.vote = isLater ? ballot.vote : vote
   // A vote for a recovery removes the floor.
   const epochs = (ballot.vote?.epoch ?? 0) - (vote?.epoch ?? 0)
   local.ballot.floor = Math.max(epochs > 0 ? 0 : floor, epochs < 0 ? 0 : ballot.floor)
-  for (const [peer, boot] of ballot.boots) boots.set(peer, Math.max(boot, boots.get(peer) ?? 0))
   mergeEntry(local.entry, recordsOf(entry), local.ballot.vote?.hash)
   return stateBytes(local)
 }
@@ -150,14 +148,13 @@ export function recordsInState(
 
 /** Encodes a ref's state for the disk, including the pending vote. */
 export function stateBytes({ entry, ballot, pendingVote }: LocalRef): Uint8Array {
-  const { vote, floor, boots } = ballot
-  const recorded = [...boots].slice(-BOOTS_MAX).map(([peer, boot]) => ({ peer, boot }))
+  const { vote, floor } = ballot
   return encode(refStateCodec, {
     version: REF_STATE_VERSION,
     entry: writeEntry(pendingVote === undefined ? entry : withVote(entry, pendingVote)),
     vote,
     floor,
-    boots: recorded
+    boots: []
   })
 }
 

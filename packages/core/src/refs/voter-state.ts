@@ -29,8 +29,6 @@ export interface Witness {
   hasAnswered: boolean
   /** When to send the latest mark again. Infinite once it has stored it. */
   sendAtMs: number
-  /** Whether it has sent a mark itself, which gossip about its version may not show yet. */
-  hasMarks: boolean
   /** Whether its own last announcement said that it is catching up. */
   isBehind: boolean
 }
@@ -63,8 +61,7 @@ export interface CatchUp {
 }
 
 export interface VoterState {
-  /** Boot counter and random id of this run. */
-  readonly boot: number
+  /** Random id of this run. */
   readonly start: string
   /** Ends with this run's latest mark, which may not be durable yet. */
   history: Mark[]
@@ -111,7 +108,7 @@ export function createVoterState(
   const lineage =
     from && from.offset < from.bytes.length ? decode(lineageCodec, from.bytes.subarray(from.offset)) : ''
   return {
-    ...{ boot, start, lineage, isBehind: isBehind || hasLostState },
+    ...{ start, lineage, isBehind: isBehind || hasLostState },
     history: withMark(history, { start, count: Math.max(boot, (history.at(-1)?.count ?? 0) + 1) }),
     marks: new Map(marks.map(({ peer, mark }) => [peer, mark])),
     ...{ announcement: undefined, saveAtMs: nowMs, isSaving: false, hasVoted: false, markAtMs: nowMs },
@@ -146,7 +143,7 @@ export function fallBehind(voter: VoterState): void {
 export function witnessOf(voter: VoterState, peer: PeerId): Witness {
   const known = voter.witnesses.get(peer)
   if (known !== undefined) return known
-  const added = { firstSentMs: undefined, hasAnswered: false, sendAtMs: 0, hasMarks: false, isBehind: false }
+  const added = { firstSentMs: undefined, hasAnswered: false, sendAtMs: 0, isBehind: false }
   voter.witnesses.set(peer, added)
   evictOldest(voter.witnesses, WITNESSES_MAX)
   voter.announceAtMs = 0

@@ -91,6 +91,11 @@ function runTo(
   return actions
 }
 
+function queryOf(claims: readonly Register[], round = 1, forS = 0): CollectMessage {
+  const groups = [{ replicas: N, forS, claims: [...claims], keys: [copy().key] }]
+  return { type: 'gc-query-batch', runId: RUN_ID, round, part: 0, groups }
+}
+
 /** The reaction to a query about a block on which we have the claims `known`. */
 function answers(
   known: readonly Register[] | undefined,
@@ -99,14 +104,7 @@ function answers(
 ) {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   const claiming = createClaimSync()
-  const copies = [{ ...copy(), claims: [...requested] }]
-  const [check] = onCollectMessage(state, peer(1), {
-    type: 'gc-query',
-    runId: RUN_ID,
-    round: 3,
-    copies,
-    forS
-  })
+  const [check] = onCollectMessage(state, peer(1), queryOf(requested, 3, forS[0]))
   assert.ok(check?.type === 'look-up-claims')
   const found = new Map(known === undefined ? [] : [[copy().key, { held: true, replicas: N, claims: known }]])
   const at = { sha256, isHolder: () => isHolder }
@@ -114,7 +112,7 @@ function answers(
   const types = statement.flatMap((action) => {
     assert.ok(action.type === 'send')
     const { message } = action
-    return message.type === 'gc-agree' && message.keys.length === 0 ? [] : [message.type]
+    return message.type === 'gc-agree-batch' && message.same[0] === 0 ? [] : [message.type]
   })
   const ages = claimSyncTick(claiming).flatMap((action) =>
     action.type === 'take-claims' ? [...action.tombstoneAgeMs.values()] : []
@@ -274,7 +272,7 @@ collect('gc --now lists only changed slots, unless it made no progress', () => {
 })
 
 collect('agrees on equal claims, fetches missing ones and reports additional ones', () => {
-  assert.equal(answers([TOMBSTONE], [TOMBSTONE]), { types: ['gc-agree'], asks: [], ages: [] })
+  assert.equal(answers([TOMBSTONE], [TOMBSTONE]), { types: ['gc-agree-batch'], asks: [], ages: [] })
   assert.equal(answers([TOMBSTONE, LIVE], [TOMBSTONE]), { types: ['more-claims'], asks: [], ages: [] })
   const asks = [peer(1)]
   assert.equal(answers([{ ...TOMBSTONE, sequence: 1, live: true }], [TOMBSTONE]), {
@@ -398,8 +396,7 @@ collect('only one holder queries each block, and only possibly changed claims ar
   const requested = createCollector(peer(1), RUN_ID, CONFIG)
   const one = copy()
   runTo(requested, [one], 0)
-  const copies = [{ ...one, claims: [...one.claims] }]
-  const request: CollectMessage = { type: 'gc-query', runId: RUN_ID, round: 1, copies, forS: [] }
+  const request = queryOf(one.claims)
   assert.is(onMessage(requested, peer(0), request, 0)[0]?.type, 'send')
   exemptBlock(requested, one.key)
   assert.is(onMessage(requested, peer(0), request, 0)[0]?.type, 'look-up-claims')
@@ -457,18 +454,11 @@ collect('broadcasts back off while holders are stable, but every pass expires to
 collect('a query always gets a reply, and a broadcast never does', () => {
   for (const round of [0, 1]) {
     const state = createCollector(peer(0), RUN_ID, CONFIG)
-    const copies = [{ ...copy(), claims: [TOMBSTONE] }]
-    const [check] = onCollectMessage(state, peer(1), {
-      type: 'gc-query',
-      runId: RUN_ID,
-      round,
-      copies,
-      forS: []
-    })
+    const [check] = onCollectMessage(state, peer(1), queryOf([TOMBSTONE], round))
     assert.ok(check?.type === 'look-up-claims')
     const found = { token: check.token, known: new Map() }
     const statement = onQueryLookupResult(state, createClaimSync(), found, { sha256, isHolder: () => true })
-    const none = { type: 'gc-agree', runId: RUN_ID, round, keys: [] } as const
+    const none = { type: 'gc-agree-batch', runId: RUN_ID, round, part: 0, same: Uint8Array.of(0) } as const
     assert.equal(statement, round === 0 ? [] : [{ type: 'send', to: peer(1), message: none }])
   }
 })
@@ -536,7 +526,7 @@ collect('an unclaimed block is listed at most twice and queried once per holder'
   assert.is(held.size, 0)
   assert.is(counts.requested, 2 * count)
   assert.ok(counts.listed <= 2 * count, `${counts.listed} listed`)
-  assert.ok(counts.messages <= (2 * count) / LIMITS.collectKeys + 32, `${counts.messages} messages`)
+  assert.ok(counts.messages <= count / 16 + 32, `${counts.messages} messages`)
 })
 
 /** Two members that have listed the same unclaimed blocks. `peer(0)` is their first holder. */
@@ -590,9 +580,7 @@ collect('a peer gets one query for many blocks and replies with a bitset', () =>
 
 collect('bounds pending queries, per member and in total', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
-  const copies = [{ ...copy(), claims: [TOMBSTONE] }]
-  const ask = (from: number) =>
-    onCollectMessage(state, peer(from), { type: 'gc-query', runId: RUN_ID, round: 1, copies, forS: [] })
+  const ask = (from: number) => onCollectMessage(state, peer(from), queryOf([TOMBSTONE]))
   for (let i = 0; i < 100; i++) ask(1)
   assert.is(state.queries.size, LIMITS.releaseChecksPerMember)
   for (let i = 0; i < 100; i++) ask(2 + i)

@@ -3,13 +3,14 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
 import { MEMBER_LIMITS } from '../../src/base/limits.ts'
 import type { Member, MemberState } from '../../src/membership/member.ts'
+import { levelOfVersion } from '../../src/membership/protocol-level.ts'
 import type { Table } from '../../src/membership/table.ts'
 import { allNodesSupport, withFeatures, withoutFeatures } from '../../src/refs/features.ts'
 import { createNodeRoster, restoreRoster, updateRoster } from '../../src/refs/roster.ts'
 
 const features = suite('feature negotiation')
 
-const NEW = withFeatures('0.2.0')
+const NEW = withFeatures('0.4.0')
 const OLD = '0.2.0+drnxi'
 
 function networkOf(...nodes: [version: string, state: MemberState][]) {
@@ -37,11 +38,12 @@ features('a node that is only remembered, or a network without a roster, has no 
 
 features('the gossiped version fits its field, and users see the release', () => {
   assert.ok(withFeatures('0.9.9').length <= MEMBER_LIMITS.versionChars)
-  assert.equal([NEW, '0.1.0'].map(withoutFeatures), ['0.2.0', '0.1.0'])
+  assert.equal([NEW, '0.1.0'].map(withoutFeatures), ['0.4.0', '0.1.0'])
 })
 
-features('the gossiped version has every letter that a node of 0.2.0 waits for', () => {
-  for (const letter of OLD.split('+')[1] ?? '') assert.match(NEW.split('+')[1] ?? '', letter)
+features('the gossiped version has every letter that a node of 0.3.0 waits for, and then the level', () => {
+  assert.is(NEW, '0.4.0+drnxivgbfhplz4')
+  assert.equal(['0.1.0', OLD, '0.3.0+drnxivgbfhplz', NEW, '1.0.0+f12'].map(levelOfVersion), [1, 2, 3, 4, 12])
 })
 
 features.run()

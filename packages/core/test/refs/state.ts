@@ -25,7 +25,7 @@ const reported = writeEntry({
 
 function stage(count: number): LoopbackContext {
   const { holders, nowMs } = world(count)
-  return { holders, nowMs, isIsolated: false, isStarting: false, supports: () => true, receive: () => [] }
+  return { holders, nowMs, isIsolated: false, isStarting: false, receive: () => [] }
 }
 
 state('a record from a peer is learned, and announced once', () => {

@@ -31,7 +31,6 @@ tables('stored state is loaded with its votes', () => {
   applyRecords(one, held, [voted(first, 'a', 'b')])
   held.ballot.vote = { epoch: 0, sequence: 4, hash: 'a'.repeat(64) }
   held.ballot.floor = 3
-  held.ballot.boots.set(peer(1), 9)
   const bytes = stateBytes(held)
   const other = table()
   loadRef(other, bytes)
@@ -60,7 +59,7 @@ tables('two stored states merge in either order: votes, receipts and boot counte
     const held = joined.stored.get(first.id)
     assert.is(held?.entry.best?.record.hash, next.hash)
     assert.equal([...(held?.entry.best?.receipts.keys() ?? [])].sort(), ids('a', 'b', 'c'))
-    assert.equal([held?.ballot.vote, held?.ballot.floor, held?.ballot.boots.get(peer(1))], [vote, 4, 9])
+    assert.equal([held?.ballot.vote, held?.ballot.floor], [vote, 4])
   }
 })
 

@@ -29,7 +29,7 @@ export interface World {
 }
 
 export function contextOf({ holders, nowMs, young }: World): RefContext {
-  return { holders, nowMs, isIsolated: false, isStarting: young, supports: () => true }
+  return { holders, nowMs, isIsolated: false, isStarting: young }
 }
 
 export function world(count: number): World {

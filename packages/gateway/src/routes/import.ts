@@ -1,7 +1,6 @@
 /** The route that imports a bucket from another S3 server. The import runs while the client is connected. */
 import type { ImportFinding, ImportProgress } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
-import { type CairnNode, toJson } from '@cairn/node'
+import { toJson } from '@cairn/node'
 import { bucketIn, check, checkIssuedHere, flag, number, shapeOf, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_AT_ONCE, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
@@ -56,7 +55,6 @@ export const IMPORT_ROUTE = streamRoute('import-bucket', 'POST /v1/buckets/:name
     const { files, buckets } = node
     const bucket = bucketIn(params)
     const body = check(request, await readJson(req, BODY_BYTES_MAX))
-    checkVersions(node)
     // The source's policy could publish what only this node's key decrypts.
     if (principal?.issuedElsewhere && (await buckets.encrypted(bucket)))
       checkIssuedHere({ node, principal }, 'import into an encrypted bucket')
@@ -68,13 +66,3 @@ export const IMPORT_ROUTE = streamRoute('import-bucket', 'POST /v1/buckets/:name
     await sendWithHeartbeat(res, start, { ...server.heartbeat, heartbeat: LINES_AT_ONCE, lines: true })
   }
 })
-
-/** A bucket leader of 0.2.0 would redate delete markers and add the default retention, for good. */
-function checkVersions(node: CairnNode): void {
-  if (node.network.open) return // each node leads its own buckets
-  const old = node.peers().find(({ state, version }) => state === 'alive' && /^0\.[12]\./.test(version ?? ''))
-  if (old === undefined) return
-  throw new CairnError('WRONG_VERSION', `${old.name} runs ${old.version}, and an import needs 0.3.0`, {
-    hint: 'upgrade all nodes first'
-  })
-}

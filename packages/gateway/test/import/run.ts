@@ -11,8 +11,6 @@ import { CairnError } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { importBucket } from '../../src/import/run.ts'
-import { serveNode } from '../../src/serve.ts'
-import { loneNode } from '../support/lone.ts'
 import { KEY, SECRET } from '../support/s3.ts'
 import { Bucket, policyOf, type TestBucket, withOwner } from '../support/s3-settings.ts'
 
@@ -406,18 +404,5 @@ test(
     assert.equal(await pair.run(), { counts: [4, 0, 0, 0], findings: [] })
   })
 )
-
-test('the route refuses while a node of an earlier release is online', async () => {
-  const node = loneNode() // of 0.1.0
-  const { url, close } = await serveNode(node, { onStop() {} })
-  try {
-    const source = { bucket: Bucket, endpoint: url, accessKeyId: KEY, secretAccessKey: SECRET }
-    const headers = { authorization: `Bearer ${node.token}`, 'content-type': 'application/json' }
-    const init = { method: 'POST', headers, body: JSON.stringify({ source }) }
-    assert.match(await (await fetch(`${url}/v1/buckets/copy/import`, init)).text(), 'WRONG_VERSION')
-  } finally {
-    await close()
-  }
-})
 
 test.run()

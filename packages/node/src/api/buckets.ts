@@ -69,7 +69,7 @@ export interface OpenBucket {
   readonly encrypted: Files | undefined
   /** When the bucket got its first objects, ms since 1970. Lifecycle rules count no age before it. */
   readonly sinceMs?: number | undefined
-  /** For `Files.put`. Undefined in a public network, and while some node runs an older release. */
+  /** For `Files.put`. Undefined in a public network. */
   uploadTarget?(): UploadTarget | undefined
   settings(): Promise<BucketSettings>
   get(key: string): Promise<StoredObject | undefined>
@@ -173,7 +173,7 @@ export interface NodeBuckets extends Buckets {
   /**
    * Finds the lost blocks of a bucket or any other name, and makes the rest usable again.
    * @param name as the ref stores it
-   * @throws UNREACHABLE if an offline node may have the missing blocks, WRONG_SECRET, WRONG_VERSION, BUSY
+   * @throws UNREACHABLE if an offline node may have the missing blocks, WRONG_SECRET, BUSY
    */
   salvage(name: string, options?: SalvageOptions): Promise<Damage>
   /**

@@ -11,14 +11,13 @@ import {
   isWatched,
   type PeerId
 } from '@cairn/core'
-import { blockBuffers, type Entry } from '@cairn/store'
+import type { Entry } from '@cairn/store'
 import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
 import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
-import { peerClaimReader, proofsFor, type ReadDeps } from './claim-versions.ts'
-import { acceptsCompressed } from './compression.ts'
+import { peerClaimReader, type ReadDeps } from './claim-versions.ts'
 import { fetchForwarded } from './forwarded.ts'
 import { createQuotas, type Quotas, type QuotasDeps } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
@@ -63,39 +62,34 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
       const reason = refusalToServe(shell(), { from, key, forRepair })
       if (reason !== undefined) return { reason }
       if (!forRepair) shell().recordForeground()
-      let block = await read(key)
-      if (block?.uncompressedSize !== undefined && !acceptsCompressed(shell(), from)) {
-        blockBuffers.give(block.bytes)
-        const bytes = await shell().during(shell().store.get(key)) // it also reports a corrupt copy
-        block = bytes && { bytes, claims: block.claims }
-      }
+      const block = await read(key)
       if (block !== undefined) {
         const { bytes, uncompressedSize } = block
         shell().egress.sent(bytes.length, Date.now())
         return {
           bytes,
           uncompressedSize,
-          proofs: proofsFor(shell(), from, key, windowOf(block.claims, rotation++))
+          proofs: proofWindow(block.claims, rotation++)
         }
       }
       return shell().damage.isDamaged(key) ? { reason: DAMAGED } : undefined
     },
     async claims(from, key) {
       const claims = (await known(key))?.claims ?? []
-      if (claims.length <= PROOFS_MAX) return proofsFor(shell(), from, key, claims)
+      if (claims.length <= PROOFS_MAX) return proofWindow(claims, 0)
       const next = claimWindows.get(`${from} ${key}`) ?? rotation++
       claimWindows.set(`${from} ${key}`, next + 1)
-      return proofsFor(shell(), from, key, windowOf(claims, next))
+      return proofWindow(claims, next)
     }
   }
 }
 
 /** If a block has more claims than fit, consecutive calls return different windows of them. */
-function windowOf(claims: readonly HeldClaim[], rotation: number): HeldClaim[] {
+function proofWindow(claims: readonly HeldClaim[], rotation: number): Uint8Array[] {
   const windows = Math.max(1, Math.ceil(claims.length / PROOFS_MAX))
   // The last window overlaps the one before: the receiver takes a short window for the complete list.
   const first = Math.max(0, Math.min((rotation % windows) * PROOFS_MAX, claims.length - PROOFS_MAX))
-  return claims.slice(first, first + PROOFS_MAX)
+  return claims.slice(first, first + PROOFS_MAX).map(({ proof }) => proof)
 }
 
 async function receive(

@@ -1,16 +1,13 @@
 /**
- * The choice between signed and unsigned claims (`core/src/claims/unsigned.ts`). New claims are unsigned once
- * every node of a private network reads them. A node of an earlier release that joins later is sent signed
- * ones, which are made as it asks for them.
+ * The choice between signed and unsigned claims (`core/src/claims/unsigned.ts`). New claims of a private
+ * network's shared key are unsigned, and all others are signed. Both versions are read.
  */
 import {
-  allNodesSupport,
   type BlockKey,
   type Change,
   changeOfClaim,
   equalBytes,
   type HeldClaim,
-  hasFeature,
   isUnsigned,
   type PeerId,
   readClaim,
@@ -21,20 +18,12 @@ import {
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type OwnerDeps = Pick<Shell, 'network' | 'claimer'>
-export type MakeDeps = OwnerDeps & Pick<Shell, 'core'>
-export type ReadDeps = OwnerDeps & Pick<Shell, 'crypto' | 'trusted'>
+export type MakeDeps = Pick<Shell, 'network' | 'claimer'>
+export type ReadDeps = MakeDeps & Pick<Shell, 'crypto' | 'trusted'>
 
-function sharedOwner({ claimer }: OwnerDeps): PeerId | undefined {
+/** The owner whose claims need no signature, if any. */
+export function unsignedOwner({ claimer }: MakeDeps): PeerId | undefined {
   return claimer.shared ? claimer.id : undefined
-}
-
-/**
- * The owner whose claims need no signature now, if any.
- * @param isUpgraded the claims are for a store that earlier releases already refuse
- */
-export function unsignedOwner(shell: MakeDeps, isUpgraded = false): PeerId | undefined {
-  return isUpgraded || allNodesSupport(shell.core, 'unsigned-claims') ? sharedOwner(shell) : undefined
 }
 
 /** The claim on each of these blocks. */
@@ -71,21 +60,8 @@ export function peerClaimReader(shell: ReadDeps): (key: BlockKey, proof: Uint8Ar
 }
 
 /** The change behind a claim of either version. A signed one must have been verified. */
-export function changeOf(shell: OwnerDeps, proof: Uint8Array): Change {
-  return isUnsigned(proof) ? readUnsigned(proof, shell.network.id, sharedOwner(shell)) : changeOfClaim(proof)
-}
-
-/** A block's claims in a version that the peer reads. */
-export function proofsFor(
-  shell: MakeDeps,
-  peer: PeerId,
-  key: BlockKey,
-  claims: readonly HeldClaim[]
-): Uint8Array[] {
-  const version = shell.core.membership.table.known.get(peer)?.member.version ?? ''
-  const readsUnsigned = hasFeature(version, 'unsigned-claims')
-  return claims.map(({ proof }) => {
-    if (readsUnsigned || !isUnsigned(proof)) return proof
-    return (signChange(changeOf(shell, proof), [key], shell.claimer.crypto).get(key) as HeldClaim).proof
-  })
+export function changeOf(shell: MakeDeps, proof: Uint8Array): Change {
+  return isUnsigned(proof)
+    ? readUnsigned(proof, shell.network.id, unsignedOwner(shell))
+    : changeOfClaim(proof)
 }

@@ -49,7 +49,7 @@ async function search({ store }: ClaimedNodesDeps, { claimant, slot }: { claiman
   return { keys: keys.slice(0, KEYS_MAX), next }
 }
 
-/** Nodes of version 0.2.0 report none. @throws the error of a node that does not answer */
+/** A node that is starting reports none. @throws the error of a node that does not answer */
 export async function claimedNodes(shell: ClaimedNodesDeps, claimant: string): Promise<CID[]> {
   const found = new Set<BlockKey>()
   const ask = async (peer: typeof shell.id, slot: number) => {

@@ -2,15 +2,8 @@
  * Compression of a put's blocks on the node where they enter the network. Holders verify and store the frames
  * as they are, so a block is compressed once however many replicas it has.
  */
-import { hasFeature, type PeerId } from '@cairn/core'
 import { type Compressed, compress, isWorthCompressing } from '@cairn/store'
-import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
-
-/** False for a node whose version is not known yet. */
-export function acceptsCompressed({ core }: Pick<Shell, 'core'>, peer: PeerId): boolean {
-  return hasFeature(core.membership.table.known.get(peer)?.member.version ?? '', 'compression')
-}
 
 /** Adds the compressed form to the blocks that are worth it. */
 export async function compressAll(

@@ -29,7 +29,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
 import { makeClaims } from './claim-versions.ts'
-import { acceptsCompressed, compressAll } from './compression.ts'
+import { compressAll } from './compression.ts'
 import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
 import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
@@ -236,10 +236,9 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
 function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
   const { transfer, to, keys } = action
   put.users++
-  const isCompressed = acceptsCompressed(shell, to)
   const entries = keys.map((key) => {
     const entry = put.entries.get(key) as Sent
-    return isCompressed && entry.compressed ? { ...entry, ...entry.compressed } : entry
+    return entry.compressed ? { ...entry, ...entry.compressed } : entry
   })
   const start = () =>
     to === shell.id ? shell.during(storeLocally(shell, entries, put)) : sendTo(shell, action, entries, put)

@@ -6,7 +6,7 @@ import { type Applied, keptAs, keyOf, type Transaction } from '@cairn/blocks'
 import { DAMAGED_MARK, isAboveHorizon, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
-import { hasDirectUploads, targetOf } from '../names/upload-targets.ts'
+import { targetOf } from '../names/upload-targets.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimedChange, Request } from './batch.ts'
 import { type BucketRefsDeps, blocksOf, type NewRoot } from './bucket-refs.ts'
@@ -69,7 +69,7 @@ export async function claimsOfFiles(shell: FileClaimsDeps, commit: Commit): Prom
   for (const upload of uploads) {
     const { cid, claimedAt: sequence } = upload
     if (stored.some((file) => file.cid.equals(cid))) {
-      if (isAboveHorizon(ref, sequence) && hasDirectUploads(shell)) relied.push(upload)
+      if (isAboveHorizon(ref, sequence) && shell.claimer.shared) relied.push(upload)
       continue
     }
     // A later request has replaced it. Its uploader sees a success, and no root leads the collector to it.
@@ -79,7 +79,7 @@ export async function claimsOfFiles(shell: FileClaimsDeps, commit: Commit): Prom
   return {
     files: await blocksOf(shell, unclaimed, await consumedFiles(commit)),
     claimedAt: relied.length === 0 ? undefined : Math.min(...relied.map(({ claimedAt }) => claimedAt)),
-    hasUploads: uploads.length > 0 && hasDirectUploads(shell)
+    hasUploads: uploads.length > 0 && shell.claimer.shared
   }
 }
 

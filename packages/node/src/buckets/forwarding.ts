@@ -1,12 +1,6 @@
 /** RPC transport for forwarded batches. Routing and failure detection are in `core/src/buckets`. */
 import { promiseTask } from '@cairn/blocks'
-import {
-  allNodesSupport,
-  type BatchTransport,
-  CairnError,
-  type ForwardedBatch,
-  type PeerId
-} from '@cairn/core'
+import { type BatchTransport, CairnError, type ForwardedBatch, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { MESSAGE_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -40,9 +34,8 @@ export function createBatchTransport(
   }
   // Without a shared key, the batch would change this node's own bucket of that name.
   if (shell.claimer.shared) shell.rpcHandlers.set(SUBJECT, onBatch)
-  const method = () => (allNodesSupport(shell.core, 'bucket-log') ? 'call' : 'ask')
   const call = (peer: PeerId, content: Uint8Array) =>
-    shell.transport[method()](peer, SUBJECT, content).catch((error: unknown) => {
+    shell.transport.call(peer, SUBJECT, content).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', `${shell.nameOf(peer)}: ${error}`)
       throw error
     })

@@ -12,7 +12,6 @@ import {
   writeAbove
 } from '@cairn/blocks'
 import {
-  allNodesSupport,
   type BucketLog,
   type BucketRegister,
   CairnError,
@@ -138,12 +137,7 @@ async function isLoggable(shell: LogDeps, { trees }: LogParts, ref: BucketRef, r
       (claimedAt !== undefined && isAboveHorizon(ref, claimedAt))
     )
   }
-  if (
-    !shell.claimer.shared ||
-    !allNodesSupport(shell.core, 'bucket-log') ||
-    !shell.refs.logs.journal.haveAllSpace()
-  )
-    return false
+  if (!shell.claimer.shared || !shell.refs.logs.journal.haveAllSpace()) return false
   // Each state of a name that retains earlier ones must be a root.
   if (ref.keep > 0 || ref.lifetimeMs > 0 || DAMAGED_MARK in ref.metadata) return false
   if (!requests.every((changes) => changes.every(isEntry))) return false

@@ -23,7 +23,6 @@ import {
   withMarks
 } from '@cairn/blocks'
 import {
-  allNodesSupport,
   BUCKET_CREATED,
   CairnError,
   COUNTED_MARK,
@@ -173,7 +172,6 @@ async function rebuildBucket(
     })
     const rebuilt = [...nodes.values()].filter(({ cid }) => scan.isLost(cid))
     if (!isWritable || (root.equals(ref.root) && rebuilt.length === 0)) return { losses, after: ref }
-    if (shell.claimer.shared && !allNodesSupport(shell.core, 'lost-objects')) throw notUpgraded(ref.name)
     const added = new Map<string, Pending>(nodes)
     if (empty !== undefined)
       added.set(`${keptAs(empty.cid)}`, { cid: keptAs(empty.cid), ...omitUndefined({ bytes: empty.bytes }) })
@@ -269,12 +267,5 @@ function orphansOf(job: Job, ref: BucketRef): Promise<readonly CID[]> {
 function noKey(name: string): never {
   throw new CairnError('WRONG_SECRET', `${fromRefName(name)} is encrypted, and this node has no key`, {
     hint: 'repeat the command on a node that has the key'
-  })
-}
-
-function notUpgraded(name: string): CairnError {
-  const message = `the losses of ${fromRefName(name)} were not recorded: a node may be older than 0.3.0`
-  return new CairnError('WRONG_VERSION', message, {
-    hint: 'upgrade the other nodes, or forget those that are lost; cairn peers lists them'
   })
 }

@@ -52,7 +52,7 @@ export interface OutEntry {
   key: BlockKey
   /** Absent if only claims are sent. Must not change until the call settles. */
   bytes?: Uint8Array
-  /** If present, `bytes` is a zstd frame of a block of this size. Only for peers with that feature. */
+  /** If present, `bytes` is a zstd frame of a block of this size. */
   uncompressedSize?: number | undefined
   /** Claim parts, at most 8, at most 4 KiB each. */
   proofs: readonly Uint8Array[]

@@ -4,16 +4,16 @@
  */
 import { hash } from 'node:crypto'
 import type { ByteSource } from '@cairn/blocks'
-import { allNodesSupport, concat, pieceBytes, toHex, unscheduledBytesMax } from '@cairn/core'
+import { concat, pieceBytes, toHex, unscheduledBytesMax } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 import { payloadCid } from '../base/payload-cid.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** The limit of 0.2.0, which refuses a forwarded batch with a larger payload, bytes. */
-const BASELINE_BYTES_MAX = 16 * 1024
+/** The limit in open and public networks, whose buckets have no log, bytes. */
+const UNLOGGED_BYTES_MAX = 16 * 1024
 
 export function inlineLimit({ core }: Pick<Shell, 'core'>): number {
-  if (!allNodesSupport(core, 'bucket-log')) return BASELINE_BYTES_MAX
+  if (core.refs.roster === undefined) return UNLOGGED_BYTES_MAX
   return Math.min(INLINE_FILE_BYTES_MAX, unscheduledBytesMax(core.uplink))
 }
 

@@ -49,7 +49,7 @@ export function clusterOf(shell: ClusterDeps): Cluster {
     ])
     unresponsive.push(...silent)
     for (const peer of peers.filter((one) => !answers.has(one))) {
-      addGap(peer, silent.includes(peer) ? 'did not answer' : 'runs an older release')
+      addGap(peer, silent.includes(peer) ? 'did not answer' : 'is still starting')
       answering.delete(peer)
     }
     return own === undefined ? answers : answers.set(shell.id, own)

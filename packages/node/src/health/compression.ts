@@ -1,25 +1,22 @@
 /**
  * Distribution of the compression setting in a private network. Nodes exchange it on every new connection and
  * pass on each change, so it also reaches those that were offline or join later. They need not agree at every
- * moment, because each transfer uses a form that its receiver accepts. In an open network nobody may decide
+ * moment, because every node reads both forms of a block. In an open network nobody may decide
  * for others, and each node has its own setting.
  */
-import { bool, CairnError, decode, encode, hasFeature, type PeerId, struct, varint } from '@cairn/core'
+import { bool, CairnError, decode, encode, type PeerId, struct, varint } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { CompressionValue } from '../home/compression.ts'
 import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { listedNodes } from './forget.ts'
 
-type CompressionDeps = QueryDeps & Pick<Shell, 'compression' | 'home' | 'during'>
+type CompressionDeps = QueryDeps & Pick<Shell, 'compression' | 'during'>
 
 const valueCodec = struct({ on: bool, changedMs: varint })
 const EXCHANGE = { subject: 'compression', request: valueCodec, response: valueCodec }
 
-/** @throws CairnError WRONG_VERSION if a node of a private network may run an earlier release */
 export async function setCompression(shell: CompressionDeps, on: boolean): Promise<void> {
   shell.usable()
-  if (on && shell.claimer.shared) checkUpgraded(shell)
   const changedMs = Math.max(Date.now(), shell.compression.value().changedMs + 1)
   await adopt(shell, { on, changedMs })
   const { silent } = await callNodes(shell, EXCHANGE, privatePeers(shell), (peer) => exchange(shell, peer))
@@ -28,18 +25,6 @@ export async function setCompression(shell: CompressionDeps, on: boolean): Promi
       'warn',
       `${shell.nameOf(peer)} did not answer, and gets the compression setting when it reconnects`
     )
-}
-
-function checkUpgraded(shell: CompressionDeps): void {
-  const names = listedNodes(shell)
-    .filter(({ state, version }) => state !== 'left' && !hasFeature(version, 'compression'))
-    .map(({ id }) => shell.nameOf(id))
-  if (names.length === 0) return
-  throw new CairnError(
-    'WRONG_VERSION',
-    `compression was not turned on: these nodes run an older version or are offline: ${names.join(', ')}`,
-    { hint: 'upgrade and start them; for each that is lost for good: cairn forget NODE' }
-  )
 }
 
 /** Resolves once the nodes that connected during startup have answered or failed. */

@@ -81,7 +81,7 @@ function localNames({ core, claimer }: DamagedNamesDeps): string[] {
   return names.slice(0, PROBLEMS_MAX)
 }
 
-/** Each name is read again, because a former voter has an outdated record. Nodes of 0.2.0 answer nothing. */
+/** Each name is read again, because a former voter has an outdated record. */
 async function markedRefs(shell: DamagedNamesDeps): Promise<Marked[]> {
   const { answers } = await queryNodes(shell, DAMAGED, {})
   const names = new Set([...localNames(shell), ...[...answers.values()].flat()])

@@ -106,7 +106,7 @@ async function replaceSecret(
   await shell.eventsProcessed()
 }
 
-/** Gossip notices a partition late, so every node is asked. One of version 0.2.0 answers with no roster. */
+/** Gossip notices a partition late, so every node is asked. One that is starting answers with no roster. */
 async function pollRosters(shell: ExpelDeps, nodes: readonly PeerId[]): Promise<Map<PeerId, PeerId[]>> {
   const online = new Set(onlineNodes(shell))
   const others = nodes

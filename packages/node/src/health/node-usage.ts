@@ -29,7 +29,7 @@ function storedHere({ store }: NodeUsageDeps): { bytes: number; savedBytes: numb
   return { bytes: bytes - savedBytes, savedBytes }
 }
 
-/** Leaves out the silent nodes, and those of release 0.2.0. */
+/** Leaves out the silent nodes. */
 export async function storedTotals(shell: NodeUsageDeps): Promise<NonNullable<UsageReport['stored']>> {
   const { answers } = await queryNodes(shell, STORED, {})
   const totals = { nodes: 1 + answers.size, ...storedHere(shell) }

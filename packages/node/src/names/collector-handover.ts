@@ -77,7 +77,7 @@ export async function handOverRoots(state: State, claims: TreeClaims): Promise<b
   return true
 }
 
-/** Undefined if this node is the collector, or the collector runs an older release. */
+/** Undefined if this node is the collector, or the collector is still starting. */
 async function askCollector(state: State, handover: Handover): Promise<boolean | undefined> {
   const { id, core, transport } = state.shell()
   const [collector = id] = onlineSlotLearners(core.refs.table, core.holders, handover.id)

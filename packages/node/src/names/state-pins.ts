@@ -5,7 +5,6 @@
  */
 import { HIDDEN_PREFIX, hideName, openLabel } from '@cairn/blocks'
 import {
-  allNodesSupport,
   BACKUP_STATE_LABEL,
   CairnError,
   claimGroupName,
@@ -28,9 +27,6 @@ import { rootsOfView } from './trees.ts'
 
 type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs'>
 
-const isEnabled = ({ claimer, core }: StatePinsDeps): boolean =>
-  claimer.shared && allNodesSupport(core, 'claim-groups')
-
 /** Creates or changes a pin as a member of a group. Undefined if it must have claims of its own instead. */
 export async function joinGroup(
   state: PinsState,
@@ -38,7 +34,7 @@ export async function joinGroup(
   request: PinRequest & { name: string }
 ): Promise<Pin | undefined> {
   const { shell } = state
-  if (!isEnabled(shell) || (request.lifetimeMs ?? 0) > 0) return undefined
+  if (!shell.claimer.shared || (request.lifetimeMs ?? 0) > 0) return undefined
   try {
     const backup = await backupOf(shell, { root, name: request.name }, () => shell.refs.list())
     const joined = backup === undefined ? undefined : await join(state, root, { ...request, backup })
@@ -127,7 +123,7 @@ export function createStateSweeper(state: PinsState, intervalMs: number): () => 
   const { shell } = state
   let nextMs = 0
   return async () => {
-    if (performance.now() < nextMs || !isEnabled(shell)) return
+    if (performance.now() < nextMs || !shell.claimer.shared) return
     if (otherNodes(shell).online.some((peer) => peer < shell.id)) return
     nextMs = Number.POSITIVE_INFINITY
     try {

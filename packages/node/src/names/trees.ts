@@ -1,13 +1,7 @@
 /** Retained roots of names as CIDs, and traversal of the blocks below them. */
 import { setImmediate as othersFirst } from 'node:timers/promises'
 import { dagBlocks, recordCids } from '@cairn/blocks'
-import {
-  allNodesSupport,
-  type NameClaimer,
-  type RefRecord,
-  retainedTrees,
-  type TreeClaims
-} from '@cairn/core'
+import { type NameClaimer, type RefRecord, retainedTrees, type TreeClaims } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { CidSet } from '../base/cid-set.ts'
@@ -21,9 +15,8 @@ const NODES_AHEAD = 64
 const BLOCKS_AT_ONCE = 256
 
 /** This node's signer of names' claims, in the form that the core expects. */
-export function nameClaimer({ id, claimer, core }: Pick<Shell, 'id' | 'claimer' | 'core'>): NameClaimer {
-  const releasesOnlyFinal = allNodesSupport(core, 'collection-horizon')
-  return { self: id, id: claimer.id, shared: claimer.shared, releasesOnlyFinal, parseCid }
+export function nameClaimer({ id, claimer }: Pick<Shell, 'id' | 'claimer'>): NameClaimer {
+  return { self: id, id: claimer.id, shared: claimer.shared, parseCid }
 }
 
 /** The upload id for a name's claims: the claimant's id, truncated. */

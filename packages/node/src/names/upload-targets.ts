@@ -1,7 +1,6 @@
 /** The refs for which a direct upload claims its blocks, and the sequences of those claims. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import {
-  allNodesSupport,
   CairnError,
   claimGroupName,
   directClaimSequence,
@@ -23,10 +22,7 @@ import { uploadFor } from './trees.ts'
 /** Only nodes write the network's own names. */
 const RESERVED_PREFIX = '.cairn'
 
-type TargetDeps = Pick<Shell, 'claimer' | 'core' | 'crypto'>
-
-export const hasDirectUploads = ({ claimer, core }: TargetDeps): boolean =>
-  claimer.shared && allNodesSupport(core, 'collection-horizon')
+type TargetDeps = Pick<Shell, 'claimer' | 'crypto'>
 
 /** Undefined if the upload needs claims of its own. @param latest see `directClaimSequence` */
 export function targetOf(
@@ -35,7 +31,7 @@ export function targetOf(
   latest: RefRecordView | undefined
 ): UploadTarget | undefined {
   const sequence = directClaimSequence(latest, replicas)
-  if (sequence === undefined || !hasDirectUploads(shell) || (latest && pinOf(latest))) return undefined
+  if (sequence === undefined || !shell.claimer.shared || (latest && pinOf(latest))) return undefined
   return { id: refId({ owner: shell.claimer.id, name }, shell.crypto.sha256), name, sequence, replicas }
 }
 
@@ -48,7 +44,7 @@ export async function targetsOfUpload(
 ): Promise<UploadTarget[]> {
   const shell = state.shell()
   const { replicas = shell.network.replicas, backup = false } = options
-  if (!hasDirectUploads(shell) || name.startsWith(RESERVED_PREFIX)) return []
+  if (!shell.claimer.shared || name.startsWith(RESERVED_PREFIX)) return []
   const read = async (ref: string): Promise<UploadTarget | undefined> => {
     try {
       await fenceOtherReplicas(state, journals, { name: ref, replicas })

@@ -20,7 +20,7 @@ interface CallLane extends Lane {
 }
 
 export interface Calls {
-  /** Like `Rpc.ask`. Only for a peer with the feature `bucket-log`. */
+  /** Like `Rpc.ask`. */
   call: Rpc['ask']
   close(): void
 }

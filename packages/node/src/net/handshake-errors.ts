@@ -117,7 +117,7 @@ export function outdatedPeer(peer: PeerId, release: string): CairnError {
   const steps = release.startsWith('0.1.') ? '0.2.0, then to 0.3.0' : '0.3.0'
   return new CairnError(
     'WRONG_VERSION',
-    `refused ${peer}: it runs cairn ${release}. Upgrade every node to ${steps}, and only then to this release`,
+    `refused ${peer}: it runs cairn ${release}. Upgrade every node to ${steps} before this release`,
     { hint: 'a network whose nodes are all stopped can skip releases' }
   )
 }
@@ -125,6 +125,6 @@ export function outdatedPeer(peer: PeerId, release: string): CairnError {
 export function belowNetworkLevel(peer: PeerId, level: number): CairnError {
   return new CairnError(
     'WRONG_VERSION',
-    `refused ${peer}: this network uses protocol level ${level}. Upgrade that node to cairn 0.${level}.0 or later`
+    `refused ${peer}: this network has protocol level ${level}. Upgrade that node to 0.${level}.0 or later`
   )
 }

@@ -1,10 +1,10 @@
 import { keyOf } from '@cairn/blocks'
-import { type BlockKey, readClaim, unsignedClaim } from '@cairn/core'
+import { type BlockKey, networkLevel, unsignedClaim } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { proofsFor, readPeerClaim } from '../../src/blocks/claim-versions.ts'
-import { blocksOf, eventually, openNodes, shellOf, uploadOn } from '../support/nodes.ts'
+import { makeClaims, readPeerClaim } from '../../src/blocks/claim-versions.ts'
+import { blocksOf, openNodes, shellOf, uploadOn } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
 /** Uploads a block, and returns its key and its claim on that node. */
@@ -20,20 +20,17 @@ async function upload(node: CairnNode) {
 const versions = suite('claim versions')
 
 versions(
-  'claims are unsigned in a private network, and signed for a node that cannot read them',
+  'claims are unsigned in a private network, also after a restart while a node is absent',
   scoped(async (use) => {
-    const { at } = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
-    const [shell, peer] = [shellOf(at(0)), shellOf(at(1))]
-    const { key, claim } = await upload(at(0))
+    const net = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
+    const { key, claim } = await upload(net.at(0))
     assert.is(claim.proof[0], 2)
-    assert.equal((await peer.store.stat(key))?.claims, [claim])
-    assert.equal(proofsFor(shell, peer.id, key, [claim]), [claim.proof])
-
-    peer.dispatch({ type: 'describe', metadata: { version: '0.2.0+drnxi' } })
-    const sent = () => proofsFor(shell, peer.id, key, [claim])[0] as Uint8Array
-    await eventually(async () => sent()[0] === 1, 'the older version is known')
-    const verified = readClaim(sent(), { network: shell.network.id, key }, peer.crypto)
-    assert.equal({ ...verified, proof: claim.proof }, claim)
+    assert.equal((await shellOf(net.at(1)).store.stat(key))?.claims, [claim])
+    await net.stopAll()
+    const shell = shellOf(await net.restart(1))
+    assert.is(networkLevel(shell.core), 4)
+    const change = { ...claim, kind: 'ref', id: '00'.repeat(32) } as const
+    assert.is(makeClaims(shell, change, [key]).get(key)?.proof[0], 2)
   })
 )
 

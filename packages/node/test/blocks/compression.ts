@@ -2,14 +2,12 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, cidOf, keyOf } from '@cairn/blocks'
-import { withFeatures } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { acceptsCompressed } from '../../src/blocks/compression.ts'
 import { flipBlock } from '../support/flip.ts'
 import { eventsOf, eventually, openNodes, sameBytes, shellOf, uploadOn } from '../support/nodes.ts'
-import { codeOf, until } from '../support/peers.ts'
+import { until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
 const compression = suite('compression between nodes')
@@ -32,7 +30,7 @@ async function fetched(by: CairnNode, from: CairnNode, { cid }: Block) {
 }
 
 compression(
-  'blocks travel compressed, a damaged frame is repaired, and an older peer gets none',
+  'blocks travel compressed, and a damaged frame is repaired',
   scoped(async (use) => {
     const net = use(await openNodes(3))
     const [a, b, c] = [net.at(0), net.at(1), net.at(2)]
@@ -68,14 +66,6 @@ compression(
       )
       assert.is(node.stored().savedBytes, savedBytes)
     }
-
-    shellOf(c).dispatch({ type: 'describe', metadata: { version: withFeatures('0.2.0', 'compression') } })
-    await until(() => !acceptsCompressed(shellOf(a), c.id), 'the older version is known')
-    assert.equal(await fetched(c, a, blocks[1]), [blocks[1].bytes.length, undefined])
-    const [later, before] = [textBlock(3, 20_000), c.flow().receivedBytes]
-    await uploadOn(a).put([later])
-    assert.ok(c.flow().receivedBytes - before >= later.bytes.length)
-    assert.is(await codeOf(a.setCompression(true)), 'WRONG_VERSION')
   })
 )
 

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { type Block, CHUNK_BYTES, keyOf } from '@cairn/blocks'
-import { type BlockKey, leaderView, withFeatures } from '@cairn/core'
+import { type BlockKey, leaderView } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Change } from '../../src/api/buckets.ts'
@@ -213,23 +213,6 @@ direct(
     await assertFreed(net, [keyOf(refused.cid), keyOf(unused.cid)])
     assert.is(await sizeOf(node, used), used.bytes.length)
     await assertConsistent(node)
-  })
-)
-
-direct(
-  'while a node lacks the feature, no upload is direct and no commit relies on one',
-  scoped(async (use) => {
-    const net = use(await openBucket(1, ALONE))
-    const node = net.at(0)
-    const costOf = recordClaims(net)
-    await commit(node, 'a', await upload(node, randomBytes(20_000)))
-    const file = await upload(node, randomBytes(20_000))
-    await node.buckets.change(BUCKET, [{ key: 'a' }])
-    const self = shellOf(node).core.membership.table.known.get(node.id)?.member
-    Object.assign(self as object, { version: withFeatures('0.2.0', 'collection-horizon') })
-    assert.is(await targetOf(node), undefined)
-    await commit(node, 'b', file)
-    assert.equal(costOf([keyOf(file.cid)]), { claims: 2, tombstones: 0 })
   })
 )
 

@@ -96,13 +96,6 @@ function failing(node: CairnNode, fails: (name: string) => boolean): Shell {
   }
 }
 
-/** The same internals, with a node on the roster whose features are not known. */
-function withOlderNode(shell: Shell): Shell {
-  const { core } = shell
-  const roster = { ...core.refs.roster, nodes: new Map([['older', {}]]) }
-  return { ...shell, core: { ...core, refs: { ...core.refs, roster } } } as unknown as Shell
-}
-
 function sweep(shell: Shell): Promise<void> {
   const state = { shell, locations: pinLocations(shell), groups: createClaimGroups(shell) }
   return createStateSweeper({ ...state, serial: serialQueueByKey() }, 0)()
@@ -154,9 +147,6 @@ test(
     await createPins(failing(node, isClaimGroupName)).pinStored(root, { name: labelOf(2) })
     await node.client.refs.rm('b')
     const before = JSON.stringify(await node.pins())
-    const updated: string[] = []
-    await sweep(withOlderNode(failing(node, (name) => updated.push(name) > 0)))
-    assert.equal(updated, [], 'nothing is converted while a node lacks the feature')
     // Each sweep gets one step further with the first state that is left.
     for (const steps of [1, 2, 2, 3, 1, 2, 2, 3]) {
       let left = steps

@@ -2,7 +2,6 @@
 import { type ObjectChange, REQUEST_TRAITS } from '@cairn/blocks'
 import {
   actingHolders,
-  allNodesSupport,
   type BucketLog,
   type BucketRegister,
   bestRef,
@@ -78,7 +77,7 @@ export function createLog(
   const { cluster } = process.world
   const { content, hasLogs, logAudit, onEntry } = options
   const core = cluster.cores[node] as Core
-  const mayLog = () => hasLogs && core.refs.inline.hasSpace && allNodesSupport(core, 'bucket-log')
+  const mayLog = () => hasLogs && core.refs.inline.hasSpace
   return createBucketLog<SimulatedRef, Request, Tree, Changes>({
     ...parts,
     ...{ runtime: process, traits: REQUEST_TRAITS, limits: LOG_LIMITS },

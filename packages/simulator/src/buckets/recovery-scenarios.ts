@@ -26,8 +26,6 @@ import { damageState, emptySnapshot, restoreSnapshot, snapshotOf, startNode } fr
 
 /** Time for failure detection, a rejoin or a catch-up, ms. */
 const SETTLE_MS = 15_000
-/** With this version the nodes exchange only messages that 0.2.0 knows. */
-const OLDER = { version: '0.2.0+drnxi' }
 const idOf = (name: string) => refId({ owner: SHARED, name }, hash256)
 const LOSSES = ['stopped copy', 'running copy', 'damaged', 'wiped'] as const
 const lossOf = (seed: number) => LOSSES[(seed - 1) % LOSSES.length] as (typeof LOSSES)[number]
@@ -85,8 +83,7 @@ function* recoverNames(stage: Stage, node: number, names: readonly string[]): Ta
  * online. They must not answer from their old state, and must report that they have no quorum.
  */
 export function restoredVoter(seed: number): Promise<string | undefined> {
-  const isOlder = seed % 8 === 5
-  return play({ seed, nodes: 3, ...(isOlder && OLDER) }, function* (stage) {
+  return play({ seed, nodes: 3 }, function* (stage) {
     const { world, history, write, wait } = stage
     const [a = 0, b = 0, c = 0] = stage.nodes
     const created = createHistory(world, 'new')
@@ -110,7 +107,7 @@ export function restoredVoter(seed: number): Promise<string | undefined> {
     yield* wait(SETTLE_MS)
     yield* readAll()
     yield* write(c, { key: 'a', value: '3' })
-    const isReported = reported(stage, isOlder ? b : c, 'no-quorum').includes(NAME)
+    const isReported = reported(stage, c, 'no-quorum').includes(NAME)
     startNode(world, a)
     yield* wait(SETTLE_MS)
     const failure = (yield* readAll()).includes(UNKNOWN) ? 'reads fail although all nodes are back' : ''
@@ -204,9 +201,9 @@ export function lossInPair(seed: number): Promise<string | undefined> {
   })
 }
 
-/** One of three nodes is down, and the others restart in turn. For even seeds all announce version 0.2.0. */
+/** One of three nodes is down, and the others restart in turn. */
 export function restartInMinimalQuorum(seed: number): Promise<string | undefined> {
-  return play({ seed, nodes: 3, ...(seed % 2 === 0 && OLDER) }, function* (stage) {
+  return play({ seed, nodes: 3 }, function* (stage) {
     const [down = 0, ...others] = stage.nodes
     kill(stage.world.cluster, down)
     for (const node of [...others, ...others]) {

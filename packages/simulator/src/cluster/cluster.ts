@@ -69,9 +69,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const metadata = { ...metadataOf(node), capacity, zone: options.zone?.(node) }
       const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
-      if (directory !== undefined) metadata.version = withFeatures('0.2.0')
-      else if (role === undefined) metadata.version += options.seats === undefined ? '+vf4' : '+v4'
-      metadata.version = options.version?.(node) ?? metadata.version
+      metadata.version = options.version?.(node) ?? withFeatures('0.4.0', options.seats && 'fingerprint-sums')
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
       const incarnation = options.incarnation?.(node, boot) ?? boot

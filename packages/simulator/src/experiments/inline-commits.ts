@@ -19,8 +19,7 @@ import {
   seeded,
   slotOf,
   toHex,
-  toUtf8,
-  withFeatures
+  toUtf8
 } from '@cairn/core'
 import { freshKeys, put, reopenDisk, simulateCluster } from '../cluster/cluster.ts'
 import { SHARED, setRef } from '../cluster/refs.ts'
@@ -45,14 +44,9 @@ export interface InlineWorld {
   readonly violations: string[]
 }
 
-/** Starts a cluster with one name. @param isOld whether a node lacks inline commits */
-export function startInlineWorld(
-  seed: number,
-  nodes: number,
-  isOld?: (node: number) => boolean
-): InlineWorld {
-  const version = (node: number) => (isOld?.(node) === true ? '0.2.0' : withFeatures('0.2.0'))
-  const cluster = simulateCluster({ seed, nodes, link: LAN, version, config: { repairDelayMs: 3_000 } })
+/** Starts a cluster with one name. */
+export function startInlineWorld(seed: number, nodes: number): InlineWorld {
+  const cluster = simulateCluster({ seed, nodes, link: LAN, config: { repairDelayMs: 3_000 } })
   const world: InlineWorld = { cluster, blocksOf: new Map(), committed: new Map(), violations: [] }
   cluster.refs.onRef = (_node, action) => {
     if (action.type === 'ref-changed') checkCommit(world, action.record)

@@ -86,7 +86,7 @@ const treesOf = (roots: readonly Uint8Array[]): Set<string> => new Set(roots.fla
 /** Claims are signed by the writers' key, as for pins in a private network. */
 export const claimerAt = (node: number): NameClaimer => {
   const { owner: id } = OF_WRITERS
-  return { self: peerOf(node), id, shared: true, releasesOnlyFinal: true, parseCid: () => undefined }
+  return { self: peerOf(node), id, shared: true, parseCid: () => undefined }
 }
 
 /** Makes every member write the claims that the core plans. */

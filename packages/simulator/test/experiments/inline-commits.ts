@@ -159,15 +159,7 @@ inline('a vote that confirms a commit without its blocks does not count as a cop
   assert.is(released, 0)
 })
 
-inline('blocks are stored before the proposal while a node is older or short of space', () => {
-  assert.not.ok(
-    isInline(
-      commit(
-        startInlineWorld(4, 7, (node) => node === 6),
-        0
-      ).record
-    )
-  )
+inline('blocks are stored before the proposal while a node is short of space', () => {
   const world = startInlineWorld(4, 3)
   feed(world.cluster, 2, { type: 'ref-space', hasSpace: false })
   assert.equal([isInline(commit(world, 0).record), isInline(commit(world, 0).record)], [true, false])

@@ -14,8 +14,8 @@ import { compareRefs, majorityOf, type RefRecord, votersAfter } from './record.t
 /** Bytes of the random id of one start. A restored disk must not repeat one. */
 export const START_BYTES = 8
 
-/** Boot counters stored per ref: enough for two configurations. */
-export const BOOTS_MAX = 64
+/** Limit on the boot counters that 0.2.0 stored with a ref. They are read and dropped. */
+const BOOTS_MAX = 64
 
 /** The floor of a voter that has lost state, until it has copied the name from enough of the other voters. */
 export const LOST_FLOOR = Number.MAX_SAFE_INTEGER
@@ -26,10 +26,6 @@ export interface Ballot {
   vote: { epoch: number; sequence: number; hash: string } | undefined
   /** It does not vote below this sequence, because it may have done so before its disk was restored. */
   floor: number
-  /** The last boot counter seen from each voter of version 0.2.0. */
-  boots: Map<PeerId, number>
-  /** The answer given to each peer voter's first request in its current run. Not stored. */
-  bootReplies: Map<PeerId, { start: string; highestBoot: number }>
 }
 
 /** The entry and the ballot of one ref, as they are on disk. */
@@ -44,7 +40,7 @@ export const REF_STATE_VERSION = 1
 export type RefState = Decoded<typeof refStateCodec>
 
 export function newBallot(): Ballot {
-  return { vote: undefined, floor: 0, boots: new Map(), bootReplies: new Map() }
+  return { vote: undefined, floor: 0 }
 }
 
 /** Reason for a refusal. `unproven` is temporary; with the others, the voter knows conflicting records. */

@@ -32,8 +32,6 @@ export interface NameClaimer {
   readonly id: PeerId
   /** Whether all nodes sign with this key, so that each can end another's claims. */
   readonly shared: boolean
-  /** Whether every node waits until a record is final before it releases blocks. 0.2.0 does not. */
-  readonly releasesOnlyFinal?: boolean
   /** Parses a CID into bytes. Undefined for invalid text. */
   parseCid(text: string): Uint8Array | undefined
 }
@@ -144,7 +142,7 @@ function claimedTrees(claimer: NameClaimer, record: RefRecord, last: RefRecord):
   const isSettlementOfLast =
     record.predecessors.length > 1 &&
     (record.predecessors.includes(last.hash) || record.sequence === last.sequence + 2)
-  return isSettlementOfLast && claimer.releasesOnlyFinal === true ? retainedTrees(last, claimer) : []
+  return isSettlementOfLast && claimer.shared ? retainedTrees(last, claimer) : []
 }
 
 /** A recovery follows a loss of nodes, which may have taken any block of the state that it continues. */

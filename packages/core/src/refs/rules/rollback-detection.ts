@@ -4,13 +4,11 @@
  * proves that the disk is older than what the node has done. Marks are signed, so no peer can invent one.
  */
 
-import type { PeerId } from '../../base/block.ts'
 import { toUtf8 } from '../../base/bytes.ts'
 import { bool, bytes, type Decoded, hex, list, struct, u8, varint } from '../../base/codec.ts'
 import { SIGNATURE_BYTES } from '../../base/crypto.ts'
-import { evictOldest } from '../../base/lru.ts'
 import { peerIdCodec } from '../../membership/member.ts'
-import { type Ballot, BOOTS_MAX, START_BYTES } from './ballot.ts'
+import { START_BYTES } from './ballot.ts'
 
 /** Runs in a history. A peer that has missed more restarts than this cannot detect a rollback. */
 export const RUNS_MAX = 64
@@ -50,26 +48,4 @@ export function includesMark(history: readonly Mark[], mark: Mark): boolean {
 /** The history with this mark as its latest. */
 export function withMark(history: readonly Mark[], { start, count }: Mark): Mark[] {
   return [...history.filter((one) => one.start !== start), { start, count }].slice(-RUNS_MAX)
-}
-
-/**
- * Version 0.2.0 detects a rollback per name, by boot counters. Records a peer's counter and returns the
- * highest one seen before. A repeated request from the same start gets the same answer, so that a
- * retransmission does not look like a rollback.
- */
-export function recordBoot(
-  { boots, bootReplies }: Ballot,
-  peer: PeerId,
-  { boot, start }: { boot: number; start: string }
-): number {
-  const before = bootReplies.get(peer)
-  if (before?.start === start) return before.highestBoot
-  const highestBoot = boots.get(peer) ?? 0
-  bootReplies.delete(peer)
-  bootReplies.set(peer, { start, highestBoot })
-  evictOldest(bootReplies, BOOTS_MAX)
-  boots.delete(peer)
-  boots.set(peer, Math.max(boot, highestBoot))
-  evictOldest(boots, BOOTS_MAX)
-  return highestBoot
 }

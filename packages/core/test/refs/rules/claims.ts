@@ -63,14 +63,17 @@ claims('a proposal that was overtaken claims only what it adds to its predecesso
 })
 
 claims('a settlement relies on the claims of the commit that it is built on', () => {
-  const upgraded = { ...by, releasesOnlyFinal: true }
   const [second, rival] = [after(first, 2, { keep: 0 }), after(first, 3, { keep: 0 })]
   const ofRivals = record([second, rival], { root: root(5) })
   const ofCommit = record([second, after(second, 4)], { root: root(5) })
-  assert.is(hex(claimsToMake(upgraded, ofRivals, first, [])?.except ?? []), '01')
-  assert.is(hex(claimsToMake(upgraded, ofCommit, second, [])?.except ?? []), '02')
-  assert.equal(claimsToMake(upgraded, ofCommit, first, [])?.except, [], 'its successor has released them')
-  assert.equal(claimsToMake(by, ofRivals, first, [])?.except, [], '0.2.0 may release them for a rival')
+  assert.is(hex(claimsToMake(by, ofRivals, first, [])?.except ?? []), '01')
+  assert.is(hex(claimsToMake(by, ofCommit, second, [])?.except ?? []), '02')
+  assert.equal(claimsToMake(by, ofCommit, first, [])?.except, [], 'its successor has released them')
+  assert.equal(
+    claimsToMake({ ...by, shared: false }, ofRivals, first, [])?.except,
+    [],
+    'only with a shared key'
+  )
 })
 
 claims('a digest record is retained as long as its root', () => {
