@@ -1,6 +1,6 @@
 /**
- * Cache of the bundled CLI in a clone: its location and staleness check. The bundle starts twice as fast as
- * the sources, because a node loads 90 files instead of 1,200. `pack/command.ts` builds it.
+ * Cache of the bundled CLI in a clone: its location and staleness check. `pack/command.ts` builds it in two
+ * formats. `script` starts fastest, and `modules` is that of the published CLI, which benchmarks measure.
  */
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
@@ -10,7 +10,6 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 export const source = join(root, 'packages', 'cli', 'src', 'main.ts')
 export const folder = join(root, 'node_modules', '.cache', 'cairn', 'command')
-const listed = join(folder, 'made.json')
 const maker = join(root, 'scripts', 'pack', 'command.ts')
 /** Build timeout. Bundling takes a second or two, and ten on a busy machine. */
 const MAKE_MS = 60_000
@@ -21,27 +20,24 @@ export function stampOf(path) {
   return stats && `${stats.mtimeMs} ${stats.size}`
 }
 
-/**
- * Returns an entry point of the bundle, or undefined if the bundle is missing or stale. `launch` is that of
- * the published CLI, which sets up its own compile cache.
- */
-export function madeCommand(entry = 'start') {
+/** Returns the entry point of the bundle, or undefined if the bundle is missing or stale. */
+export function madeCommand(format = 'script') {
   let made
   try {
-    made = JSON.parse(readFileSync(listed, 'utf8'))
+    made = JSON.parse(readFileSync(join(folder, `${format}.json`), 'utf8'))
   } catch {
     return undefined
   }
   const isTrue = Object.entries(made.sources).every(([path, stamp]) => stampOf(path) === stamp)
-  return isTrue ? join(folder, made[entry]) : undefined
+  return isTrue ? join(folder, made.entry) : undefined
 }
 
 /**
  * Builds the bundle unless it is current. If the build fails, the sources run instead and report the error.
  */
-export function makeCommand(node, flags) {
-  if (!existsSync(maker) || madeCommand() !== undefined || !canWrite()) return
-  spawnSync(node, [...flags, maker], { stdio: 'ignore', timeout: MAKE_MS })
+export function makeCommand(node, flags, format = 'script') {
+  if (!existsSync(maker) || madeCommand(format) !== undefined || !canWrite()) return
+  spawnSync(node, [...flags, maker, format], { stdio: 'ignore', timeout: MAKE_MS })
 }
 
 /** A clone may be read-only. */

@@ -10,14 +10,13 @@ import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'no
 import { enableCompileCache, registerHooks, stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { madeCommand, folder as madeFolder, source } from './made.mjs'
+import { madeCommand, source } from './made.mjs'
 
 const modules = fileURLToPath(new URL('../node_modules', import.meta.url))
 const folder = join(modules, '.cache', 'cairn')
 const foundAt = join(folder, `found-${process.version}.json`)
 const installed = installation()
 const command = pathToFileURL(source).href
-const pieces = pathToFileURL(madeFolder).href
 const made = process.argv[1] === source ? madeCommand() : undefined
 const found = made === undefined ? readFound() : { installed, urls: {} }
 let isNew = false
@@ -26,12 +25,6 @@ enableCompileCache(folder)
 registerHooks({
   resolve(specifier, context, next) {
     const { parentURL: parent = '', conditions } = context
-    if (parent.startsWith(pieces)) {
-      // Child processes start from the CLI's source, because the bundle may be stale by then.
-      const url =
-        specifier === '#command' ? command : specifier.startsWith('./') && new URL(specifier, parent).href
-      return url ? { url, format: 'module', shortCircuit: true } : next(specifier, context)
-    }
     if (parent.endsWith('.ts') && /^\.\.?\/.*\.ts$/.test(specifier)) {
       return { url: new URL(specifier, parent).href, format: 'module', shortCircuit: true }
     }

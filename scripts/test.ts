@@ -15,7 +15,7 @@ import { existsSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { makeCommand } from './made.mjs'
+import { madeCommand, makeCommand } from './made.mjs'
 import { changedSince, seers } from './test/changed.ts'
 import { ALL_CHECKS, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
@@ -65,6 +65,8 @@ const chosen =
 
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
   makeCommand(process.execPath, process.execArgv)
+const bundle = madeCommand()
+if (bundle !== undefined) process.env.TEST_BUNDLE = bundle
 
 if (choice === 'release') process.env.CAIRN_RELEASE = '1'
 const request = filters.length > 0 ? [] : checks

@@ -3,7 +3,6 @@ import { execFileSync } from 'node:child_process'
 import { copyFile, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { pathToFileURL } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
@@ -38,10 +37,7 @@ async function withClone(
 
 stripped('the CLI runs from its bundle until a source changes', () =>
   withClone(async (folder, run) => {
-    const [own, piece] = [
-      "console.log('source')\n",
-      "console.log('piece', import.meta.resolve('#command'))\n"
-    ]
+    const [own, piece] = ["console.log('source')\n", "console.log('piece')\n"]
     assert.is(await run(own), 'source', 'no piece was made')
     const made = join(folder, 'node_modules', '.cache', 'cairn', 'command')
     await mkdir(made, { recursive: true })
@@ -49,14 +45,14 @@ stripped('the CLI runs from its bundle until a source changes', () =>
     await writeFile(join(made, 'start.js'), piece)
     const { mtimeMs, size } = await stat(join(folder, COMMAND))
     const sources = { [COMMAND]: `${mtimeMs} ${size}` }
-    await writeFile(join(made, 'made.json'), JSON.stringify({ start: 'start.js', sources }))
+    await writeFile(join(made, 'script.json'), JSON.stringify({ entry: 'start.js', sources }))
     const flags = [
       '--disable-warning=ExperimentalWarning',
       '--import',
       join(folder, 'scripts', 'stripped.mjs')
     ]
     const output = execFileSync(process.execPath, [...flags, join(folder, COMMAND)], { encoding: 'utf8' })
-    assert.is(output.trim(), `piece ${pathToFileURL(join(folder, COMMAND))}`, 'what it starts is the source')
+    assert.is(output.trim(), 'piece')
     assert.is(await run(`${own}// changed\n`), 'source')
   }, COMMAND)
 )

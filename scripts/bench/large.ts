@@ -30,7 +30,7 @@ if (!Number.isSafeInteger(blocks) || blocks < BLOCKS_MIN || !(windowS >= 1)) {
 /** Blocks in each of the two timed puts. A tenth as many warm the nodes up before each. */
 const sample = Math.min(UPLOAD_BLOCKS, Math.floor(blocks * 0.4))
 const warmUp = Math.floor(sample / 10)
-const main = madeCommand()
+const main = madeCommand('modules')
 
 const nowS = (): number => performance.now() / 1_000
 const figure = (value: number): string => value.toLocaleString('en', { maximumFractionDigits: 1 })

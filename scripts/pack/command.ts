@@ -1,14 +1,15 @@
-/** Builds the bundled CLI of a clone. Run by `makeCommand` in `../made.mjs`. */
+/** Bundles a clone's CLI in the format that the argument names. Run by `makeCommand` in `../made.mjs`. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { build, type Plugin } from 'esbuild'
+import { fileURLToPath } from 'node:url'
+import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { folder, source, stampOf } from '../made.mjs'
 import { forNode, INDEXES } from './bundle.ts'
+import { type Bundle, bundleScript } from './script.ts'
 
 /**
- * Size limit of the whole cache: type-stripped sources, Node's compile cache, and earlier bundles (5 MB
- * each), from which running nodes may still load chunks.
+ * Size limit of the whole cache: type-stripped sources, Node's compile cache, and earlier bundles (20 MB
+ * each), which running nodes may still need.
  */
 const KEPT_BYTES = 300_000_000
 
@@ -19,15 +20,21 @@ const CONTEXT = [
   'package.json',
   'node_modules/.pnpm/lock.yaml',
   ...INDEXES.flatMap((name) => [`packages/${name}/package.json`, `packages/${name}/src/index.ts`]),
-  ...['bundle', 'command', 'direct'].map((name) => `scripts/pack/${name}.ts`)
+  ...['bundle.ts', 'command.ts', 'direct.ts', 'script.ts', 'script-loader.cjs'].map(
+    (name) => `scripts/pack/${name}`
+  )
 ]
 
 /** The web UI is not bundled: it is built from source on the first request. */
 const page: Plugin = {
   name: 'page',
-  setup({ onResolve }) {
-    const path = pathToFileURL(join(root, 'packages', 'page', 'src', 'built.source.ts')).href
-    onResolve({ filter: /^#built$/ }, () => ({ path, external: true }))
+  setup({ onResolve, onLoad }) {
+    const builder = join(root, 'packages', 'page', 'src', 'built.source.ts')
+    onResolve({ filter: /^#built$/ }, ({ path }) => ({ path, namespace: 'page' }))
+    onResolve({ filter: /^/, namespace: 'page' }, ({ path }) => ({ path, external: true }))
+    onLoad({ filter: /^/, namespace: 'page' }, () => ({
+      contents: `export const builtPage = () => require(${JSON.stringify(builder)}).builtPage()`
+    }))
   }
 }
 
@@ -56,32 +63,36 @@ function statOf(path: string): { mtimeMs: number; size: number } {
   return statSync(path, { throwIfNoEntry: false }) ?? { mtimeMs: 0, size: 0 }
 }
 
+async function bundleModules(options: BuildOptions): Promise<Bundle> {
+  const built = await build({ ...options, entryNames: 'launch-[hash]', write: false, metafile: true })
+  const files = built.outputFiles.map(({ path, contents }) => ({ name: basename(path), contents }))
+  const entry = files.find(({ name }) => name.startsWith('launch-'))?.name ?? ''
+  return { entry, files, metafile: built.metafile }
+}
+
+const [, , format = 'script'] = process.argv
 const node = forNode(root)
-// A source that changes during the build makes the bundle stale.
-const startedMs = Date.now()
-const { outputFiles, metafile } = await build({
+const options: BuildOptions = {
   ...node,
-  entryPoints: { main: source, launch: join(dirname(source), 'launch.ts') },
-  entryNames: '[name]-[hash]',
   minifyWhitespace: false, // for readable stack traces
   outdir: code,
-  write: false,
-  metafile: true,
   logLevel: 'silent', // on failure the sources run instead and report the error
   plugins: [page, ...(node.plugins ?? [])]
-})
-mkdirSync(code, { recursive: true })
-for (const { path, contents } of outputFiles) write(path, contents)
-const nameOf = (entry: string): string => {
-  const found = outputFiles.find(({ path }) => basename(path).startsWith(`${entry}-`))
-  return relative(folder, found?.path ?? '')
 }
+// A source that changes during the build makes the bundle stale.
+const startedMs = Date.now()
+const { entry, files, metafile } =
+  format === 'script'
+    ? await bundleScript({ ...options, entryPoints: [source] })
+    : await bundleModules({ ...options, entryPoints: [join(dirname(source), 'launch.ts')] })
+mkdirSync(code, { recursive: true })
+for (const { name, contents } of files) write(join(code, name), contents)
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
 write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version }))
 const inside = Object.keys(metafile.inputs).filter((path) => path.startsWith('packages/'))
 const sources = [...new Set([...CONTEXT, ...inside])].filter((path) => !path.includes(':'))
 const stamps = Object.fromEntries(sources.map((path) => [path, stampOf(path)]))
 const isOld = sources.some((path) => statOf(join(root, path)).mtimeMs > startedMs)
-const made = { start: nameOf('main'), launch: nameOf('launch'), sources: stamps }
-if (!isOld) write(join(folder, 'made.json'), JSON.stringify(made))
+const made = { entry: relative(folder, join(code, entry)), sources: stamps }
+if (!isOld) write(join(folder, `${format}.json`), JSON.stringify(made))
 removeOld()

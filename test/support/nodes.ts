@@ -26,6 +26,8 @@ const REPORTED_LINES = 400
 const SHOWN_LINES = 15
 
 const MAIN = join(ROOT, 'packages', 'cli', 'src', 'main.ts')
+/** The bundled CLI, which the test runner builds. */
+const BUNDLE = process.env.TEST_BUNDLE
 
 /** A line of a node's `--json` output. */
 export type NodeOutput = Record<string, unknown>
@@ -67,13 +69,14 @@ export interface Exit {
   stderr: string
 }
 
-/** The command line that runs the CLI from source with the test's Node binary. */
+/** The command line that runs the CLI of a checkout with the test's Node binary. */
 function command(args: readonly string[], options: StartOptions): string[] {
   const { netns, before = [], main = MAIN } = options
   // Only the loader of a checkout finds its bundled CLI.
   const loader = new URL('../../../scripts/stripped.mjs', pathToFileURL(main)).href
   const flags = process.execArgv.map((flag) => (flag.endsWith('stripped.mjs') ? loader : flag))
-  const { program = [process.execPath, ...flags, main] } = options
+  const entry = main === MAIN && BUNDLE !== undefined ? [BUNDLE] : [...flags, main]
+  const { program = [process.execPath, ...entry] } = options
   const plain = [...before, ...program, ...args]
   return netns === undefined ? plain : ['ip', 'netns', 'exec', netns, ...plain]
 }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { createInterface } from 'node:readline'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COMMAND, cleanEnv, jsonLines } from './support/run.ts'
+import { COMMAND, cleanEnv, jsonLines, LAUNCHER } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 
 const s3 = suite('s3')
@@ -34,7 +34,7 @@ s3('cairn s3 --temporary prints what clients need, answers S3, and cleans up aft
 s3('the server ends with its parent process, even if the parent is killed', async () => {
   const before = await readdir(tmpdir())
   const start = `child_process.spawn(process.execPath, process.argv.slice(1), { stdio: 'inherit' })`
-  const parent = spawn(process.execPath, ['-e', start, COMMAND, 's3', '--temporary'], { env: cleanEnv() })
+  const parent = spawn(process.execPath, ['-e', start, LAUNCHER, 's3', '--temporary'], { env: cleanEnv() })
   const finished = once(parent, 'close') // fires once no process holds its stdout
   await once(createInterface(parent.stdout), 'line')
   parent.kill('SIGKILL')

@@ -7,7 +7,7 @@ import { type Daemons, freePorts, run, until } from '../daemons.ts'
 import { send } from '../s3-client.ts'
 import { type System, versionIn } from '../system.ts'
 
-const command = madeCommand('launch')
+const command = madeCommand('modules')
 
 export function argsOf(...args: string[]): string[] {
   if (command === undefined) throw new Error('the CLI is not built: start this with `npm run bench`')

@@ -9,7 +9,7 @@ import * as assert from 'uvu/assert'
 import { runningNodes } from '../../src/local/cluster.ts'
 import { until } from '../../src/local/processes.ts'
 import { isAlive } from '../../src/session/home.ts'
-import { COMMAND, cairn, cleanEnv, type Exit, inTempFolder, jsonLines } from '../support/run.ts'
+import { cairn, cleanEnv, type Exit, inTempFolder, jsonLines, LAUNCHER } from '../support/run.ts'
 
 const cluster = suite('cluster')
 
@@ -202,7 +202,7 @@ cluster('a stopped cluster restarts with its data, also if a port was taken; --w
 /** Runs a cluster in the foreground until `end` stops it. */
 async function inForeground(end: (pids: { command: number; main: number }) => void): Promise<void> {
   await inTempFolder(async (home) => {
-    const command = spawn(process.execPath, [COMMAND, 'cluster', 'start', '2', '--home', home], {
+    const command = spawn(process.execPath, [LAUNCHER, 'cluster', 'start', '2', '--home', home], {
       env: cleanEnv(),
       stdio: 'ignore'
     })

@@ -7,7 +7,7 @@ import { configure } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listenOf, scaledTimeouts, TESTNET_NODES_MAX } from '../../src/local/testnet.ts'
-import { COMMAND, cairn, cleanEnv, inTempFolder } from '../support/run.ts'
+import { cairn, cleanEnv, inTempFolder, LAUNCHER } from '../support/run.ts'
 
 const testnet = suite('testnet')
 
@@ -22,7 +22,7 @@ async function joinTestnet(env: NodeJS.ProcessEnv): Promise<string | undefined> 
   let id: string | undefined
   await inTempFolder(async (home) => {
     const args = ['join', 'testnet', '--port', '0', '--capacity', '64MiB', '--json', '--home', home]
-    const child = spawn(process.execPath, [COMMAND, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] })
+    const child = spawn(process.execPath, [LAUNCHER, ...args], { env, stdio: ['ignore', 'pipe', 'inherit'] })
     const exitError = once(child, 'exit')
     try {
       for await (const line of createInterface({ input: child.stdout })) {
@@ -68,7 +68,7 @@ testnet(
     await inTempFolder(async (folder) => {
       const args = ['testnet', '4', '--churn', '1s', '--capacity', '64MiB', '--json', '--home', folder]
       const env = { ...cleanEnv(), CAIRN_TESTNET: randomUUID() }
-      const child = spawn(process.execPath, [COMMAND, ...args], {
+      const child = spawn(process.execPath, [LAUNCHER, ...args], {
         env,
         stdio: ['ignore', 'pipe', 'ignore']
       })

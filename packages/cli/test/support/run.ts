@@ -5,13 +5,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-export const COMMAND = fileURLToPath(new URL('../../bin/cairn.mjs', import.meta.url))
-const MAIN = fileURLToPath(new URL('../../src/main.ts', import.meta.url))
+/** What `npx cairn` runs in a clone. It starts the CLI in a second process. */
+export const LAUNCHER = fileURLToPath(new URL('../../bin/cairn.mjs', import.meta.url))
 
-/** Under the test runner, this process has the flags for which the launcher would start a second one. */
-export const COMMAND_LINE = process.execArgv.some((flag) => flag.endsWith('stripped.mjs'))
-  ? [process.execPath, ...process.execArgv, MAIN]
-  : [process.execPath, COMMAND]
+/** The test runner builds the bundle. Without one, the launcher builds it or runs the sources. */
+export const COMMAND = process.env.TEST_BUNDLE ?? LAUNCHER
+export const COMMAND_LINE = [process.execPath, COMMAND]
 
 export interface Exit {
   exit: number | null
