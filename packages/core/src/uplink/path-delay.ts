@@ -18,6 +18,7 @@ const SMOOTHING = 1 / 8
 export interface PathDelay {
   /** The round trip without queues of this node's making. */
   baseMs: number | undefined
+  shortestMs: number
   returnQueueMs: number
   /** The shortest way back, including the offset between the clocks, and when it was updated. */
   returnMinMs: number
@@ -33,7 +34,13 @@ export interface DelaySample {
 }
 
 export function createPathDelay(): PathDelay {
-  return { baseMs: undefined, returnQueueMs: 0, returnMinMs: Number.POSITIVE_INFINITY, sampledMs: 0 }
+  return {
+    baseMs: undefined,
+    shortestMs: DELAY_MS_MAX,
+    returnQueueMs: 0,
+    returnMinMs: Number.POSITIVE_INFINITY,
+    sampledMs: 0
+  }
 }
 
 /** Records an acknowledgement, and returns the time that the slice spent in queues on its way there. */
@@ -42,6 +49,7 @@ export function recordDelay(path: PathDelay, sample: DelaySample, nowMs: number)
   const returnMs = nowMs - sample.arrivedMs
   path.returnMinMs = Math.min(returnMs, path.returnMinMs + DRIFT * (nowMs - path.sampledMs))
   path.sampledMs = nowMs
+  path.shortestMs = Math.min(path.shortestMs, elapsedMs)
   const baseMs = Math.min(path.baseMs ?? elapsedMs, elapsedMs, DELAY_MS_MAX)
   const returnQueueMs = Math.min(returnMs - path.returnMinMs, elapsedMs - baseMs)
   const queuedMs = elapsedMs - baseMs - returnQueueMs

@@ -4,15 +4,11 @@
  * the uplink and one for each peer. Everything else waits here, so the router's queue stays short.
  * The caller passes every report to `onDeliveryReport`, and calls `uplinkTick` while a flow is active.
  */
-import {
-  recordDelivery,
-  recordSend,
-  SLICE_BYTES_MIN,
-  WINDOW_BYTES_MIN,
-  windowOf
-} from './congestion-window.ts'
+
+import { recordRoundTrip, windowFloorOf } from './competition.ts'
+import { recordDelivery, recordSend, SLICE_BYTES_MIN, WINDOW_BYTES_MIN } from './congestion-window.ts'
 import { chargePacer, recordQueue } from './pacer.ts'
-import { flightMsOf, queueTargetMs, recordDelay } from './path-delay.ts'
+import { queueTargetMs, recordDelay } from './path-delay.ts'
 import {
   BYTES_PER_MS_MIN,
   FAST_BYTES_PER_MS,
@@ -23,14 +19,21 @@ import {
   type SendPriority,
   type Uplink
 } from './uplink.ts'
+import {
+  isPathFull,
+  isStalled,
+  isWindowed,
+  UPLINK_TICK_MS,
+  updateWindows,
+  uplinkWindowOf
+} from './windows.ts'
 
-export const UPLINK_TICK_MS = 100
+export { UPLINK_TICK_MS }
+
 /** A receiver reports at most this often, and a slice takes about as long to send, ms. */
 export const DELIVERY_REPORT_MS = 10
 /** Shares of a full uplink. No class starves. */
 const WEIGHTS: Record<SendPriority, number> = { small: 64, large: 4, repair: 1 }
-/** A flow without a report for this many flight times, and two ticks, has stalled. */
-const STALL_FLIGHTS = 3
 /** This share of the window is sent without pacing, so that a short transfer leaves at once. */
 const UNPACED_SHARE = 1 / 2
 
@@ -81,6 +84,8 @@ export function onDeliveryReport(
   if (last.onUplink !== undefined) {
     recordDelivery(uplink.bottleneck, last.onUplink, delivery, nowMs)
     recordQueue(uplink.pacer, delivery, nowMs)
+    const sample = { peer: flow.peer, elapsedMs, shortestMs: delay.shortestMs }
+    recordRoundTrip(uplink.competition, { ...sample, bytesPerMs: uplink.bottleneck.bytesPerMs }, nowMs)
   }
   sendSlices(uplink, nowMs)
 }
@@ -122,48 +127,9 @@ export function hasUnusedBandwidth(uplink: Uplink): boolean {
   return uplink.bottleneck.inFlightBytes < uplinkWindowOf(uplink) / 2
 }
 
-function isStalled({ quietMs, path, isLocal }: SendFlow): boolean {
-  return quietMs >= 2 * UPLINK_TICK_MS + (isLocal ? 0 : STALL_FLIGHTS * flightMsOf(path.delay))
-}
-
-function isWindowed({ isReported, isLocal }: SendFlow): boolean {
-  return isReported && !isLocal
-}
-
-/** It allows twice the queue that the uplink's window does, so it binds only if the peer is the slower. */
-function pathWindowOf({ path: { bottleneck, delay }, overdueBytes }: SendFlow): number {
-  return overdueBytes + windowOf(bottleneck, flightMsOf(delay) + queueTargetMs(delay))
-}
-
-/** A flow with nothing in flight may always send, so that a stalled connection blocks no other. */
-function isPathFull(flow: SendFlow): boolean {
-  return (
-    isWindowed(flow) && flow.inFlight.length > 0 && flow.path.bottleneck.inFlightBytes >= pathWindowOf(flow)
-  )
-}
-
-/** The window for the mean flight time of the bytes under way, plus the bytes that stalled flows occupy. */
-function uplinkWindowOf({ active, bottleneck }: Uplink): number {
-  let [stalledBytes, movingBytes, bytesPerMs] = [0, 0, 0]
-  for (const flow of active) {
-    if (!isWindowed(flow)) continue
-    const [first] = flow.inFlight
-    const bytes = first === undefined ? 1 : flow.writtenBytes - first.end + first.bytes
-    if (isStalled(flow)) stalledBytes += bytes
-    else {
-      stalledBytes += Math.min(bytes, flow.overdueBytes)
-      movingBytes += bytes
-      bytesPerMs += bytes / flightMsOf(flow.path.delay)
-    }
-  }
-  const flightMs = movingBytes === 0 ? 0 : movingBytes / bytesPerMs
-  return stalledBytes + windowOf(bottleneck, flightMs)
-}
-
 function sendSlices(uplink: Uplink, nowMs: number): void {
   refillTokens(uplink, nowMs)
-  for (const flow of uplink.active) flow.overdueBytes = overdueBytesOf(flow, nowMs)
-  const windowBytes = uplinkWindowOf(uplink)
+  const windowBytes = updateWindows(uplink, windowFloorOf(uplink.competition, nowMs), nowMs)
   const isFull = () => uplink.pacer.sentUntilMs > nowMs || uplink.bottleneck.inFlightBytes >= windowBytes
   for (let flow = nextFlow(uplink, isFull()); flow !== undefined; flow = nextFlow(uplink, isFull()))
     sendSlice(uplink, flow, windowBytes, nowMs)
@@ -174,16 +140,8 @@ function sendSlices(uplink: Uplink, nowMs: number): void {
 }
 
 /** During start-up the rate is not known yet, and a fast line would need finer timers. */
-function isPacing({ bottleneck }: Uplink): boolean {
-  return !bottleneck.isStarting && bottleneck.bytesPerMs < FAST_BYTES_PER_MS
-}
-
-/** TCP delivers nothing while it repairs a loss. A flow therefore continues at its rate for one flight time. */
-function overdueBytesOf({ inFlight: [first], reportedMs, path }: SendFlow, nowMs: number): number {
-  if (first === undefined || path.bottleneck.isStarting) return 0
-  const flightMs = flightMsOf(path.delay)
-  const dueMs = Math.max(first.sentMs + flightMs, reportedMs + first.bytes / path.bottleneck.bytesPerMs)
-  return Math.min(flightMs, Math.max(0, nowMs - dueMs)) * path.bottleneck.bytesPerMs
+function isPacing({ bottleneck, competition }: Uplink, nowMs: number): boolean {
+  return nowMs >= competition.untilMs && !bottleneck.isStarting && bottleneck.bytesPerMs < FAST_BYTES_PER_MS
 }
 
 function refillTokens({ tokens, limitBytesPerSecond }: Uplink, nowMs: number): void {
@@ -231,13 +189,13 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
     const onUplink = flow.isLocal ? undefined : recordSend(uplink.bottleneck, bytes, windowBytes, nowMs)
     if (
       onUplink !== undefined &&
-      isPacing(uplink) &&
+      isPacing(uplink, nowMs) &&
       uplink.bottleneck.inFlightBytes > UNPACED_SHARE * windowBytes
     ) {
       chargePacer(uplink.pacer, bytes / Math.max(BYTES_PER_MS_MIN, uplink.bottleneck.bytesPerMs), nowMs)
       onUplink.wasWindowUsed ||= uplink.pacer.sentUntilMs > nowMs
     }
-    const onPath = recordSend(flow.path.bottleneck, bytes, pathWindowOf(flow), nowMs)
+    const onPath = recordSend(flow.path.bottleneck, bytes, flow.windowBytes, nowMs)
     flow.inFlight.push({
       of: queued,
       bytes,

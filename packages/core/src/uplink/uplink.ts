@@ -1,5 +1,6 @@
 /** State of a node's send scheduler (`scheduler.ts`), and the measurements that routing takes from it. */
 import type { PeerId } from '../base/block.ts'
+import { type Competition, createCompetition } from './competition.ts'
 import { type Bottleneck, createBottleneck, type SendState } from './congestion-window.ts'
 import { createPacer, type Pacer } from './pacer.ts'
 import { createPathDelay, type PathDelay } from './path-delay.ts'
@@ -52,6 +53,8 @@ export interface SendFlow {
   reportedMs: number
   /** Bytes that have probably arrived behind a lost packet, and occupy no window. */
   overdueBytes: number
+  /** The present limit on the bytes in flight to its peer. */
+  windowBytes: number
   /** Its position in fair queueing: the flow with the lowest one sends next. */
   virtualTime: number
   /** How long bytes have been in flight without a report. Pauses of this node do not count. */
@@ -71,6 +74,7 @@ export interface Uplink {
   /** The online peers that report progress and fetch from forwarders, which nodes of 0.3.0 do not. */
   readonly reporting: Set<PeerId>
   readonly bottleneck: Bottleneck
+  readonly competition: Competition
   readonly pacer: Pacer
   /** Set by the driver, which must call `resumeSending` after this delay. One call is due at a time. */
   resumeAfter(ms: number): void
@@ -91,6 +95,7 @@ export function createUplink(isLocal: Uplink['isLocal'] = () => true): Uplink {
     isLocal,
     reporting: new Set(),
     bottleneck: createBottleneck(),
+    competition: createCompetition(),
     pacer: createPacer(),
     resumeAfter() {},
     isResumeDue: false,
@@ -111,6 +116,7 @@ export function createSendFlow(uplink: Uplink, peer: PeerId, isReported: boolean
     reportedBytes: 0,
     reportedMs: 0,
     overdueBytes: 0,
+    windowBytes: 0,
     virtualTime: 0,
     quietMs: 0
   }

@@ -25,7 +25,7 @@ const JITTER_PERIOD_MS = 370
 function behindRouter(bytesPerMs: number) {
   const uplink = createUplink(() => false)
   const timers = createQueue<() => void>()
-  const line = { bytesPerMs, nowMs: 0, idleAtMs: 0, jitterMs: 0 }
+  const line = { bytesPerMs, nowMs: 0, idleAtMs: 0, jitterMs: 0, foreignQueueMs: () => 0 }
   uplink.resumeAfter = (ms) => enqueue(timers, line.nowMs + ms, () => resumeSending(uplink, line.nowMs))
   const tick = (): void => {
     uplinkTick(uplink, line.nowMs)
@@ -41,7 +41,7 @@ function behindRouter(bytesPerMs: number) {
       const sender = { flow, isCut: false, progressMs: 0 }
       const write = (bytes: number): void => {
         line.idleAtMs = Math.max(line.idleAtMs, line.nowMs) + bytes / line.bytesPerMs
-        const dueMs = line.idleAtMs + ONE_WAY_MS
+        const dueMs = line.idleAtMs + line.foreignQueueMs() + ONE_WAY_MS
         const pausedMs = Math.max(0, line.jitterMs - (dueMs % JITTER_PERIOD_MS))
         const arrivedMs = Math.ceil((dueMs + pausedMs) / readsEveryMs) * readsEveryMs
         latest.set(arrivedMs, flow.writtenBytes)
@@ -82,6 +82,19 @@ scheduler('fills the line with a short queue, also after its rate has changed', 
     const { share, queueMs } = run(5_000)
     assert.ok(share > 0.95 && queueMs < 200, `at ${rate} kB/s: ${share} of the line, ${queueMs} ms of queue`)
   }
+})
+
+scheduler("does not starve while another program's upload keeps the queue full", () => {
+  const { open, run, line } = behindRouter(1_250)
+  for (let i = 0; i < 2; i++) open('large')
+  run(5_000)
+  line.foreignQueueMs = () => 600 + Math.abs((line.nowMs % 8_000) - 4_000) / 10
+  run(10_000)
+  const { share } = run(60_000)
+  assert.ok(share > 0.2, `${share}`)
+  line.foreignQueueMs = () => 0
+  run(35_000)
+  assert.ok(run(2_000).queueMs < 200)
 })
 
 scheduler('jitter is not taken for a full line', () => {
