@@ -35,6 +35,8 @@ const PARALLEL_RECIPIENTS = 2.5
 const TRANSFER_BYTES_MIN = 256 * 1024
 /** A smaller block is sent directly, because a request to fetch it is not much smaller, bytes. */
 const FORWARDED_BYTES_MIN = 512
+/** A put of this size is never forwarded, and a small one only behind a backlog that takes longer. */
+const DIRECT = { bytes: 16 * 1024, backlogMs: 200 }
 /** The work that one forwarder or recipient may have outstanding, and its limits: 2 to 8 chunks. */
 const FORWARD_WINDOW = { ms: 1_000, bytesMin: 2 * 1024 * 1024, bytesMax: 8 * 1024 * 1024 }
 /** A forwarder is slow once it has taken this many times as long as the writer would, plus a margin. */
@@ -61,14 +63,22 @@ interface Pass {
   nowMs: number
 }
 
-/** Places a new put in the queue. It counts as small if forwarding would only add round trips. */
-export function admitPut(writes: Writes, bytes: number): Pick<Put, 'isSmall' | 'rank'> {
+/** Places a new put in the queue. A small one skips it, unless its further copies would delay other puts. */
+export function admitPut(writes: Writes, bytes: number): Pick<Put, 'bytes' | 'isDirect' | 'rank'> {
   writes.admittedBytes += bytes
-  return { isSmall: bytes <= SMALL_REQUEST_BYTES, rank: writes.admittedBytes + OVERTAKING_FACTOR * bytes }
+  const isDirect = bytes <= DIRECT.bytes || (bytes <= SMALL_REQUEST_BYTES && !isBacklogged(writes, bytes))
+  return { bytes, isDirect, rank: writes.admittedBytes + OVERTAKING_FACTOR * bytes }
+}
+
+function isBacklogged({ puts, lines: { uplink } }: Writes, addedBytes: number): boolean {
+  if (!uplink.bottleneck.isMeasured && !Number.isFinite(uplink.limitBytesPerSecond)) return false
+  let bytes = addedBytes
+  for (const put of puts.values()) if (!put.settled) bytes += put.bytes
+  return bytes > DIRECT.backlogMs * uplinkBytesPerMs(uplink)
 }
 
 export function mustQueue({ lines }: Writes, put: Put, { size }: BlockWrite, to: PeerId): boolean {
-  return !put.isSmall && size > 0 && isConstrained(lines.uplink, to)
+  return !put.isDirect && size > 0 && isConstrained(lines.uplink, to)
 }
 
 /** Takes a copy away from its forwarder, to be sent directly. */
@@ -111,7 +121,10 @@ function routePut(pass: Pass, put: Put, isIdle: boolean): WriteAction[] {
   const batches = new Map<string, Route & { blocks: BlockWrite[] }>()
   for (const [block, recipients] of put.queued) {
     while (recipients.size > 0) {
-      const route = nextRoute(pass, block, recipients, isIdle)
+      const route = nextRoute(pass, block, recipients, {
+        isIdle,
+        isSmall: !put.settled && put.bytes <= SMALL_REQUEST_BYTES
+      })
       if (route === undefined) break
       unqueueCopy(put, block, route.to)
       charge(pass, route, block.size)
@@ -130,14 +143,15 @@ function nextRoute(
   pass: Pass,
   block: BlockWrite,
   recipients: ReadonlySet<PeerId>,
-  isIdle: boolean
+  { isIdle, isSmall }: { isIdle: boolean; isSmall: boolean }
 ): Route | undefined {
   const waiting = [...recipients]
-  const directTo = (to: PeerId | undefined) => (to !== undefined && maySend(pass, to) ? { to } : undefined)
+  const directTo = (to: PeerId | undefined) =>
+    to !== undefined && (isSmall || maySend(pass, to)) ? { to } : undefined
   const fast = waiting.find((to) => !isConstrained(pass.writes.lines.uplink, to))
   if (fast !== undefined) return { to: fast }
   if (block.isDirect || block.size < FORWARDED_BYTES_MIN)
-    return directTo(waiting.find((to) => maySend(pass, to)))
+    return directTo(waiting.find((to) => isSmall || maySend(pass, to)))
   const usable = [...block.attempts.keys()].filter((peer) => !recipients.has(peer) && mayForward(pass, peer))
   const holders = usable.filter((peer) => block.attempts.get(peer) === 'held')
   const forwarder = leastBy(holders, (peer) => loadOf(pass, peer).forwarding)

@@ -38,7 +38,8 @@ export interface Put extends PutMode {
   unacknowledged: Set<BlockKey>
   transfers: Set<number>
   /** Whether all its copies are sent at once and directly. */
-  isSmall: boolean
+  isDirect: boolean
+  bytes: number
   /** The recipients of the copies that wait for `write-routing.ts`, and the put's rank there. */
   queued: Map<BlockWrite, Set<PeerId>>
   rank: number

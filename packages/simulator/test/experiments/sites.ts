@@ -3,6 +3,8 @@
 import { type Core, safeInMs } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { freshKeys, put } from '../../src/cluster/cluster.ts'
+import { later } from '../../src/cluster/state.ts'
 import {
   bytesPerMsOf,
   CHUNK_BYTES,
@@ -130,6 +132,23 @@ sites('small and medium puts overtake half a minute of queued uploads', () => {
     const { tookMs, failed } = finishUploads(cluster, [startUpload(cluster, 0, 1, { ...S3, size })])
     assert.ok(failed === 0 && tookMs < limitMs, `${size} bytes took ${tookMs} ms`)
   }
+})
+
+sites('objects of 100 kB also leave the writer once when they fill its uplink', () => {
+  const cluster = simulateSites({ lines: [[5, 50], ...homes(4)] })
+  const [count, size] = [400, 100_000]
+  const keys = freshKeys(cluster, count)
+  let settled = 0
+  const putNext = () => keys.length > 0 && put(cluster, 0, keys.splice(0, 1), { ...S3, size, onSettled })
+  const onSettled = (): void => {
+    settled++
+    later(cluster, 0, 1, putNext)
+  }
+  times(16, putNext)
+  assert.ok(runUntil(cluster, 600_000, () => settled === count, 100))
+  runTo(cluster, cluster.nowMs + 5_000)
+  const byWriter = (cluster.network.sentBytes[0] as number) / count / size
+  assert.ok(byWriter <= 1.2, `${byWriter}`)
 })
 
 sites('a small read overtakes the large reads from the same holders', () => {
