@@ -10,6 +10,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   s3: 'by size, beside MinIO [--kib 4,64] [--seconds S] [--rounds N] [--only NAME] [--uncompressed] [--docs]',
   sites:
     'over slow links, beside Garage [--rows NAMES] [--only NAMES] [--scale X] [--rtt MS] [--loss PERCENT]',
+  soak: 'an hour of a public network with NAT, slow links and restarts [--minutes N] [--seed N]',
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
@@ -21,7 +22,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const COMPARISONS = ['compare', 's3', 'sites']
+const ISOLATED = ['compare', 's3', 'sites', 'soak']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')
@@ -30,7 +31,7 @@ if (Object.hasOwn(BENCHMARKS, name)) {
   makeCommand(process.execPath, process.execArgv, 'modules')
   const script = fileURLToPath(new URL(`bench/${name}.ts`, import.meta.url))
   const command = [process.execPath, ...process.execArgv, script, ...args]
-  const [program = '', ...operands] = COMPARISONS.includes(name) ? isolated(command) : command
+  const [program = '', ...operands] = ISOLATED.includes(name) ? isolated(command) : command
   const child = spawn(program, operands, { stdio: 'inherit' })
   const [code] = await once(child, 'exit')
   process.exitCode = code ?? 1

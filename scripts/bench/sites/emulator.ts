@@ -19,9 +19,18 @@ export interface Line {
   loss: number
   /** The queue of each direction, as the time that it takes to drain. */
   queueMs: number
+  /** The site's address, if it has a /24 to itself. By default, site k is 10.0.0.k+1. */
+  address?: string
 }
 
-export interface Site extends Host {
+export interface Namespace extends Pick<Host, 'command'> {
+  /** The process that keeps it alive. */
+  pid: number
+}
+
+export interface Site extends Host, Namespace {
+  /** Creates an unconnected namespace that ends with the site. */
+  addNamespace(): Promise<Namespace>
   /** Bytes of all IP packets that it has sent. */
   sentBytes(): number
 }
@@ -48,15 +57,20 @@ export async function withSites<T>(lines: readonly Line[], use: (sites: Site[]) 
     })
     return child.pid as number
   }
+  const addNamespace = async (): Promise<Namespace> => {
+    const pid = await start('unshare', ['--net', 'sh', '-c', 'echo; exec cat'])
+    return { pid, command: (program, args) => ['nsenter', [`--net=/proc/${pid}/ns/net`, program, ...args]] }
+  }
+  const addressed = lines.map((line, k) => ({ address: `10.0.0.${k + 1}`, ...line }))
   try {
     const sites: Site[] = []
-    for (const k of lines.keys()) {
-      const pid = await start('unshare', ['--net', 'sh', '-c', 'echo; exec cat'])
+    for (const { address } of addressed) {
+      const namespace = await addNamespace()
       const tun = openSync('/dev/net/tun', 'r+')
       descriptors.push(tun)
-      sites.push(await connect(pid, tun, `10.0.0.${k + 1}`))
+      sites.push({ ...(await connect(namespace, tun, address)), addNamespace })
     }
-    await start(process.execPath, [...process.execArgv, ROUTER, JSON.stringify(lines)], descriptors)
+    await start(process.execPath, [...process.execArgv, ROUTER, JSON.stringify(addressed)], descriptors)
     return await use(sites)
   } finally {
     for (const stop of stops.reverse()) await stop()
@@ -64,23 +78,20 @@ export async function withSites<T>(lines: readonly Line[], use: (sites: Site[]) 
   }
 }
 
-/** Gives the namespace of a process its device and address. */
-async function connect(pid: number, tun: number, address: string): Promise<Site> {
+/** Gives a namespace its device and address. */
+async function connect({ pid, command }: Namespace, tun: number, address: string) {
   const device = `ct${process.pid}-${devices++}`
-  const command: Site['command'] = (program, args) => [
-    'nsenter',
-    [`--net=/proc/${pid}/ns/net`, program, ...args]
-  ]
   execFileSync('perl', ['-e', CREATE_TUN, device], { stdio: [tun, 'ignore', 'inherit'] })
   await run('ip', ['link', 'set', device, 'netns', `${pid}`, 'name', 'wan'])
   const setup = [
     'link set lo up',
     `address add ${address}/24 dev wan`,
     'link set wan txqueuelen 10000 up', // so that only the emulated queue drops packets
+    'route add default dev wan',
     `route change local ${address} dev wan table local quickack 1` // see ../network.ts
   ]
   execFileSync(...command('ip', ['-batch', '-']), { input: `${setup.join('\n')}\n` })
   const sentBytes = () =>
     Number(/wan:\s*(?:\d+\s+){8}(\d+)/.exec(readFileSync(`/proc/${pid}/net/dev`, 'utf8'))?.[1])
-  return { address, command, sentBytes }
+  return { pid, address, command, sentBytes }
 }

@@ -1,6 +1,6 @@
 /**
  * The emulator's process. It carries each IPv4 packet over its sender's uplink and its receiver's downlink.
- * The TUN device of site k, whose address ends in k + 1, is descriptor k + 3.
+ * The TUN device of site k is descriptor k + 3.
  */
 import { read, writeSync } from 'node:fs'
 import type { Line } from './emulator.ts'
@@ -8,8 +8,8 @@ import { createLink, type Direction } from './link-model.ts'
 
 const FIRST_DESCRIPTOR = 3
 const MTU = 1_500
-/** Offset of the last byte of the destination address in an IPv4 header. */
-const DESTINATION = 19
+/** Offset of the destination address in an IPv4 header. */
+const DESTINATION = 16
 
 type Forward = (packet: Buffer, atMs: number) => void
 
@@ -30,7 +30,13 @@ function delayed(direction: Direction, deliver: Forward): Forward {
   }
 }
 
-const lines = JSON.parse(process.argv[2] ?? '') as Line[]
+const lines = JSON.parse(process.argv[2] ?? '') as Required<Line>[]
+const addresses = lines.map(({ address }) => Buffer.from(address.split('.').map(Number)).readUInt32BE())
+/** The site with this address, or else the first in its /24. */
+function siteOf(address: number): number {
+  const site = addresses.indexOf(address)
+  return site >= 0 ? site : addresses.findIndex((one) => one >>> 8 === address >>> 8)
+}
 // A round trip crosses four links, and each packet two.
 const directionOf = ({ rttMs, queueMs, loss }: Line, mbit: number) => ({
   mbit,
@@ -43,7 +49,7 @@ const downlinks = lines.map((line, k) =>
 )
 for (const [k, line] of lines.entries()) {
   const uplink = delayed(directionOf(line, line.upMbit), (packet, atMs) =>
-    downlinks[packet.readUInt8(DESTINATION) - 1]?.(packet, atMs)
+    downlinks[siteOf(packet.readUInt32BE(DESTINATION))]?.(packet, atMs)
   )
   const readNext = (): void =>
     read(FIRST_DESCRIPTOR + k, Buffer.allocUnsafe(MTU), 0, MTU, null, (error, length, buffer) => {
