@@ -2,9 +2,11 @@
  * Resolves the argument of `cairn join` to invites: an invite, an address, a peers file, a DNS name or the
  * testnet on this machine. All sources are used, and they must agree on the network.
  */
+import systemDns from 'node:dns'
 import { Resolver } from 'node:dns/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
+import type { NodeOptions } from '@cairn/node/api'
 import { parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
 import { ifExists, readText } from '../session/text-file.ts'
@@ -80,6 +82,20 @@ export async function findRejoining(
   }
 }
 
+/** Resolves the `join` of an embedded node. Malformed options are left to the node, which reports them. */
+export async function withNetworkFound(
+  options: NodeOptions,
+  warn: (text: string) => void
+): Promise<NodeOptions> {
+  const inputs = [options?.join ?? []].flat()
+  const isText = (value: unknown) => typeof value === 'string' && value !== ''
+  if (inputs.length === 0 || ![options.home, ...inputs].every(isText) || options.create) return options
+  const found = await Promise.all(inputs.map((input) => findRejoining(input, options, warn)))
+  const invites = found.flatMap((one) => one.join ?? [])
+  const local = options.local ?? found.find((one) => one.local)?.local
+  return { ...options, join: invites.length > 0 ? invites : undefined, local }
+}
+
 /** @throws CairnError BAD_INVITE if nothing matches, WRONG_NETWORK if sources disagree, BAD_CONFIG */
 export async function findNetwork(input: string, locations: SearchLocations): Promise<string | string[]> {
   if (/\/(p2p|ip4|ip6|dns[46]?)\//.test(input)) return inviteIn(input)
@@ -149,7 +165,13 @@ const isPath = (name: string): boolean => /[\\/]|\.toml$/.test(name)
 const isDomain = (name: string): boolean =>
   /^(?=.{1,253}$)([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}\.?$/i.test(name)
 
-const resolver = (): Txt => new Resolver({ timeout: DNS_MS, tries: 1 })
+/** It asks the servers that an embedding program has chosen with `dns.setServers`. */
+function resolver(): Txt {
+  const own = new Resolver({ timeout: DNS_MS, tries: 1 })
+  const servers = systemDns.getServers()
+  if (`${servers}` !== `${own.getServers()}`) own.setServers(servers)
+  return own
+}
 
 /**
  * Reads the TXT records at `_dnsaddr.NAME`: `dnsaddr=/ip4/…/p2p/…` per node, and `cairn=ID` for a public

@@ -14,7 +14,8 @@ export interface NodeOptions {
     | undefined
   /**
    * Joins a network by invite or node address. If several are given, one reachable entry suffices, and all
-   * must belong to the same network.
+   * must belong to the same network. `createNode` of `cairn-store` also takes a peers file, a DNS name or
+   * `testnet`.
    */
   join?: string | readonly string[] | undefined
   /** Discovers and advertises nodes on the local network with multicast DNS. */
