@@ -28,6 +28,8 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
         assert.is(await link(page, 'theirs').count(), 0)
         await page.evaluate(`location.hash = '#/name/${key.id}/theirs'`)
         await link(page, 'a.txt').waitFor()
+        await goTo(page, 'Nodes')
+        await page.getByText('This node has a seat').waitFor()
       })
     },
     { create: { open: true, replicas: 1, rules: TESTNET_RULES } }

@@ -66,6 +66,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'net',
     'shell',
     'blocks',
+    'quota',
     'files',
     'health',
     'names',

@@ -1,5 +1,5 @@
 /** Status and result types of a node, shared by the embedded API and the HTTP client. */
-import type { FaultKind, Member, MirrorPhase, PeerId } from '@cairn/core'
+import type { FaultKind, Member, MirrorPhase, OwnerQuota, PeerId, SeatProspect } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 export type * from './fsck-api.ts'
@@ -252,6 +252,9 @@ export interface NodeStatus extends Safety {
   leaseMs?: number | undefined
   /** Absent unless the network is private, and up to release 0.3.0. */
   protocol?: ProtocolStatus | undefined
+  /** In a public network: whether the copies on this node count, and how much its user may store. */
+  seat?: SeatProspect | undefined
+  quota?: OwnerQuota | undefined
 }
 
 export interface ScrubResult {

@@ -1,5 +1,7 @@
 /** CLI behaviour in a public network. */
 // limit: 180 s
+import { randomBytes } from 'node:crypto'
+import dns from 'node:dns'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient, type Outlook } from '@cairn/client'
@@ -7,6 +9,9 @@ import { TESTNET_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { diagnose } from '../src/commands/doctor.ts'
+import { createNode } from '../src/library.ts'
+import { publicSummary } from '../src/local/public-summary.ts'
+import { withDns } from './support/dns.ts'
 import { jsonLines } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 
@@ -122,6 +127,53 @@ strangers('doctor explains why a node is unreachable, and the fix', async () => 
     const { exit, stdout } = await cairn('doctor')
     assert.is(exit, 1)
     assert.match(stdout, 'no other node answered')
+  }, PUBLIC)
+})
+
+strangers(
+  'a backup that cannot fit sends nothing; status and doctor show the seat and the quota',
+  async () => {
+    const rules = { ...TESTNET_RULES, newcomerBytes: 6e6, quotaPercent: 1 }
+    await inScope(
+      async ({ cairn, folder, node }) => {
+        await writeFile(join(folder, 'tree/large'), randomBytes(7e6))
+        const { exit, stderr } = await cairn('backup', join(folder, 'tree'), '--name', 'tree')
+        assert.is(exit, 9, stderr)
+        assert.match(stderr, /nothing was sent: .* files need at least .*, and 6.0 MB are free/)
+        assert.ok(node.stored().blocks <= 1, "only the deposit of the node's key")
+        for (const command of ['status', 'doctor'])
+          assert.match((await cairn(command)).stdout, /this node has a seat.*\n.*quota.* 6.0 MB/)
+      },
+      { ...PUBLIC, rules }
+    )
+  }
+)
+
+strangers("an embedded node joins by the founder's line, a peers file or a DNS name", async () => {
+  await inScope(async ({ cairn, folder, node }) => {
+    const line = (await publicSummary(node, { invites: true })).at(-1) as string
+    assert.match(line, /^ +cairn join \/ip4/)
+    const file = join(folder, 'net.toml')
+    await writeFile(file, (await cairn('network', 'peers')).stdout)
+    const records = {
+      '_dnsaddr.net.example': (await cairn('network', 'peers', '--dns')).stdout.match(/\w+=[^"]+/g) ?? []
+    }
+    const notesOf = async (input: string, home: string) => {
+      const joined = await createNode({ home: join(folder, home), join: input, local: true })
+      await joined.stop()
+      assert.is(joined.network.id, node.network.id)
+      return joined.notes.join()
+    }
+    await withDns(records, async ({ resolver }) => {
+      const servers = dns.getServers()
+      dns.setServers(resolver.getServers())
+      try {
+        for (const [i, input] of [line, file, 'net.example'].entries()) await notesOf(input, `${i}`)
+        assert.match(await notesOf('gone.example', '2'), 'starting with the nodes that this one remembers')
+      } finally {
+        dns.setServers(servers)
+      }
+    })
   }, PUBLIC)
 })
 

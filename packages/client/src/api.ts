@@ -42,7 +42,7 @@ import type {
   WhatIf
 } from './nodes/types.ts'
 import type { Bucket } from './upload/bucket.ts'
-import type { PutOptions } from './upload/importer.ts'
+import type { PutOptions, TreeOptions } from './upload/importer.ts'
 import type { WithNaming } from './upload/naming.ts'
 import type { Put } from './upload/put.ts'
 import type { Shared, ShareOptions } from './upload/share.ts'
@@ -127,7 +127,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
    */
   putDir(
     entries: AsyncIterable<DirEntry> | Iterable<DirEntry>,
-    options?: WithNaming<PutOptions> & { total?: number }
+    options?: WithNaming<PutOptions> & TreeOptions
   ): Put
   /**
    * A file, or a range of it, by CID, `CID/path`, or a name in the place of the CID.

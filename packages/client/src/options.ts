@@ -73,7 +73,7 @@ const WITH_PROGRESS = { ...SIGNAL, onProgress: true } as const
 
 const CALLS: Calls<Client> = {
   put: [1, { ...PUT, title: true }],
-  putDir: [1, { ...PUT, title: true, total: true }],
+  putDir: [1, { ...PUT, title: true, total: true, preview: true }],
   get: [1, GET],
   locate: [1, SIGNAL],
   place: [1, SIGNAL],

@@ -329,8 +329,18 @@ export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
+export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
-export { chargeOf, overQuota, type QuotaContext, quotaOf } from './seats/quota.ts'
+export { SEAT_STATES, type SeatProspect, seatText } from './seats/prospect.ts'
+export {
+  chargeOf,
+  eventualQuota,
+  isQuotaRefusal,
+  overQuota,
+  type QuotaContext,
+  quotaOf,
+  slotShares
+} from './seats/quota.ts'
 export { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from './seats/rules.ts'
 export {
   type Attestation,
@@ -379,5 +389,5 @@ export {
   type Uplink,
   unscheduledBytesMax
 } from './uplink/uplink.ts'
-export { isLeaseRenewed, leaseHereMs, logView } from './views.ts'
+export { isLeaseRenewed, leaseHereMs, logView, seatHere } from './views.ts'
 export * from './wire.ts'

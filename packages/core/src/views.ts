@@ -22,6 +22,7 @@ import { knownRef } from './refs/table.ts'
 import { atRiskPartitions, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyContext } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
+import { type SeatProspect, seatProspect } from './seats/prospect.ts'
 import { restoreSeats, seatList } from './seats/receive.ts'
 import { ownLeaseMs } from './seats/rounds.ts'
 import type { SeatContext } from './seats/state.ts'
@@ -135,6 +136,11 @@ const SILENT_MAX = 4
 /** In a public network: the lease that this member's data would have if it went offline now, ms. */
 export function leaseHereMs({ rounds, steppedMs, stalledMs }: Core): number | undefined {
   return rounds && Math.round(ownLeaseMs(rounds, steppedMs - stalledMs))
+}
+
+/** In a public network: whether this member has a seat, or when it gets one. */
+export function seatHere({ rounds, self, steppedMs, stalledMs }: Core): SeatProspect | undefined {
+  return rounds && seatProspect(rounds.seats, self, steppedMs - stalledMs)
 }
 
 /** Whether most seated nodes are online as seen from here, so that they see this node and renew its lease. */

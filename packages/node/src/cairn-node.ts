@@ -10,7 +10,8 @@ import {
   leaseHereMs,
   members,
   type PeerId,
-  refId
+  refId,
+  seatHere
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { AccessSync } from './access/access-sync.ts'
@@ -152,6 +153,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     peers: () => peersOf(shell),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
+    ...quotaApi(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()
       const { limitBytesPerSecond: bytesPerSecond } = transport.uplink
@@ -225,6 +227,20 @@ function networkSealer({ network, privateNetwork, home }: Shell): Sealer {
 }
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
+
+function quotaApi({ core, quotas }: Shell): ApiPart<'standing' | 'checkQuota'> {
+  return {
+    standing() {
+      const seat = seatHere(core)
+      return seat && quotas && { seat, quota: quotas.limits() }
+    },
+    async checkQuota(blocks, replicas) {
+      if (quotas === undefined) return { neededBytes: 0 }
+      const [quota, neededBytes] = await Promise.all([quotas.measure(), quotas.leastCharge(blocks, replicas)])
+      return { quota, neededBytes }
+    }
+  }
+}
 
 function pinsApi(
   shell: Shell,
@@ -310,7 +326,10 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
   return {
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
-      const report = await safety.assess(lost(without), foretell)
+      const [report, quota] = await Promise.all([
+        safety.assess(lost(without), foretell),
+        shell.quotas?.measure()
+      ])
       const all = listedNodes(shell) // after the survey, during which a node may have been declared dead
       const local = {
         alive: all.filter(({ state }) => state === 'alive' || state === 'suspect').length,
@@ -327,7 +346,8 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         damage: shell.damage.status(),
         forecast: safety.forecast(),
         protocol: protocolStatus(shell),
-        leaseMs: leaseHereMs(core)
+        leaseMs: leaseHereMs(core),
+        ...(quota && { seat: seatHere(core), quota })
       }
     },
     async statusOf(root, { replicas, without, ...options } = {}) {

@@ -18,6 +18,7 @@ import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
 import { createSend } from './net/send.ts'
+import { withQuotas } from './quota/quotas.ts'
 import { countControlMessage, countingTransport } from './shell/counters.ts'
 import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
@@ -103,7 +104,8 @@ export function runningShell({
   ending.add(outside.close)
   return {
     outside,
-    ...{ ...parts, id: home.identity.id, uploads, reads },
+    ...{ ...parts, id: home.identity.id, reads },
+    ...withQuotas(getShell, { ...parts, uploads }),
     transport: countingTransport(transport, counters),
     send: createSend({
       send(to, bytes, message) {

@@ -1,17 +1,18 @@
 /** The checks of `cairn doctor` on the machine and the network. What an older node omits is not judged. */
 import type { DiskStatus, Outlook } from '@cairn/blocks'
-import type { PeerInfo, Safety } from '@cairn/client'
+import type { NodeStatus, PeerInfo, Safety } from '@cairn/client'
+import { quotaText, seatText } from '@cairn/core'
 import { count, duration, plural, size } from '../output/format.ts'
 
 /** Clock offset that counts as a fault, ms: far above the error of NTP, so it shows that NTP is off. */
 const SKEW_MS = 30_000
 /** The lowest sufficient limit on open files. The HTTP API alone accepts 2,000 connections. */
 const OPEN_FILES_MIN = 4_096
-/** Share of the open-file limit, or of a disk's capacity, from which it counts as nearly used up. */
+/** Share of the open-file limit, a disk's capacity or the quota from which it counts as nearly used up. */
 const NEARLY_FULL = 0.9
 
 export interface Check {
-  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'data'
+  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'data' | 'seat' | 'quota'
   ok: boolean
   /** The finding and, for a fault, its fix. */
   message: string
@@ -50,6 +51,17 @@ export function networkChecks(
     message: `status ${verdict.toUpperCase()}: ${reason}`
   }
   return [...(offline.length > 0 ? offline : [online]), data]
+}
+
+export function publicChecks({ seat, quota }: Pick<NodeStatus, 'seat' | 'quota'>): Check[] {
+  if (seat === undefined || quota === undefined) return []
+  const hasSpace = (quota.usedBytes ?? 0) < NEARLY_FULL * quota.bytes
+  const fix = hasSpace ? '' : '. Remove data, or offer more space (--capacity)'
+  const isStuck = seat.state === 'unconfirmed' || seat.state === 'range-full'
+  return [
+    { check: 'seat', ok: !isStuck, message: seatText(seat, duration) },
+    { check: 'quota', ok: hasSpace, message: `quota: ${quotaText(quota)}${fix}` }
+  ]
 }
 
 function dnsCheck(name: string): Check {

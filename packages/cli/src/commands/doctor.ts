@@ -5,7 +5,7 @@ import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
 import { isLoopbackOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { machineChecks, networkChecks } from './doctor-checks.ts'
+import { machineChecks, networkChecks, publicChecks } from './doctor-checks.ts'
 
 export function addDoctor(root: Command, program: Program): void {
   root
@@ -15,8 +15,8 @@ export function addDoctor(root: Command, program: Program): void {
       'Asks up to five nodes to connect to this one. Checks that its advertised names resolve, that other ' +
         "nodes' clocks are within 30 s, that it may open 4,096 files (on Linux), and that its disks work " +
         'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. In a ' +
-        'private network, also reports offline nodes and missing copies. ' +
-        'Suggests a fix for each fault, and exits with 1 if there is any.'
+        'private network, also reports offline nodes and missing copies; in a public one, the seat and ' +
+        'the quota. Suggests a fix for each fault, and exits with 1 if there is any.'
     )
     .action(act(program, doctor))
 }
@@ -30,7 +30,10 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
   ])
   const { nameProblems = [], disks } = status
   const { isReached, advice } = diagnose(outlook)
-  const checks = [...machineChecks(outlook, disks), ...(outlook.isPublic ? [] : networkChecks(peers, status))]
+  const checks = [
+    ...machineChecks(outlook, disks),
+    ...(outlook.isPublic ? publicChecks(status) : networkChecks(peers, status))
+  ]
   out.result({ ...outlook, isReached, advice, checks, nameProblems }, () =>
     [
       ...outlook.seen.map(seenLine),

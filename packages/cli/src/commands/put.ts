@@ -13,7 +13,7 @@ import {
   trackLimits
 } from '../local/incremental-limits.ts'
 import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
-import { knownIn, openStatCache, type StatCache } from '../local/stat-cache.ts'
+import { knownIn, openStatCache, retainedFile, type StatCache } from '../local/stat-cache.ts'
 import { openTreeCache } from '../local/tree-cache.ts'
 import { measure } from '../local/tree-size.ts'
 import type { Output } from '../output/output.ts'
@@ -244,7 +244,13 @@ async function begin({
   const total = session.out.live.isSeen
     ? measureAll(sources, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
     : Promise.resolve(undefined)
-  const upload = client.putDir(tree, { ...options, ...update, name })
+  const preview = () =>
+    walkSources(sources, {
+      ...selectFiles(flags).how,
+      atOnce: true,
+      known: (...file) => cache && known && retainedFile(cache, known, ...file)
+    })
+  const upload = client.putDir(tree, { ...options, ...update, name, preview })
   return { name, upload, total, cache, trees }
 }
 

@@ -1,5 +1,6 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
+import { quotaText, seatText } from '@cairn/core'
 import type { Command } from 'commander'
 import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
@@ -98,6 +99,8 @@ function networkText(out: Output, seen: NodeStatus): string {
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
+    ...(seen.seat === undefined ? [] : [`  seat     ${seatText(seen.seat, duration)}`]),
+    ...(seen.quota === undefined ? [] : [`  quota    ${quotaText(seen.quota)}`]),
     ...(seen.leaseMs === undefined ? [] : [`  lease    ${leaseText(seen.leaseMs)}`]),
     ...(seen.forecast === undefined ? [] : [`  forecast ${lastForecastText(seen.forecast, Date.now())}`])
   ].join('\n')

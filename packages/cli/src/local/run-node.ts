@@ -10,7 +10,6 @@ import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { offerLines } from '../output/quota.ts'
 import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import { secretsOf } from '../session/secret.ts'
@@ -18,6 +17,7 @@ import { rememberServing, type ServingSettings } from '../session/serving.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { runScheduler } from './backup-scheduler.ts'
 import { recordMount, refuseUnmounted } from './mount-check.ts'
+import { publicSummary } from './public-summary.ts'
 import { reportS3 } from './run-s3.ts'
 import { runServers, type Servers, type ServersPlan } from './run-servers.ts'
 
@@ -89,11 +89,14 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       await rememberServing(plan.home, plan.remember ?? {})
       // Clients on this machine read directly from a loopback node, and need not trust its certificate.
       node.announceHttp(/^https:\/\/(127\.|\[::1\])/.test(api.url) ? api.localUrl : api.url)
+      const offer = await publicSummary(node, {
+        invites: plan.create?.rules !== undefined || plan.advertise !== undefined
+      })
       await writeRunning(plan.home, {
         pid: process.pid,
         url: api.url,
         addresses: node.addresses(),
-        offer: offered(node),
+        offer,
         notes: node.notes,
         ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
         ...omitUndefined({ files: files?.url, s3: s3?.url, tls })
@@ -101,7 +104,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       await recordMount(plan.home, node.name).catch((error: Error) => {
         out.info(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
       })
-      report(node, servers, { startedMs, out })
+      report(node, servers, { startedMs, out, offer })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       endLog = out.logInBackground(plan.home)
       const own = logEvents(node.events(), out)
@@ -223,11 +226,6 @@ function kindOf({ open, rules }: CairnNode['network']): string {
   return open ? 'open: anybody with an address may join' : 'private: joined with an invite only'
 }
 
-function offered(node: CairnNode): string[] {
-  const { replicas, rules } = node.network
-  return rules === undefined ? [] : offerLines({ replicas, rules, capacity: node.stored().capacity })
-}
-
 /** None for a node whose only disk is its data directory. */
 function diskLines({ disks, home }: CairnNode): string[] {
   const used = disks.list().filter(({ state }) => state !== 'drained')
@@ -238,7 +236,7 @@ function diskLines({ disks, home }: CairnNode): string[] {
 function report(
   node: CairnNode,
   servers: Servers,
-  { startedMs, out }: { startedMs: number; out: Output }
+  { startedMs, out, offer }: { startedMs: number; out: Output; offer: readonly string[] }
 ): void {
   const { api: served, tls } = servers
   const files = servers.files?.url
@@ -280,7 +278,7 @@ function report(
       ...(tls ? [`  TLS        ${tls.certFile}`, `  SHA-256    ${tls.fingerprint}`] : []),
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((notice) => `  note       ${safe(notice)}`),
-      ...offered(node),
+      ...offer,
       ...(network.open && network.rules === undefined
         ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']
         : []),

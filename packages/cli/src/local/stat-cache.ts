@@ -99,11 +99,22 @@ export async function openStatCache(
   }
 }
 
-/** Returns a lookup of cached files whose blocks the name still retains. */
+/** A cached file, if the name still retains its blocks. */
+export function retainedFile(
+  cache: StatCache,
+  retained: Pick<Kept, 'has'>,
+  path: readonly string[],
+  stats: BigIntStats
+): KnownFile | undefined {
+  const file = cache.known(path, stats)
+  return file !== undefined && retained.has(file.cid) ? file : undefined
+}
+
+/** Returns a lookup of such files, which counts them as unchanged. */
 export function knownIn(cache: StatCache, retained: Pick<Kept, 'has'>) {
   return (path: readonly string[], stats: BigIntStats): KnownFile | undefined => {
-    const known = cache.known(path, stats)
-    if (known === undefined || !retained.has(known.cid)) return undefined
+    const known = retainedFile(cache, retained, path, stats)
+    if (known === undefined) return undefined
     cache.unchanged.files++
     cache.unchanged.bytes += known.size
     return known

@@ -12,7 +12,8 @@ import type { ChunkingRequest } from './chunking.ts'
 import type { Expect } from './expect.ts'
 import { type DigestedOptions, digestedBlocks } from './file-digests.ts'
 import { type Put, startPut } from './put.ts'
-import { bytesOf, type DirEntry, type Source, treeOf } from './source.ts'
+import type { DryRun } from './quota-check.ts'
+import { bytesOf, type DirEntry, type Source, sizeInMemory, treeOf } from './source.ts'
 import type { UploadDependencies, UploadOptions } from './upload.ts'
 
 export type PutDependencies = UploadDependencies & { encryption: Encryption; reader: DecryptingReader }
@@ -46,6 +47,19 @@ export interface PutOptions extends UploadOptions {
   encrypt?: boolean
 }
 
+export interface TreeOptions {
+  /** Bytes of all files, for the progress. */
+  total?: number
+  /**
+   * Walks the same entries again, with their sizes. In a public network, a put that cannot fit the quota then
+   * fails before it sends anything. An array of Blobs, bytes or text needs none.
+   */
+  preview?: () => AsyncIterable<DirEntry> | Iterable<DirEntry>
+}
+
+/** For less content in memory, trying the put is as quick as checking the quota first. */
+const CHECKED_BYTES_MIN = 4 * 1024 * 1024
+
 export function putFile(
   deps: PutDependencies,
   source: Source,
@@ -62,9 +76,11 @@ export function putFile(
   }
   const cdc = cdcRequest(deps, { ...options, chunker, parent })
   const secretOf = secretForPut(deps, encrypt, options)
+  const tree = () => [{ ...file, content: bytesOf(source).pieces }]
+  const check = quotaCheck(deps, (total ?? 0) < CHECKED_BYTES_MIN ? undefined : tree, options)
   return startPut(
     deps,
-    { blocks: blocksOf([file], { hash, digests, expect, name, secretOf, cdc }), total },
+    { blocks: blocksOf([file], { hash, digests, expect, name, secretOf, cdc, check }), total },
     { ...details, isEncrypted: async () => (await secretOf()) !== undefined }
   )
 }
@@ -77,6 +93,7 @@ export function putTree(
     digests,
     expect,
     total,
+    preview = previewOf(entries),
     kept,
     cache,
     onFile,
@@ -84,7 +101,7 @@ export function putTree(
     chunker,
     parent,
     ...options
-  }: PutOptions & { total?: number }
+  }: PutOptions & TreeOptions
 ): Put {
   const secretOf = secretForPut(deps, encrypt, options)
   const { signal } = options
@@ -98,6 +115,7 @@ export function putTree(
     onFile,
     secretOf,
     stored,
+    check: quotaCheck(deps, preview && (() => treeOf(preview())), options),
     cdc: cdcRequest({ ...deps, reader }, { ...options, chunker, parent })
   })
   const blocks = cache === undefined ? imported : fillingCache(imported, cache)
@@ -106,6 +124,30 @@ export function putTree(
     { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept), total },
     { ...options, isEncrypted: async () => (await secretOf()) !== undefined }
   )
+}
+
+/** Undefined unless the entries can be read twice, and are worth a check. */
+function previewOf(entries: AsyncIterable<DirEntry> | Iterable<DirEntry>): TreeOptions['preview'] {
+  if (!Array.isArray(entries)) return undefined
+  let bytes = 0
+  for (const entry of entries) {
+    const size = sizeInMemory(entry?.content)
+    if (size === undefined) return undefined
+    bytes += size
+  }
+  return bytes < CHECKED_BYTES_MIN ? undefined : () => entries
+}
+
+function quotaCheck(
+  { nodes, encryption }: PutDependencies,
+  tree: DryRun['tree'] | undefined,
+  { replicas, signal }: UploadOptions
+) {
+  return async (dryRun: DryRun['blocksOf']): Promise<void> => {
+    if (tree === undefined || !(await encryption.isPublicNetwork())) return
+    const { checkQuota } = await import('./quota-check.ts')
+    await checkQuota(nodes, { tree, blocksOf: dryRun, replicas, signal })
+  }
 }
 
 /** Undefined for fixed chunks. @throws TypeError */
@@ -141,12 +183,15 @@ async function* blocksOf(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   options: { [K in 'hash' | 'digests' | 'expect' | 'name' | 'onFile']?: PutOptions[K] | undefined } & {
     secretOf: SecretOf
+    check?: ReturnType<typeof quotaCheck>
     stored?: StoredFiles | undefined
     cdc: ChunkingRequest | undefined
   }
 ): UploadBlocks {
   const { hash, digests: names = DEFAULT_DIGESTS, expect, name = '-', onFile, stored, cdc } = options
-  const secret = await options.secretOf()
+  const { secretOf, check } = options
+  const secret = await secretOf()
+  await check?.((again) => blocksOf(again, { hash, digests: names, name, secretOf, stored, cdc }))
   const expected = expect === undefined ? undefined : (await import('./expect.ts')).expectation(expect, name)
   if (hash !== undefined) await loadHash(hash)
   const chunking = cdc && (await import('./chunking.ts')).contentDefined(cdc, { secret, hash })

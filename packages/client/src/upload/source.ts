@@ -45,6 +45,13 @@ export function bytesOf(source: Source): Content {
   )
 }
 
+/** The size of a source that can be read repeatedly; for text, the least that it can be. */
+export function sizeInMemory(source: unknown): number | undefined {
+  if (typeof source === 'string') return source.length
+  if (ArrayBuffer.isView(source)) return source.byteLength
+  return isBlob(source) ? source.size : undefined
+}
+
 /**
  * Fast check for a plain async iterable, as tree files have. The buffer check would throw an error for each.
  */

@@ -3,20 +3,26 @@
  * is no global ledger: placement is uniform, so each holder sees a fair sample of an owner's blocks and
  * enforces its own share.
  */
-import type { PeerId } from '../base/block.ts'
-import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
+import { type PeerId, SLOTS } from '../base/block.ts'
+import { actingHolders, type Holders } from '../placement/holders.ts'
+import { WEIGHT_QUANTUM_BYTES, weightOf } from '../placement/rendezvous.ts'
 import type { Seating } from '../placement/seating.ts'
 import type { SeatRules } from './rules.ts'
 
 /** The chunk size of a large file, the unit in which deviations are computed. */
 const BLOCK_BYTES = 2 ** 20
-/** Minimum charge per block, for its claim, its index entry and its share of anti-entropy. */
-const CHARGE_MIN_BYTES = 2 ** 16
+/** What a block costs a holder beyond its bytes: its index row and a few signed claims of 600 bytes each. */
+export const BLOCK_OVERHEAD_BYTES = 4_000
+/** Slots from which the holders' shares are computed. The error of a share of a quarter is 5 %. */
+const SAMPLE_SLOTS = 1_024
 /** Elders hold somewhat more than their share, because one replica of every block is on an elder. */
 const ELDER_FACTOR = 1.1
 /** Tolerance above an owner's expected share: standard deviations, plus extra blocks for small samples. */
 const DEVIATIONS = 4
 const EXTRA_BLOCKS = 8
+/** The reasons for a refusal. Owners recognise them, so they must not change. */
+const QUOTA_REACHED = 'the owner has reached its quota'
+const NEWCOMER_SPACE_FULL = 'the space that this node reserves for owners without a seat is full'
 
 /** A holder's inputs to a quota decision. */
 export interface QuotaContext {
@@ -27,12 +33,14 @@ export interface QuotaContext {
   readonly replicas: number
   /** Bytes that this member offers. */
   readonly capacity: number
+  /** Its fraction of the slots. Among few members or zones, that can be far above its part of the weight. */
+  readonly share?: number
   /** Bytes charged to each owner on this member. */
   readonly charged: ReadonlyMap<PeerId, number>
 }
 
 export function chargeOf(size: number): number {
-  return Math.max(size, CHARGE_MIN_BYTES)
+  return size + BLOCK_OVERHEAD_BYTES
 }
 
 /** An owner's network-wide quota in bytes of content, before replication. */
@@ -40,18 +48,45 @@ export function quotaOf(
   { rules, seating, replicas }: Omit<QuotaContext, 'self' | 'capacity' | 'charged'>,
   owner: PeerId
 ): number {
-  const counted = (seating.members.get(owner)?.weight ?? 0) * WEIGHT_QUANTUM_BYTES
-  return Math.max(rules.newcomerBytes, Math.floor((counted * rules.quotaPercent) / 100 / replicas))
+  return quotaOfWeight(rules, replicas, seating.members.get(owner)?.weight ?? 0)
+}
+
+/** The quota of an old member that has its address range to itself. */
+export function eventualQuota({
+  rules,
+  replicas,
+  capacity
+}: Pick<QuotaContext, 'rules' | 'replicas' | 'capacity'>): number {
+  return quotaOfWeight(rules, replicas, weightOf(Math.min(capacity, rules.rangeBytes)))
+}
+
+function quotaOfWeight({ newcomerBytes, quotaPercent }: SeatRules, replicas: number, weight: number): number {
+  return Math.max(newcomerBytes, Math.floor((weight * WEIGHT_QUANTUM_BYTES * quotaPercent) / 100 / replicas))
+}
+
+/** The fraction of the slots that each member holds, from a sample. */
+export function slotShares(holders: Holders, replicas: number): Map<PeerId, number> {
+  const shares = new Map<PeerId, number>()
+  for (let slot = 0; slot < SLOTS; slot += SLOTS / SAMPLE_SLOTS) {
+    for (const id of actingHolders(holders, slot, replicas))
+      shares.set(id, (shares.get(id) ?? 0) + 1 / SAMPLE_SLOTS)
+  }
+  return shares
 }
 
 /** This member's share of an owner's quota, bytes. */
 export function localQuota(context: QuotaContext, owner: PeerId): number {
-  const { seating, self, replicas } = context
+  const { seating, self, replicas, share = 0 } = context
   let total = 0
   for (const { weight } of seating.members.values()) total += weight
   const own = seating.members.get(self)?.weight ?? 0
-  const part = total === 0 ? 0 : Math.min(1, (ELDER_FACTOR * replicas * own) / total)
-  const blocks = (quotaOf(context, owner) * part) / BLOCK_BYTES
+  const part = Math.max(share, total === 0 ? 0 : (replicas * own) / total)
+  return withTolerance(quotaOf(context, owner) * Math.min(1, ELDER_FACTOR * part))
+}
+
+/** The most that chance puts on a holder that expects these bytes. */
+export function withTolerance(bytes: number): number {
+  const blocks = bytes / BLOCK_BYTES
   return (blocks + DEVIATIONS * squareRoot(blocks) + EXTRA_BLOCKS) * BLOCK_BYTES
 }
 
@@ -68,13 +103,16 @@ export function overQuota(context: QuotaContext, owner: PeerId, charge: number):
   if (owner === self) return undefined
   if ((charged.get(owner) ?? 0) + charge > localQuota(context, owner)) {
     const megabytes = Math.floor(quotaOf(context, owner) / 1e6)
-    return `the owner has reached its quota of ${megabytes} MB in this network`
+    return `${QUOTA_REACHED} of ${megabytes} MB in this network`
   }
   if (seating.members.has(owner)) return undefined
   let unseatedBytes = charge
   for (const [id, bytes] of charged) if (id !== self && !seating.members.has(id)) unseatedBytes += bytes
   const limit = (capacity * rules.newcomersPercent) / 100
-  return unseatedBytes > limit
-    ? 'the space that this node reserves for owners without a seat is full'
-    : undefined
+  return unseatedBytes > limit ? NEWCOMER_SPACE_FULL : undefined
+}
+
+/** Whether the failures of a block include a result of `overQuota`. */
+export function isQuotaRefusal(reason = ''): boolean {
+  return reason.includes(QUOTA_REACHED) || reason.includes(NEWCOMER_SPACE_FULL)
 }

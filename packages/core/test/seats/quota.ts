@@ -4,7 +4,15 @@ import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded } from '../../src/base/random.ts'
 import { order } from '../../src/placement/placement.ts'
 import { type PlacementMember, WEIGHT_QUANTUM_BYTES } from '../../src/placement/rendezvous.ts'
-import { chargeOf, localQuota, overQuota, type QuotaContext, quotaOf } from '../../src/seats/quota.ts'
+import { estimateUsage } from '../../src/seats/owner-quota.ts'
+import {
+  chargeOf,
+  eventualQuota,
+  localQuota,
+  overQuota,
+  type QuotaContext,
+  quotaOf
+} from '../../src/seats/quota.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { peer } from '../support/data.ts'
 
@@ -66,9 +74,29 @@ quota('unseated owners together fill at most a twentieth of a disk', () => {
   assert.is(overQuota({ ...context, charged }, OWNER, MIB), undefined, 'seated members are unaffected')
 })
 
-quota('small blocks have a minimum charge, and a member has no quota on its own disk', () => {
-  assert.is(chargeOf(1), 65_536)
-  assert.is(chargeOf(2 * MIB), 2 * MIB)
+quota('a light member that holds every slot accepts a whole quota', () => {
+  const context = network(2 ** 36).contextOf(peer(1))
+  assert.is(overQuota({ ...context, share: 1 }, OWNER, quotaOf(context, OWNER)), undefined)
+})
+
+quota('the eventual quota is that of the counted capacity', () => {
+  const context = network(2 ** 36).contextOf(OWNER)
+  assert.is(eventualQuota({ ...context, capacity: 2 ** 36 }), quotaOf(context, OWNER))
+  assert.is(eventualQuota({ ...context, capacity: MIB }), RULES.newcomerBytes)
+  assert.ok(eventualQuota({ ...context, capacity: 2 ** 50 }) < RULES.rangeBytes)
+})
+
+quota('the usage is exact if all holders report, and a liar changes it little', () => {
+  const usage = (...mebibytes: number[]) =>
+    estimateUsage(mebibytes.map((n) => ({ bytes: n * MIB, share: 0.5 })))
+  assert.is(usage(), undefined)
+  assert.is(usage(1, 1, 1, 0, 0, 0), MIB)
+  assert.is(usage(45, 55, 50, 50, 40, 60), 100 * MIB)
+  assert.ok((usage(45, 55, 50, 50, 40, 1e9) as number) < 115 * MIB)
+})
+
+quota('20,000 small files take under half of a new quota, and a member has none on its own disk', () => {
+  assert.ok(20_000 * chargeOf(1_100) < RULES.newcomerBytes / 2)
   const { contextOf } = network(2 ** 36)
   assert.is(overQuota(contextOf(peer(1)), peer(1), 2 ** 50), undefined)
   assert.ok(localQuota(contextOf(peer(1)), OWNER) > 8 * MIB)

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import type { PeerId } from '../../src/base/block.ts'
 import { pick, seeded, shuffle } from '../../src/base/random.ts'
 import { panelOf, quorumOf, type Witness, witnessesAmong } from '../../src/seats/panel.ts'
+import { seatProspect } from '../../src/seats/prospect.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import {
   assignedTo,
@@ -167,6 +168,21 @@ seats('the weight of an address range is capped, whatever its members advertise'
   assert.is(weigh('shared'), RULES.rangeBytes)
   assert.is(weigh(rangeFor(8)), RULES.rangeBytes)
   assert.equal([...elders], [0, 1, 2, 3, 6].map(peer))
+})
+
+seats("a newcomer's forecast is right to within a round, or says what prevents a seat", () => {
+  const all = network(6)
+  meet(all, peer(99), rangeFor(99), 1)
+  assert.is(seatProspect(all, peer(99), 7 * DAY_MS).state, 'unconfirmed')
+  for (let n = 0; n < 4; n++) meet(all, peer(90 + n), rangeFor(0), 1 + n)
+  for (let day = 1; day <= 15; day++) {
+    report(all, day * DAY_MS)
+    endRound(all, isOnline, day * DAY_MS)
+    const expected = day < 15 ? { state: 'probation', inMs: (15 - day) * DAY_MS } : { state: 'seated' }
+    assert.equal(seatProspect(all, peer(99), day * DAY_MS), expected)
+  }
+  assert.is(seatProspect(all, peer(93), 15 * DAY_MS).state, 'range-full')
+  assert.is(seatProspect(network(0), peer(99), 0).state, 'unknown')
 })
 
 seats.run()

@@ -58,6 +58,7 @@ const SAMPLES: Samples = (reported) => ({
     query: { replicas: '1' },
     body: { root: CID_TEXT, name: 'b', bytes: 9, blocks: 1 }
   },
+  'check-quota': { body: { blocks: [] } },
   'begin-upload': { path: { owner: 'self', name: 'site', id: UPLOAD.id.replaceAll('0', '3') }, body: {} },
   end: { path: { id: UPLOAD.id.replaceAll('0', '3') } },
   pin: { path: { cid: CID_TEXT }, body: { name: 'c', replicas: 1 } },

@@ -76,7 +76,12 @@ const READS = [
   ...['/v1/thumbnails/:cid', '/v1/encrypted-thumbnails/:id']
 ]
 const ANY = ['GET /v1/node', 'GET /v1/token']
-const SENDS = ['POST /v1/uploads/:id/blocks', 'POST /v1/uploads/:id/keep', 'POST /v1/uploads/:id/end']
+const SENDS = [
+  'POST /v1/quota',
+  'POST /v1/uploads/:id/blocks',
+  'POST /v1/uploads/:id/keep',
+  'POST /v1/uploads/:id/end'
+]
 const BY_CID = ['POST /v1/prove/:cid', 'POST /v1/content/:cid', 'POST /v1/encrypted-thumbnails/:id']
 /** The routes that a token with one permission opens. It must open no other. */
 const OPENED: Record<Right, string[]> = {

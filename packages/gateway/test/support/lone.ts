@@ -157,6 +157,8 @@ export function loneNode({
       drain: async () => Promise.reject(new CairnError('NOT_FOUND', 'this node has no disks'))
     },
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
+    standing: () => undefined,
+    checkQuota: async () => ({ neededBytes: 0 }),
     nodeUsages: async () => [],
     refused: { list: () => [], add: async () => {}, remove: async () => {} },
     renewLeases: async () => ({ owners: [], failed: [], orphans: [] }),

@@ -26,7 +26,7 @@ import type {
   WorkProgress
 } from '@cairn/blocks'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
-import type { CairnError, PeerId, SeatRules } from '@cairn/core'
+import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Access, CredentialRegistry, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
@@ -79,7 +79,7 @@ export interface Upload {
    * @param name as its record stores it
    */
   claimFor(name: string, options?: ClaimForOptions): Promise<boolean>
-  /** Sends blocks to their holders, and resolves with receipts. @throws TOO_FEW_REPLICAS, FULL */
+  /** Sends blocks to their holders, and returns receipts. @throws TOO_FEW_REPLICAS, FULL, QUOTA_EXCEEDED */
   put(blocks: readonly PutBlock[], options?: PutOptions): Promise<Outcome>
   /** Claims blocks that may already be stored, without sending them. Reports which ones must be sent. */
   keep(cids: readonly CID[], options?: PutOptions): Promise<Outcome>
@@ -87,6 +87,17 @@ export interface Upload {
   finish(root: CID, details: PinDetails): Promise<Pin>
   /** Ends the upload without a pin. Blocks that nothing else retains are garbage collected. */
   end(): Promise<void>
+}
+
+export interface SizedBlock {
+  cid: CID
+  size: number
+}
+
+export interface QuotaCheck {
+  /** Only a public network has one. */
+  quota?: OwnerQuota | undefined
+  neededBytes: number
 }
 
 export interface PinDetails {
@@ -304,6 +315,10 @@ export interface CairnNode {
   stored(): Usage
   /** Storage usage of this node and, in a private network, of the other online nodes. */
   nodeUsages(): Promise<NodeUsage[]>
+  /** In a public network: this node's seat and quota. It asks nobody, so only `status` has the usage. */
+  standing(): { seat: SeatProspect; quota: OwnerQuota } | undefined
+  /** The quota, and the least that these blocks would add to its usage. Stores nothing. */
+  checkQuota(blocks: readonly SizedBlock[], replicas?: number): Promise<QuotaCheck>
   /** The revocable links that were shared from this node. */
   readonly links: SharedLinks
   /** Egress to other nodes, and its limits. */

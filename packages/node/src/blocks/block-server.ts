@@ -19,12 +19,11 @@ import type { Answer, BulkServer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { peerClaimReader, type ReadDeps } from './claim-versions.ts'
 import { fetchForwarded } from './forwarded.ts'
-import { createQuotas, type Quotas, type QuotasDeps } from './quotas.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { storeWrittenEntries } from './storing.ts'
 
-type BlockServerDeps = QuotasDeps &
+type BlockServerDeps = Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'quotas' | 'during' | 'log'> &
   ReadDeps &
   Pick<Shell, 'home' | 'egress' | 'reads' | 'damage' | 'dispatch' | 'recordForeground' | 'changed' | 'nameOf'>
 
@@ -35,7 +34,6 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   let rotation = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
-  let quotas: Quotas | undefined
   const read = batched((keys: readonly BlockKey[]) => shell().during(shell().store.read(keys)), {
     max: READ_MAX,
     schedule: queueMicrotask
@@ -47,8 +45,7 @@ export function bulkServer(shell: () => BlockServerDeps): BulkServer {
   return {
     receive(from, entries, signs) {
       shell().recordForeground()
-      quotas ??= createQuotas(shell())
-      return shell().during(receive(shell(), quotas, { from, pushed: entries, signs }))
+      return shell().during(receive(shell(), { from, pushed: entries, signs }))
     },
     fetchForwarded: (entries, from, signal) => fetchForwarded(shell(), entries, from, signal),
     async sizes(from, keys) {
@@ -94,7 +91,6 @@ function proofWindow(claims: readonly HeldClaim[], rotation: number): Uint8Array
 
 async function receive(
   shell: BlockServerDeps,
-  quotas: Quotas,
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {
   if (new Set(pushed.map(({ key }) => key)).size !== pushed.length) {
@@ -118,10 +114,13 @@ async function receive(
   }
   if (refused.size > 0)
     shell.log('warn', `${shell.nameOf(from)} sent ${counted(refused.size, 'block')} without a valid claim`)
-  const overQuota = quotas.refuse(verified)
-  for (const [key, why] of overQuota) refused.set(key, why)
-  const entries = verified.filter(({ key }) => !overQuota.has(key))
-  const stored = entries.length === 0 ? { items: [] } : await storeWrittenEntries(shell, entries)
+  const admission = shell.quotas && (await shell.quotas.admit(verified))
+  for (const [key, why] of admission?.refused ?? []) refused.set(key, why)
+  const entries = verified.filter(({ key }) => !refused.has(key))
+  const stored =
+    entries.length === 0
+      ? { items: [] }
+      : await storeWrittenEntries(shell, entries).finally(admission?.release)
   shell.changed()
   let next = 0
   const items = pushed.map(({ key }) => {

@@ -5,6 +5,7 @@ import {
   CairnError,
   EXCLUDED_MARK,
   FULL_MARK,
+  isQuotaRefusal,
   type PeerId,
   type SettledBlock
 } from '@cairn/core'
@@ -89,6 +90,8 @@ function tooFewReplicas(
         `Otherwise the partial upload is removed after ${hours === 1 ? 'an hour' : `${hours} hours`}`
     })
   }
+  if (failed.every(({ reason }) => isQuotaRefusal(reason)))
+    return new CairnError('QUOTA_EXCEEDED', withNodeNames(shell, first.reason))
   const named = failed
     .slice(0, 3)
     .map(({ key, receipts, needed }) => `${cidOf(key)} (${receipts.length} of ${needed})`)

@@ -101,6 +101,7 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
       return startedAt === undefined ? undefined : idOf(shell(), upload, startedAt)
     },
     finish: journal.finish,
+    discard: journal.discard,
     abandon: journal.abandon,
     sweep: journal.sweep,
     unswept: async () =>

@@ -31,6 +31,8 @@ export interface UploadJournal {
   adopt(upload: string): Promise<number | undefined>
   /** Marks an upload's claims for ending. A later put with the same id starts a new upload. */
   finish(upload: string): Promise<void>
+  /** Finishes an upload as an abandoned one. */
+  discard(upload: string): Promise<void>
   /** Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes. */
   abandon(idleMs: number): Promise<string[]>
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
@@ -75,6 +77,10 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
     if (begun === undefined) return // it is on another node, or already finished
     await rename(pathOf(upload), join(directory, `${upload}.${begun}.ending`)).catch(unlessGone)
   }
+  const discard = async (upload: string): Promise<void> => {
+    await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
+    await finish(upload)
+  }
   const sharedSweep = coalesce(async () => {
     let sincePause = 0
     let resumedMs = performance.now()
@@ -112,6 +118,7 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
         return begun
       }),
     finish: (upload) => serialUnlessHung(() => finish(upload)),
+    discard: (upload) => serialUnlessHung(() => discard(upload)),
     async abandon(idleMs) {
       const finished: string[] = []
       for (const name of await namesIn()) {
@@ -122,8 +129,7 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
           const restedMs =
             recordedMs === undefined ? await ageOf(pathOf(upload)) : performance.now() - recordedMs
           if (restedMs < idleMs) return false
-          await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
-          await finish(upload)
+          await discard(upload)
           return true
         })
         if (isOver) finished.push(upload)

@@ -9,7 +9,7 @@ export const CID_CHARS_MAX = 160
 /** Linux's PATH_MAX, bytes. */
 export const PATH_BYTES_MAX = 4_096
 /** Limit on the CIDs in a request body. An upload writes a claim for each before it responds. */
-const CIDS_MAX = 8_192
+export const CIDS_MAX = 8_192
 export const CIDS_BODY_BYTES_MAX = CIDS_MAX * CID_CHARS_MAX
 
 export const CID_TEXT = z.string().max(CID_CHARS_MAX)
@@ -62,3 +62,5 @@ export const usage = shapeOf<Usage>()(
   }),
   'DiskUsage'
 )
+
+export const ownerQuota = z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number })

@@ -1,5 +1,6 @@
 /** Routes that report on stored data: its replication, its size, and garbage. */
 import { parseCid } from '@cairn/blocks'
+import { SEAT_STATES } from '@cairn/core'
 import * as z from 'zod'
 import type { DagStatus, GcResult, NodeStatus, UsageReport } from '../api/index.ts'
 import { disk } from './node.ts'
@@ -12,6 +13,7 @@ import {
   holder,
   memberState,
   number,
+  ownerQuota,
   peer,
   QUERY_REPLICAS,
   shapeOf,
@@ -84,7 +86,9 @@ const status = shapeOf<NodeStatus>()(
         heldBackBy: z.array(z.object({ id: text, name: text, reason: text }))
       })
       .optional(),
-    leaseMs: number.optional()
+    leaseMs: number.optional(),
+    seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
+    quota: ownerQuota.optional()
   }),
   'NodeStatus'
 )

@@ -10,12 +10,14 @@ import {
   CID_TEXT,
   CIDS,
   CIDS_BODY_BYTES_MAX,
+  CIDS_MAX,
   COUNT,
   cid,
   flag,
   hex,
   holder,
   number,
+  ownerQuota,
   PIN_LABEL,
   QUERY_REPLICAS,
   REPLICAS,
@@ -55,6 +57,20 @@ export const UPLOAD_ROUTES = [
     response: outcome,
     run: ({ node, params, query, body, work }) =>
       node.upload(uploadIdIn(params)).keep(body.cids.map(parseCid), { ...putOptionsIn(query), ...work })
+  }),
+  route('check-quota', 'POST /v1/quota', {
+    summary: 'The quota in a public network, and the least that these blocks would use of it.',
+    scopes: ['put', 'name'],
+    body: z.strictObject({
+      blocks: z.array(z.strictObject({ cid: CID_TEXT, size: COUNT })).max(CIDS_MAX),
+      replicas: REPLICAS
+    }),
+    bodyBytesMax: CIDS_BODY_BYTES_MAX,
+    response: z.object({ quota: ownerQuota.optional(), neededBytes: number }),
+    run({ node, body }) {
+      const blocks = body.blocks.map(({ cid, size }) => ({ cid: parseCid(cid), size }))
+      return node.checkQuota(blocks, body.replicas)
+    }
   }),
   route('begin-upload', 'POST /v1/refs/:owner/:name/uploads/:id', {
     summary: 'Makes a new upload claim its blocks for a name or bucket, which speeds up its commit.',

@@ -25,6 +25,7 @@ import type {
   NetworkScrubs,
   NodeMirrors,
   NodeRefs,
+  Quotas,
   Reads,
   Uploads
 } from './subsystems.ts'
@@ -53,6 +54,8 @@ export interface Shell {
   readonly send: Send
   readonly rpcHandlers: Map<string, RpcResponder>
   readonly uploads: Uploads
+  /** Only a public network has quotas. */
+  readonly quotas: Quotas | undefined
   readonly reads: Reads
   readonly damage: Damage
   readonly clocks: Clocks

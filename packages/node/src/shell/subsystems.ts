@@ -9,6 +9,7 @@ import type {
   CoreAction,
   Message,
   MirrorAction,
+  OwnerQuota,
   PeerId,
   RefAction,
   RefEntry,
@@ -16,7 +17,7 @@ import type {
   RefWant,
   ScrubMessage
 } from '@cairn/core'
-import type { StoredBytes } from '@cairn/store'
+import type { Entry, StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
@@ -27,7 +28,8 @@ import type {
   OnWork,
   Outcome,
   PutOptions,
-  ScrubOptions
+  ScrubOptions,
+  SizedBlock
 } from '../api/node.ts'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
@@ -80,6 +82,8 @@ export interface Uploads {
   adopt(upload: string): Promise<string | undefined>
   /** Finishes an upload, so that `sweep` ends its claims. */
   finish(upload: string): Promise<void>
+  /** Finishes an upload against its client's will, so that no pin relies on its claims. */
+  discard(upload: string): Promise<void>
   /** Ends the claims of finished uploads. @throws TOO_FEW_REPLICAS while their holders are offline */
   sweep(): Promise<void>
   /** The claim ids of the uploads that are open, or whose claims have yet to end. */
@@ -93,6 +97,16 @@ export interface Uploads {
   close(error: CairnError): void
   /** The number and total size of puts that are still in memory. */
   held(): { puts: number; bytes: number }
+}
+
+export interface Quotas {
+  /** Reasons for refusing pushed blocks. The others count against their owners until `release`. */
+  admit(entries: readonly Entry[]): Promise<{ refused: Map<BlockKey, string>; release(): void }>
+  /** This node's own quota, without and with its usage. */
+  limits(): OwnerQuota
+  measure(): Promise<OwnerQuota>
+  /** The least that these blocks would add to that usage. */
+  leastCharge(blocks: readonly SizedBlock[], replicas?: number): Promise<number>
 }
 
 /** An upload that has begun. Its blocks stay claimed until it ends. */

@@ -15,6 +15,7 @@ import { Graphs } from './graphs.tsx'
 import { Icon } from './icon.tsx'
 import { Invite } from './invite.tsx'
 import { Heading } from './layout.tsx'
+import { Standing } from './standing.tsx'
 
 const STATES: Record<PeerInfo['state'], string> = {
   alive: 'online',
@@ -40,6 +41,7 @@ export function Nodes() {
   return (
     <>
       <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />
+      <Standing />
       <ul class="machines">
         {all.map((peer) => (
           <NodeRow key={peer.id} peer={peer} usage={value?.nodes.find(({ id }) => id === peer.id)} />

@@ -1,0 +1,83 @@
+// limit: 180 s
+/** A newcomer's quota, with the founder as its holder. */
+import { randomBytes } from 'node:crypto'
+import { CairnError, TESTNET_RULES } from '@cairn/core'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { CairnNode } from '../../src/api/node.ts'
+import { blocksOf, eventually, openNodes, shellOf, uploadOn } from '../support/nodes.ts'
+
+const rules = { ...TESTNET_RULES, newcomerBytes: 6e6, quotaPercent: 1, rangeMembers: 1 }
+/** A busy machine must not make the only holder look dead. */
+const config = { suspicionMinMs: 30_000 }
+/** More than the deposit of a node's key, which is stored in the background. */
+const DEPOSIT_BYTES = 10_000
+
+async function withNewcomer(use: (node: CairnNode, used: () => Promise<number>) => Promise<void>) {
+  const nodes = await openNodes(1, { create: { open: true, replicas: 1, rules }, local: true, config })
+  try {
+    const node = await nodes.add({ local: true, config, secrets: [new Uint8Array(32).fill(3)] })
+    let usedBytes: number | undefined
+    const isReported = async () => {
+      usedBytes = (await node.checkQuota([])).quota?.usedBytes
+      return usedBytes !== undefined
+    }
+    const used = () => eventually(isReported, 'the usage is known').then(() => usedBytes as number)
+    await used()
+    await use(node, used)
+  } finally {
+    await nodes[Symbol.asyncDispose]()
+  }
+}
+
+async function refusalOf(work: Promise<unknown>): Promise<string> {
+  const error = await work.then(
+    () => 'no error',
+    (cause: unknown) => cause
+  )
+  assert.ok(CairnError.is(error, 'QUOTA_EXCEEDED'), `${error}`)
+  return (error as CairnError).message
+}
+
+test('a put is refused before it sends anything, unless repeated or stored blocks let it fit', () =>
+  withNewcomer(async ({ client }, used) => {
+    const message = await refusalOf(client.put(randomBytes(7e6)))
+    assert.match(message, /nothing was sent: 7.0 MB in 1 file need at least 7.\d MB.* k?B of 6.0 MB used/)
+    await client.put(new Uint8Array(8 * 2 ** 20))
+    const files = [{ path: 'a', content: randomBytes(4.2e6) }]
+    await client.putDir(files, { ref: { name: 'one' } })
+    const before = await used()
+    assert.ok(before > 5.2e6 && before < 5.6e6, `${before}`)
+    await client.putDir(files, { ref: { name: 'two' } })
+    assert.ok((await used()) < before + DEPOSIT_BYTES)
+  }))
+
+test('an upload that the owner or a holder refuses midway uses no quota', () =>
+  withNewcomer(async (node, used) => {
+    await uploadOn(node).put(blocksOf(4, 1e6))
+    assert.match(await refusalOf(uploadOn(node).put(blocksOf(3, 1e6))), / k?B of 6.0 MB used/)
+    await refusalOf(uploadOn(node).put(blocksOf(1)))
+    assert.is(await shellOf(node).uploads.adopt(uploadOn(node).id), undefined)
+    // Deletes pass the owner's check.
+    const unchecked = shellOf(node).uploads.put('cd'.repeat(16), blocksOf(27, 1e6), { reserve: true })
+    assert.match(await refusalOf(unchecked), 'the owner has reached its quota')
+    assert.ok((await used()) < DEPOSIT_BYTES)
+    await node.client.put(randomBytes(5e6))
+  }))
+
+test('an owner at its quota can delete from a bucket', () =>
+  withNewcomer(async (node, used) => {
+    const bucket = node.client.bucket('notes')
+    await bucket.create()
+    for (const key of ['a', 'b']) await bucket.put(key, key)
+    await shellOf(node).uploads.put('cd'.repeat(16), blocksOf(6, 1e6), { reserve: true })
+    assert.ok((await used()) > 6e6)
+    await refusalOf(bucket.put('large', randomBytes(7e6)))
+    await bucket.remove('a')
+    assert.equal(
+      (await bucket.list()).map(({ key }) => key),
+      ['b']
+    )
+  }))
+
+test.run()
