@@ -3,7 +3,8 @@
 #   NETWORK=net.example.org    the name by which others join the network
 #   CAPACITY=100GB             the disk space that it offers (optional)
 # Exactly one server runs `docker compose up -d founder`, and all others `docker compose up -d member`.
-# docs/how-to/public-networks.md has the steps in order.
+# In between, publish the records of `docker compose exec founder /cairn network peers --dns`, as
+# docs/how-to/public-networks.md describes. TCP ports 4001 and 4002 must be open.
 name: cairn
 
 x-node: &node

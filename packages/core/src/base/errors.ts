@@ -69,7 +69,7 @@ const KINDS = {
   NOT_EMPTY: { status: 409, exit: 1, retryable: false },
   /** A retention, a legal hold or versioning protects the object or bucket from this change. */
   OBJECT_LOCKED: { status: 403, exit: 8, retryable: false },
-  /** The write would exceed the bucket's quota. */
+  /** The write would exceed the bucket's quota, or yours in a public network. */
   QUOTA_EXCEEDED: { status: 507, exit: 9, retryable: false },
   /** Object lock needs the time, and no second node has confirmed it. */
   CLOCK_UNCONFIRMED: { status: 503, exit: 6, retryable: true },
