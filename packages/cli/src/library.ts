@@ -8,16 +8,16 @@ export * from '@cairn/client'
 export type { CairnNode, NodeOptions }
 
 /**
- * Runs a node in this process until its `stop` is called. `join` takes all that `cairn join` takes: an invite,
- * an address, a peers file, a DNS name or `testnet`.
+ * Runs a node in this process until its `stop` is called. `join` takes all that `cairn join` takes: an
+ * invite, an address, a peers file, a DNS name or `testnet`.
  */
 export async function createNode(options: NodeOptions): Promise<CairnNode> {
   const { createNode: create, followSharedTokens } = await import('@cairn/node')
   const { withNetworkFound } = await import('./local/find-network.ts')
-  const notes: string[] = []
-  const node = await create(await withNetworkFound(options, (text) => notes.push(text)))
+  const notices: string[] = []
+  const node = await create(await withNetworkFound(options, (text) => notices.push(text)))
   await followSharedTokens(node)
-  return Object.assign(node, { notes: [...notes, ...node.notes] })
+  return Object.assign(node, { notes: [...notices, ...node.notes] })
 }
 
 export interface ServeNodeOptions {

@@ -1,6 +1,6 @@
 /**
  * An owner's view of its quota. It estimates its usage from the accounts of some holders, and refuses its own
- * writes at the quota. Holders tolerate more (`quota.ts`), so a put fails as a whole and not holder by holder.
+ * writes at the quota. Holders tolerate more (`quota.ts`), so a put fails as a whole, not holder by holder.
  */
 import { CairnError } from '../base/errors.ts'
 import { sized } from '../base/format.ts'
@@ -49,7 +49,7 @@ export function quotaText({ bytes, usedBytes, eventualBytes }: OwnerQuota): stri
 export function quotaExceeded(why: string, quota: OwnerQuota): CairnError {
   return new CairnError('QUOTA_EXCEEDED', `${why} (your quota: ${quotaText(quota)})`, {
     hint:
-      'store less, remove data and empty the trash (cairn usage, cairn trash purge --all), or offer more ' +
+      'store less, remove data and empty the trash (cairn trash purge --all), or offer more ' +
       `space (--capacity). Each block, and so each file, counts ${sized(BLOCK_OVERHEAD_BYTES)} extra`
   })
 }

@@ -6,6 +6,8 @@ import { knownSinceMs } from './state.ts'
 
 /** A panel examines a newcomer in its first full round. After so many rounds, something prevents that. */
 const OVERDUE_ROUNDS = 6
+/** The rounds of a young network can be shorter than a dial. */
+const OVERDUE_MS_MIN = 300_000
 
 export const SEAT_STATES = ['seated', 'probation', 'unknown', 'unconfirmed', 'range-full'] as const
 
@@ -27,7 +29,8 @@ export function seatProspect(seats: Seats, self: PeerId, nowMs: number): SeatPro
   if (older.filter((one) => one.range === range).length >= rules.rangeMembers) return { state: 'range-full' }
   const sinceMs = knownSinceMs(seats, self) ?? nowMs
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
-  if (own === undefined && nowMs - sinceMs > OVERDUE_ROUNDS * lengthMs) return { state: 'unconfirmed' }
+  if (own === undefined && nowMs - sinceMs > Math.max(OVERDUE_MS_MIN, OVERDUE_ROUNDS * lengthMs))
+    return { state: 'unconfirmed' }
   const agedMs = sinceMs + Math.min(rules.ageingMs, sinceMs - all[0].sinceMs)
   const dueMs = Math.max(agedMs, own === undefined ? nowMs + leftMs + 1 : nowMs)
   return { state: 'probation', inMs: Math.round(dueMs + roundAt(seats, dueMs).leftMs - nowMs) }

@@ -1,7 +1,7 @@
 /**
  * A holder's account of each owner. A block is charged once to every owner with a live claim on it. Each
- * write of the store is followed by a look at its blocks, so an ended claim frees quota at once. Looks and the
- * steps of a recount run one at a time, and therefore count nothing twice.
+ * write of the store is followed by a look at its blocks, so an ended claim frees quota at once. Looks and
+ * the steps of a recount run one at a time, and therefore count nothing twice.
  */
 import { type BlockKey, chargeOf, createLru, type PeerId, SLOTS, slotOf } from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'

@@ -24,7 +24,7 @@ import {
 import type { HolderQuotas } from './holder.ts'
 
 /** The holders that are asked: those with the most slots. In a smaller network the usage is exact. */
-const HOLDERS_ASKED = 16
+const HOLDERS_MAX = 16
 
 const CHARGED = {
   subject: 'charged-bytes',
@@ -52,15 +52,15 @@ export function quotaLimits({ id, core }: Pick<QueryDeps, 'id' | 'core'>, rules:
 
 export async function measureUsage(shell: QueryDeps, here: HolderQuotas): Promise<number | undefined> {
   const { id, core } = shell
-  const asked = [...slotShares(core.holders, core.config.replicas)]
+  const sample = [...slotShares(core.holders, core.config.replicas)]
     .filter(([holder]) => core.holders.seating?.members.has(holder))
     .sort(([, a], [, b]) => b - a)
-    .slice(0, HOLDERS_ASKED)
-  const others = asked.map(([holder]) => holder).filter((holder) => holder !== id)
+    .slice(0, HOLDERS_MAX)
+  const others = sample.map(([holder]) => holder).filter((holder) => holder !== id)
   const [{ answers }, own] = await Promise.all([queryNodes(shell, CHARGED, {}, others), here.chargedTo(id)])
   if (own !== undefined) answers.set(id, { isCounted: true, bytes: own })
   return estimateUsage(
-    asked.flatMap(([holder, share]) => {
+    sample.flatMap(([holder, share]) => {
       const answer = answers.get(holder)
       return answer?.isCounted ? [{ bytes: answer.bytes, share }] : []
     })

@@ -73,7 +73,7 @@ test('an owner at its quota can delete from a bucket', () =>
     await shellOf(node).uploads.put('cd'.repeat(16), blocksOf(6, 1e6), { reserve: true })
     assert.ok((await used()) > 6e6)
     await refusalOf(bucket.put('large', randomBytes(7e6)))
-    await bucket.remove('a')
+    await bucket.rm('a')
     assert.equal(
       (await bucket.list()).map(({ key }) => key),
       ['b']
