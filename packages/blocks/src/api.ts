@@ -257,6 +257,15 @@ export interface NodeStatus extends Safety {
   quota?: OwnerQuota | undefined
 }
 
+export interface QuotaCheck {
+  /** The unused quota. Only a public network has one. */
+  freeBytes?: number | undefined
+  /** The least that the checked blocks and the earlier ones would use of it. */
+  neededBytes: number
+  /** What each block counts beyond its size. */
+  overheadBytes: number
+}
+
 export interface ScrubResult {
   /** The blocks that were read and compared. */
   blocks: number

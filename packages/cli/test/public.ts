@@ -139,7 +139,7 @@ strangers(
         await writeFile(join(folder, 'tree/large'), randomBytes(7e6))
         const { exit, stderr } = await cairn('backup', join(folder, 'tree'), '--name', 'tree')
         assert.is(exit, 9, stderr)
-        assert.match(stderr, /nothing was sent: .* files need at least .*, and 6.0 MB are free/)
+        assert.match(stderr, /nothing of .* files was sent: it needs at least .*, and 6.0 MB are free/)
         assert.ok(node.stored().blocks <= 1, "only the deposit of the node's key")
         for (const command of ['status', 'doctor'])
           assert.match((await cairn(command)).stdout, /this node has a seat.*\n.*quota.* 6.0 MB/)

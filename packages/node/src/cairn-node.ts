@@ -64,6 +64,7 @@ import { readConfirmingAbsence, withExpiry } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import { type Siblings, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
+import { quotaApi } from './quota/quotas.ts'
 import { readCounters } from './shell/counters.ts'
 import { lockoutText, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
@@ -227,20 +228,6 @@ function networkSealer({ network, privateNetwork, home }: Shell): Sealer {
 }
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
-
-function quotaApi({ core, quotas }: Shell): ApiPart<'standing' | 'checkQuota'> {
-  return {
-    standing() {
-      const seat = seatHere(core)
-      return seat && quotas && { seat, quota: quotas.limits() }
-    },
-    async checkQuota(blocks, replicas) {
-      if (quotas === undefined) return { neededBytes: 0 }
-      const [quota, neededBytes] = await Promise.all([quotas.measure(), quotas.leastCharge(blocks, replicas)])
-      return { quota, neededBytes }
-    }
-  }
-}
 
 function pinsApi(
   shell: Shell,

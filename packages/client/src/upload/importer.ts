@@ -145,7 +145,7 @@ function quotaCheck(
 ) {
   return async (dryRun: DryRun['blocksOf']): Promise<void> => {
     if (tree === undefined || !(await encryption.isPublicNetwork())) return
-    const { checkQuota } = await import('./quota-check.ts')
+    const { checkQuota } = await import('./send.ts')
     await checkQuota(nodes, { tree, blocksOf: dryRun, replicas, signal })
   }
 }

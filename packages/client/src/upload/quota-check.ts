@@ -4,7 +4,8 @@
  * blocks without sending them, until the new ones exceed it too.
  */
 import type { TreeEntry } from '@cairn/blocks'
-import { CairnError, chargeOf, counted, freeQuota, type OwnerQuota, quotaExceeded, sized } from '@cairn/core'
+import type { QuotaCheck } from '@cairn/blocks/api'
+import { CairnError, counted, sized } from '@cairn/core'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
@@ -25,34 +26,31 @@ export interface DryRun {
 
 /** @throws CairnError QUOTA_EXCEEDED */
 export async function checkQuota(nodes: Nodes, { tree, blocksOf, replicas, signal }: DryRun): Promise<void> {
-  const ask = async (blocks: readonly { cid: string; size: number }[]) =>
-    (await nodes.anyJson(jsonPost('/v1/quota', { blocks, replicas }, signal))) as {
-      quota?: OwnerQuota
-      neededBytes: number
-    }
-  const { quota } = await ask([]).catch((error: unknown) => {
+  const ask = async (blocks: readonly { cid: string; size: number }[], earlierBytes = 0) =>
+    (await nodes.anyJson(jsonPost('/v1/quota', { blocks, replicas, earlierBytes }, signal))) as QuotaCheck
+  const terms = await ask([]).catch((error: unknown) => {
     // A node of 0.3.0 lacks the route.
-    if (CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'FORBIDDEN')) return { quota: undefined }
+    if (CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'FORBIDDEN')) return undefined
     throw error
   })
-  if (quota === undefined) return
-  const free = freeQuota(quota)
-  const total = { files: 0, bytes: 0, charge: 0 }
+  if (terms?.freeBytes === undefined) return
+  const total = { files: 0, bytes: 0 }
   for await (const entry of tree()) {
     signal?.throwIfAborted()
     if (entry.type !== 'file' || entry.known !== undefined) continue
     total.files++
     total.bytes += entry.size ?? 0
-    total.charge += chargeOf(entry.size ?? 0)
   }
-  if (total.charge <= free) return
+  if (total.bytes + total.files * terms.overheadBytes <= terms.freeBytes) return
   let needed = 0
-  for await (const batch of distinctBatches(blocksOf(tree()), signal)) {
-    needed += (await ask(batch)).neededBytes
-    if (needed <= free) continue
+  try {
+    for await (const batch of distinctBatches(blocksOf(tree()), signal))
+      needed = (await ask(batch, needed)).neededBytes
+  } catch (error) {
+    if (!CairnError.is(error, 'QUOTA_EXCEEDED')) throw error
     const what = `${sized(total.bytes)} in ${counted(total.files, 'file')}`
-    const why = `${what} need at least ${sized(needed)}, and ${sized(free)} are free`
-    throw quotaExceeded(`the data does not fit, so nothing was sent: ${why}`, quota)
+    error.message = `nothing of ${what} was sent: ${error.message}`
+    throw error
   }
 }
 

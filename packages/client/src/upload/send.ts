@@ -13,6 +13,9 @@ import { inBatches, sendWindowed } from './stages.ts'
 import type { Upload } from './state.ts'
 import { createUploadWindow, type UploadWindow } from './window.ts'
 
+// Loaded with this module, because each further chunk enlarges a web page's first download.
+export { checkQuota } from './quota-check.ts'
+
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3
 /** A put below this size is sent without a deduplication check, which would cost a round trip. */

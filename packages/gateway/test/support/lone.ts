@@ -158,7 +158,7 @@ export function loneNode({
     },
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
     standing: () => undefined,
-    checkQuota: async () => ({ neededBytes: 0 }),
+    checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],
     refused: { list: () => [], add: async () => {}, remove: async () => {} },
     renewLeases: async () => ({ owners: [], failed: [], orphans: [] }),

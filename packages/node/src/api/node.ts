@@ -25,6 +25,7 @@ import type {
   UsageReport,
   WorkProgress
 } from '@cairn/blocks'
+import type { QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -92,12 +93,6 @@ export interface Upload {
 export interface SizedBlock {
   cid: CID
   size: number
-}
-
-export interface QuotaCheck {
-  /** Only a public network has one. */
-  quota?: OwnerQuota | undefined
-  neededBytes: number
 }
 
 export interface PinDetails {
@@ -317,8 +312,14 @@ export interface CairnNode {
   nodeUsages(): Promise<NodeUsage[]>
   /** In a public network: this node's seat and quota. It asks nobody, so only `status` has the usage. */
   standing(): { seat: SeatProspect; quota: OwnerQuota } | undefined
-  /** The quota, and the least that these blocks would add to its usage. Stores nothing. */
-  checkQuota(blocks: readonly SizedBlock[], replicas?: number): Promise<QuotaCheck>
+  /**
+   * Checks that these blocks could fit the quota, and stores nothing. `earlierBytes` is the `neededBytes` of
+   * the previous batch. @throws QUOTA_EXCEEDED
+   */
+  checkQuota(
+    blocks: readonly SizedBlock[],
+    options?: { replicas?: number; earlierBytes?: number }
+  ): Promise<QuotaCheck>
   /** The revocable links that were shared from this node. */
   readonly links: SharedLinks
   /** Egress to other nodes, and its limits. */

@@ -1,4 +1,6 @@
 /** Entry point of quotas: in a public network, wraps the store in accounts and the uploads in a gate. */
+import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core'
+import type { CairnNode } from '../api/node.ts'
 import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
@@ -24,4 +26,23 @@ export function withQuotas(
     leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas)
   }
   return { store: accounts.store, uploads: withQuotaGate(uploads, quotas, parts), quotas }
+}
+
+export function quotaApi({
+  core,
+  quotas
+}: Pick<Shell, 'core' | 'quotas'>): Pick<CairnNode, 'standing' | 'checkQuota'> {
+  return {
+    standing() {
+      const seat = seatHere(core)
+      return seat && quotas && { seat, quota: quotas.limits() }
+    },
+    async checkQuota(blocks, { replicas, earlierBytes = 0 } = {}) {
+      if (quotas === undefined) return { neededBytes: 0, overheadBytes: 0 }
+      const [quota, charge] = await Promise.all([quotas.measure(), quotas.leastCharge(blocks, replicas)])
+      const [freeBytes, neededBytes] = [freeQuota(quota), earlierBytes + charge]
+      if (neededBytes <= freeBytes) return { freeBytes, neededBytes, overheadBytes: chargeOf(0) }
+      throw quotaExceeded(`it needs at least ${sized(neededBytes)}, and ${sized(freeBytes)} are free`, quota)
+    }
+  }
 }

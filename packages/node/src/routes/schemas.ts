@@ -62,5 +62,3 @@ export const usage = shapeOf<Usage>()(
   }),
   'DiskUsage'
 )
-
-export const ownerQuota = z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number })

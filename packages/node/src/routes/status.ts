@@ -13,7 +13,6 @@ import {
   holder,
   memberState,
   number,
-  ownerQuota,
   peer,
   QUERY_REPLICAS,
   shapeOf,
@@ -88,7 +87,7 @@ const status = shapeOf<NodeStatus>()(
       .optional(),
     leaseMs: number.optional(),
     seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
-    quota: ownerQuota.optional()
+    quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional()
   }),
   'NodeStatus'
 )

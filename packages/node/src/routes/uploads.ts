@@ -17,7 +17,6 @@ import {
   hex,
   holder,
   number,
-  ownerQuota,
   PIN_LABEL,
   QUERY_REPLICAS,
   REPLICAS,
@@ -59,17 +58,18 @@ export const UPLOAD_ROUTES = [
       node.upload(uploadIdIn(params)).keep(body.cids.map(parseCid), { ...putOptionsIn(query), ...work })
   }),
   route('check-quota', 'POST /v1/quota', {
-    summary: 'The quota in a public network, and the least that these blocks would use of it.',
+    summary: 'Checks that blocks could fit the quota of a public network, and stores nothing.',
     scopes: ['put', 'name'],
     body: z.strictObject({
       blocks: z.array(z.strictObject({ cid: CID_TEXT, size: COUNT })).max(CIDS_MAX),
+      earlierBytes: COUNT.exactOptional().describe('neededBytes of the previous batch'),
       replicas: REPLICAS
     }),
     bodyBytesMax: CIDS_BODY_BYTES_MAX,
-    response: z.object({ quota: ownerQuota.optional(), neededBytes: number }),
+    response: z.object({ freeBytes: number.optional(), overheadBytes: number, neededBytes: number }),
     run({ node, body }) {
       const blocks = body.blocks.map(({ cid, size }) => ({ cid: parseCid(cid), size }))
-      return node.checkQuota(blocks, body.replicas)
+      return node.checkQuota(blocks, body)
     }
   }),
   route('begin-upload', 'POST /v1/refs/:owner/:name/uploads/:id', {

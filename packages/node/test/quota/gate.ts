@@ -19,7 +19,7 @@ async function withNewcomer(use: (node: CairnNode, used: () => Promise<number>) 
     const node = await nodes.add({ local: true, config, secrets: [new Uint8Array(32).fill(3)] })
     let usedBytes: number | undefined
     const isReported = async () => {
-      usedBytes = (await node.checkQuota([])).quota?.usedBytes
+      usedBytes = (await shellOf(node).quotas?.measure())?.usedBytes
       return usedBytes !== undefined
     }
     const used = () => eventually(isReported, 'the usage is known').then(() => usedBytes as number)
@@ -42,7 +42,10 @@ async function refusalOf(work: Promise<unknown>): Promise<string> {
 test('a put is refused before it sends anything, unless repeated or stored blocks let it fit', () =>
   withNewcomer(async ({ client }, used) => {
     const message = await refusalOf(client.put(randomBytes(7e6)))
-    assert.match(message, /nothing was sent: 7.0 MB in 1 file need at least 7.\d MB.* k?B of 6.0 MB used/)
+    assert.match(
+      message,
+      /nothing of 7.0 MB in 1 file was sent: it needs at least 7.\d MB.* k?B of 6.0 MB used/
+    )
     await client.put(new Uint8Array(8 * 2 ** 20))
     const files = [{ path: 'a', content: randomBytes(4.2e6) }]
     await client.putDir(files, { ref: { name: 'one' } })
