@@ -20,7 +20,7 @@ const BYTES = 16 * 2 ** 20
 async function sentBy(site: Site, home: string): Promise<number> {
   const { url } = JSON.parse(await readFile(join(home, 'running.json'), 'utf8'))
   const headers = { authorization: `Bearer ${(await readFile(join(home, 'token'), 'utf8')).trim()}` }
-  const get = `http.get('${url}/metrics', ${JSON.stringify({ headers })}, (body) => body.pipe(process.stdout))`
+  const get = `http.get('${url}/metrics', ${JSON.stringify({ headers })}, (r) => r.pipe(process.stdout))`
   const metrics = await run(...site.command(process.execPath, ['-e', get]))
   return [...metrics.matchAll(/^cairn_sent_bytes_total\S* (\d+)/gm)].reduce(
     (sum, [, n]) => sum + Number(n),

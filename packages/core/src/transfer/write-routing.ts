@@ -44,7 +44,7 @@ const OVERDUE = { factor: 3, marginMs: 1_000 }
 /** How long a slow or failed forwarder is avoided, ms. */
 const AVOID_MS = 120_000
 /** A put may be overtaken by smaller ones of this many times its size in all, so none starves. */
-const OVERTAKING_FACTOR = 32
+const OVERTAKING_FACTOR = 64
 /** A pass visits every queued block, so passes are spaced to this rate: a few percent of a core. */
 const ROUTED_BLOCKS_PER_MS = 12
 
@@ -121,10 +121,12 @@ function routePut(pass: Pass, put: Put, isIdle: boolean): WriteAction[] {
   const batches = new Map<string, Route & { blocks: BlockWrite[] }>()
   for (const [block, recipients] of put.queued) {
     while (recipients.size > 0) {
-      const route = nextRoute(pass, block, recipients, {
-        isIdle,
-        isSmall: !put.settled && put.bytes <= SMALL_REQUEST_BYTES
-      })
+      const route =
+        (isIdle ? routeAroundSlow(pass, block, recipients) : undefined) ??
+        nextRoute(pass, block, recipients, {
+          isIdle,
+          isSmall: !put.settled && put.bytes <= SMALL_REQUEST_BYTES
+        })
       if (route === undefined) break
       unqueueCopy(put, block, route.to)
       charge(pass, route, block.size)
@@ -172,6 +174,18 @@ function finishMs(pass: Pass, { size }: BlockWrite, to: PeerId): number {
   const { sending, forwarding } = loadOf(pass, to)
   const onwardBytes = mayForward(pass, to) ? forwarding : FORWARD_WINDOW.bytesMax
   return (sending + size) / pathBytesPerMs(lines.uplink, to) + onwardBytes / uplinkBytesPerMs(lines.uplink)
+}
+
+/** A block does not wait for its first copy if that went to a peer whose line has turned out to be slow. */
+function routeAroundSlow(pass: Pass, block: BlockWrite, recipients: ReadonlySet<PeerId>): Route | undefined {
+  const { lines, self } = pass.writes
+  const rateOf = (peer: PeerId) => pathBytesPerMs(lines.uplink, peer)
+  const to = leastBy([...recipients], (peer) => -rateOf(peer)) as PeerId
+  const started = [...block.attempts].filter(([peer]) => peer !== self && !recipients.has(peer))
+  const isSlow = (peer: PeerId) =>
+    OVERDUE.factor * rateOf(peer) < rateOf(to) && loadOf(pass, peer).sending > OVERDUE.marginMs * rateOf(peer)
+  const isHeldUp = started.length > 0 && started.every(([peer, state]) => state === 'pending' && isSlow(peer))
+  return isHeldUp && maySend(pass, to) ? { to } : undefined
 }
 
 function mayForward({ writes: { self, avoided, timeouts }, nowMs }: Pass, peer: PeerId): boolean {

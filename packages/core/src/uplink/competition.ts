@@ -1,7 +1,8 @@
 /**
- * Competitive mode, after Copa (Arun and Balakrishnan 2018). A sender that keeps the queue short starves beside
- * an ordinary upload that keeps it full. A queue of this node's making drains within a few round trips. If it
- * does not, on the way to several peers, the windows get a floor for a while, and TCP divides the line.
+ * Competitive mode, after Copa (Arun and Balakrishnan 2018). A sender that keeps the queue short starves
+ * beside an ordinary upload that keeps it full. A queue of this node's making drains within a few round
+ * trips. If it does not, on the way to several peers, the windows get a floor for a while, and TCP divides
+ * the line.
  */
 import type { PeerId } from '../base/block.ts'
 

@@ -1,9 +1,10 @@
 /**
  * Congestion window of a bottleneck, after BBR (Cardwell et al. 2016): its delivery rate, times the time that
- * bytes may spend in flight. The estimate rises with single deliveries, or with the mean of a period while TCP
- * is repairing losses. It falls only if a full window has caused a standing queue (as in CoDel, RFC 8289), so
- * it survives idle times and jitter.
+ * bytes may spend in flight. The estimate rises with single deliveries, or with the mean of a period while
+ * TCP is repairing losses. It falls only if a full window has caused a standing queue (as in CoDel, RFC
+ * 8289), so it survives idle times and jitter.
  */
+import type { PeerId } from '../base/block.ts'
 
 /** Two TCP segments, and the least that is sent at a time: 88 ms at 256 kbit/s. */
 export const SLICE_BYTES_MIN = 2_800
@@ -51,6 +52,8 @@ interface Period {
   /** Of these, the bytes that met a full line, and those that met no queue although the window was used. */
   fullBytes: number
   clearBytes: number
+  /** The receivers of the `fullBytes`. */
+  readonly delayed: Set<PeerId>
   burstBytes: number
 }
 
@@ -62,6 +65,9 @@ export interface SendState {
 }
 
 export interface Delivery {
+  peer: PeerId
+  /** How many receivers must meet a queue to place it here, and not on the line of one of them. */
+  receiversMin: number
   bytes: number
   elapsedMs: number
   /** When the report would have come without a queue on the way back, which bunches reports. */
@@ -117,7 +123,17 @@ export function recordSend(
 export function recordDelivery(
   bottleneck: Bottleneck,
   sent: SendState,
-  { bytes, elapsedMs, undelayedMs, queuedMs, targetMs, isDrained, hadLateSlice }: Delivery,
+  {
+    peer,
+    receiversMin,
+    bytes,
+    elapsedMs,
+    undelayedMs,
+    queuedMs,
+    targetMs,
+    isDrained,
+    hadLateSlice
+  }: Delivery,
   nowMs: number
 ): void {
   bottleneck.inFlightBytes -= bytes
@@ -137,11 +153,13 @@ export function recordDelivery(
   if (period !== undefined) {
     period.deliveredBytes += bytes
     period.burstBytes = Math.max(period.burstBytes, burstBytes)
-    if (queuedMs > (sent.wasWindowUsed ? targetMs / 2 : OVERFULL_FACTOR * targetMs)) period.fullBytes += bytes
-    else if (sent.wasWindowUsed) period.clearBytes += bytes
+    if (queuedMs > (sent.wasWindowUsed ? targetMs / 2 : OVERFULL_FACTOR * targetMs)) {
+      period.fullBytes += bytes
+      period.delayed.add(peer)
+    } else if (sent.wasWindowUsed) period.clearBytes += bytes
     // Only a slice that was sent late in the period ends it, so that one long pause does not.
     if (nowMs - elapsedMs < period.sinceMs + PERIOD_MS) return
-    endPeriod(bottleneck, period, nowMs)
+    endPeriod(bottleneck, period, receiversMin, nowMs)
   }
   bottleneck.period = {
     sinceMs: nowMs,
@@ -149,15 +167,16 @@ export function recordDelivery(
     deliveredBytes: 0,
     fullBytes: 0,
     clearBytes: 0,
+    delayed: new Set(),
     burstBytes: 0
   }
 }
 
-function endPeriod(bottleneck: Bottleneck, period: Period, nowMs: number): void {
+function endPeriod(bottleneck: Bottleneck, period: Period, receiversMin: number, nowMs: number): void {
   const { sentBytes, deliveredBytes, fullBytes, clearBytes, sinceMs } = period
   const elapsedMs = nowMs - sinceMs
   const sustained = Math.min(sentBytes, deliveredBytes) / elapsedMs
-  if (fullBytes >= MOSTLY * deliveredBytes) {
+  if (fullBytes >= MOSTLY * deliveredBytes && period.delayed.size >= receiversMin) {
     bottleneck.isMeasured = true
     bottleneck.isStarting = false
     const mayBePause = elapsedMs < PAUSE_MS_MAX

@@ -1,7 +1,7 @@
 /**
  * Pacing of the uplink. A window alone releases bursts, for example when a lost packet has been repaired, and
- * those overflow a small router's queue. The pacer spreads them out. It runs above the measured rate while the
- * queue is shorter than its target, and below it otherwise.
+ * those overflow a small router's queue. The pacer spreads them out. It runs above the measured rate while
+ * the queue is shorter than its target, and below it otherwise.
  */
 
 /** Time that was not used may be made up for, up to this much, ms. It bridges pauses of the event loop. */

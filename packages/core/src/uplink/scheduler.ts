@@ -71,6 +71,8 @@ export function onDeliveryReport(
   const elapsedMs = nowMs - last.sentMs
   const undelayedMs = arrivedMs + delay.returnMinMs
   const delivery = {
+    peer: flow.peer,
+    receiversMin: 1,
     bytes,
     elapsedMs,
     undelayedMs: Math.max(last.sentMs, undelayedMs),
@@ -82,7 +84,8 @@ export function onDeliveryReport(
   }
   recordDelivery(bottleneck, last.onPath, delivery, nowMs)
   if (last.onUplink !== undefined) {
-    recordDelivery(uplink.bottleneck, last.onUplink, delivery, nowMs)
+    const receiversMin = Math.min(2, uplink.reporting.size)
+    recordDelivery(uplink.bottleneck, last.onUplink, { ...delivery, receiversMin }, nowMs)
     recordQueue(uplink.pacer, delivery, nowMs)
     const sample = { peer: flow.peer, elapsedMs, shortestMs: delay.shortestMs }
     recordRoundTrip(uplink.competition, { ...sample, bytesPerMs: uplink.bottleneck.bytesPerMs }, nowMs)

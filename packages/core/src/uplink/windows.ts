@@ -54,7 +54,7 @@ export function uplinkWindowOf({ active, bottleneck }: Uplink): number {
   return stalledBytes + windowOf(bottleneck, flightMs)
 }
 
-/** TCP delivers nothing while it repairs a loss. A flow therefore continues at its rate for one flight time. */
+/** TCP delivers nothing while it repairs a loss. So a flow continues at its rate for one flight time. */
 function overdueBytesOf({ inFlight: [first], reportedMs, path }: SendFlow, nowMs: number): number {
   if (first === undefined || path.bottleneck.isStarting) return 0
   const flightMs = flightMsOf(path.delay)
