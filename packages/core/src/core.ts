@@ -143,7 +143,7 @@ function withoutExpired({ rounds }: Core, missing: Missing): Missing {
 /** Starts an anti-entropy round if one is due, and updates the data deadline. */
 function compareTick(core: Core, dataMs: number): CompareAction[] {
   const { reconciler, holders, fetches } = core
-  const actions = reconcileTick(reconciler, holders, (peer) => mayList(fetches, peer), dataMs)
+  const actions = reconcileTick(reconciler, holders, (peer) => mayList(fetches, peer, dataMs), dataMs)
   core.dataDueMs = Math.min(core.restDueMs, reconcileDeadline(reconciler))
   return actions
 }

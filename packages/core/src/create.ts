@@ -7,7 +7,7 @@ import type { PeerId } from './base/block.ts'
 import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
 import { createGc } from './gc/gc.ts'
-import { roundTripMs } from './membership/round-trips.ts'
+import { isDistant, roundTripMs } from './membership/round-trips.ts'
 import { ownMember } from './membership/state.ts'
 import { createMembership } from './membership/swim.ts'
 import { createMirrorDirectory } from './mirrors/discovery.ts'
@@ -39,6 +39,8 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const isPublic = options.seats !== undefined
   const isAttested = (peer: PeerId): boolean => rounds?.seats.attested.has(peer) === true
   const membership = createMembership({ ...options, config, isPublic, isVouched: isAttested }, nowMs)
+  const { roundTrips } = membership.probing
+  roundTrips.isLocal = (peer) => uplink.isLocal(peer)
   const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
   const dialTimeoutMs = Math.max(DIAL_TIMEOUT_MIN_MS, DIAL_TIMEOUT_PROBES * config.probeTimeoutMs)
@@ -49,6 +51,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   applyMember(holders, ownRecord, nowMs)
   const reconciler = createReconciler(id, config, crypto.sha256, nowMs)
   updateScheme(reconciler, ownRecord)
+  reconciler.isDistant = (peer) => isDistant(roundTrips, peer)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const hasRoster = !isPublic && options.refs?.shared !== undefined

@@ -69,7 +69,7 @@ export function receive(
   if (isScrub(message)) return onScrubMessage(from, message)
   if (isAudit(message)) return onAuditMessage(core.auditing, { from, message }, viewOf(core, dataMs))
   if (!isCompare(message)) return onSurvey(core, from, message, dataMs)
-  const peer = { from, canRepair: mayList(core.fetches, from) }
+  const peer = { from, canRepair: mayList(core.fetches, from, dataMs) }
   return onCompareMessage(core.reconciler, core.holders, peer, message, dataMs)
 }
 

@@ -13,6 +13,7 @@ import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
 import { type Fetches, hasRepairCapacity, want } from './transfer/fetch.ts'
+import { isLineBound } from './transfer/fetch-progress.ts'
 import { isBusy } from './transfer/repair-throttle.ts'
 
 /** Blocks that another member has and that are missing here. */
@@ -29,9 +30,13 @@ export interface Missing {
  */
 const BACKLOG_SLOT_BLOCKS = 8
 const BACKLOG_BLOCKS = 1_024
+/** On a slow line, listings wait behind this many queued blocks, or they would list the same ones again. */
+const SLOW_LINE_BLOCKS = 128
 
 /** Whether the repair queue has space for all keys that listings from this member may return. */
-export function mayList(fetches: Fetches, from: PeerId): boolean {
+export function mayList(fetches: Fetches, from: PeerId, nowMs: number): boolean {
+  const queued = fetches.loads.get(from)?.reported ?? 0
+  if (queued > SLOW_LINE_BLOCKS && isLineBound(fetches, nowMs)) return false
   return hasRepairCapacity(fetches, from, LIMITS.keysExpected)
 }
 

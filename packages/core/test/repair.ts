@@ -46,13 +46,13 @@ repair('with a backlog, repairs start at once, and listing stops before the queu
   const fetches = createFetches(peer(0), CONFIG)
   const holders = six()
   let count = 0
-  for (; mayList(fetches, peer(1)); count++) {
+  for (; mayList(fetches, peer(1), 0); count++) {
     const entries = [{ key: keyIn(OURS, count), size: 1, claims: '00'.repeat(8) }]
     repairMissing(fetches, holders, { ...missing(OURS), entries }, 100)
   }
   assert.is(count - 1 + DATA_LIMITS.keysExpected, DATA_LIMITS.repairQueuePerSource)
   assert.is(fetches.wants.byKey.get(keyIn(OURS, count - 1))?.notBeforeMs, 100)
-  assert.ok(mayList(fetches, peer(2)))
+  assert.ok(mayList(fetches, peer(2), 0))
 
   recordServed(fetches.throttle, 100)
   for (const [length, delayMs] of [[1, CONFIG.settleMs] as const, [8, 0] as const]) {

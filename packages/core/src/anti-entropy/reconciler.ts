@@ -30,7 +30,7 @@ import {
   queueMissing,
   recordShrunk
 } from './round.ts'
-import { dueFor, nextPeer, nextRoundAt } from './scheduler.ts'
+import { dueFor, nextPeer, nextRoundAt, recordRoundEnd } from './scheduler.ts'
 import { convertSummary } from './scheme.ts'
 import { createLocalSummaries, type Peer, peerOf, type Reconciler, setSummary } from './state.ts'
 
@@ -46,7 +46,18 @@ export function createReconciler(
   const lists = { ...createLocalSummaries(), listings: createListings() }
   const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
   const scheme = { scheme: 'sorted' as const, sortedOnly: new Set([self]), unconverted: new Set<Partition>() }
-  return { self, config, sha256, ...scheme, ...lists, ...maps, ...lately, ...counters, ...schedule }
+  return {
+    self,
+    isDistant: () => false,
+    config,
+    sha256,
+    ...scheme,
+    ...lists,
+    ...maps,
+    ...lately,
+    ...counters,
+    ...schedule
+  }
 }
 
 export function onWritten({ unsummarized }: Reconciler, keys: readonly BlockKey[]): void {
@@ -242,6 +253,7 @@ function partnersOf(state: Reconciler, holders: Holders): Peer[] {
 function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): CompareAction[] {
   const id = state.nextRound++
   const { version, config } = state
+  recordRoundEnd(state, peer, peer.round?.untilMs ?? nowMs) // the last one may have timed out
   peer.comparedMs = nowMs
   const untilMs = nowMs + config.compareTimeoutMs
   const wanted = { spans: [], round: true }
@@ -288,6 +300,7 @@ export function onCompareMessage(
     }
     case 'agree':
       if (message.round !== peer.round?.id) return []
+      recordRoundEnd(state, peer, nowMs)
       if (!message.still) {
         agreed(state, peer, peer.round.version)
         state.partitionsRead = 0 // no pause: the next peer needs the same hashes, which are now cached
@@ -303,7 +316,10 @@ export function onCompareMessage(
     case 'slots': {
       const actions = onSlots({ state, holders, peer, nowMs }, message)
       if (actions === undefined) return []
-      if (!message.answer) endRound(state, peer)
+      if (!message.answer) {
+        recordRoundEnd(state, peer, nowMs)
+        endRound(state, peer)
+      }
       return [...actions, ...requestListings(state, peer, { canRepair, nowMs })]
     }
     case 'list':

@@ -17,7 +17,24 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
     peer.comparedMs + waitMs,
     Math.max(peer.offerDueMs, peer.comparedMs + compareIntervalMs)
   )
-  return peer.round === undefined ? dueMs : Math.max(dueMs, peer.round.untilMs)
+  const restedMs = peer.comparedMs + (peer.isLastHope ? 0 : peer.restMs)
+  return Math.max(dueMs, restedMs, peer.round?.untilMs ?? dueMs)
+}
+
+/** A round takes this many round trips on a fast line. The pause is a multiple of the time beyond that. */
+const SLOW_ROUND = { roundTrips: 6, restFactor: 10, restMsMax: 30_000 }
+
+/** Rounds bypass the send scheduler, so their pauses must leave a slow line to the blocks. */
+export function recordRoundEnd(
+  { isDistant }: Pick<Reconciler, 'isDistant'>,
+  peer: Peer,
+  nowMs: number
+): void {
+  const elapsedMs = nowMs - peer.comparedMs
+  if (peer.round === undefined || !Number.isFinite(elapsedMs)) return
+  peer.shortestRoundMs = Math.min(peer.shortestRoundMs, elapsedMs)
+  const excessMs = isDistant(peer.id) ? elapsedMs - SLOW_ROUND.roundTrips * peer.shortestRoundMs : 0
+  peer.restMs = Math.min(SLOW_ROUND.restMsMax, SLOW_ROUND.restFactor * Math.max(0, excessMs))
 }
 
 /**

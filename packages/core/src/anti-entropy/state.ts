@@ -57,6 +57,9 @@ export interface Peer {
   /** A sweep over all differences while both roots are unchanged: its first slot and wrap-around count. */
   sweep: { mine: string; theirs: string; from: number; wraps: number } | undefined
   comparedMs: number
+  /** Its shortest round, which is one round trip, and the pause that its last round has earned. */
+  shortestRoundMs: number
+  restMs: number
   /** The peer is a new holder of a slot whose only replica may be ours, and no round has run since. */
   isLastHope: boolean
   /** The version of our data at the last agreement. */
@@ -198,6 +201,8 @@ export function createPeer(id: PeerId): Peer {
     ...rounds,
     ...sweeps,
     comparedMs: Number.NEGATIVE_INFINITY,
+    shortestRoundMs: Number.POSITIVE_INFINITY,
+    restMs: 0,
     ...{ isLastHope: false, hasOtherScheme: false, foundSome: false, fruitless: 0 },
     ...offers
   }
@@ -214,6 +219,8 @@ export function rememberClaims(
 }
 
 export interface Reconciler extends LocalSummaries {
+  /** Whether a peer is at another site. */
+  isDistant(peer: PeerId): boolean
   readonly self: PeerId
   readonly config: DataConfig
   readonly sha256: Crypto['sha256']

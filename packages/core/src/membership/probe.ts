@@ -11,7 +11,7 @@ import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
-import { createRoundTrips, recordAck, recordProbe, roundTripMs } from './round-trips.ts'
+import { createRoundTrips, isDistant, recordAck, recordProbe, roundTripMs } from './round-trips.ts'
 import { type Membership, onlineCount, type Probe, type Probing, probeSoon, send } from './state.ts'
 import { digestOf, draw, sampleIds } from './table.ts'
 
@@ -164,6 +164,9 @@ function nextTarget(state: Membership): PeerId | undefined {
   return undefined
 }
 
+/** The queue that may form at any moment on the way to another site, ms. */
+const ROUTER_QUEUE_MS = 2_000
+
 function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   const { probing, config } = state
   if (probing.probes.size >= GOSSIP_LIMITS.probes) return
@@ -172,7 +175,8 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   const factor = healthFactor(state)
   const extraMs = distanceMs(state, target)
   const dueMs = nowMs + config.probeTimeoutMs * factor + extraMs
-  const endMs = nowMs + config.probeIntervalMs * factor + 2 * extraMs
+  const queueMs = isDistant(probing.roundTrips, target) ? ROUTER_QUEUE_MS : 0
+  const endMs = nowMs + config.probeIntervalMs * factor + 2 * extraMs + queueMs
   recordProbe(probing.roundTrips, target, seq, nowMs)
   probing.probes.set(seq, { seq, target, helpers: undefined, nacks: 0, dueMs, endMs })
   ping(state, target, seq)

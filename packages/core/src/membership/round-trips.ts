@@ -3,6 +3,8 @@ import type { PeerId } from '../base/block.ts'
 
 /** A probe that is unanswered for this long counts as lost, ms. It also limits every estimate. */
 const ROUND_TRIP_MS_MAX = 4_000
+/** A member that has never answered faster is at another site, ms. */
+const DISTANT_MS = 8
 const SMOOTHING = 1 / 4
 /** The fixed timeouts of requests allow for this round trip, ms. */
 const ASSUMED_MS = 150
@@ -14,16 +16,19 @@ interface RoundTrip {
   lastMs: number | undefined
   /** The shorter of the last two, so that one pause of a member does not count as distance. */
   usualMs: number
+  shortestMs?: number
 }
 
 export interface RoundTrips {
+  /** Whether a member runs on this machine, so that its delays are not those of a line. */
+  isLocal(peer: PeerId): boolean
   readonly byPeer: Map<PeerId, RoundTrip>
   /** A moving average over all members. */
   typicalMs: number | undefined
 }
 
 export function createRoundTrips(): RoundTrips {
-  return { byPeer: new Map(), typicalMs: undefined }
+  return { isLocal: () => true, byPeer: new Map(), typicalMs: undefined }
 }
 
 export function recordProbe(trips: RoundTrips, to: PeerId, seq: number, nowMs: number): void {
@@ -41,6 +46,7 @@ export function recordAck(trips: RoundTrips, from: PeerId, seq: number, nowMs: n
   if (elapsedMs > ROUND_TRIP_MS_MAX) return
   trip.usualMs = Math.min(elapsedMs, trip.lastMs ?? elapsedMs)
   trip.lastMs = elapsedMs
+  trip.shortestMs = Math.min(elapsedMs, trip.shortestMs ?? elapsedMs)
   trips.typicalMs ??= trip.usualMs
   trips.typicalMs += SMOOTHING * (trip.usualMs - trips.typicalMs)
 }
@@ -49,6 +55,10 @@ export function recordAck(trips: RoundTrips, from: PeerId, seq: number, nowMs: n
 export function roundTripMs({ byPeer, typicalMs = 0 }: RoundTrips, peer: PeerId): number {
   const trip = byPeer.get(peer)
   return trip?.lastMs === undefined ? typicalMs : trip.usualMs
+}
+
+export function isDistant({ byPeer, isLocal }: RoundTrips, peer: PeerId): boolean {
+  return (byPeer.get(peer)?.shortestMs ?? 0) >= DISTANT_MS && !isLocal(peer)
 }
 
 /** What to add to the timeout of a request between nodes. 0 unless they are far apart. */

@@ -95,6 +95,17 @@ export function queueingMs(
   return Math.ceil(Math.max(0, up) + Math.max(0, down))
 }
 
+/** Queues a control message on the lines that have a router. */
+export function occupyRouters(
+  { queueMs, rates, downRates, upMs, downMs }: Network,
+  { from, to, bytes }: { from: number; to: number; bytes: number },
+  nowMs: number
+): void {
+  if (queueMs[from]) upMs[from] = Math.max(nowMs, upMs[from] ?? 0) + bytes / (rates[from] ?? FAST)
+  if (queueMs[to])
+    downMs[to] = Math.max(nowMs, downMs[to] ?? 0) + bytes / (downRates[to] ?? rates[to] ?? FAST)
+}
+
 /**
  * Queues bytes on the sender's uplink and the receiver's downlink, and returns when the last byte arrives. A
  * busy receiver does not block the sender's transfers to other nodes.

@@ -24,6 +24,7 @@ import {
   isConnected,
   type Link,
   type Network,
+  occupyRouters,
   queueingMs,
   reaches
 } from './network.ts'
@@ -322,6 +323,7 @@ function send<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, messa
 function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, bytes: Uint8Array): void {
   if (!isConnected(sim.network, from, to)) return
   const { boot } = at(sim, to)
+  occupyRouters(sim.network, { from, to, bytes: bytes.length }, sim.nowMs)
   for (const delay of copies(sim.network, from, to)) {
     enqueue(sim.queue, sim.nowMs + delay + queueingMs(sim.network, from, to, sim.nowMs), () => {
       if (at(sim, to).boot !== boot) return

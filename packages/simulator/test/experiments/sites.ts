@@ -183,6 +183,18 @@ sites('a slow site does not slow a quorum of the others, and catches up', () => 
   assertEfficient(measure(cluster, [startUpload(cluster, 0, 24, S3)]))
 })
 
+sites('small blocks neither wait for a very slow site, nor does anti-entropy fill its line', () => {
+  const cluster = simulateSites({ lines: [...homes(3), [0.256, 1]] })
+  const before = suspicions(cluster)
+  const upload = startUpload(cluster, 0, 1_500, { ...S3, size: 4_096 })
+  const { tookMs, failed } = finishUploads(cluster, [upload])
+  assert.ok(failed === 0 && tookMs < 10_000, `${failed} failed after ${tookMs} ms`)
+  // Its three quarters of the blocks need 37 s on its downlink.
+  const isComplete = () => upload.keys.every((key) => copiesOf(cluster, key).length >= 3)
+  assert.ok(runUntil(cluster, 55_000, isComplete, 5_000))
+  assert.is(suspicions(cluster), before)
+})
+
 sites('a slow uplink is avoided as a forwarder, and a reader uses the other holders at once', () => {
   const cluster = simulateSites({ lines: [...homes(4), [1, 100]] })
   const upload = startUpload(cluster, 0, 80)
