@@ -1,25 +1,25 @@
 /**
- * Nodes behind NAT, which no peer can dial. They store and serve blocks and connect back on request. Two
- * nodes behind the same router are assigned at most one replica of a block. Needs root, iproute2 and
- * nftables; no packet leaves the namespaces.
+ * Three homes behind different kinds of NAT, and a server with one open port and almost no space. Needs root,
+ * iproute2 and nftables; no packet leaves the namespaces.
  */
 // limit: 300 s
 // beside others
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { PeerInfo } from '@cairn/client'
-import { BEHIND_ROUTER } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { expectCopies, heldIn, keysToHold, makeTree, treeOf } from './support/data.ts'
+import { expectCopies, makeTree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
-import { WHY_NO_SPACES } from './support/netns.ts'
+import { run, WHY_NO_SPACES } from './support/netns.ts'
 import { cairn, kill, type Node, stop, withNodes } from './support/nodes.ts'
-import { withRouter } from './support/router.ts'
+import { HOME_IP, OUTSIDE_IP, type Site, withRouters } from './support/router.ts'
 
 const REPAIR_MS = 120_000
 /** Two rounds of reachability checks, whose dials time out after 10 s. */
 const NOTICE_MS = 90_000
+/** Each check starts a process. */
+const POLL_MS = 5_000
 
 /** Runs a CLI command in the node's namespace and returns its output. */
 async function ask(
@@ -37,80 +37,90 @@ async function peersOf(node: Node): Promise<PeerInfo[]> {
     .map((line) => JSON.parse(line) as PeerInfo)
 }
 
-/** Waits until a node reports exactly these nodes as behind NAT. */
-async function hidden(by: Node, wanted: readonly Node[]): Promise<void> {
-  await eventually(`${by.name} knows who is behind a router`, NOTICE_MS, async (report) => {
-    const peers = await peersOf(by)
-    const seen = new Set<string>(peers.filter(({ zone }) => zone === BEHIND_ROUTER).map(({ id }) => id))
-    report([...seen].join())
-    return seen.size === wanted.length && wanted.every(({ id }) => seen.has(id)) ? true : undefined
+/** Waits until a node sees each of these nodes at its site, connected by the expected path. */
+async function expectPaths(by: Node, relay: Node, sites: ReadonlyMap<Node, Site>): Promise<void> {
+  const expected = [...sites].map(([{ id }, site]) => {
+    const via = site === sites.get(by) ? undefined : relay.id
+    return JSON.stringify([id, 'alive', true, `site ${site.externalIp}`, [relay.id], via])
   })
+  await eventually(
+    `${by.name} is connected to all homes`,
+    NOTICE_MS,
+    async (report) => {
+      const seen = (await peersOf(by)).map(({ id, state, connected, zone, relays, via }) =>
+        JSON.stringify([id, state, connected, zone, relays, via])
+      )
+      report(seen.join('\n'))
+      return expected.every((one) => seen.includes(one)) ? true : undefined
+    },
+    POLL_MS
+  )
 }
 
 async function healthy(node: Node): Promise<void> {
-  await eventually('all blocks have their copies', REPAIR_MS, async (report) => {
-    const { exit, stdout } = await ask(node, 'status', '--json')
-    report(stdout)
-    return exit === 0 ? true : undefined
-  })
+  await eventually(
+    'all blocks have their copies',
+    REPAIR_MS,
+    async (report) => {
+      const { exit, stdout } = await ask(node, 'status', '--json')
+      report(stdout)
+      return exit === 0 ? true : undefined
+    },
+    POLL_MS
+  )
 }
 
 const router = suite('behind a router')
 
-router('nodes behind NAT store, serve and fetch blocks, with at most one replica per router', async () => {
+router('homes store for each other through a relay, also after its restart and a new address', async () => {
   if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
-  await withRouter(({ outside, home }) =>
+  await withRouters(['ordinary', 'random', 'double'], (outside, all) =>
     withNodes(async (world) => {
-      const at = (netns: string) => ({
-        netns,
-        flags: [
-          '--repair-delay',
-          '1s',
-          '--listen',
-          `/ip4/${netns === home ? '192.168.77.2' : '198.18.0.1'}/tcp/0`
-        ]
-      })
-      const first = await world.start('first', at(outside))
-      const invite = (await ask(first, 'invite')).stdout.trim()
-      const joined = (name: string, netns: string) => world.start(name, { ...at(netns), join: invite })
-      // Each of these initially meets as many peers that can dial it as peers that cannot.
-      const inside = await Promise.all([joined('inner', home), joined('other', home)])
-      const [second, third] = await Promise.all([joined('second', outside), joined('third', outside)])
-      await hidden(first, inside)
+      const [ordinary, random, double] = all as [Site, Site, Site]
+      const firewall = 'type filter hook input priority 0; iif != lo tcp dport != 4001 ct state new drop;'
+      run('ip', 'netns', 'exec', outside, 'nft', `table ip wall { chain in { ${firewall} }; }`)
+      const flags = ['--capacity', '32MiB', '--listen', `${OUTSIDE_IP}:4001`]
+      const server = await world.start('server', { netns: outside, flags })
+      const invite = (await ask(server, 'invite')).stdout.trim()
+      const sites = new Map<Node, Site>()
+      const joined = async (name: string, site: Site, port = 4001) => {
+        const node = await world.start(name, {
+          netns: site.home,
+          join: invite,
+          flags: ['--listen', `${HOME_IP}:${port}`]
+        })
+        sites.set(node, site)
+        return node
+      }
+      const [desk, attic, second, third] = await Promise.all([
+        joined('desk', ordinary),
+        joined('attic', ordinary, 4002),
+        joined('second', random),
+        joined('third', double)
+      ])
+      await expectPaths(desk, server, sites)
+      const { stdout } = await ask(third, 'status')
+      assert.match(stdout, `behind a router, reachable through ${server.name}`)
+      assert.match(stdout, `! ${server.name} is the only relay`)
+
+      await kill([server])
+      const again = await world.restart(server)
+      await expectPaths(second, server, sites)
+      random.renumber()
+      await expectPaths(third, server, sites)
+      await healthy(second)
 
       const tree = await treeOf(await makeTree(join(world.folder, 'tree'), { mebibytes: 3, small: 50 }))
-      const put = await ask(first, 'put', tree.path, '-Q')
+      const put = await ask(second, 'put', tree.path, '--name', 'tree')
       assert.is(put.exit, 0, put.stderr)
-
-      // A restarted node has no connection to the nodes behind NAT and must ask them to connect.
-      await kill([first])
-      const again = await world.restart(first)
-      await hidden(again, inside)
       const out = join(world.folder, 'out')
-      const got = await ask(again, 'get', put.stdout.trim(), '-o', out)
+      const got = await ask(again, 'get', 'tree', '-o', out)
       assert.is(got.exit, 0, got.stderr)
       assert.ok((await readFile(join(out, 'large'))).equals(await readFile(join(tree.path, 'large'))))
-      await healthy(again)
-
-      const peers = await peersOf(again)
-      const toHold = inside.map(({ id }) => keysToHold(peers, id, { keys: tree.keys, n: 3 }))
-      await stop([again, second, third, ...inside])
-      assert.is(new Set(toHold.flat()).size, toHold.flat().length, 'no block belongs on both')
-      for (const [i, node] of inside.entries()) {
-        const held = await heldIn(node.home, tree.keys)
-        assert.equal(
-          toHold[i]?.filter((key) => !held.has(key)),
-          [],
-          `${node.name} has what it must hold`
-        )
-      }
-      assert.ok(toHold.flat().length > 0)
-      // A surplus replica may also be there, but losing that site costs at most one of three replicas.
-      await expectCopies(
-        [again, second, third].map((node) => node.home),
-        tree.keys,
-        2
-      )
+      await healthy(desk)
+      await stop([again, desk, attic, second, third])
+      // Losing the home with two nodes costs one of three copies.
+      await expectCopies([again.home, second.home, third.home], tree.keys, 2)
     })()
   )
 })

@@ -14,11 +14,9 @@ import * as assert from 'uvu/assert'
 import { eventually } from './support/eventually.ts'
 import { run, WHY_NO_SPACES } from './support/netns.ts'
 import { cairn, lastJson, stop, withNodes } from './support/nodes.ts'
-import { withRouter } from './support/router.ts'
+import { OUTSIDE_IP, type Site, withRouters } from './support/router.ts'
 
 const ROUTER = '/usr/sbin/miniupnpd'
-/** Addresses that a node treats as public. Here they exist only inside the namespaces. */
-const NET = '11.77.0'
 const PORT = 4001
 /** The first reachability check may run before the node has peers, and the next runs a minute later. */
 const OPEN_MS = 120_000
@@ -63,18 +61,19 @@ const upnp = suite('upnp')
 upnp('a node behind NAT maps its port, and removes the mapping when it stops', async () => {
   if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
   if (!existsSync(ROUTER)) return console.log('SKIPPED: miniupnpd is not installed')
-  await withRouter(({ outside, router, home }) => {
+  await withRouters(['ordinary'], (outside, sites) => {
+    const { router, home, externalIp } = sites[0] as Site
     return withNodes(async (world) => {
       const end = await serveUpnp(router, world.folder)
       try {
-        const founds = ['--public', '--testnet', '--replicas', '1', '--listen', `${NET}.1:${PORT}`]
+        const founds = ['--public', '--testnet', '--replicas', '1', '--listen', `${OUTSIDE_IP}:${PORT}`]
         const first = await world.start('first', { netns: outside, flags: founds })
         const ask = (node: typeof first, ...args: string[]) =>
           cairn([...args, '--home', node.home], { netns: node.options.netns as string })
         const invite = (await ask(first, 'invite')).stdout.trim()
         const flags = ['--listen', `0.0.0.0:${PORT}`]
         const inner = await world.start('inner', { netns: home, join: invite, flags })
-        const address = `/ip4/${NET}.2/tcp/${PORT}`
+        const address = `/ip4/${externalIp}/tcp/${PORT}`
         await eventually('others know where to reach it', OPEN_MS, async (report) => {
           const { stdout } = await ask(first, 'peers', '--json')
           report(stdout)
@@ -91,7 +90,7 @@ upnp('a node behind NAT maps its port, and removes the mapping when it stops', a
         await end()
       }
     })()
-  }, NET)
+  })
 })
 
 /** The router's port forwarding rules. */

@@ -31,6 +31,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/buckets/trash.ts',
     'node/cairn-node.ts',
     'node/health/compression.ts',
+    'node/health/connectivity.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',
     'node/home/gatekeeper.ts',
@@ -88,6 +89,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'egress limits per clock hour': [
     'node/blocks/block-server.ts',
     'node/blocks/serving-policy.ts',
+    'node/net/relay-server.ts',
     'node/home/egress-limit.ts'
   ],
   'comparison with the clock of another machine or of the file system': [

@@ -1,56 +1,75 @@
-/** A home network behind a NAT router, built from network namespaces that no packet leaves. */
-import { execFileSync } from 'node:child_process'
+/** Homes behind NAT routers, built from network namespaces that no packet leaves. */
 import { run, sweepSpaces } from './netns.ts'
 
-export interface SearchLocations {
-  /** The isolated outside network, in which nodes can dial each other. */
-  outside: string
+/** `random` gives each connection an unpredictable port. `double` has a carrier's NAT in front. */
+export type NatKind = 'ordinary' | 'random' | 'double'
+
+/** The address of the outside namespace, and that of the machine in every home. */
+export const OUTSIDE_IP = '11.0.0.1'
+export const HOME_IP = '192.168.77.2'
+
+export interface Site {
   router: string
   home: string
+  /** The address that the outside sees. It looks public. */
+  externalIp: string
+  /** Gives the site a new address. Its connections break without notice. */
+  renumber(): void
 }
 
-/**
- * Creates two namespaces joined by a NAT router. `net` is the /24 prefix of the outside network, where .1 is
- * a node and .2 the router. At home they are 192.168.77.2 and .1.
- */
-export async function withRouter(
-  use: (positions: SearchLocations) => Promise<void>,
-  net = '198.18.0'
+const shell = (netns: string, script: string) => run('ip', 'netns', 'exec', netns, 'sh', '-ec', script)
+
+/** Joins two namespaces. `upper` gets .1 of the /24 `net`, and is the gateway of `lower`, which gets .2. */
+function link(upper: string, device: string, lower: string, net: string): void {
+  const up = (name: string, host: number) =>
+    `ip address add ${net}.${host}/24 dev ${name}; ip link set ${name} up`
+  shell(upper, `ip link add ${device} type veth peer name wan netns ${lower}; ${up(device, 1)}`)
+  shell(lower, `${up('wan', 2)}; ip route add default via ${net}.1`)
+}
+
+function masquerade(router: string, flags = ''): void {
+  const rule = `type nat hook postrouting priority 100; oifname "wan" masquerade ${flags};`
+  run('ip', 'netns', 'exec', router, 'nft', `table ip nat { chain out { ${rule} }; }`)
+}
+
+/** Creates an outside namespace, and one site for each kind. */
+export async function withRouters(
+  kinds: readonly NatKind[],
+  use: (outside: string, sites: Site[]) => Promise<void>
 ): Promise<void> {
-  const name = (what: string) => `cairn-${process.pid}-${what}`
-  const [outside, router, home] = [name('outside'), name('router'), name('home')]
-  const all = [outside, router, home]
-  const ip = (...args: string[]) => run('ip', ...args)
+  const created: string[] = []
+  const create = (what: string): string => {
+    const name = `cairn-${process.pid}-${what}`
+    run('ip', 'netns', 'add', name)
+    created.push(name)
+    shell(name, 'ip link set lo up; echo 1 > /proc/sys/net/ipv4/ip_forward')
+    return name
+  }
+  const createSite = (outside: string, kind: NatKind, i: number): Site => {
+    const [router, home, net] = [create(`router${i}`), create(`home${i}`), `11.${i}.0`]
+    const edge = kind === 'double' ? create(`carrier${i}`) : router
+    link(outside, `to${i}`, edge, net)
+    if (edge !== router) link(edge, 'lan', router, '100.64.0')
+    link(router, 'lan', home, '192.168.77')
+    for (const one of new Set([edge, router])) masquerade(one, kind === 'random' ? 'fully-random' : '')
+    const renumber = (): void => {
+      site.externalIp = `${net}.3`
+      shell(
+        edge,
+        `ip address flush dev wan; ip address add ${net}.3/24 dev wan; ip route add default via ${net}.1`
+      )
+    }
+    const site = { router, home, externalIp: `${net}.2`, renumber }
+    return site
+  }
   sweepSpaces()
   try {
-    for (const one of all) ip('netns', 'add', one)
-    ip('-n', outside, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'wan', 'netns', router)
-    ip('-n', home, 'link', 'add', 'eth0', 'type', 'veth', 'peer', 'name', 'lan', 'netns', router)
-    ip('-n', outside, 'address', 'add', `${net}.1/24`, 'dev', 'eth0')
-    ip('-n', router, 'address', 'add', `${net}.2/24`, 'dev', 'wan')
-    ip('-n', router, 'address', 'add', '192.168.77.1/24', 'dev', 'lan')
-    ip('-n', home, 'address', 'add', '192.168.77.2/24', 'dev', 'eth0')
-    const devices = [
-      ...all.map((one) => [one, 'lo']),
-      [outside, 'eth0'],
-      [home, 'eth0'],
-      [router, 'wan'],
-      [router, 'lan']
-    ]
-    for (const [one = '', device = ''] of devices) ip('-n', one, 'link', 'set', device, 'up')
-    ip('-n', home, 'route', 'add', 'default', 'via', '192.168.77.1')
-    ip('netns', 'exec', router, 'sh', '-c', 'echo 1 > /proc/sys/net/ipv4/ip_forward')
-    const masquerade =
-      'table ip nat { chain out { type nat hook postrouting priority 100; oifname "wan" masquerade; }; }'
-    ip('netns', 'exec', router, 'nft', masquerade)
-    await use({ outside, router, home })
+    const outside = create('outside')
+    await use(
+      outside,
+      kinds.map((kind, i) => createSite(outside, kind, i))
+    )
   } finally {
-    for (const one of all) {
-      try {
-        execFileSync('ip', ['netns', 'del', one], { stdio: 'ignore' })
-      } catch {
-        // It was never created.
-      }
-    }
+    for (const name of created) run('ip', 'netns', 'del', name)
   }
 }

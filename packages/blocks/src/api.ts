@@ -246,6 +246,8 @@ export interface NodeStatus extends Safety {
   disks?: DiskStatus[] | undefined
   scrub: ScrubStatus
   damage: DamageStatus
+  /** Absent if the node runs a version before 0.4.0. */
+  connection?: Connectivity | undefined
   /** This node's last repair estimate, and the actual duration. */
   forecast?: Forecast | undefined
   /** In a public network: how long data put through this node is retained while the node is offline, ms. */
@@ -264,6 +266,17 @@ export interface QuotaCheck {
   neededBytes: number
   /** What each block counts beyond its size. */
   overheadBytes: number
+}
+
+/** How other nodes connect to a node. */
+export interface Connectivity {
+  /** `outbound`: it is behind NAT and has no relay. `unknown`: no other node has checked yet. */
+  type: 'direct' | 'relayed' | 'outbound' | 'unknown'
+  /** The nodes that relay for it. */
+  relays: PeerId[]
+  message: string
+  /** Present if nodes behind different routers have fewer than two relays between them. */
+  warning?: string | undefined
 }
 
 export interface ScrubResult {
@@ -400,6 +413,10 @@ export interface PeerInfo extends Omit<Member, 'signature'> {
   rttMs?: number | undefined
   /** The rate of the latest transfers to it. Absent before the first large one. */
   bytesPerSecond?: number | undefined
+  /** Present if the peer is behind NAT: the nodes that relay for it. */
+  relays?: PeerId[] | undefined
+  /** The relay of this node's connection to it. Absent if that is direct. */
+  via?: PeerId | undefined
   connected: boolean
   self: boolean
   /** Time since the peer was last online, ms. Absent while it is online, or if it was never seen. */
@@ -431,7 +448,14 @@ export type NodeEvent =
   | { type: 'pin'; root: CID; removed: boolean; atMs: number }
   /** The acknowledged state of a ref has changed, as far as the node knows. */
   | { type: 'ref'; owner: PeerId; name: string; sequence: number; root?: CID; forks: number; atMs: number }
-  | { type: 'log'; level: 'info' | 'warn' | 'error'; text: string; atMs: number }
+  /** `connection` is present if the text reports how this node is connected. */
+  | {
+      type: 'log'
+      level: 'info' | 'warn' | 'error'
+      text: string
+      connection?: Connectivity['type'] | undefined
+      atMs: number
+    }
 
 /** A read replica of a ref on a node. */
 export interface Mirror {

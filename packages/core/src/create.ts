@@ -8,6 +8,7 @@ import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
 import { createGc } from './gc/gc.ts'
 import { isDistant, roundTripMs } from './membership/round-trips.ts'
+import { needsRelay, relayTo } from './membership/routes.ts'
 import { ownMember } from './membership/state.ts'
 import { createMembership } from './membership/swim.ts'
 import { createMirrorDirectory } from './mirrors/discovery.ts'
@@ -59,7 +60,12 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   const { uplink = createUplink() } = options
-  const lines: Lines = { uplink, roundTripMs: (peer) => roundTripMs(membership.probing.roundTrips, peer) }
+  const lines: Lines = {
+    uplink,
+    roundTripMs: (peer) => roundTripMs(membership.probing.roundTrips, peer),
+    needsRelay: (from, to) => needsRelay(membership, from, to),
+    relayTo: (peer) => relayTo(membership, peer)
+  }
   return {
     self: id,
     config,

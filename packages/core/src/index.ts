@@ -130,6 +130,7 @@ export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
 export * from './membership/member.ts'
 export * from './membership/messages.ts'
+export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
 export {
   LEVEL_0_4,
   LEVEL_MAX,
@@ -138,10 +139,17 @@ export {
   networkLevel,
   peerLevel
 } from './membership/protocol-level.ts'
-export { BEHIND_ROUTER } from './membership/reachability.ts'
+export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
+export { type DialRoute, dialRoutes, onlineRelaysOf, relayTo } from './membership/routes.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
 export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'
-export type { DiscoveryMode, KeptMember, Membership, MembershipAction } from './membership/state.ts'
+export type {
+  ConnectionPath,
+  DiscoveryMode,
+  KeptMember,
+  Membership,
+  MembershipAction
+} from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
 export {
@@ -350,6 +358,7 @@ export {
   endRound,
   forget,
   meet,
+  panelsOf,
   receiveVouchers,
   type Seats
 } from './seats/seats.ts'

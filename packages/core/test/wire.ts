@@ -134,6 +134,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   called: fc.record({ peer: peerId }),
   'dial-me': fc.record({}),
   dialled: fc.record({ reached: fc.boolean() }),
+  observed: fc.record({ reached: fc.boolean(), host: fc.ipV4().map((ip) => `/ip4/${ip}`) }),
   'list-at-risk': fc.record({ token: varint, without: some(peerId), from: varint }),
   'at-risk-page': fc.record({
     token: varint,

@@ -34,6 +34,7 @@ import { createFsck } from './fsck/fsck.ts'
 import { serveFsck } from './fsck/rpc.ts'
 import { checkup } from './health/checkup.ts'
 import { setCompression } from './health/compression.ts'
+import { connectivityOf } from './health/connectivity.ts'
 import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
 import { listedNodes } from './health/forget.ts'
@@ -331,6 +332,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         usage: store.usage(),
         scrub: disk.scrubStatus(),
         damage: shell.damage.status(),
+        connection: connectivityOf(shell),
         forecast: safety.forecast(),
         protocol: protocolStatus(shell),
         leaseMs: leaseHereMs(core),

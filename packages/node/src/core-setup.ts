@@ -45,6 +45,7 @@ export function coreOf(parts: CoreParts): Core {
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
       level: home.level(network.id),
+      externalHost: settings.externalHost,
       life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
       ...(network.genesis && { seats: network.genesis.rules, founds }),

@@ -10,6 +10,7 @@ import {
   type CoreEvent,
   configure,
   DEFAULTS,
+  dialRoutes,
   isError,
   LEVEL_MAX
 } from '@cairn/core'
@@ -201,6 +202,9 @@ async function start(
     mdns: options.mdns ?? false,
     timeoutFactor: timeoutFactorOf(options.config),
     bulkPort: options.bulkPort,
+    routesTo: (peer, at) => shell && dialRoutes(shell.core.membership, peer, at),
+    isBehindNat: () => shell?.core.membership.reach.isHidden === true,
+    egress: () => shell?.egress,
     on: {
       ...on,
       connected(peer, at) {

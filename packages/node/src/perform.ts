@@ -1,13 +1,14 @@
 /** Dispatch of the core's actions to the subsystems that perform them. */
 
 import { cidOfKey } from '@cairn/blocks'
-import { BEHIND_ROUTER, type CoreAction } from '@cairn/core'
+import { type CoreAction, isBehindNat } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
 import { listSlots, lookUp } from './blocks/anti-entropy.ts'
 import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
 import { collect, fetchClaims, forgetClaims, listTombstoned, lookUpClaims } from './blocks/gc.ts'
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
+import { logConnectivity } from './health/connectivity.ts'
 import { updateForgotten } from './health/forget.ts'
 import { persistLevel } from './health/protocol-level.ts'
 import { isolationText } from './health/status-text.ts'
@@ -32,18 +33,27 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     transport.dial(addresses, peer).catch(() => undefined)
   },
   async 'dial-anew'({ transport, dispatch }, { peer }) {
-    dispatch({ type: 'dialled-anew', peer, reached: await transport.canDial(peer) })
+    dispatch({
+      type: 'dialled-anew',
+      peer,
+      reached: await transport.canDial(peer),
+      host: transport.hostOf(peer)
+    })
+  },
+  async reserve({ transport, dispatch }, { relay }) {
+    dispatch({ type: 'reserved', relay, isGranted: await transport.reserve(relay) })
   },
   'seek-address': ({ outside }) => outside.seek(),
   async reach({ transport, dispatch }, { peer, addresses }) {
-    // For a peer that cannot be dialled, use the observed address of its connection.
-    const address = (await transport.probeAddresses(peer, addresses)) ?? transport.hostOf(peer)
+    // For a peer that cannot be dialled, use the observed address of its direct connection.
+    const address = (await transport.probeAddresses(peer, addresses)) ?? (await transport.observeHost(peer))
     dispatch({ type: 'reached', peer, address })
   },
   member(shell, { member, was }) {
     const { transport, events, nameOf } = shell
     const { id: peer, state } = member
-    transport.setAddresses(peer, member.addresses, member.zone === BEHIND_ROUTER)
+    transport.setAddresses(peer, member.addresses, isBehindNat(member))
+    if (peer === shell.id) logConnectivity(shell)
     if (state === was) return
     if (state === 'dead') transport.disconnect(peer)
     if (state === 'alive') updateForgotten(shell, peer, member.incarnation)
@@ -117,12 +127,13 @@ function resolveRequest({ coreRequests: requests }: Shell, action: CoreAnswer): 
 
 function persistMembers(
   shell: Shell,
-  { incarnation, isHidden, members }: CoreAction & { type: 'persist-members' }
+  { incarnation, isHidden, externalHost, members }: CoreAction & { type: 'persist-members' }
 ): Promise<void> {
   const save = async () => {
     await shell.home.saveMembers(members.map((member) => ({ ...member, name: shell.nameOf(member.id) })))
     const settings = await shell.home.settings()
-    if (settings !== undefined) await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden })
+    if (settings !== undefined)
+      await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden, externalHost })
   }
   return save().catch((error: unknown) => {
     shell.log('warn', `could not save the addresses of other nodes: ${asCairnError(error).message}`)

@@ -1,5 +1,5 @@
 /** `cairn doctor`: checks this node's reachability and machine, and the health of the network. */
-import type { Outlook } from '@cairn/client'
+import type { NodeStatus, Outlook } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
@@ -28,16 +28,17 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
     client.status(),
     client.peers()
   ])
-  const { nameProblems = [], disks } = status
-  const { isReached, advice } = diagnose(outlook)
+  const { nameProblems = [], disks, connection } = status
+  const { isReached, advice } = diagnose(outlook, connection)
   const checks = [
     ...machineChecks(outlook, disks),
     ...(outlook.isPublic ? publicChecks(status) : networkChecks(peers, status))
   ]
-  out.result({ ...outlook, isReached, advice, checks, nameProblems }, () =>
+  out.result({ ...outlook, isReached, connection, advice, checks, nameProblems }, () =>
     [
       ...outlook.seen.map(seenLine),
       ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`),
+      ...(connection?.warning === undefined ? [] : [`! ${safe(connection.warning)}`]),
       ...checks.map(({ ok, message }) => `${ok ? '✓' : '!'} ${safe(message)}`),
       ...nameProblems.map(({ message }) => `! ${safe(message)}`)
     ].join('\n')
@@ -57,7 +58,7 @@ export interface Diagnosis {
 }
 
 /** Derives advice from the peers' connection attempts. */
-export function diagnose({ seen, ports, told }: Outlook): Diagnosis {
+export function diagnose({ seen, ports, told }: Outlook, connection?: NodeStatus['connection']): Diagnosis {
   const reaching = seen.filter(({ reached }) => reached.length > 0)
   const port = ports[0] ?? 4001
   if (seen.length === 0) {
@@ -66,6 +67,9 @@ export function diagnose({ seen, ports, told }: Outlook): Diagnosis {
       isReached: false,
       advice: [why, 'cairn peers lists the nodes; cairn join adds this node to a network']
     }
+  }
+  if (connection?.type === 'relayed') {
+    return { isReached: true, advice: [`this node is ${safe(connection.message)}; it needs no open port`] }
   }
   if (reaching.length > 0) {
     const some = `${reaching.length} of ${plural(seen.length, 'node')} reached it by a new connection`

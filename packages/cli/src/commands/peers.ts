@@ -13,9 +13,10 @@ async function peers(session: Session): Promise<void> {
   const { out } = session
   const seen = await (await session.client()).peers()
   const columns = ['NAME', 'STATE', '>RTT', '>RATE', '>CAPACITY', 'ZONE', '>PROVED', 'ID', 'ADDRESS']
+  const nameOf = (id: string) => safe(seen.find((peer) => peer.id === id)?.name ?? id)
   const row = (peer: PeerInfo): string[] => [
     safe(peer.name ?? '-'),
-    peer.self ? 'this node' : peer.state,
+    peer.self ? 'this node' : `${peer.state}${peer.via === undefined ? '' : ` via ${nameOf(peer.via)}`}`,
     peer.rttMs === undefined ? '-' : `${peer.rttMs.toFixed(1)} ms`,
     peer.bytesPerSecond === undefined ? '-' : `${size(peer.bytesPerSecond)}/s`,
     size(peer.capacity),

@@ -97,6 +97,7 @@ function networkText(out: Output, seen: NodeStatus): string {
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
+    ...connectionLines(seen),
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     ...(seen.seat === undefined ? [] : [`  seat     ${seatText(seen.seat, duration)}`]),
@@ -113,6 +114,13 @@ function protocolLines({ protocol }: NodeStatus): string[] {
     `  protocol level ${level}${heldBackBy.length > 0 ? `; level ${supported} is held back by` : ''}`,
     ...heldBackBy.map(({ name, reason }) => `           ${safe(name)} (${safe(reason)})`)
   ]
+}
+
+/** Nothing is shown while the node is alone or not yet checked. */
+function connectionLines({ connection }: NodeStatus): string[] {
+  if (connection === undefined || connection.type === 'unknown') return []
+  const { message, warning } = connection
+  return [`  link     ${safe(message)}`, ...(warning === undefined ? [] : [`  ! ${safe(warning)}`])]
 }
 
 /** The disks by state if there are several, and one line for each problem. */

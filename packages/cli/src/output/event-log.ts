@@ -19,7 +19,7 @@ export function eventText(event: NodeEvent): string | undefined {
     case 'pin':
       return undefined
     case 'log':
-      return event.level === 'info' ? undefined : safe(event.text)
+      return event.level === 'info' && event.connection === undefined ? undefined : safe(event.text)
   }
 }
 
@@ -60,5 +60,5 @@ export async function logEvents(events: AsyncIterable<NodeEvent>, out: Output): 
 }
 
 function isWarning(event: NodeEvent): boolean {
-  return event.type === 'block-lost' || event.type === 'log'
+  return event.type === 'block-lost' || (event.type === 'log' && event.level !== 'info')
 }

@@ -21,6 +21,7 @@ import {
   sameMetadata,
   supersedes
 } from './member.ts'
+import { isBehindNat } from './nat-record.ts'
 import { isNeighbour, isSmall } from './neighbours.ts'
 import { dropRumoursOf, enqueueRumour, type Rumour, retransmitLimit, takeRumours } from './rumour.ts'
 import { isAuthentic, signMetadata } from './signed-metadata.ts'
@@ -77,11 +78,21 @@ export function applyRumour(state: Membership, rumour: Rumour, from: PeerId, now
       return
     case 'dead':
       if (state.isPublic) onUntrustedAccusation(state, rumour, from, nowMs)
+      else if (isCutOffEasily(state, from)) accuse(state, { ...rumour, accuser: from }, nowMs)
       else declareDead(state, rumour, nowMs)
       return
     case 'left':
       if (depart(state, rumour, nowMs)) enqueueRumour(state.rumours, rumour)
   }
+}
+
+/**
+ * A member behind NAT finds all others dead while its router restarts. If they believed it afterwards, they
+ * would drop their relays, and with them each other.
+ */
+function isCutOffEasily({ table }: Membership, id: PeerId): boolean {
+  const member = table.known.get(id)?.member
+  return member !== undefined && isBehindNat(member)
 }
 
 /** Applies a member's metadata, received from `from`. Returns false if nothing is new. */

@@ -8,13 +8,33 @@ import {
   type MemberMetadata,
   sameMetadata
 } from './member.ts'
+import { BEHIND_ROUTER, siteOf, withNatStatus } from './nat-record.ts'
 import type { Rumour } from './rumour.ts'
 import { type Membership, ownMember, send } from './state.ts'
 import { sampleIds } from './table.ts'
 
+/**
+ * The addresses and the zone to advertise. Behind NAT, the default zone is the site. In a public network the
+ * witnesses decide the zone.
+ */
+export function locationOf({
+  reach,
+  reservations,
+  isPublic
+}: Membership): Pick<Member, 'addresses' | 'zone'> {
+  const { configured, isHidden, host } = reach
+  if (!isHidden) return configured
+  const addresses = withNatStatus(configured.addresses, { host, relays: [...reservations.held.keys()] })
+  if (isPublic) return { ...configured, addresses }
+  return { addresses, zone: host === undefined ? BEHIND_ROUTER : (configured.zone ?? siteOf({ addresses })) }
+}
+
+/** Announces changed metadata, and any change of the NAT status. */
 export function describe(state: Membership, metadata: Partial<MemberMetadata>, nowMs: number): void {
   const own = ownMember(state)
-  const next = checkMetadata({ ...own, ...metadata })
+  const checked = checkMetadata({ ...own, ...state.reach.configured, ...metadata })
+  state.reach.configured = { addresses: checked.addresses, zone: checked.zone }
+  const next = { ...checked, ...locationOf(state) }
   if (!sameMetadata(own, next)) announce(state, { ...withNextIncarnation(state), ...next }, nowMs)
 }
 

@@ -1,8 +1,20 @@
 /** Membership messages. Wire tags 1 to 19. */
 
 import type { PeerId } from '../base/block.ts'
-import { bool, type Codec, encode, list, optional, struct, u8, u32, union, varint } from '../base/codec.ts'
-import { GOSSIP_LIMITS } from '../base/limits.ts'
+import {
+  bool,
+  type Codec,
+  encode,
+  list,
+  optional,
+  struct,
+  text,
+  u8,
+  u32,
+  union,
+  varint
+} from '../base/codec.ts'
+import { GOSSIP_LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
 import { peerIdCodec, type SettledMember, settledCodec, signatureCodec } from './member.ts'
 import { type Rumour, rumoursCodec } from './rumour.ts'
 import { type Digest, PARTS } from './table.ts'
@@ -46,13 +58,15 @@ export type Gossip =
   | { type: 'summary'; bits: number; parts: PartSummary[]; more: boolean }
   /** Entries that differ at the receiver, and entries wanted in return. `more`: sync again for the rest. */
   | { type: 'entries'; bits: number; entries: TableEntry[]; wants: Want[]; more: boolean }
-  /** Asks the receiver to relay a reverse-dial request to `peer`. See `reachability.ts` for these four. */
+  /** Asks the receiver to pass a reverse-dial request on to `peer`. */
   | { type: 'call'; peer: PeerId }
-  /** The relayed request: `peer` cannot dial the receiver, which should dial `peer` instead. */
+  /** The request as it is passed on: `peer` cannot dial the receiver, which should dial `peer` instead. */
   | { type: 'called'; peer: PeerId }
-  /** Requests a dial-back to the sender's advertised addresses. The reply is `dialled`. */
+  /** Requests a dial-back to the sender's advertised addresses. The reply is `observed` or `dialled`. */
   | { type: 'dial-me' }
   | { type: 'dialled'; reached: boolean }
+  /** Since 0.4.0. `host` is where the receiver's connection comes from. */
+  | { type: 'observed'; reached: boolean; host: string }
 
 export const entryCodec: Codec<TableEntry> = struct({
   member: settledCodec,
@@ -85,7 +99,8 @@ export const GOSSIP_CASES = {
   call: struct({ peer: peerIdCodec }),
   called: struct({ peer: peerIdCodec }),
   'dial-me': struct({}),
-  dialled: struct({ reached: bool })
+  dialled: struct({ reached: bool }),
+  observed: struct({ reached: bool, host: text(MEMBER_LIMITS.addressChars) })
 }
 
 /** Wire tags. Never reuse one. */
@@ -101,7 +116,8 @@ export const GOSSIP_TAGS = {
   call: 9,
   called: 10,
   'dial-me': 11,
-  dialled: 12
+  dialled: 12,
+  observed: 13
 } as const
 
 export const gossipCodec: Codec<Gossip> = union(GOSSIP_CASES, GOSSIP_TAGS)

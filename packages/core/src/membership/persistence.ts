@@ -4,7 +4,6 @@ import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { forget } from './gossip.ts'
 import { missedMembers } from './join.ts'
 import { isOnline } from './member.ts'
-import { BEHIND_ROUTER } from './reachability.ts'
 import { type Membership, onlineCount, ownMember } from './state.ts'
 import { excludeFromSync, sampleIds } from './table.ts'
 
@@ -25,8 +24,15 @@ export function persistMembers(state: Membership, nowMs: number): void {
   state.keptOf = onlineCount(state) - 1
   // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
   const members = [...stored, ...missedMembers(state)].slice(0, LIMITS.kept)
-  const { incarnation, zone } = ownMember(state)
-  state.out.push({ type: 'persist-members', incarnation, isHidden: zone === BEHIND_ROUTER, members })
+  const { incarnation } = ownMember(state)
+  const { isHidden, host } = state.reach
+  state.out.push({
+    type: 'persist-members',
+    incarnation,
+    isHidden,
+    ...(host && { externalHost: host }),
+    members
+  })
 }
 
 export function sweepMs(config: Config): number {

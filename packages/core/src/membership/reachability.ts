@@ -1,25 +1,28 @@
 /**
- * NAT detection and connection reversal. A member asks peers to dial it back, and if they cannot, advertises
- * a special zone. Zone-aware placement, which every version implements, then puts at most one of N replicas
- * on such members. To reach one, a node asks a common neighbour to relay a request, and the member dials out.
+ * NAT detection by dial-back. A member asks peers to dial it, and they report the result and the host that
+ * they observe. If they fail, it announces that it is behind NAT, and reserves relays (`relays.ts`).
  */
-
 import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
-import { announce } from './gossip.ts'
-import { isOnline } from './member.ts'
+import { describe } from './local-member.ts'
+import type { MemberMetadata } from './member.ts'
 import type { Gossip } from './messages.ts'
-import { neighboursOf } from './neighbours.ts'
-import { type Membership, ownMember, type Reachability, send } from './state.ts'
+import { isIpHost, isSameSite } from './nat-record.ts'
+import { LEVEL_0_4, peerLevel } from './protocol-level.ts'
+import { reviewRelays } from './relays.ts'
+import {
+  type DialBack,
+  isDirect,
+  type Membership,
+  onlineMember,
+  ownMember,
+  type Reachability,
+  send
+} from './state.ts'
 import { sampleIds } from './table.ts'
-
-/** The zone of all undialable members. */
-export const BEHIND_ROUTER = 'behind a router'
 
 /** Members asked for a dial-back per round, if that many are connected. An estimate. */
 const DIAL_BACKS = 5
-/** Members asked to relay a reverse-dial request. */
-const RELAYS = 3
 /** Delay before the first round, ms, to let some peers connect. An estimate. */
 const FIRST_ROUND_MS = 3_000
 /** Timeout of a round, ms: a dial may take 10 s, and peers may be busy. */
@@ -32,20 +35,36 @@ const CONFIRM_DELAY_MS = 12_000
  * Interval between rounds once the result is stable, ms. Routers and addresses seldom change. An estimate.
  */
 const STABLE_INTERVAL_MS = 600_000
-/** Consecutive rounds that must agree before the zone changes, because that moves blocks. */
+/** Consecutive rounds that must agree to overturn a result, because that moves blocks and reservations. */
 const ROUNDS = 2
 
-type ReachMessage = Extract<Gossip, { type: 'call' | 'called' | 'dial-me' | 'dialled' }>
-
-export function createReach(originalZone: string | undefined, nowMs: number): Reachability {
-  const transmissionsMax = { pauseMs: FIRST_ROUND_MS, dueMs: nowMs + FIRST_ROUND_MS }
-  const none = { answers: new Map(), dialling: new Set<PeerId>(), diallingRelays: new Set<PeerId>() }
-  return { replies: 0, rounds: 0, ...transmissionsMax, originalZone, ...none }
+export function createReach(
+  { addresses, zone }: MemberMetadata,
+  previous: Pick<Reachability, 'isHidden' | 'host'>,
+  nowMs: number
+): Reachability {
+  return {
+    ...previous,
+    configured: { addresses, zone },
+    hasResult: previous.isHidden,
+    answers: new Map(),
+    replies: 0,
+    rounds: 0,
+    pauseMs: FIRST_ROUND_MS,
+    dueMs: nowMs + FIRST_ROUND_MS,
+    dialling: new Set(),
+    intermediaries: new Set()
+  }
 }
 
 /** Postpones the deadline after a stall, because replies may still be unread. */
 export function delayReach(reach: Reachability, nowMs: number): void {
   reach.dueMs = Math.max(reach.dueMs, nowMs + FIRST_ROUND_MS)
+}
+
+/** Starts the next round soon, because an address may have changed. */
+export function expediteReach({ reach }: Membership, nowMs: number): void {
+  if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + FIRST_ROUND_MS)
 }
 
 export function tickReach(state: Membership, nowMs: number): void {
@@ -55,111 +74,126 @@ export function tickReach(state: Membership, nowMs: number): void {
   else reach.dueMs = nowMs + ROUND_TIMEOUT_MS
 }
 
+/** The members that can judge. One behind the same router would always succeed. */
+function judgesOf(state: Membership): PeerId[] {
+  return [...state.connected].filter((id) => {
+    const member = onlineMember(state, id)
+    return member !== undefined && isDirect(state, id) && !isSameSite(ownMember(state), member)
+  })
+}
+
 /** Starts a round. Returns the number of members asked. */
 function requestDialBacks(state: Membership): number {
-  const capable = [...state.connected].filter((id) => isOnlineMember(state, id))
-  const peers =
-    capable.length <= DIAL_BACKS ? capable : sampleIds(capable, DIAL_BACKS, state.random, () => true)
-  for (const id of peers) {
+  const judges = judgesOf(state)
+  const sample =
+    judges.length <= DIAL_BACKS ? judges : sampleIds(judges, DIAL_BACKS, state.random, () => true)
+  // On a large site, the sample may miss the few members that are elsewhere.
+  const remote = [...sample, ...judges].find((id) => isElsewhere(state, id))
+  for (const id of new Set(remote === undefined ? sample : [...sample, remote])) {
     state.reach.answers.set(id, undefined)
     send(state, id, { type: 'dial-me' })
   }
-  return peers.length
+  return state.reach.answers.size
+}
+
+/** A guess from the first part of the first address, such as `/ip4/192`. */
+function isElsewhere(state: Membership, id: PeerId): boolean {
+  const prefixOf = (of: PeerId) =>
+    /^\/(?:ip.\/\w+|dns)/.exec(onlineMember(state, of)?.addresses[0] ?? '')?.[0]
+  return prefixOf(id) !== prefixOf(state.self)
 }
 
 function endRound(state: Membership, nowMs: number): void {
-  const { reach, connected } = state
-  const isBehindNat = ownMember(state).zone === BEHIND_ROUTER
-  const answers = [...reach.answers.values()]
-  const successes = answers.filter((reached) => reached === true).length
-  const failures = answers.filter((reached) => reached === false).length
+  const { reach } = state
+  const answers = [...reach.answers.values()].filter((answer) => answer !== undefined)
   reach.answers.clear()
-  reach.replies = successes + failures
-  if (reach.replies > 0)
-    reach.rounds = isHidden(successes, failures, isBehindNat) === isBehindNat ? 0 : reach.rounds + 1
-  if (reach.rounds === ROUNDS) {
-    reach.rounds = 0
-    toggleHidden(state, isBehindNat, nowMs)
-  }
-  if (isHidden(successes, failures, false)) state.out.push({ type: 'seek-address' })
-  const hasEnoughReplies = reach.replies >= Math.min(DIAL_BACKS, connected.size)
+  reach.replies = answers.length
+  if (answers.length > 0) conclude(state, answers, nowMs)
+  const hasEnoughReplies = reach.replies >= Math.min(DIAL_BACKS, state.connected.size)
   if (reach.replies > 0 && reach.rounds > 0) reach.pauseMs = CONFIRM_DELAY_MS
   else reach.pauseMs = hasEnoughReplies ? STABLE_INTERVAL_MS : Math.min(STABLE_INTERVAL_MS, 2 * reach.pauseMs)
   reach.dueMs = nowMs + reach.pauseMs
 }
 
-/**
- * Half of the dial-backs failing is enough, because peers behind the same router succeed. Reverting needs
- * twice as many successes as failures; without this hysteresis the zone would flap and move blocks.
- */
-function isHidden(successes: number, failures: number, isBehindNat: boolean): boolean {
-  return failures > 0 && (isBehindNat ? successes < 2 * failures : successes <= failures)
+function conclude(state: Membership, answers: readonly DialBack[], nowMs: number): void {
+  const { reach } = state
+  const isHidden = isUndialable(state, answers)
+  reach.rounds = isHidden === reach.isHidden ? 0 : reach.rounds + 1
+  if (reach.rounds === ROUNDS || !reach.hasResult) Object.assign(reach, { isHidden, rounds: 0 })
+  reach.hasResult = true
+  if (!reach.isHidden) reach.host = undefined
+  else if (state.isPublic || !hasOlderMember(state)) reach.host = observedHost(answers, reach.host)
+  if (haveFailed(answers, false) || reach.configured.addresses.length === 0)
+    state.out.push({ type: 'seek-address' })
+  reviewRelays(state, nowMs)
+  describe(state, {}, nowMs)
 }
 
-/** Switches between the member's own zone and `BEHIND_ROUTER`. */
-function toggleHidden(state: Membership, isBehindNat: boolean, nowMs: number): void {
-  const own = ownMember(state)
-  if (!isBehindNat) state.reach.originalZone = own.zone
-  const zone = isBehindNat ? state.reach.originalZone : BEHIND_ROUTER
-  announce(state, { ...own, zone, incarnation: own.incarnation + 1 }, nowMs)
+function isUndialable({ isPublic, reach, paths }: Membership, answers: readonly DialBack[]): boolean {
+  // Peers on the same LAN observe another host than those outside, and cannot outvote them.
+  const observing = (host: string | undefined) => answers.filter((answer) => answer.host === host)
+  if (!isPublic) return answers.some(({ host }) => haveFailed(observing(host), reach.isHidden))
+  // Liars could otherwise take honest witnesses off their panels.
+  if ([...paths.values()].some(({ type }) => type === 'inbound')) return false
+  return reach.configured.addresses.length === 0 || haveFailed(answers, reach.isHidden)
+}
+
+/** Half failing is enough. Reverting needs twice as many successes as failures, so that nothing flaps. */
+function haveFailed(answers: readonly DialBack[], isHidden: boolean): boolean {
+  const failures = answers.filter(({ reached }) => !reached).length
+  const successes = answers.length - failures
+  return failures > 0 && (isHidden ? successes < 2 * failures : successes <= failures)
+}
+
+/** The host that most peers outside observe. In a tie the current one stays. */
+function observedHost(answers: readonly DialBack[], current: string | undefined): string | undefined {
+  const hosts = answers.flatMap(({ reached, host }) => (!reached && isIpHost(host) ? [host] : [])).sort()
+  const votesOf = (host: string | undefined) => hosts.filter((one) => one === host).length
+  return hosts.reduce<string | undefined>(
+    (best, host) => (votesOf(host) > votesOf(best) ? host : best),
+    current
+  )
+}
+
+/** A node of 0.3.0 uses no relay, so replicas must not spread over sites that it cannot reach. */
+function hasOlderMember(membership: Membership): boolean {
+  const { table, joining } = membership
+  const unseen = [...joining.remembered.keys()].filter((id) => !table.known.has(id))
+  return [...table.online, ...table.dead, ...unseen].some((id) => peerLevel({ membership }, id) < LEVEL_0_4)
 }
 
 /** Records a new connection. If few members have replied so far, the next round starts sooner. */
-export function recordConnected({ reach }: Membership, peer: PeerId, nowMs: number): void {
-  reach.diallingRelays.delete(peer)
+export function recordConnected(state: Membership, peer: PeerId, nowMs: number): void {
+  const { reach, reservations } = state
+  reach.intermediaries.delete(peer)
+  // The connections to the relays break when the router gets a new address.
+  if (reservations.held.has(peer) || reservations.pending.has(peer) || reservations.failed.has(peer))
+    expediteReach(state, nowMs)
   if (reach.replies >= DIAL_BACKS) return
   reach.pauseMs = FIRST_ROUND_MS
   if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + CONFIRM_DELAY_MS)
 }
 
-/**
- * Asks neighbours of an undialable member to have it dial us, preferring connected ones. A failed dial to
- * such a relay triggers no further request: under overload each failure would otherwise cause three more.
- */
-export function requestReverseDial(state: Membership, peer: PeerId): void {
-  const { reach, connected, random } = state
-  if (reach.diallingRelays.delete(peer) || !isOnlineMember(state, peer)) return
-  const neighbours = neighboursOf({ table: state.table, self: peer }).filter((id) => {
-    return id !== state.self && id !== peer && isOnlineMember(state, id)
-  })
-  const connectedNeighbours = neighbours.filter((id) => connected.has(id))
-  if (connectedNeighbours.length === 0 && reach.diallingRelays.size >= LIMITS.dials) return
-  for (const id of sampleIds(
-    connectedNeighbours.length > 0 ? connectedNeighbours : neighbours,
-    RELAYS,
-    random,
-    () => true
-  )) {
-    if (!connected.has(id)) reach.diallingRelays.add(id)
-    send(state, id, { type: 'call', peer })
-  }
-}
-
-export function onReachMessage(state: Membership, from: PeerId, message: ReachMessage, nowMs: number): void {
-  const { reach, connected, table } = state
-  if (!isOnlineMember(state, from)) return
-  if (message.type === 'call') {
-    if (connected.has(message.peer) && isOnlineMember(state, message.peer)) {
-      send(state, message.peer, { type: 'called', peer: from })
-    }
-  } else if (message.type === 'called') {
-    const caller = table.known.get(message.peer)?.member
-    if (caller === undefined || !isOnline(caller.state) || connected.has(caller.id)) return
-    state.out.push({ type: 'dial', peer: caller.id, addresses: caller.addresses })
-  } else if (message.type === 'dial-me') {
+export function onReachMessage(
+  state: Membership,
+  from: PeerId,
+  message: Extract<Gossip, { type: 'dial-me' | 'dialled' | 'observed' }>,
+  nowMs: number
+): void {
+  const { reach } = state
+  if (onlineMember(state, from) === undefined) return
+  if (message.type === 'dial-me') {
     if (reach.dialling.size >= LIMITS.dials || reach.dialling.has(from)) return
     reach.dialling.add(from)
     state.out.push({ type: 'dial-anew', peer: from })
   } else if (reach.answers.has(from)) {
-    reach.answers.set(from, message.reached)
+    reach.answers.set(from, message)
     if (![...reach.answers.values()].includes(undefined)) reach.dueMs = nowMs
   }
 }
 
-export function dialledAnew(state: Membership, peer: PeerId, reached: boolean): void {
-  if (state.reach.dialling.delete(peer)) send(state, peer, { type: 'dialled', reached })
-}
-
-function isOnlineMember({ table }: Membership, id: PeerId): boolean {
-  return isOnline(table.known.get(id)?.member.state ?? 'dead')
+export function dialledAnew(membership: Membership, peer: PeerId, { reached, host }: DialBack): void {
+  if (!membership.reach.dialling.delete(peer)) return
+  const hasHost = isIpHost(host) && peerLevel({ membership }, peer) >= LEVEL_0_4
+  send(membership, peer, hasHost ? { type: 'observed', reached, host } : { type: 'dialled', reached })
 }

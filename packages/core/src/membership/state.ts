@@ -5,7 +5,7 @@ import type { Config } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random } from '../base/random.ts'
-import type { Member, MemberState } from './member.ts'
+import { isOnline, type Member, type MemberMetadata, type MemberState } from './member.ts'
 import type { Gossip } from './messages.ts'
 import type { RoundTrips } from './round-trips.ts'
 import type { Rumours } from './rumour.ts'
@@ -34,11 +34,19 @@ export type MembershipAction =
   | { type: 'dial-anew'; peer: PeerId }
   /** Dial-backs to the advertised addresses failed. Look for another address that peers can reach. */
   | { type: 'seek-address' }
+  /** Make or renew a reservation, on a direct connection. Reply with `reserved`. */
+  | { type: 'reserve'; relay: PeerId }
   /** A member changed. `was` is its previous state, undefined for a new member. */
   | { type: 'member'; member: Member; was: MemberState | undefined }
   | { type: 'forget'; id: PeerId }
   /** Write this to disk for the next start. */
-  | { type: 'persist-members'; incarnation: number; isHidden: boolean; members: KeptMember[] }
+  | {
+      type: 'persist-members'
+      incarnation: number
+      isHidden: boolean
+      externalHost?: string
+      members: KeptMember[]
+    }
   /** Set the local discovery mode: query and respond, respond only, or off. */
   | { type: 'discover'; how: DiscoveryMode }
   /** This member has been isolated for `lookAfterMs`, although it remembers these peers. Emitted once. */
@@ -62,10 +70,13 @@ export interface Membership {
   readonly rumours: Rumours
   readonly suspicions: Map<PeerId, Suspicion>
   readonly connected: Set<PeerId>
+  /** The paths of connected peers. One without an entry is direct. */
+  readonly paths: Map<PeerId, ConnectionPath>
   readonly probing: Probing
   readonly exchange: Exchange
   readonly joining: Joining
   readonly reach: Reachability
+  readonly reservations: Reservations
   /** Messages received from each peer in the current second. */
   readonly meters: Map<PeerId, number>
   metersSecond: number
@@ -89,6 +100,19 @@ export interface Membership {
 
 export function ownMember(state: Membership): Member {
   return (state.table.known.get(state.self) as { member: Member }).member
+}
+
+export function onlineMember({ table }: Membership, id: PeerId): Member | undefined {
+  const member = table.known.get(id)?.member
+  return member !== undefined && isOnline(member.state) ? member : undefined
+}
+
+/** `inbound` is direct too: the peer has dialled from a public address, which proves this member dialable. */
+export type ConnectionPath = { type: 'direct' | 'inbound' } | { type: 'relayed'; relay: PeerId }
+
+/** Whether a peer is connected without a relay. */
+export function isDirect({ connected, paths }: Membership, id: PeerId): boolean {
+  return connected.has(id) && paths.get(id)?.type !== 'relayed'
 }
 
 export function isExcluded({ admitted, self }: Membership, id: PeerId): boolean {
@@ -149,23 +173,44 @@ export function probeSoon(state: Membership, id: PeerId): void {
   if (state.probing.urgent.size < GOSSIP_LIMITS.urgent) state.probing.urgent.add(id)
 }
 
+/** The result of a dial-back, and the host that the requester's connection comes from. */
+export interface DialBack {
+  reached: boolean
+  host?: string | undefined
+}
+
 /** State of NAT detection. */
 export interface Reachability {
+  /** Whether this member cannot be dialled, and then its router's outside address, if that is known. */
+  isHidden: boolean
+  host: string | undefined
+  /** False until a round has had replies. The first result needs no confirmation. */
+  hasResult: boolean
   /** The members asked in this round, with their replies. Empty between rounds. */
-  readonly answers: Map<PeerId, boolean | undefined>
+  readonly answers: Map<PeerId, DialBack | undefined>
   /** Replies in the last round. */
   replies: number
-  /** Consecutive rounds that contradict the advertised zone. */
+  /** Consecutive rounds that contradict `isHidden`. */
   rounds: number
   /** Interval until the next round. It grows while too few members reply. */
   pauseMs: number
   dueMs: number
-  /** The zone that this member advertised before it was found undialable. */
-  originalZone: string | undefined
+  /** What this member advertises while it can be dialled. */
+  configured: Pick<MemberMetadata, 'addresses' | 'zone'>
   /** Members with a dial-back in progress. */
   readonly dialling: Set<PeerId>
-  /** Members being dialled to relay a reverse-dial request. */
-  readonly diallingRelays: Set<PeerId>
+  /** Members being dialled to pass a reverse-dial request on. */
+  readonly intermediaries: Set<PeerId>
+}
+
+/** This member's reservations on relays. */
+export interface Reservations {
+  /** The granted ones, with the time of their next renewal. */
+  readonly held: Map<PeerId, number>
+  readonly pending: Set<PeerId>
+  /** Consecutive failures by member, and the end of its backoff. */
+  readonly failed: Map<PeerId, { count: number; untilMs: number }>
+  dueMs: number
 }
 
 export interface Candidate {

@@ -21,7 +21,7 @@ import {
   tickDiscovery,
   tickJoining
 } from './join.ts'
-import { announceState, describe, leaveNow } from './local-member.ts'
+import { announceState, describe, leaveNow, locationOf } from './local-member.ts'
 import { checkMetadata, isOnline, type Member, type MemberMetadata } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { isNeighbour } from './neighbours.ts'
@@ -39,18 +39,21 @@ import {
 } from './probe.ts'
 import { LEVEL_MIN } from './protocol-level.ts'
 import {
-  BEHIND_ROUTER,
   createReach,
   delayReach,
   dialledAnew,
+  expediteReach,
   onReachMessage,
   recordConnected,
-  requestReverseDial,
   tickReach
 } from './reachability.ts'
+import { createReservations, onReserved, reviewRelays } from './relays.ts'
+import { onReversalMessage, requestReverseDial } from './reversal.ts'
 import { createRumours, enqueueRumour, hasFresh, type Rumour } from './rumour.ts'
 import { signMetadata } from './signed-metadata.ts'
 import {
+  type ConnectionPath,
+  type DialBack,
   type KeptMember,
   type Membership,
   type MembershipAction,
@@ -65,6 +68,8 @@ export type MembershipEvent =
   | { type: 'tick' }
   | { type: 'message'; from: PeerId; message: Gossip }
   | { type: 'connected'; peer: PeerId }
+  /** The path to a connected peer may have changed. */
+  | { type: 'path'; peer: PeerId; path: ConnectionPath }
   /** The last connection to a member was closed. */
   | { type: 'disconnected'; peer: PeerId }
   /** Addresses of members that are not known yet. */
@@ -74,7 +79,9 @@ export type MembershipEvent =
   /** A message to this member could not be sent because the dial failed. */
   | { type: 'unreached'; peer: PeerId }
   /** The result of a `dial-anew`. */
-  | { type: 'dialled-anew'; peer: PeerId; reached: boolean }
+  | ({ type: 'dialled-anew'; peer: PeerId } & DialBack)
+  /** The result of a `reserve`. */
+  | { type: 'reserved'; relay: PeerId; isGranted: boolean }
   /** In a public network: witnesses now vouch for previously unknown members. */
   | { type: 'attested' }
   /** Peers found on the local network. */
@@ -105,6 +112,8 @@ export interface MembershipOptions {
   isHidden?: boolean
   /** The stored protocol level of a private network. */
   level?: number | undefined
+  /** Its router's outside address in that run. */
+  externalHost?: string | undefined
 }
 
 /** @throws CairnError BAD_CONFIG for invalid `facts` */
@@ -125,10 +134,12 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     rumours: createRumours(),
     suspicions: new Map(),
     connected: new Set(),
+    paths: new Map(),
     probing: createProbing(random, nowMs),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
-    reach: createReach(metadata.zone, nowMs),
+    reach: createReach(metadata, { isHidden, host: options.externalHost }, nowMs),
+    reservations: createReservations(),
     meters: new Map(),
     metersSecond: 0,
     checks: { second: 0, total: 0, bySender: new Map() },
@@ -143,10 +154,10 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     left: false,
     out: []
   }
-  const zone = isHidden ? BEHIND_ROUTER : metadata.zone
-  const own = signMetadata({ ...metadata, zone, id, incarnation, state: 'alive' }, crypto)
+  const own = signMetadata({ ...metadata, ...locationOf(state), id, incarnation, state: 'alive' }, crypto)
   put(state.table, own, nowMs)
   enqueueRumour(state.rumours, { type: 'metadata', member: own }) // introductions may be lost
+  reviewRelays(state, nowMs)
   // A random delay, so that members that started together do not probe together.
   state.probing.dueMs += random() * config.probeIntervalMs
   state.probing.retryDueMs += random() * config.retryDeadMs
@@ -172,6 +183,7 @@ export function deadline(state: Membership): number {
     state.joining.dueMs,
     state.joining.discoveryDueMs,
     state.reach.dueMs,
+    state.reservations.dueMs,
     state.suspicionsDueMs,
     state.newsDueMs,
     state.persistDueMs,
@@ -210,8 +222,12 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       // A restarted member introduces itself, because it knows nobody.
       if (!isAlive(state, event.peer)) introduce(state, event.peer)
       return
+    case 'path':
+      if (state.connected.has(event.peer)) state.paths.set(event.peer, event.path)
+      return
     case 'disconnected':
       state.connected.delete(event.peer)
+      state.paths.delete(event.peer)
       // non-neighbours learn of a death by gossip
       if (isNeighbour(state, event.peer)) probeSoon(state, event.peer)
       startUrgent(state, nowMs)
@@ -226,7 +242,10 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       requestReverseDial(state, event.peer)
       return
     case 'dialled-anew':
-      dialledAnew(state, event.peer, event.reached)
+      dialledAnew(state, event.peer, event)
+      return
+    case 'reserved':
+      onReserved(state, event.relay, event.isGranted, nowMs)
       return
     case 'attested':
       askForAttested(state)
@@ -239,6 +258,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       return
     case 'describe':
       describe(state, event.metadata, nowMs)
+      if (state.reach.isHidden && 'addresses' in event.metadata) expediteReach(state, nowMs)
       return
     case 'leave':
       announceState(state, 'leaving', nowMs)
@@ -298,6 +318,10 @@ function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number
     case 'entries':
       onEntries(state, from, message, nowMs)
       return
+    case 'call':
+    case 'called':
+      onReversalMessage(state, from, message)
+      return
     default:
       onReachMessage(state, from, message, nowMs)
   }
@@ -320,6 +344,7 @@ function tick(state: Membership, nowMs: number): void {
   tickJoining(state, nowMs)
   tickDiscovery(state, nowMs)
   tickReach(state, nowMs)
+  if (nowMs >= state.reservations.dueMs) reviewRelays(state, nowMs)
   if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
   if (nowMs >= state.persistDueMs) persistMembers(state, nowMs)
   if (nowMs >= state.sweepDueMs) sweep(state, nowMs)
@@ -364,6 +389,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   state.newsDueMs = Math.max(state.newsDueMs, nowMs)
   state.persistDueMs = Math.max(state.persistDueMs, nowMs)
   state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
+  state.reservations.dueMs = Math.max(state.reservations.dueMs, nowMs)
   delayReach(state.reach, nowMs)
   delayJoining(state.joining, nowMs)
 }

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { isOnline, type Member } from '../membership/member.ts'
-import { BEHIND_ROUTER } from '../membership/reachability.ts'
+import { BEHIND_ROUTER, isBehindNat } from '../membership/nat-record.ts'
 import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { rangeOf } from './address-ranges.ts'
@@ -12,10 +12,9 @@ import { absencesLearned, type Bootstrap, bootstrapTick, createBootstrap } from 
 import { type ExpiryContext, expiryDeadline, expiryTick, onOwned, onOwnerReturned } from './lease-expiry.ts'
 import { adoptAbsences, leaseMs, markOwnerOffline } from './leases.ts'
 import type { OwnedEvent, SeatAction } from './messages.ts'
-import { panelOf, witnessesAmong } from './panel.ts'
 import { forwardReports, renewReports } from './reports.ts'
 import { roundAt } from './round-timing.ts'
-import { assignedTo, endRound, forget, meet, type Seats } from './seats.ts'
+import { assignedTo, endRound, forget, meet, panelsOf, type Seats } from './seats.ts'
 import { DIAL_INTERVAL_MS, knownSinceMs, type Rounds, type SeatContext } from './state.ts'
 import { seatingOf } from './weights.ts'
 import { onReached, publishVouchers, remainingToDial } from './witness.ts'
@@ -33,7 +32,7 @@ export function seatingFor({ seats, self }: Rounds, members: readonly Member[], 
   const isUp = (id: PeerId) => isOnline(known.get(id)?.state ?? 'dead')
   const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, nowMs)
   for (const [id, member] of seating.members) {
-    // At most one of N replicas is placed on undialable members.
+    // At most one of N replicas is placed on undialable members of 0.3.0, which use no relay.
     if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...member, zone: BEHIND_ROUTER })
   }
   if (seating.members.has(self) || seating.newcomers.has(self)) return seating
@@ -42,9 +41,11 @@ export function seatingFor({ seats, self }: Rounds, members: readonly Member[], 
 }
 
 /** Applies a new or changed member record. */
-export function observeMember(rounds: Rounds, { id, addresses, state }: Member, nowMs: number): void {
+export function observeMember(rounds: Rounds, member: Member, nowMs: number): void {
+  const { id, addresses, state } = member
   const { seats, leaseExpiry, reached } = rounds
   reached.delete(id) // its address may have changed
+  observeNat(rounds, member)
   meet(
     seats,
     id,
@@ -53,6 +54,11 @@ export function observeMember(rounds: Rounds, { id, addresses, state }: Member, 
   )
   if (isOnline(state)) onOwnerReturned(leaseExpiry, id, nowMs)
   else markOwnerOffline(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
+}
+
+function observeNat({ seats: { hidden } }: Rounds, member: Member): void {
+  if (isBehindNat(member)) hidden.add(member.id)
+  else hidden.delete(member.id)
 }
 
 /** The lease that this member's data would have if it went offline now, ms. */
@@ -100,7 +106,8 @@ export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number):
   if (peer === undefined) return actions
   rounds.nextMs = nowMs + rounds.gapMs
   rounds.dialling.set(peer, nowMs + rounds.reachMs)
-  return [...actions, { type: 'reach', peer, addresses: context.memberOf(peer)?.addresses ?? [] }]
+  const addresses = rounds.seats.hidden.has(peer) ? [] : (context.memberOf(peer)?.addresses ?? [])
+  return [...actions, { type: 'reach', peer, addresses }]
 }
 
 function expiryContext(
@@ -175,6 +182,7 @@ function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAc
   const { memberOf, neighbours } = context
   const { seats, self } = rounds
   const isUp = (id: PeerId) => isOnline(memberOf(id)?.state ?? 'dead')
+  observeNat(rounds, memberOf(self) as Member)
   endRound(seats, isUp, nowMs)
   const unseated = [...rounds.reports.unseated].filter((id) => isUp(id) && !seats.seated.has(id)).length
   const isBehind =
@@ -200,6 +208,6 @@ function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAc
 
 /** Connects to this member's panel, so that its witnesses learn of it. */
 function greetPanel(seats: Seats, self: PeerId, isOnline: (id: PeerId) => boolean): SeatAction[] {
-  const panel = panelOf(self, witnessesAmong(seats.seated, isOnline), seats.rules)
+  const panel = panelsOf(seats, isOnline)(self)
   return panel.map((to) => ({ type: 'send', to, message: { type: 'vouchers', vouchers: [] } }))
 }

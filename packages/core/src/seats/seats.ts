@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Voucher } from './messages.ts'
-import { panelOf, quorumOf, type Witness, witnessesAmong } from './panel.ts'
+import { panelOf, quorumOf, witnessesAmong } from './panel.ts'
 import type { SeatRules } from './rules.ts'
 
 /** A panel's decision about a member. It stands until a panel decides otherwise. */
@@ -14,7 +14,7 @@ export interface Attestation {
   readonly range: string
 }
 
-/** A member as first seen locally. `range` is that of its advertised address. */
+/** A member as first seen locally. `range` is the one that it advertises, and is not yet verified. */
 interface Observation {
   readonly sinceMs: number
   range: string | undefined
@@ -24,6 +24,8 @@ export interface Seats {
   readonly rules: SeatRules
   /** All known members, in the order in which newcomers are examined. */
   readonly met: Map<PeerId, Observation>
+  /** The known members that report to be behind NAT. */
+  readonly hidden: Set<PeerId>
   readonly attested: Map<PeerId, Attestation>
   /** The vouched members that have a seat, oldest first. Changes once a round. */
   seated: ReadonlyMap<PeerId, Attestation>
@@ -53,7 +55,7 @@ export function createSeats(
 ): Seats {
   const agreed = new Map(attested)
   const seats = { rules, met: new Map(agreed), attested: agreed, seated: new Map(), received: new Map() }
-  return Object.assign(seats, { seated: seatedAt(seats, nowMs) })
+  return Object.assign(seats, { hidden: new Set<PeerId>(), seated: seatedAt(seats, nowMs) })
 }
 
 /** Records a new member or a changed address range. */
@@ -76,7 +78,8 @@ export function replaceSeats(seats: Seats, known: readonly Voucher[], nowMs: num
 }
 
 /** Removes a member that left, or was offline for so long that it would return as a new one. */
-export function forget({ met, attested, received }: Seats, id: PeerId): void {
+export function forget({ met, hidden, attested, received }: Seats, id: PeerId): void {
+  hidden.delete(id)
   met.delete(id)
   attested.delete(id)
   received.delete(id)
@@ -99,11 +102,21 @@ export function candidates({ met, attested, seated, rules }: Seats, isOnline: Is
   return found
 }
 
+/**
+ * Draws the panels of a round. Two members behind NAT meet only through a relay, which shows no address. So a
+ * member behind NAT is examined by dialable witnesses, to which it connects directly.
+ */
+export function panelsOf({ seated, hidden, rules }: Seats, isOnline: IsAlive): (id: PeerId) => PeerId[] {
+  const all = witnessesAmong(seated, isOnline)
+  const dialable = witnessesAmong(seated, (id) => isOnline(id) && !hidden.has(id))
+  return (id) => panelOf(id, hidden.has(id) ? dialable : all, rules)
+}
+
 /** The members that `self` must examine and report on in this round. */
 export function assignedTo(seats: Seats, self: PeerId, isOnline: IsAlive): PeerId[] {
-  const witnesses = witnessesAmong(seats.seated, isOnline)
-  if (!witnesses.some(({ id }) => id === self)) return []
-  return candidates(seats, isOnline).filter((id) => panelOf(id, witnesses, seats.rules).includes(self))
+  if (!seats.seated.has(self)) return []
+  const panelFor = panelsOf(seats, isOnline)
+  return candidates(seats, isOnline).filter((id) => panelFor(id).includes(self))
 }
 
 /** Builds the voucher for an examined member. */
@@ -141,8 +154,8 @@ export function receiveVouchers(
 
 /** Ends a round: applies the panels' decisions and recomputes the seats. */
 export function endRound(seats: Seats, isOnline: IsAlive, nowMs: number): void {
-  const witnesses = witnessesAmong(seats.seated, isOnline)
-  for (const [id, vouchers] of seats.received) applyPanelVotes(seats, id, { vouchers, witnesses })
+  const panelFor = panelsOf(seats, isOnline)
+  for (const [id, vouchers] of seats.received) applyPanelVotes(seats, id, { vouchers, panel: panelFor(id) })
   seats.received.clear()
   seats.seated = seatedAt(seats, nowMs)
 }
@@ -150,11 +163,10 @@ export function endRound(seats: Seats, isOnline: IsAlive, nowMs: number): void {
 type Vouchers = ReadonlyMap<PeerId, { sinceMs: number; range: string | undefined }>
 
 function applyPanelVotes(
-  { attested, met, rules }: Seats,
+  { attested, met }: Seats,
   id: PeerId,
-  { vouchers, witnesses }: { vouchers: Vouchers; witnesses: readonly Witness[] }
+  { vouchers, panel }: { vouchers: Vouchers; panel: readonly PeerId[] }
 ): void {
-  const panel = panelOf(id, witnesses, rules)
   const votes = panel.flatMap((witness) => vouchers.get(witness) ?? [])
   const needed = quorumOf(panel)
   const agreed = votes.find(({ range }) => votes.filter((vote) => vote.range === range).length >= needed)

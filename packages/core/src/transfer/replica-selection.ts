@@ -45,7 +45,7 @@ export function selectReplica(requester: Requester, holders: Holders, want: Want
   const fallbacks =
     want.read && busyUntilMs === undefined ? fallbackMembers(requester, holders, want, preferred) : []
   const nearestOf = (peers: readonly PeerId[]) =>
-    nearestFree(requester, want, withoutBacklogged(requester, peers, nowMs))
+    nearestFree(requester, want, withoutBacklogged(requester, withoutDetours(requester, peers, nowMs), nowMs))
   const from =
     (want.read ? nearestOf(preferred) : (nearestOf(sources) ?? nearestOf(acting))) ??
     fallbacks.find((peer) => hasWindow(requester, peer, want))
@@ -78,6 +78,18 @@ function fallbackMembers(
   return readOrder(holders, slotOf(want.key)).filter(isUntried)
 }
 
+/** Omits the members behind a responsive relay that can send its own copy. */
+function withoutDetours(requester: Requester, peers: readonly PeerId[], nowMs: number): readonly PeerId[] {
+  return peers.filter((peer) => {
+    const relay = requester.lines.relayTo(peer)
+    return relay === undefined || !peers.includes(relay) || !isResponsive(requester, relay, nowMs)
+  })
+}
+
+function isResponsive(requester: Requester, peer: PeerId, nowMs: number): boolean {
+  return (requester.loads.get(peer)?.pending ?? 0) === 0 || answersUntilMs(requester, peer) > nowMs
+}
+
 /**
  * Omits the members whose lines would deliver another block much later than that of a responsive member. One
  * whose blocks never arrived slowly is taken to be as fast as the fastest.
@@ -89,7 +101,7 @@ function withoutBacklogged(requester: Requester, peers: readonly PeerId[], nowMs
   const fastest = Math.max(...peers.map((peer) => rateOf(peer) ?? 0))
   const pendingAt = (peer: PeerId) => loads.get(peer)?.pending ?? 0
   const backlogOf = (peer: PeerId) => (pendingAt(peer) + 1) / (rateOf(peer) ?? fastest)
-  const responsive = peers.filter((peer) => pendingAt(peer) === 0 || answersUntilMs(requester, peer) > nowMs)
+  const responsive = peers.filter((peer) => isResponsive(requester, peer, nowMs))
   const least = Math.min(...responsive.map(backlogOf))
   return peers.filter((peer) => backlogOf(peer) <= BACKLOG_FACTOR * least)
 }

@@ -77,8 +77,13 @@ function isBacklogged({ puts, lines: { uplink } }: Writes, addedBytes: number): 
   return bytes > DIRECT.backlogMs * uplinkBytesPerMs(uplink)
 }
 
-export function mustQueue({ lines }: Writes, put: Put, { size }: BlockWrite, to: PeerId): boolean {
-  return !put.isDirect && size > 0 && isConstrained(lines.uplink, to)
+export function mustQueue(writes: Writes, put: Put, { size }: BlockWrite, to: PeerId): boolean {
+  return !put.isDirect && size > 0 && isScarce(writes, to)
+}
+
+/** However fast a relay is, it should receive a block only once. */
+function isScarce({ lines, self }: Writes, to: PeerId): boolean {
+  return isConstrained(lines.uplink, to) || (lines.uplink.reporting.has(to) && lines.needsRelay(self, to))
 }
 
 /** Takes a copy away from its forwarder, to be sent directly. */
@@ -150,21 +155,42 @@ function nextRoute(
   const waiting = [...recipients]
   const directTo = (to: PeerId | undefined) =>
     to !== undefined && (isSmall || maySend(pass, to)) ? { to } : undefined
-  const fast = waiting.find((to) => !isConstrained(pass.writes.lines.uplink, to))
+  const fast = waiting.find((to) => !isScarce(pass.writes, to))
   if (fast !== undefined) return { to: fast }
   if (block.isDirect || block.size < FORWARDED_BYTES_MIN)
     return directTo(waiting.find((to) => isSmall || maySend(pass, to)))
   const usable = [...block.attempts.keys()].filter((peer) => !recipients.has(peer) && mayForward(pass, peer))
   const holders = usable.filter((peer) => block.attempts.get(peer) === 'held')
-  const forwarder = leastBy(holders, (peer) => loadOf(pass, peer).forwarding)
-  if (forwarder === undefined) {
-    if (usable.some((peer) => block.attempts.get(peer) === 'pending')) return undefined
-    return directTo(leastBy(waiting, (to) => finishMs(pass, block, to)))
+  const pending = usable.filter((peer) => block.attempts.get(peer) === 'pending')
+  const { lines, self, timeouts } = pass.writes
+  const withoutRelay = (peers: readonly PeerId[], to: PeerId) =>
+    peers.filter((peer) => !lines.needsRelay(peer, to))
+  if (holders.length === 0) {
+    if (pending.length > 0) return undefined
+    const first = preferring(
+      waiting,
+      (to) => !lines.needsRelay(self, to) && !isBypassed(timeouts, to, pass.nowMs)
+    )
+    return directTo(leastBy(first, (to) => finishMs(pass, block, to)))
   }
-  const to = waiting.find((peer) => loadOf(pass, peer).fetching < forwardWindowOf(pass, peer))
+  const next = preferring(waiting, (to) => withoutRelay(holders, to).length > 0)
+  const to = next.find((peer) => loadOf(pass, peer).fetching < forwardWindowOf(pass, peer))
   if (to === undefined) return undefined
+  const near = withoutRelay(holders, to)
+  if (near.length === 0 && !lines.needsRelay(self, to)) return directTo(to)
+  if (near.length === 0 && withoutRelay(pending, to).length > 0) return undefined
+  const forwarder = leastBy(
+    near.length > 0 ? near : holders,
+    (peer) => loadOf(pass, peer).forwarding
+  ) as PeerId
   if (loadOf(pass, forwarder).forwarding < forwardWindowOf(pass, forwarder)) return { to, forwarder }
-  return isIdle && isUplinkIdle(pass) ? directTo(to) : undefined
+  return isIdle && isUplinkIdle(pass) && lines.relayTo(to) !== forwarder ? directTo(to) : undefined
+}
+
+/** The peers that pass the test, or all if none does. */
+function preferring(peers: readonly PeerId[], isPreferred: (peer: PeerId) => boolean): readonly PeerId[] {
+  const preferred = peers.filter(isPreferred)
+  return preferred.length > 0 ? preferred : peers
 }
 
 /** When a block that is first sent to `to` will have arrived there and been passed on, from now. */

@@ -197,10 +197,14 @@ export interface Lines {
   readonly uplink: Uplink
   /** The usual round trip to a peer, or 0 if it is unknown. */
   roundTripMs(peer: PeerId): number
+  /** Whether bytes between two nodes pass a relay, and so cost a third node's bandwidth. */
+  needsRelay(from: PeerId, to: PeerId): boolean
+  /** The relay of this node's connection to a peer. */
+  relayTo(peer: PeerId): PeerId | undefined
 }
 
 export function localLines(): Lines {
-  return { uplink: createUplink(), roundTripMs: () => 0 }
+  return { uplink: createUplink(), roundTripMs: () => 0, needsRelay: () => false, relayTo: () => undefined }
 }
 
 /** Opening the lanes for a first read takes up to eight round trips, and a lost packet two more. */

@@ -1,4 +1,11 @@
-import { BEHIND_ROUTER, createMembership, type Gossip, type MembershipAction } from '@cairn/core'
+import {
+  BEHIND_ROUTER,
+  createMembership,
+  type Gossip,
+  isBehindNat,
+  type Member,
+  type MembershipAction
+} from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -8,7 +15,8 @@ import {
   context,
   metadataOf,
   peer,
-  sent
+  sent,
+  signed
 } from '../support/membership-harness.ts'
 
 const OTHERS = ['a', 'b', 'c']
@@ -95,7 +103,7 @@ reach('the NAT zone and the configured zone both survive a restart', () => {
     0
   )
   assert.is(again.table.known.get(peer('me'))?.member.zone, BEHIND_ROUTER)
-  assert.is(again.reach.originalZone, 'attic')
+  assert.is(again.reach.configured.zone, 'attic')
 })
 
 reach('keeps its zone when it is dialable or gets no replies', () => {
@@ -105,6 +113,27 @@ reach('keeps its zone when it is dialable or gets no replies', () => {
     else runOn(self, 60_000, () => report)
     assert.is(self.member('me')?.zone, undefined)
   }
+})
+
+reach('in a public network, an accepted connection outweighs all reports of failed dials', () => {
+  for (const type of ['inbound', 'direct'] as const) {
+    const self = context([], {}, 'me', { isPublic: true })
+    for (const name of OTHERS) meet(self, name)
+    self.on({ type: 'path', peer: peer('a'), path: { type } })
+    runOn(self, 30_000, () => false)
+    assert.is(isBehindNat(self.member('me') as Member), type === 'direct')
+    assert.is(self.member('me')?.zone, undefined)
+  }
+})
+
+reach('a death that a member behind NAT reports is only a suspicion', () => {
+  const self = among(OTHERS)
+  const member = signed({ ...alive('a', 2), addresses: ['/p2p-circuit'] })
+  const death = { type: 'dead', id: peer('c'), incarnation: 1 } as const
+  self.receive('a', { type: 'news', rumours: [{ type: 'metadata', member }, death] })
+  assert.is(self.member('c')?.state, 'suspect')
+  self.receive('b', { type: 'news', rumours: [death] })
+  assert.is(self.member('c')?.state, 'dead')
 })
 
 reach('looks for another address only if dial-backs fail', () => {
@@ -121,7 +150,7 @@ reach('looks for another address only if dial-backs fail', () => {
   }
 })
 
-reach('a failed dial to a relay triggers no further relay requests', () => {
+reach('a failed dial to an intermediary triggers no further requests', () => {
   const self = among(OTHERS)
   for (const name of OTHERS) self.on({ type: 'disconnected', peer: peer(name) })
   const unreached = (name: string) => reportedOf(self.on({ type: 'unreached', peer: peer(name) }), 'call')
@@ -135,7 +164,7 @@ reach('a failed dial to a relay triggers no further relay requests', () => {
   assert.is(unreached('b').length, 2, 'a later failure was a direct dial')
 })
 
-reach('a connected neighbour relays a request, and the undialable member dials out', () => {
+reach('a connected neighbour passes a request on, and the undialable member dials out', () => {
   const self = among(OTHERS)
   const calls = reportedOf(self.on({ type: 'unreached', peer: peer('a') }), 'call')
   assert.equal(calls.map(([to]) => to).sort(), ['b', 'c'])

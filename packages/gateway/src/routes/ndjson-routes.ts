@@ -55,7 +55,13 @@ const event = shapeOf<NodeEvent>()(
       ...{ type: z.literal('ref'), owner: peer, name: text, sequence: number },
       ...{ root: cid.optional(), forks: number, atMs }
     }),
-    z.object({ type: z.literal('log'), level: z.enum(['info', 'warn', 'error']), text, atMs })
+    z.object({
+      type: z.literal('log'),
+      level: z.enum(['info', 'warn', 'error']),
+      text,
+      connection: z.enum(['direct', 'relayed', 'outbound', 'unknown']).optional(),
+      atMs
+    })
   ]),
   'Event'
 )

@@ -1,13 +1,21 @@
 /** Multiaddr parsing, selection of addresses to advertise, and dial errors. */
 import { CairnError, errorsOf, isError, type PeerId } from '@cairn/core'
-import { CODE_IP6ZONE, CODE_P2P, CODE_TCP, type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import {
+  CODE_IP6ZONE,
+  CODE_P2P,
+  CODE_P2P_CIRCUIT,
+  CODE_TCP,
+  type Multiaddr,
+  multiaddr
+} from '@multiformats/multiaddr'
 import { errnoOf } from '../base/files.ts'
 
 /** Parses a TCP multiaddr. Returns undefined for anything else, because peers may send any text. */
 export function readAddress(text: string): Multiaddr | undefined {
   try {
     const address = multiaddr(text)
-    return address.getComponents().some(({ code }) => code === CODE_TCP) ? address : undefined
+    const codes = address.getComponents().map(({ code }) => code)
+    return codes.includes(CODE_TCP) && !codes.includes(CODE_P2P_CIRCUIT) ? address : undefined
   } catch {
     return undefined // not a multiaddr
   }
@@ -16,6 +24,11 @@ export function readAddress(text: string): Multiaddr | undefined {
 /** The peer id after `/p2p`. */
 export function peerOf(address: Multiaddr): PeerId | undefined {
   return address.getComponents().findLast(({ code }) => code === CODE_P2P)?.value as PeerId | undefined
+}
+
+/** The relay in the address of a relayed connection. The host there is the relay's, never the peer's. */
+export function relayIn(address: Multiaddr): PeerId | undefined {
+  return /([^/]+)\/p2p-circuit(?:\/|$)/.exec(address.toString())?.[1] as PeerId | undefined
 }
 
 export function withoutPeer(address: Multiaddr): string {
@@ -28,6 +41,7 @@ export function dnsNameOf(address: string): string | undefined {
 }
 
 export function isLoopback(address: Multiaddr): boolean {
+  if (relayIn(address) !== undefined) return false
   const host = address.getComponents()[0]?.value ?? ''
   return host.startsWith('127.') || host === '::1' || host === 'localhost'
 }

@@ -10,6 +10,7 @@ import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { errnoOf } from '../base/files.ts'
 import { readAddress } from './address.ts'
+import { CIRCUITS_PER_PEER_MAX, type RelayComponents } from './circuit-relay.ts'
 import { createHostLimit } from './host-limit.ts'
 import { lowCopyNoise, withCachedSignature } from './noise.ts'
 import { withBatchedWindowUpdates } from './yamux-window.ts'
@@ -32,7 +33,8 @@ const UPGRADE_MS = 10_000
  * pings are most of an idle node's traffic.
  */
 const KEEP_ALIVE_MS = 90_000
-const STREAMS_PER_CONNECTION_MAX = 32
+/** 32 for Cairn's own protocols. */
+const STREAMS_PER_CONNECTION_MAX = 32 + CIRCUITS_PER_PEER_MAX
 /** Streams of one protocol on one connection. Two are in use. The others are for reopening. */
 export const STREAMS_PER_PROTOCOL_MAX = 4
 /** A stream's window must fit its read buffer, because more bytes during a pause would abort the stream. */
@@ -41,6 +43,7 @@ const READ_BUFFER_BYTES = STREAM_WINDOW_BYTES + 64 * 1024
 
 export interface Extensions extends Record<string, unknown> {
   listeners: { addresses(): Multiaddr[] }
+  relaying: { components: RelayComponents }
 }
 
 /** Creates the libp2p node without starting it, so that handlers can be registered first. */
@@ -98,7 +101,8 @@ export async function makeLibp2p(options: {
     },
     services: {
       // libp2p advertises only addresses that a third party has confirmed. Cairn advertises all.
-      listeners: ({ transportManager }) => ({ addresses: () => transportManager.getAddrs() })
+      listeners: ({ transportManager }) => ({ addresses: () => transportManager.getAddrs() }),
+      relaying: (components) => ({ components })
     }
   })
   disablePeerStore(libp2p)

@@ -15,7 +15,7 @@ import {
   CODE_IP6ZONE,
   type Multiaddr
 } from '@multiformats/multiaddr'
-import { readAddress } from './address.ts'
+import { readAddress, relayIn } from './address.ts'
 import type { ByteChannel } from './channel.ts'
 import { STREAMS_PER_PROTOCOL_MAX } from './libp2p.ts'
 import type { DialPolicy } from './public-addresses.ts'
@@ -78,6 +78,8 @@ export interface TlsChannelsOptions {
   connection(peer: PeerId): Promise<Connection>
   /** Whether the peer cannot be dialled, so that it must dial every channel itself. */
   isHidden(peer: PeerId): boolean
+  /** Whether this node cannot be dialled, so that a request to dial it would only time out. */
+  isBehindNat?: (() => boolean) | undefined
   serve(peer: PeerId, channel: ByteChannel): Promise<void>
   /** The round trip of the peer's last handshake, by which the timeouts grow. */
   rttMs?(peer: PeerId): number | undefined
@@ -158,13 +160,14 @@ async function openTo(
 ): Promise<ByteChannel | undefined> {
   const { dialBackoff, dialBackBackoff } = state
   const isHidden = state.isHidden(peer)
-  const prefersDialBack = isPush || isHidden
+  const prefersDialBack = (isPush && state.isBehindNat?.() !== true) || isHidden
   if (
     (isHidden || isBackedOff(dialBackoff, peer)) &&
     (!prefersDialBack || isBackedOff(dialBackBackoff, peer))
   )
     return undefined
   const connection = await state.connection(peer)
+  if (relayIn(connection.remoteAddr) !== undefined) return undefined
   const accepted = prefersDialBack ? await requestDialBack(state, peer, { connection, signal }) : undefined
   signal.throwIfAborted()
   if (accepted !== undefined || isHidden || isBackedOff(dialBackoff, peer)) return accepted
@@ -309,11 +312,11 @@ const CODES_OF_HOSTS = [CODE_IP4, CODE_IP6, CODE_DNS, CODE_DNS4, CODE_DNS6]
 
 /**
  * The TCP host of an address: an IP address or a DNS name. Undefined for an address with an IPv6 zone, which
- * is local to this machine.
+ * is local to this machine, and for a relayed one.
  */
 function hostOf(address: Multiaddr): string | undefined {
   const parts = address.getComponents()
-  if (parts.some(({ code }) => code === CODE_IP6ZONE)) return undefined
+  if (parts.some(({ code }) => code === CODE_IP6ZONE) || relayIn(address) !== undefined) return undefined
   return parts.find(({ code }) => CODES_OF_HOSTS.includes(code))?.value
 }
 

@@ -1,5 +1,14 @@
 /** The nodes as `cairn peers` shows them. */
-import { deliveryBytesPerSecond, seatIn, stateAgeMs, withoutFeatures } from '@cairn/core'
+import {
+  deliveryBytesPerSecond,
+  directAddressesOf,
+  isBehindNat,
+  onlineRelaysOf,
+  relayTo,
+  seatIn,
+  stateAgeMs,
+  withoutFeatures
+} from '@cairn/core'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -24,6 +33,9 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
     return {
       ...member,
       version: withoutFeatures(member.version),
+      addresses: directAddressesOf(member),
+      relays: isBehindNat(member) ? onlineRelaysOf(core.membership, member) : undefined,
+      via: relayTo(core.membership, member.id),
       rttMs,
       bytesPerSecond: deliveryBytesPerSecond(core.uplink, member.id),
       connected: self || connected.has(member.id),

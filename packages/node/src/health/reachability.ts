@@ -39,7 +39,11 @@ export async function outlookOf(
     shell,
     DIAL_BACK,
     ports,
-    transport.connectedPeers().slice(0, QUERIED_MAX)
+    // A peer at the other end of a relay observes no address.
+    transport
+      .connectedPeers()
+      .filter((peer) => transport.hostOf(peer) !== undefined)
+      .slice(0, QUERIED_MAX)
   )
   const seen = [...answers].map(([by, { host, reached }]) => ({
     by,

@@ -68,6 +68,7 @@ const settingsFile = z.object({
   local: z.boolean().optional(),
   lend: z.object({ hourBytes: z.int().optional(), dayBytes: z.int().optional() }).optional(),
   hidden: z.boolean().optional(),
+  externalHost: z.string().optional(),
   expectsDirectory: z.boolean().optional()
 })
 
@@ -130,6 +131,8 @@ export interface Settings {
   lend?: EgressLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined
+  /** Its router's outside address in that run, which names its site. */
+  externalHost?: string | undefined
   /** Whether it joined its network with a version that has the directory of names. */
   expectsDirectory?: boolean | undefined
 }

@@ -35,7 +35,7 @@ export async function resolveSettings(
     incarnation: saved?.incarnation ?? 0,
     ...omitUndefined({ lend: options.lend ?? saved?.lend }),
     ...(local === undefined ? {} : { local }),
-    ...(saved?.hidden === true ? { hidden: true } : {}),
+    ...(saved?.hidden === true ? { hidden: true, externalHost: saved.externalHost } : {}),
     ...omitUndefined({ expectsDirectory: saved?.expectsDirectory })
   }
 }

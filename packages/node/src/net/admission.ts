@@ -1,17 +1,18 @@
 /** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
 import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
-import type { Multiaddr } from '@multiformats/multiaddr'
 import { isLoopback, usableAddresses, withoutPeer } from '../channels/address.ts'
 import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
+import { dropLostConnections, reviewPath } from './paths.ts'
 import {
   connectionCount,
   connectionLost,
   ensurePeer,
   idOf,
+  isRelayed,
   type LinkState,
   notPublicError,
   recordRefusal
@@ -70,10 +71,12 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   // the secret was replaced during the handshake
   if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
   const peer = ensurePeer(state, id)
+  if (result.role === 'control') dropLostConnections(peer, connection)
   const before = connectionCount(peer)
   if (before >= CONNECTIONS_PER_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
   const advertised = usableAddresses(result.addresses, connection.remoteAddr)
-  const dialled = connection.direction === 'outbound' ? [withoutPeer(connection.remoteAddr)] : []
+  const isDialled = connection.direction === 'outbound' && !isRelayed(connection)
+  const dialled = isDialled ? [withoutPeer(connection.remoteAddr)] : []
   peer.addresses = [...new Set([...dialled, ...advertised])]
   peer.rttMs = result.rttMs
   peer.isLocal = isLoopback(connection.remoteAddr)
@@ -86,10 +89,14 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   list.push(connection)
   connection.addEventListener('close', () => {
     list.splice(list.indexOf(connection), 1)
-    if (connectionCount(peer) === 0 && !state.closed) state.on.disconnected(id)
+    if (state.closed) return
+    if (result.role === 'control') reviewPath(state, id)
+    if (connectionCount(peer) === 0) state.on.disconnected(id)
   })
   if (before === 0) state.on.connected(id, [...peer.addresses])
-  if (result.role === 'control') peer.onDialBack?.(connection)
+  if (result.role !== 'control') return
+  reviewPath(state, id)
+  peer.onConnected?.(connection)
 }
 
 /** Runs the handshake once on an outbound connection. */
@@ -162,13 +169,14 @@ export function serveHandshake(state: LinkState, handshake: Handshake): Promise<
   return state.libp2p.handle(handshake.protocol, answer, { maxInboundStreams: 1, force: true })
 }
 
-export type StreamServer = (stream: Stream, peer: PeerId, from: Multiaddr) => Promise<void>
+export type StreamServer = (stream: Stream, peer: PeerId, connection: Connection) => Promise<void>
 
 /** Passes a stream on only if its connection is admitted for the role. Waits for an outbound handshake. */
-export function onlyAdmitted({ admitted, handshakes }: LinkState, role: Role, serve: StreamServer) {
+export function onlyAdmitted({ admitted, handshakes }: LinkState, role: Role | 'any', serve: StreamServer) {
   return async (stream: Stream, connection: Connection): Promise<void> => {
     const result = admitted.get(connection) ?? (await handshakes.get(connection)?.catch(() => undefined))
-    if (result?.role === role) await serve(stream, idOf(connection), connection.remoteAddr)
+    if (result !== undefined && (role === 'any' || result.role === role))
+      await serve(stream, idOf(connection), connection)
     else stream.abort(new Error('not admitted'))
   }
 }

@@ -1,5 +1,6 @@
 /** Outbound connections: to an address, to a known peer on demand, or to test reachability. */
-import { CairnError, type PeerId } from '@cairn/core'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { CairnError, type DialRoute, isError, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import {
@@ -13,12 +14,24 @@ import {
 import { initiateOnce } from './admission.ts'
 import { acceptsConnections, firstReachable } from './dial-probe.ts'
 import type { Role } from './handshake.ts'
-import { ensurePeer, idOf, isOpen, type LinkState, notPublicError, type Peer } from './peers.ts'
+import {
+  bestConnection,
+  directConnection,
+  ensurePeer,
+  idOf,
+  isOpen,
+  isRelayed,
+  type LinkState,
+  notPublicError
+} from './peers.ts'
+import { raceRoutes } from './route-race.ts'
 
 /** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
-const DIAL_MS = 10_000
+export const DIAL_MS = 10_000
 /** Time for a peer behind NAT to receive a dial-back request and connect, ms. It takes five round trips. */
 const DIAL_BACK_MS = 3_000
+/** Head start of a route over the next, ms. A relayed connection takes about eight round trips. */
+const ROUTE_STAGGER_MS = 2_000
 /** Delay after a failed dial, ms: one SWIM probe period. */
 const REDIAL_MS = 1_000
 /** libp2p may return a concurrent dial's connection, which has the other role. The dial is then retried. */
@@ -48,16 +61,15 @@ export async function dialAny(
 ): Promise<PeerId> {
   const refusal = expected && state.refusals.get(expected)
   if (refusal !== undefined) throw refusal
+  if (expected !== undefined) {
+    if (!state.peers.get(expected)?.connections.control.some(isOpen)) await dialOnce(state, expected, texts)
+    return expected
+  }
   let failure = new CairnError('UNREACHABLE', 'no address that can be dialled')
-  for (const { peer: id, addresses } of groupByPeer(texts, expected)) {
+  for (const { peer: id, addresses } of groupByPeer(texts, undefined)) {
     if (id !== undefined && state.peers.get(id)?.connections.control.some(isOpen)) return id
     try {
-      // The membership protocol may retry a candidate before a busy one has answered.
-      return idOf(
-        await (expected === undefined
-          ? connect(state, addresses, 'control')
-          : dialOnce(state, expected, addresses))
-      )
+      return idOf(await connect(state, addresses, 'control'))
     } catch (cause) {
       const error = dialError(cause, addresses)
       if (failure.code === 'UNREACHABLE' || error.code !== 'UNREACHABLE') failure = error
@@ -66,19 +78,98 @@ export async function dialAny(
   throw failure
 }
 
-/** Dials a peer, or joins the dial in progress. */
-function dialOnce(state: LinkState, id: PeerId, addresses: Multiaddr[]): Promise<Connection> {
+/** Dials a peer, or joins the dial in progress: membership may retry before a busy peer has answered. */
+function dialOnce(state: LinkState, id: PeerId, texts: readonly string[]): Promise<Connection> {
   const before = state.dials.get(id)
   if (before !== undefined) return before
-  const dial = connect(state, addresses, 'control').finally(() => state.dials.delete(id))
+  const dial = dialByRoutes(state, id, texts, state.routesTo?.(id, texts)).finally(() =>
+    state.dials.delete(id)
+  )
   state.dials.set(id, dial)
   return dial
 }
 
-export function connectionTo(state: LinkState, id: PeerId, role: Role): Promise<Connection> {
+function dialByRoutes(
+  state: LinkState,
+  id: PeerId,
+  texts: readonly string[],
+  routes: readonly DialRoute[] = [{ type: 'direct' }]
+): Promise<Connection> {
+  const attempt = async (route: DialRoute): Promise<Connection> => {
+    const open = state.peers.get(id)?.connections.control.findLast(isOpen)
+    if (open !== undefined) return open
+    if (route.type === 'direct') return dialDirect(state, id, texts, 'control')
+    return route.type === 'relay' ? dialRelayed(state, id, route.relay) : requestReversal(state, id)
+  }
+  return raceRoutes(routes, attempt, state.timeoutFactor * ROUTE_STAGGER_MS)
+}
+
+async function dialDirect(
+  state: LinkState,
+  id: PeerId,
+  texts: readonly string[],
+  role: Role
+): Promise<Connection> {
+  const addresses = groupByPeer(texts, id).flatMap((group) => group.addresses)
+  if (addresses.length === 0) throw new CairnError('UNREACHABLE', `no address of ${id} is known`)
+  return connect(state, addresses, role)
+}
+
+async function dialRelayed(state: LinkState, id: PeerId, relay: PeerId): Promise<Connection> {
+  const connection = await connectToRelay(state, relay)
+    .then((hop) => state.relayClient.dial(hop, id))
+    .catch((cause) => {
+      throw new CairnError('UNREACHABLE', `${id} does not answer through its relay ${relay}`, { cause })
+    })
+  await initiateOnce(state, connection, 'control')
+  return connection
+}
+
+async function connectToRelay(state: LinkState, relay: PeerId): Promise<Connection> {
+  // Two peers that name each other as their relay would otherwise wait for each other.
+  if (state.peers.get(relay)?.isHidden !== true) await connectionTo(state, relay, 'control')
+  const connection = directConnection(state, relay)
+  if (connection === undefined) throw new CairnError('UNREACHABLE', `no direct connection to ${relay}`)
+  return connection
+}
+
+/** The peer's connection ends the dial through `onConnected`, so this only reports its absence. */
+async function requestReversal(state: LinkState, id: PeerId): Promise<never> {
+  state.on.unreached?.(id)
+  await sleep(state.timeoutFactor * DIAL_BACK_MS, undefined, { ref: false })
+  throw new CairnError('UNREACHABLE', `${id} is behind a router, and did not call back`)
+}
+
+/** Tries to replace a relayed connection. If that fails, the relay remains the path. */
+export function tryDirect(state: LinkState, id: PeerId, found?: readonly string[]): void {
+  const peer = state.peers.get(id)
+  if (!peer?.connections.control.some(isOpen) || directConnection(state, id) !== undefined) return
+  dialDirect(state, id, found ?? peer.addresses, 'control').catch(() => undefined)
+}
+
+/** Makes or renews a reservation. Returns whether it was granted. */
+export async function reserve(state: LinkState, relay: PeerId): Promise<boolean> {
+  let connection: Connection | undefined
+  try {
+    connection = await connectToRelay(state, relay)
+    await state.relayClient.reserve(connection)
+    return true
+  } catch (cause) {
+    // A restarted router drops the packets of earlier connections without notice.
+    if (isError(cause, 'TimeoutError')) connection?.abort(cause)
+    return false
+  }
+}
+
+/** Behind NAT, bulk streams share the control connection unless this node has dialled that directly. */
+export async function connectionTo(state: LinkState, id: PeerId, role: Role): Promise<Connection> {
   const peer = ensurePeer(state, id)
-  const open = peer.connections[role].findLast(isOpen)
-  if (open !== undefined) return Promise.resolve(open)
+  const open = bestConnection(peer, role)
+  if (open !== undefined) return open
+  if (role === 'bulk' && (peer.isHidden || peer.connections.control.some(isRelayed))) {
+    const control = await connectionTo(state, id, 'control')
+    if (isRelayed(control) || (peer.isHidden && control.direction === 'inbound')) return control
+  }
   peer.dialling[role] ??= dialKnown(state, id, role).finally(() => {
     delete peer.dialling[role]
   })
@@ -91,28 +182,33 @@ async function dialKnown(state: LinkState, id: PeerId, role: Role): Promise<Conn
   if (refusal !== undefined) throw refusal
   // Otherwise libp2p would return the same connection.
   if (role === 'bulk') await peer.dialling.control?.catch(() => {})
-  const open = peer.connections[role].findLast(isOpen)
+  const open = bestConnection(peer, role)
   if (open !== undefined) return open
-  const addresses = peer.addresses
-    .map((text) => readAddress(`${text}/p2p/${id}`))
-    .filter((one) => one !== undefined)
-  if (peer.isHidden && role === 'control') return awaitDialBack(state, id, peer)
-  if (addresses.length === 0) throw new CairnError('UNREACHABLE', `no address of ${id} is known`)
+  if (peer.addresses.length === 0 && !peer.isHidden)
+    throw new CairnError('UNREACHABLE', `no address of ${id} is known`)
   if (performance.now() < peer.notBeforeMs) {
     throw new CairnError('UNREACHABLE', `${id} did not answer a moment ago`)
   }
   try {
-    return await connect(state, addresses, role)
+    if (role === 'bulk') return await dialDirect(state, id, peer.addresses, role)
+    const connected = Promise.withResolvers<Connection>()
+    peer.onConnected = connected.resolve
+    return await Promise.race([
+      connected.promise,
+      dialByRoutes(state, id, peer.addresses, state.routesTo?.(id))
+    ])
   } catch (cause) {
     peer.notBeforeMs = performance.now() + REDIAL_MS
-    if (role === 'control') state.on.unreached?.(id)
+    if (role === 'control' && !peer.isHidden) state.on.unreached?.(id)
     throw cause
+  } finally {
+    if (role === 'control') peer.onConnected = undefined
   }
 }
 
-/** The first part of the peer's address, with its protocol: `/ip4/192.0.2.1`, or the dialled name. */
-export function hostOf({ peers }: LinkState, id: PeerId): string | undefined {
-  const address = peers.get(id)?.connections.control.findLast(isOpen)?.remoteAddr
+/** The first part of a direct connection's address: `/ip4/192.0.2.1`, or the dialled name. */
+export function hostOf(state: LinkState, id: PeerId): string | undefined {
+  const address = directConnection(state, id)?.remoteAddr
   return address && /^\/(?:ip[46]|dns[46]?)\/[^/]{1,90}(?=\/)/.exec(address.toString())?.[0]
 }
 
@@ -136,25 +232,15 @@ export async function probeAddresses(
   }
 }
 
-/** Requests a dial-back from a peer. @throws CairnError UNREACHABLE if it does not connect */
-function awaitDialBack(state: LinkState, id: PeerId, peer: Peer): Promise<Connection> {
-  return new Promise<Connection>((resolve, reject) => {
-    const timeOut = () =>
-      reject(new CairnError('UNREACHABLE', `${id} is behind a router, and did not call back`))
-    const timer = setTimeout(timeOut, state.timeoutFactor * DIAL_BACK_MS)
-    peer.onDialBack = (connection) => {
-      clearTimeout(timer)
-      resolve(connection)
-    }
-    state.on.unreached?.(id)
-  }).finally(() => {
-    peer.onDialBack = undefined
-  })
+/** Like `hostOf`, but a peer behind NAT is first asked to connect. */
+export async function observeHost(state: LinkState, id: PeerId): Promise<string | undefined> {
+  if (state.peers.get(id)?.isHidden) await connectionTo(state, id, 'control').catch(() => undefined)
+  return hostOf(state, id)
 }
 
 export async function canDial(state: LinkState, id: PeerId): Promise<boolean> {
   const { connections, addresses: advertised } = ensurePeer(state, id)
-  const open = connections.control.filter(isOpen)
+  const open = connections.control.filter((one) => isOpen(one) && !isRelayed(one))
   if (open.some(({ direction }) => direction === 'outbound')) return true
   const texts = open[0] === undefined ? advertised : usableAddresses(advertised, open[0].remoteAddr)
   // A name may be cached with its previous address for a while. That does not put the peer behind NAT.

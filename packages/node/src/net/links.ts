@@ -14,11 +14,22 @@ import {
   type StreamServer,
   serveHandshake
 } from './admission.ts'
-import { canDial, connectionTo, dialAny, hostOf, probeAddresses, probePort } from './dials.ts'
+import {
+  canDial,
+  connectionTo,
+  dialAny,
+  hostOf,
+  observeHost,
+  probeAddresses,
+  probePort,
+  reserve,
+  tryDirect
+} from './dials.ts'
 import type { Role } from './handshake.ts'
 import {
   connectionCount,
   createPeerCache,
+  directConnection,
   type LinkOptions,
   type LinkState,
   OUTDATED_MS,
@@ -40,9 +51,17 @@ export interface Links {
   probeAddresses(peer: PeerId, addresses: readonly string[]): Promise<string | undefined>
   /** An admitted connection for a role. Dials if there is none. @throws CairnError UNREACHABLE and more */
   connection(peer: PeerId, role: Role): Promise<Connection>
-  /** An empty list forgets the peer. `isHidden`: it cannot be dialled, and is asked to dial back. */
+  /** An empty list forgets the peer. `isHidden`: it is behind NAT. */
   setAddresses(peer: PeerId, addresses: readonly string[], isHidden?: boolean): void
   isHidden(peer: PeerId): boolean
+  /** The role for which a connection was admitted. */
+  roleOf(connection: Connection): Role | undefined
+  /** The control connection to a peer, unless it is relayed. */
+  directConnection(peer: PeerId): Connection | undefined
+  /** Tries to replace the relayed connection to a peer by one to these addresses. */
+  tryDirect(peer: PeerId, addresses: readonly string[]): void
+  /** Makes or renews a reservation on a relay. Resolves with whether it was granted. */
+  reserve(relay: PeerId): Promise<boolean>
   /** Whether a peer can be dialled at its addresses. */
   canDial(peer: PeerId): Promise<boolean>
   /** TCP's backoff would notice a dead peer's return late. After this call the next frame dials again. */
@@ -51,13 +70,15 @@ export interface Links {
   /** The round-trip time of the last handshake, ms. */
   rttMs(peer: PeerId): number | undefined
   /** Serves a protocol on the connections that are admitted for a role. */
-  serve(protocol: string, role: Role, streamsMax: number, server: StreamServer): Promise<void>
+  serve(protocol: string, role: Role | 'any', streamsMax: number, server: StreamServer): Promise<void>
   /** Starts to answer handshakes. */
   listen(): Promise<void>
   /** Disconnects and refuses an outdated peer that has passed the handshake. */
   refuseOutdated(peer: PeerId, error: CairnError): void
-  /** The observed host of a connected peer. */
+  /** The observed host of a directly connected peer. */
   hostOf(peer: PeerId): string | undefined
+  /** The same, but a peer behind NAT is first asked to connect. */
+  observeHost(peer: PeerId): Promise<string | undefined>
   /** Whether the last connection to a peer was over loopback. */
   isLocal(peer: PeerId): boolean
   /** Whether a connected peer accepts a new connection on this port of its observed host. */
@@ -84,6 +105,7 @@ export function createLinks(options: LinkOptions): Links {
     unadmitted: new Map(),
     hostLimit: createHostLimit(UNADMITTED_PER_HOST_MAX),
     serialize: serialQueue(),
+    tryDirect: (id) => tryDirect(state, id),
     closed: false
   }
   const { peers } = state
@@ -102,6 +124,11 @@ export function createLinks(options: LinkOptions): Links {
       if (peer !== undefined) peer.isHidden = isHidden
     },
     isHidden: (id) => peers.get(id)?.isHidden === true,
+    roleOf: (connection) => state.admitted.get(connection)?.role,
+    directConnection: (id) => directConnection(state, id),
+    tryDirect: (id, addresses) => tryDirect(state, id, addresses),
+    reserve: (relay) => reserve(state, relay),
+    observeHost: (id) => observeHost(state, id),
     canDial: (id) => canDial(state, id),
     disconnect,
     connectedPeers: () => [...peers].filter(([, peer]) => connectionCount(peer) > 0).map(([id]) => id),

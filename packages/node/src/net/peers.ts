@@ -2,10 +2,18 @@
  * Connection state per peer. Rejections are cached, so that two networks on one LAN do not keep dialling each
  * other.
  */
-import { CairnError, createLru, type Lru, type PeerId } from '@cairn/core'
+import {
+  CairnError,
+  type ConnectionPath,
+  createLru,
+  type DialRoute,
+  type Lru,
+  type PeerId
+} from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import { readAddress, withoutPeer } from '../channels/address.ts'
+import { readAddress, relayIn, withoutPeer } from '../channels/address.ts'
+import type { RelayClient } from '../channels/circuit-relay.ts'
 import type { HostLimit } from '../channels/host-limit.ts'
 import type { DialPolicy } from '../channels/public-addresses.ts'
 import type { Credentials } from '../home/network.ts'
@@ -21,6 +29,8 @@ export const OUTDATED_MS = 30_000
 export interface LinkEvents {
   /** The first connection to a peer was admitted. Addresses have no `/p2p`; a working one is first. */
   connected(peer: PeerId, addresses: string[]): void
+  /** The path to a connected peer may have changed. */
+  path?(peer: PeerId, path: ConnectionPath): void
   /** The last connection to a peer was closed. */
   disconnected(peer: PeerId): void
   /** A peer is needed but cannot be dialled. It may still dial this node. */
@@ -37,8 +47,12 @@ export interface Peer {
   dialling: Partial<Record<Role, Promise<Connection>>>
   notBeforeMs: number
   isHidden: boolean
-  /** Callback for the peer's next control connection, while a dial-back is awaited. */
-  onDialBack: ((connection: Connection) => void) | undefined
+  /** When its last control connection was admitted. */
+  admittedMs: number
+  /** The next step in replacing a relayed connection. */
+  pathTimer?: NodeJS.Timeout
+  /** Callback for the peer's next control connection, while one is being dialled. */
+  onConnected: ((connection: Connection) => void) | undefined
 }
 
 export interface LinkOptions {
@@ -49,6 +63,9 @@ export interface LinkOptions {
   /** Present in a private network. */
   privateAdmission?: PrivateAdmission | undefined
   gate: DialPolicy
+  relayClient: RelayClient
+  /** The core's `dialRoutes`. Without it, peers are dialled directly. */
+  routesTo?: ((peer: PeerId, addresses?: readonly string[]) => DialRoute[] | undefined) | undefined
   /** Called after joining a permissionless network, before the connection is admitted. */
   onJoinedPublic?: (() => Promise<void>) | undefined
   addresses(): string[]
@@ -74,6 +91,8 @@ export interface LinkState extends LinkOptions {
   hostLimit: HostLimit
   /** Runs outbound handshakes one at a time. */
   serialize<T>(work: () => Promise<T>): Promise<T>
+  /** Tries to replace a relayed connection, in the background. */
+  tryDirect(peer: PeerId): void
   closed: boolean
 }
 
@@ -88,7 +107,8 @@ export function ensurePeer({ peers }: LinkState, id: PeerId): Peer {
     dialling: {},
     notBeforeMs: 0,
     isHidden: false,
-    onDialBack: undefined
+    admittedMs: 0,
+    onConnected: undefined
   }
   peers.set(id, fresh)
   return fresh
@@ -119,6 +139,18 @@ const PERMANENT_CODES: readonly string[] = ['WRONG_NETWORK', 'WRONG_SECRET', 'WR
 export const idOf = (connection: Connection) => connection.remotePeer.toString() as PeerId
 
 export const isOpen = (connection: Connection) => connection.status === 'open'
+
+export const isRelayed = ({ remoteAddr }: Connection) => relayIn(remoteAddr) !== undefined
+
+/** The newest open connection of a role, a direct one if there is one. */
+export function bestConnection({ connections }: Peer, role: Role): Connection | undefined {
+  const open = connections[role].filter(isOpen)
+  return open.length === 1 ? open[0] : (open.findLast((one) => !isRelayed(one)) ?? open.at(-1))
+}
+
+export function directConnection({ peers }: LinkState, id: PeerId): Connection | undefined {
+  return peers.get(id)?.connections.control.findLast((one) => isOpen(one) && !isRelayed(one))
+}
 
 export const connectionCount = ({ connections }: Peer) => connections.control.length + connections.bulk.length
 

@@ -25,7 +25,7 @@ export async function openChannel(
     .newStream(protocol, { maxOutboundStreams: STREAMS_PER_PROTOCOL_MAX })
     .catch((cause) => Promise.reject(connectionLost(peer, cause)))
   const channel = streamChannel(stream, peer, { stallMs })
-  if (role === 'bulk') closeWhenUnused(connection, channel)
+  if (links.roleOf(connection) === 'bulk') closeWhenUnused(connection, channel)
   return channel
 }
 

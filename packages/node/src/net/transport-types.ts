@@ -10,8 +10,9 @@ import type { Calls } from './calls.ts'
 import type { LaneOptions } from './lane.ts'
 import type { Links } from './links.ts'
 import type { OwnAddresses } from './own-addresses.ts'
-import type { LinkEvents } from './peers.ts'
+import type { LinkEvents, LinkOptions } from './peers.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
+import type { RelayServerOptions } from './relay-server.ts'
 import type { Rpc, RpcResponder } from './rpc.ts'
 
 export interface TransportLimits {
@@ -49,6 +50,11 @@ export interface TransportOptions {
   limits?: Partial<TransportLimits>
   /** Timeout multiplier for connection setup. Default 1. */
   timeoutFactor?: number | undefined
+  routesTo?: LinkOptions['routesTo']
+  /** Whether this node has found that it cannot be dialled. */
+  isBehindNat?: () => boolean
+  /** The account of relayed bytes. */
+  egress?: RelayServerOptions['egress']
   on: TransportEvents
   bulk: BulkServer
   responderOf?: ((subject: string) => RpcResponder | undefined) | undefined
@@ -63,7 +69,7 @@ export interface TransportOptions {
 
 export interface Transport
   extends Pick<Links, 'dial' | 'disconnect' | 'setAddresses' | 'connectedPeers' | 'rttMs' | 'hostOf'>,
-    Pick<Links, 'probeAddresses' | 'probePort' | 'canDial'>,
+    Pick<Links, 'probeAddresses' | 'probePort' | 'canDial' | 'observeHost' | 'reserve'>,
     Pick<OwnAddresses, 'lacksAddress' | 'setExternal'>,
     Pick<Bulk, 'sendBlocks' | 'fetchBlocks'>,
     Pick<Calls, 'call'>,

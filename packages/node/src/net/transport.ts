@@ -8,6 +8,12 @@ import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { advertisable, withoutPeer } from '../channels/address.ts'
 import type { ByteChannel } from '../channels/channel.ts'
+import {
+  CIRCUITS_PER_PEER_MAX,
+  createRelayClient,
+  HOP_PROTOCOL,
+  STOP_PROTOCOL
+} from '../channels/circuit-relay.ts'
 import { createLan, isOnLan } from '../channels/lan.ts'
 import {
   type Extensions,
@@ -25,6 +31,7 @@ import { createBulk } from './bulk.ts'
 import { serveBulk, serverBudgets } from './bulk-server.ts'
 import { callServer, createCalls } from './calls.ts'
 import { createControl } from './control.ts'
+import { DIAL_MS } from './dials.ts'
 import { ROLES } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
 import type { LaneOptions } from './lane.ts'
@@ -37,6 +44,7 @@ import {
   loopbackWarnings,
   portIn
 } from './own-addresses.ts'
+import { createRelayServer } from './relay-server.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
 import { createChannelScheduler } from './scheduled-channel.ts'
 import { cacheChannels, openChannel, PROTOCOLS, SMALL_BULK_PROTOCOL, serveUntilEnd } from './streams.ts'
@@ -80,8 +88,10 @@ function createComponents(
     isPublicNetwork: () => isPublic(credentials),
     isStrict: gate.isStrict
   })
+  const { components } = libp2p.services.relaying
+  const relayClient = createRelayClient(components, (options.timeoutFactor ?? 1) * DIAL_MS)
   const links = createLinks({
-    ...{ libp2p, self: id, credentials, privateAdmission, gate },
+    ...{ libp2p, self: id, credentials, privateAdmission, gate, relayClient, routesTo: options.routesTo },
     onJoinedPublic: own.resolve,
     addresses: () => own.all().map(withoutPeer),
     on: {
@@ -89,6 +99,11 @@ function createComponents(
       connected(peer, addresses) {
         tls.clearBackoff(peer)
         on.connected(peer, addresses)
+      },
+      disconnected(peer) {
+        // A router has probably dropped the TLS channels too.
+        if (links.isHidden(peer) || options.isBehindNat?.()) tls.disconnect(peer)
+        on.disconnected(peer)
       }
     },
     handshakeMs: limits?.handshakeMs ?? HANDSHAKE_MS,
@@ -109,6 +124,8 @@ function createComponents(
   })
   const uplink = createUplink(links.isLocal)
   const withScheduler = createChannelScheduler(uplink, stallMs.bulk)
+  const { egress = () => undefined } = options
+  const relayServer = createRelayServer({ components, uplink, egress, connectionTo: links.directConnection })
   const budgets = serverBudgets()
   const { responderOf = () => undefined } = options
   const serve = {
@@ -123,7 +140,13 @@ function createComponents(
     }
   }
   const tls = createTlsChannels({
-    ...{ gate, connection, isHidden: links.isHidden, stallMs: stallMs.bulk },
+    ...{
+      gate,
+      connection,
+      isHidden: links.isHidden,
+      isBehindNat: options.isBehindNat,
+      stallMs: stallMs.bulk
+    },
     rttMs: (peer) => (links.isLocal(peer) ? 0 : links.rttMs(peer)),
     serve: (peer, channel) => serveUntilEnd(peer, channel, serve.bulk, on)
   })
@@ -152,6 +175,7 @@ function createComponents(
     found(peer, addresses) {
       if (peer === id || links.recentRefusal(peer) !== undefined) return
       for (const address of addresses) gate.found(address)
+      links.tryDirect(peer, addresses)
       on.found(peer, [...addresses])
     },
     failed: (error) => on.rejected('the local network', error)
@@ -172,6 +196,8 @@ function createComponents(
     lan,
     budgets,
     uplink,
+    relayClient,
+    relayServer,
     serve,
     stallMs
   }
@@ -180,11 +206,15 @@ function createComponents(
 /** Registers the protocols, and opens the ports. @throws CairnError PORT_IN_USE, BAD_CONFIG */
 async function listen(options: TransportOptions, components: Components): Promise<void> {
   const { on, bulkPort = 0 } = options
-  const { libp2p, own, links, tls, rpc, lan, serve, stallMs } = components
+  const { libp2p, own, links, tls, rpc, lan, relayClient, relayServer, serve, stallMs } = components
   await links.listen()
   for (const role of ROLES) {
-    await links.serve(PROTOCOLS[role], role, STREAMS_PER_PROTOCOL_MAX, (stream, peer) =>
-      serveUntilEnd(peer, streamChannel(stream, peer, { stallMs: stallMs[role] }), serve[role], on)
+    await links.serve(
+      PROTOCOLS[role],
+      role === 'bulk' ? 'any' : role,
+      STREAMS_PER_PROTOCOL_MAX,
+      (stream, peer) =>
+        serveUntilEnd(peer, streamChannel(stream, peer, { stallMs: stallMs[role] }), serve[role], on)
     )
   }
   await links.serve(SMALL_BULK_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, (stream, peer) =>
@@ -195,7 +225,19 @@ async function listen(options: TransportOptions, components: Components): Promis
   )
   await links.serve(TICKET_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, tls.answer)
   if (bulkPort !== false)
-    await links.serve(DIAL_BACK_PROTOCOL, 'control', STREAMS_PER_PROTOCOL_MAX, tls.called)
+    await links.serve(
+      DIAL_BACK_PROTOCOL,
+      'control',
+      STREAMS_PER_PROTOCOL_MAX,
+      (stream, peer, { remoteAddr }) => tls.called(stream, peer, remoteAddr)
+    )
+  for (const [protocol, handle] of [
+    [HOP_PROTOCOL, relayServer.serve],
+    [STOP_PROTOCOL, relayClient.accept]
+  ] as const)
+    await links.serve(protocol, 'control', CIRCUITS_PER_PEER_MAX + 1, (stream, _peer, via) =>
+      handle(stream, via)
+    )
   await startLibp2p(libp2p, options.listen)
   if (bulkPort !== false) {
     const hosts = hostsOf(options.listen)
@@ -225,6 +267,7 @@ function transportOf(
     calls,
     lan,
     budgets,
+    relayServer,
     uplink
   }: Components,
   notes: readonly string[]
@@ -252,6 +295,8 @@ function transportOf(
       probePort: reaches,
       canDial
     },
+    observeHost: links.observeHost,
+    reserve: links.reserve,
     network: () => completeNetwork(credentials),
     lacksAddress: own.lacksAddress,
     setExternal: own.setExternal,
@@ -286,6 +331,7 @@ function transportOf(
       calls.close()
       await tls.close()
       await libp2p.stop()
+      await relayServer.close()
     }
   }
 }

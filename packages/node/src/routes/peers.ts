@@ -23,6 +23,8 @@ const peerInfo = shapeOf<PeerInfo>()(
     version: text,
     rttMs: number.optional(),
     bytesPerSecond: number.optional(),
+    relays: z.array(peer).optional(),
+    via: peer.optional(),
     connected: flag,
     self: flag,
     goneMs: number.optional(),

@@ -77,6 +77,14 @@ const status = shapeOf<NodeStatus>()(
       healed: number,
       latest: z.array(z.object({ cid, foundMs: atMs, healedMs: atMs.optional(), besides: flag.optional() }))
     }),
+    connection: z
+      .object({
+        type: z.enum(['direct', 'relayed', 'outbound', 'unknown']),
+        relays: z.array(peer),
+        message: text,
+        warning: text.optional()
+      })
+      .optional(),
     forecast: z.object(forecast).optional(),
     protocol: z
       .object({

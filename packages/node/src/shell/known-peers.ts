@@ -2,7 +2,7 @@
  * Bootstrap addresses for invites: this node's and those of online peers, so that an invite survives the
  * loss of one node. In a permissionless network the peers are in different address ranges.
  */
-import { BEHIND_ROUTER, type Member, members } from '@cairn/core'
+import { isBehindNat, type Member, members } from '@cairn/core'
 import { isLoopback, readAddress, withoutPeer } from '../channels/address.ts'
 import { providerOf } from '../channels/public-addresses.ts'
 import type { Shell } from './shell.ts'
@@ -39,7 +39,7 @@ function withMembers(own: readonly string[], online: readonly Member[]): string[
   }
   const namesFirst = (all: readonly string[]) => [...all.filter(isName), ...all.filter((one) => !isName(one))]
   const others = online
-    .filter(({ zone }) => zone !== BEHIND_ROUTER)
+    .filter((member) => !isBehindNat(member))
     .flatMap((member) => firstOf({ ...member, addresses: namesFirst(member.addresses) }))
     .filter((address) => own.every(isLocal) || !isLocal(address))
   const chosen = namesFirst(others).slice(0, OTHERS_MAX)

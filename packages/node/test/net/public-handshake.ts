@@ -110,6 +110,7 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
     libp2p: libp2p as unknown as Parameters<typeof createLinks>[0]['libp2p'],
     self: PEER as never,
     credentials: {},
+    relayClient: undefined as never,
     gate: createDialPolicy(() => isStrict),
     addresses: () => [],
     on: { connected() {}, disconnected() {}, rejected() {}, unreached() {} },

@@ -23,7 +23,7 @@ export interface TestPeer extends AsyncDisposable {
   blocks: Map<BlockKey, OutEntry>
 }
 
-export interface TestPeerOptions {
+export interface TestPeerOptions extends Pick<TransportOptions, 'routesTo' | 'egress'> {
   mdns?: boolean
   local?: boolean
   listen?: string[]

@@ -78,6 +78,13 @@ function Forget({ peer }: { peer: PeerInfo }) {
   )
 }
 
+function connectionOf({ self, relays, via }: PeerInfo): string[] {
+  const own = status.value?.connection
+  if (self) return own === undefined || own.type === 'unknown' ? [] : [own.message]
+  if (via !== undefined) return ['connected through a relay']
+  return relays === undefined ? [] : ['behind a router']
+}
+
 function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) {
   const { state, self, capacity, zone, full, audit } = peer
   const space =
@@ -85,6 +92,7 @@ function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
   const details = [
     space,
     ...(zone === undefined ? [] : [zone]),
+    ...connectionOf(peer),
     ...(full ? ['full'] : []),
     ...(usage?.readOnly ? ['disk is read-only'] : []),
     ...(peer.version === '' ? [] : [`v${peer.version}`])

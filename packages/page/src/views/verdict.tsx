@@ -48,6 +48,7 @@ export function Verdict() {
               <code>{printable(command)}</code>
             </li>
           ))}
+          {current.connection?.warning && <li>{printable(current.connection.warning)}</li>}
           {incompleteItems()}
         </ul>
         <RepairChart history={repairHistory.value} rate={rate.value} />

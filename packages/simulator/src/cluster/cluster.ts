@@ -15,6 +15,7 @@ import {
   createCore,
   createUplink,
   decodeMessage,
+  dialRoutes,
   encodeMessage,
   enqueue,
   type HeldClaim,
@@ -41,6 +42,7 @@ import { performExpiry, proofBy } from './lease-expiry.ts'
 import { createMirrorWorld, performMirror } from './mirrors.ts'
 import { createRefWorld, performRef, refsOf } from './refs.ts'
 import { performRelease, recordReleaseMessages, runIdOf } from './release.ts'
+import { addressOf, reach, reserve } from './routers.ts'
 import {
   type Cluster,
   type ClusterOptions,
@@ -76,7 +78,8 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const details = { id, facts: metadata, incarnation, life: runIdOf(boot), config, random, crypto }
       const { seats } = options
       const isPublic = seats && { seats, founds: node === 0 && boot === 0 }
-      if (seats !== undefined) metadata.addresses.push(addressOf(node))
+      if (seats !== undefined)
+        metadata.addresses = options.router?.(node) === undefined ? [id, addressOf(node)] : []
       const uplink = createUplink((peer) => isFastPair(cluster.network, node, nodeOf(peer)))
       const level = refs.levels.get(node) ?? firstLevel
       const core = createCore(
@@ -92,7 +95,8 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const clockOf = (atMs: number) => (seats === undefined ? atMs : atMs + 0.125)
       return {
         step: (event, atMs) => coreStep(core, event, clockOf(atMs)),
-        deadline: () => coreDeadline(core)
+        deadline: () => coreDeadline(core),
+        routesTo: (peer, addresses) => dialRoutes(core.membership, peer, addresses)
       }
     },
     observe: (node, action) => perform(cluster, node, action)
@@ -126,6 +130,10 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     repairedBytes: 0,
     nextId: 1
   }
+  for (let node = 0; node < nodes; node++) {
+    const router = options.router?.(node)
+    if (router !== undefined) cluster.network.nat.routers.set(node, router)
+  }
   startNodes(cluster)
   return cluster
 }
@@ -140,11 +148,6 @@ function firstLevelOf({ nodes, seats, version }: ClusterOptions): number {
 function roleOf({ directory = false }: ClusterOptions, node: number, boot: number) {
   if (typeof directory === 'function') return directory(node, boot)
   if (directory) return node === 0 ? 'founder' : 'joined'
-}
-
-/** A node's address in a public network, each in its own address range. */
-function addressOf(node: number): string {
-  return `/ip4/10.${node >> 8}.${node & 255}.1/tcp/1`
 }
 
 function recordRead(this: Cluster, node: number, key: BlockKey, isIntact: boolean): void {
@@ -321,12 +324,8 @@ const ACTS: Acts = {
   'list-owned': performExpiry,
   'drop-expired': performExpiry,
   'forget-claims': performCollect,
-  reach: (cluster, node, { peer }) =>
-    later(cluster, node, 2 * cluster.options.link.delayMsMax, () => {
-      const other = nodeOf(peer)
-      const address = cluster.nodes[other]?.up ? addressOf(other) : undefined
-      feed(cluster, node, { type: 'reached', peer, address })
-    }),
+  reach,
+  reserve,
   'put-settled': ({ puts }, _node, { put: id, blocks }) => {
     const done = puts.get(id) as Put
     done.settled = blocks

@@ -16,6 +16,7 @@ import {
   type Uplink,
   uplinkTick
 } from '@cairn/core'
+import { relayBetween } from '../engine/nat.ts'
 import { delayMs, occupyDownlink, occupyUplink, queueingMs, reaches } from '../engine/network.ts'
 import { feed, peerOf } from '../engine/simulation.ts'
 import { type Cluster, later } from './state.ts'
@@ -108,7 +109,7 @@ function carry(cluster: Cluster, lane: Lane, bytes: number, completed: LaneMessa
   const { network, queue } = cluster
   const isLost = network.random() > (1 - network.link.loss) ** (bytes / PACKET_BYTES)
   const sentMs = occupyUplink(network, lane.from, bytes, cluster.nowMs)
-  enqueue(queue, sentMs, () => {
+  passRelay(cluster, lane, { bytes, sentMs }, () => {
     const readMs = occupyDownlink(network, lane.to, bytes, cluster.nowMs)
     lane.arrivesMs = Math.max(lane.arrivesMs, readMs + (isLost ? 3 : 1) * delayMs(network))
     enqueue(queue, lane.arrivesMs, () => {
@@ -118,6 +119,23 @@ function carry(cluster: Cluster, lane: Lane, bytes: number, completed: LaneMessa
       if (completed !== undefined && lane.messages.delete(completed)) completed.onArrived()
     })
   })
+}
+
+/** Calls `onward` when the bytes reach the receiver's line. On a circuit they first queue on the relay's. */
+function passRelay(
+  cluster: Cluster,
+  { from, to }: Lane,
+  { bytes, sentMs }: { bytes: number; sentMs: number },
+  onward: () => void
+): void {
+  const { network, queue } = cluster
+  const relay = relayBetween(network.nat, from, to)
+  if (relay === undefined) enqueue(queue, sentMs, onward)
+  else
+    enqueue(queue, sentMs, () => {
+      const readMs = occupyDownlink(network, relay, bytes, cluster.nowMs) + network.link.delayMsMin
+      enqueue(queue, readMs, () => enqueue(queue, occupyUplink(network, relay, bytes, cluster.nowMs), onward))
+    })
 }
 
 function report(cluster: Cluster, lane: Lane): void {

@@ -32,6 +32,8 @@ export interface ClusterOptions extends MembersOptions {
   /** A node's capacity in bytes. One TiB by default. */
   capacity?: (node: number) => number
   zone?: (node: number) => string | undefined
+  /** The NAT router in front of a node, if it has one. */
+  router?: ((node: number) => number | undefined) | undefined
   /** The version that a node gossips, with its features. */
   version?: (node: number) => string | undefined
   /** Per-node overrides of the settings. */

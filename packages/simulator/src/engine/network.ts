@@ -3,6 +3,7 @@
  */
 
 import { pick, type Random } from '@cairn/core'
+import { createNat, type Nat, needsCircuit, relayBetween } from './nat.ts'
 
 export interface Link {
   delayMsMin: number
@@ -22,6 +23,7 @@ export interface Network {
   link: Link
   /** The nodes that each node is connected to. */
   readonly links: Set<number>[]
+  readonly nat: Nat
   /** Cut directions, as `from * nodes + to`. Messages in such a direction are lost. */
   readonly cuts: Set<number>
   /** The side of the partition on which each node is. */
@@ -47,7 +49,7 @@ export function createNetwork(nodes: number, link: Link, random: Random): Networ
   const each = (value: number) => new Array<number>(nodes).fill(value)
   const bandwidth = { rates: each(FAST), upMs: each(0), downMs: each(0) }
   const lines = { downRates: [], queueMs: each(0), sentBytes: each(0), receivedBytes: each(0) }
-  return { random, link, links, cuts: new Set(), sides: each(0), ...bandwidth, ...lines }
+  return { random, link, links, nat: createNat(), cuts: new Set(), sides: each(0), ...bandwidth, ...lines }
 }
 
 /** A node's connection to the internet. Rates are in bytes per millisecond. */
@@ -126,6 +128,10 @@ export function occupy(
 }
 
 export function reaches(network: Network, from: number, to: number): boolean {
+  if (network.nat.routers.size > 0 && needsCircuit(network.nat, from, to)) {
+    const relay = relayBetween(network.nat, from, to)
+    return relay !== undefined && reaches(network, from, relay) && reaches(network, relay, to)
+  }
   return network.sides[from] === network.sides[to] && !network.cuts.has(from * network.sides.length + to)
 }
 
@@ -166,7 +172,9 @@ export function delayMs(network: Network): number {
 export function copies(network: Network, from: number, to: number): number[] {
   const { random, link } = network
   if (!reaches(network, from, to) || random() < link.loss) return []
-  return random() < link.duplication ? [delayMs(network), delayMs(network)] : [delayMs(network)]
+  const legs = relayBetween(network.nat, from, to) === undefined ? 1 : 2
+  const draw = () => legs * delayMs(network)
+  return random() < link.duplication ? [draw(), draw()] : [draw()]
 }
 
 export function isConnected(network: Network, a: number, b: number): boolean {
@@ -178,10 +186,14 @@ export function connect(network: Network, a: number, b: number): void {
   network.links[b]?.add(a)
 }
 
+export function disconnect(network: Network, a: number, b: number): void {
+  network.links[a]?.delete(b)
+  network.links[b]?.delete(a)
+}
+
 /** Closes all connections of a node and returns its former peers. */
 export function disconnectAll(network: Network, node: number): number[] {
   const peers = [...(network.links[node] ?? [])]
-  for (const peer of peers) network.links[peer]?.delete(node)
-  network.links[node]?.clear()
+  for (const peer of peers) disconnect(network, node, peer)
   return peers
 }

@@ -5,7 +5,9 @@
  */
 
 import {
+  type ConnectionPath,
   createQueue,
+  type DialRoute,
   dequeue,
   enqueue,
   nextMs,
@@ -15,11 +17,13 @@ import {
   seeded
 } from '@cairn/core'
 import { FNV_PRIME, folded } from './hash.ts'
+import { canDial, needsCircuit, observedHost, openCircuit, relayBetween, stopRelaying } from './nat.ts'
 import {
   connect,
   copies,
   createNetwork,
   delayMs,
+  disconnect,
   disconnectAll,
   isConnected,
   type Link,
@@ -35,7 +39,9 @@ export type NetworkEvent<Message> =
   | { type: 'message'; from: PeerId; message: Message }
   | { type: 'connected'; peer: PeerId }
   | { type: 'disconnected'; peer: PeerId }
-  | { type: 'dialled-anew'; peer: PeerId; reached: boolean }
+  | { type: 'dialled-anew'; peer: PeerId; reached: boolean; host?: string | undefined }
+  | { type: 'path'; peer: PeerId; path: ConnectionPath }
+  | { type: 'unreached'; peer: PeerId }
 
 /** The actions that the simulator performs for a core. Others only go to `observe`. */
 export type NetworkAction<Message> =
@@ -46,6 +52,8 @@ export type NetworkAction<Message> =
 export interface Core<Message, Event, Action> {
   step(event: Event | NetworkEvent<Message>, nowMs: number): readonly (Action | NetworkAction<Message>)[]
   deadline(): number
+  /** Needed only to reach nodes behind a router. */
+  routesTo?(peer: PeerId, addresses?: readonly string[]): DialRoute[]
 }
 
 /** Turns messages into bytes and back. */
@@ -179,14 +187,22 @@ export function kill<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   state.up = false
   state.boot++
   for (const peer of disconnectAll(sim.network, node)) {
-    if (!reaches(sim.network, node, peer)) continue // the peer's socket stays open and silent
-    const { boot } = at(sim, peer)
-    enqueue(sim.queue, sim.nowMs + delayMs(sim.network), () => {
-      if (at(sim, peer).boot === boot && !isConnected(sim.network, node, peer)) {
-        deliver(sim, peer, { type: 'disconnected', peer: peerOf(node) })
-      }
-    })
+    // Otherwise the peer's socket stays open and silent.
+    if (reaches(sim.network, node, peer)) reportClosed(sim, peer, node)
   }
+  for (const [a, b] of stopRelaying(sim.network.nat, node)) {
+    disconnect(sim.network, a, b)
+    reportClosed(sim, a, b)
+    reportClosed(sim, b, a)
+  }
+}
+
+function reportClosed<M, E, A>(sim: Simulation<M, E, A>, node: number, peer: number): void {
+  const { boot } = at(sim, node)
+  enqueue(sim.queue, sim.nowMs + delayMs(sim.network), () => {
+    if (at(sim, node).boot === boot && !isConnected(sim.network, node, peer))
+      deliver(sim, node, { type: 'disconnected', peer: peerOf(peer) })
+  })
 }
 
 /** Starts the same node again, with a new core. */
@@ -282,16 +298,16 @@ function perform<M, E, A>(sim: Simulation<M, E, A>, node: number, action: A | Ne
   sim.options.observe(node, action, sim.nowMs)
   const known = action as NetworkAction<M>
   if (known.type === 'send') send(sim, node, nodeOf(known.to), known.message)
-  if (known.type === 'dial') dial(sim, node, nodeOf(known.peer ?? known.addresses[0] ?? ''))
+  if (known.type === 'dial') dial(sim, node, nodeOf(known.peer ?? known.addresses[0] ?? ''), known.addresses)
   if (known.type === 'dial-anew') dialAnew(sim, node, known.peer)
 }
 
-/** The simulator has no NAT: every reachable node can be dialled. */
 function dialAnew<M, E, A>(sim: Simulation<M, E, A>, from: number, peer: PeerId): void {
-  const reached = dial(sim, from, nodeOf(peer)) !== undefined
+  const host = observedHost(sim.network.nat, from, nodeOf(peer))
+  const reached = canDial(sim.network.nat, from, nodeOf(peer)) && dial(sim, from, nodeOf(peer)) !== undefined
   const { boot } = at(sim, from)
   enqueue(sim.queue, sim.nowMs + 1, () => {
-    if (at(sim, from).boot === boot) deliver(sim, from, { type: 'dialled-anew', peer, reached })
+    if (at(sim, from).boot === boot) deliver(sim, from, { type: 'dialled-anew', peer, reached, host })
   })
 }
 
@@ -335,13 +351,25 @@ function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, b
 }
 
 /** Connects two nodes if necessary. Returns when the connection is ready, or undefined if unreachable. */
-function dial<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): number | undefined {
+export function dial<M, E, A>(
+  sim: Simulation<M, E, A>,
+  from: number,
+  to: number,
+  addresses?: readonly string[]
+): number | undefined {
   const { network } = sim
   const [caller, callee] = [at(sim, from), at(sim, to)]
   if (from === to || isConnected(network, from, to)) return sim.nowMs
   const pending = caller.dialling.get(to) ?? callee.dialling.get(from)
   if (pending !== undefined && pending > sim.nowMs) return pending
   if (!callee.up || callee.frozenUntilMs > sim.nowMs) return undefined
+  if (!canDial(network.nat, from, to)) {
+    const route = caller.core.routesTo?.(peerOf(to), addresses).find((one) => mayUse(sim, from, to, one))
+    if (route === undefined) return undefined
+    if (route.type !== 'relay') return requestReversal(sim, from, to)
+    // Otherwise the callee replaces the circuit at once.
+    if (needsCircuit(network.nat, from, to)) openCircuit(network.nat, from, to, nodeOf(route.relay))
+  }
   if (!reaches(network, from, to) || !reaches(network, to, from)) return undefined
   const readyMs = sim.nowMs + delayMs(network) + delayMs(network)
   const boots = [caller.boot, callee.boot]
@@ -349,11 +377,32 @@ function dial<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): numb
   enqueue(sim.queue, readyMs, () => {
     caller.dialling.delete(to)
     if (at(sim, from).boot !== boots[0] || at(sim, to).boot !== boots[1]) return
+    const relay = relayBetween(network.nat, from, to)
+    if (relay === undefined && needsCircuit(network.nat, from, to)) return
     connect(network, from, to)
     deliver(sim, from, { type: 'connected', peer: peerOf(to) })
     deliver(sim, to, { type: 'connected', peer: peerOf(from) })
+    if (relay === undefined) return
+    const path = { type: 'relayed', relay: peerOf(relay) } as const
+    deliver(sim, from, { type: 'path', peer: peerOf(to), path })
+    deliver(sim, to, { type: 'path', peer: peerOf(from), path })
   })
   return readyMs
+}
+
+/** Whether a route leads to a node that cannot be dialled. */
+function mayUse<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, route: DialRoute): boolean {
+  const { network } = sim
+  if (route.type !== 'relay') return route.type === 'reversal' && canDial(network.nat, to, from)
+  const relay = nodeOf(route.relay)
+  const isReserved = network.nat.reservations.get(relay)?.has(to) && isConnected(network, relay, to)
+  return isReserved === true && canDial(network.nat, from, relay) && dial(sim, from, relay) !== undefined
+}
+
+/** Returns when the callee should have connected: after two messages and up to two dials. */
+function requestReversal<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number): number {
+  enqueue(sim.queue, sim.nowMs + 1, () => deliver(sim, from, { type: 'unreached', peer: peerOf(to) }))
+  return sim.nowMs + 2 + 6 * sim.network.link.delayMsMax
 }
 
 function record<M, E, A>(sim: Simulation<M, E, A>, node: number, what: string): void {

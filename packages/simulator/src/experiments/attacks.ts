@@ -197,7 +197,7 @@ export interface Tried extends Metrics {
   broken: string | undefined
 }
 
-type Size = Pick<Setting, 'seed' | 'days' | 'honest' | 'slots'>
+type Size = Pick<Setting, 'seed' | 'days' | 'honest' | 'slots' | 'isBehindNat'>
 
 export function quietNetwork(size: Size): World {
   return simulatePublicNetwork({ ...size, rules: SEAT_RULES, attack: {} })

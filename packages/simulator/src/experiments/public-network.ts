@@ -18,7 +18,7 @@ import {
   type Member,
   meet,
   type PeerId,
-  panelOf,
+  panelsOf,
   pick,
   type Random,
   receiveVouchers,
@@ -28,8 +28,7 @@ import {
   SLOTS,
   seatingOf,
   seatMembers,
-  seeded,
-  witnessesAmong
+  seeded
 } from '@cairn/core'
 
 const HOUR_MS = 3_600_000
@@ -106,6 +105,8 @@ export interface Setting {
   attack: Attack
   slots?: number
   honest?: number
+  /** Whether a member is behind NAT, or an invented one claims to be. */
+  isBehindNat?: (member: Participant) => boolean
   /** A defence to disable, to show that the attack then succeeds. */
   without?: 'elders' | 'reaching' | 'audits' | undefined
 }
@@ -231,25 +232,27 @@ function churn(world: World): void {
 }
 
 /** Runs one seat round: panels dial their candidates and report, then the seats are recomputed. */
-function round(world: World, { attack, without }: Setting): void {
+function round(world: World, { attack, without, isBehindNat }: Setting): void {
   // Audits soon catch a member that discarded blocks (`audits.ts`), unless an accomplice answers for it.
   const isFound = (subject: Participant) =>
     !subject.isHonest && !world.behaves && attack.hasFriends !== true && without !== 'audits'
-  const reached = (subject: Participant) => {
-    if (isFound(subject)) return undefined
+  const reached = (witness: PeerId, subject: Participant) => {
+    const isRelayed = seats.hidden.has(witness) && seats.hidden.has(subject.id)
+    if (isRelayed || isFound(subject)) return undefined
     return subject.range ?? (without === 'reaching' ? world.seats.met.get(subject.id)?.range : undefined)
   }
   const { seats, members, holders, nowMs } = world
   const isOnline = (id: PeerId) => members.get(id)?.isUp === true
-  const witnesses = witnessesAmong(seats.seated, isOnline)
+  for (const member of members.values()) if (isBehindNat?.(member)) seats.hidden.add(member.id)
+  const panelFor = panelsOf(seats, isOnline)
   for (const id of candidates(seats, isOnline)) {
     const subject = members.get(id) as Participant
-    for (const witness of panelOf(id, witnesses, seats.rules)) {
+    for (const witness of panelFor(id)) {
       const lie = members.get(witness)?.isHonest ? undefined : attack.attest?.(world, subject)
       receiveVouchers(
         seats,
         witness,
-        [{ ...buildVoucher(seats, id, reached(subject), nowMs), ...lie }],
+        [{ ...buildVoucher(seats, id, reached(witness, subject), nowMs), ...lie }],
         nowMs
       )
     }

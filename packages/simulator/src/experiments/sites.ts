@@ -1,7 +1,7 @@
 /** Nodes at different sites, each behind a line of its own, and clients that upload and download there. */
 import { type BlockKey, type SettledBlock, withFeatures } from '@cairn/core'
 import { freshKeys, type PutOptions, put, read, simulateCluster } from '../cluster/cluster.ts'
-import { type Cluster, diskOf, joinOthers, later, type Read } from '../cluster/state.ts'
+import { type Cluster, type ClusterOptions, diskOf, joinOthers, later, type Read } from '../cluster/state.ts'
 import { setLine } from '../engine/network.ts'
 import { runTo, runUntil } from '../engine/simulation.ts'
 
@@ -13,7 +13,7 @@ const READ_AHEAD = 16
 const GATHER_MS = 40_000
 const RUN_MS_MAX = 3_600_000
 
-export interface SitesOptions {
+export interface SitesOptions extends Pick<ClusterOptions, 'router'> {
   /** The rates of each site's line, up and down, Mbit/s. */
   lines: readonly (readonly [number, number])[]
   seed?: number
@@ -30,7 +30,7 @@ export function simulateSites(options: SitesOptions): Cluster {
   const { lines, seed = 1, roundTripMs = 100, loss = 0, queueMs = 2_000, isOld } = options
   const link = { delayMsMin: roundTripMs / 2, delayMsMax: roundTripMs / 2, loss, duplication: 0 }
   const version = (node: number) => withFeatures('0.3.0', isOld?.(node) ? 'delivery-reports' : undefined)
-  const cluster = simulateCluster({ seed, nodes: lines.length, link, version })
+  const cluster = simulateCluster({ seed, nodes: lines.length, link, router: options.router, version })
   for (const [node, [up, down]] of lines.entries()) {
     setLine(cluster.network, node, { up: bytesPerMsOf(up), down: bytesPerMsOf(down), queueMs })
     joinOthers(cluster, node)

@@ -2,7 +2,7 @@
  * Seeded Sybil swarm in a public network. Ten nodes from distinct address ranges join while blocks are
  * written, and the clocks of all honest members but one jump a day, as after a suspend. Then the swarm and
  * one honest member vanish together. Every block must regain N replicas within twice the computed bound, as
- * if there had been no swarm.
+ * if there had been no swarm. With `isBehindNat`, the swarm and half of the honest members have routers.
  */
 import { pick, SEAT_RULES, seeded } from '@cairn/core'
 import { copiesOf, freshKeys, put, simulateCluster } from '../cluster/cluster.ts'
@@ -26,9 +26,11 @@ const honest = Array.from({ length: HONEST }, (_, node) => node)
 const swarm = Array.from({ length: SWARM }, (_, i) => HONEST + i)
 
 /** Runs one seed. Returns the violation, if any. */
-export function surviveSwarm(seed: number): string | undefined {
+export function surviveSwarm(seed: number, { isBehindNat = false } = {}): string | undefined {
   const random = seeded(seed * 4_409 + 7)
-  const cluster = simulateCluster({ seed, nodes: NODES, link: LAN, seats: RULES })
+  const dialable = isBehindNat ? HONEST / 2 : HONEST
+  const router = (node: number) => (isBehindNat && node >= dialable ? node : undefined)
+  const cluster = simulateCluster({ seed, router, nodes: NODES, link: LAN, seats: RULES })
   for (const node of swarm) kill(cluster, node)
   for (const node of honest) if (node > 0) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
   const isFullySeated = () =>
@@ -37,7 +39,7 @@ export function surviveSwarm(seed: number): string | undefined {
   runTo(cluster, Math.max(cluster.nowMs, NETWORK_AGE_MS))
   for (const node of swarm) {
     restart(cluster, node)
-    feed(cluster, node, { type: 'join', addresses: [peerOf(pick(random, HONEST))] })
+    feed(cluster, node, { type: 'join', addresses: [peerOf(pick(random, dialable))] })
   }
   runTo(cluster, cluster.nowMs + SWARM_STAY_MS / 2)
   for (const node of honest.slice(1)) setClock(cluster, node, { jumpMs: 86_400 * SECOND_MS })

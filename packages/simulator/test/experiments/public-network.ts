@@ -7,6 +7,7 @@ import { PLANNED, quietNetwork, tryAttack } from '../../src/experiments/attacks.
 import {
   DAY_MS,
   grow,
+  type Participant,
   simulatePublicNetwork as runStrangers,
   type World
 } from '../../src/experiments/public-network.ts'
@@ -35,10 +36,18 @@ strangers('doubling the membership seats the newcomers with little extra data mo
   assert.is(grown.metrics.lost, 0)
 })
 
+/** Every other honest member, and all attackers but ten, which serve as their witnesses. */
+function isBehindNat({ id, isHonest }: Participant): boolean {
+  return isHonest ? /[02468]$/.test(id) : !/^attacker-\d$/.test(id)
+}
+
 for (const planned of PLANNED) {
   strangers(`${planned.name}: fails, and succeeds without its defence`, () => {
     assert.is(tryAttack(planned, SIZE, { quiet, isComplete: true }).broken, undefined)
     assert.type(tryAttack(planned, SIZE, { quiet, isComplete: false }).broken, 'string')
+  })
+  strangers(`${planned.name}: also fails from behind NAT`, () => {
+    assert.is(tryAttack(planned, { ...SIZE, isBehindNat }, { quiet, isComplete: true }).broken, undefined)
   })
 }
 

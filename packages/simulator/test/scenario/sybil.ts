@@ -10,4 +10,8 @@ for (const seed of [1, 2]) {
   })
 }
 
+swarm('the same holds when the swarm and half of the honest members are behind NAT', () => {
+  assert.is(surviveSwarm(3, { isBehindNat: true }), undefined)
+})
+
 swarm.run()

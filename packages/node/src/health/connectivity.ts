@@ -1,0 +1,59 @@
+/** How this node is connected, and the network's dependence on relays, for `status` and `doctor`. */
+import type { Connectivity } from '@cairn/blocks'
+import { isBehindNat, isOnline, type Member, members, onlineRelaysOf, siteOf } from '@cairn/core'
+import type { Shell } from '../shell/shell.ts'
+
+type Ports = Pick<Shell, 'core' | 'nameOf'>
+
+export function connectivityOf(shell: Ports): Connectivity {
+  const { membership } = shell.core
+  const [own, ...others] = members(membership) as [Member, ...Member[]]
+  const warning = relayWarning(shell, own, others)
+  const relays = onlineRelaysOf(membership, own)
+  const described = (type: Connectivity['type'], message: string) => ({ type, relays, message, warning })
+  if (relays.length > 0)
+    return described(
+      'relayed',
+      `behind a router, reachable through ${relays.map(shell.nameOf).join(' and ')}`
+    )
+  if (isBehindNat(own)) return described('outbound', 'behind a router, without a relay')
+  if (!membership.reach.hasResult) return described('unknown', 'not yet checked by another node')
+  const clients = others.filter(
+    (one) => isOnline(one.state) && onlineRelaysOf(membership, one).includes(own.id)
+  )
+  const relaying = `, and a relay for ${clients.length} ${clients.length === 1 ? 'node' : 'nodes'}`
+  return described('direct', `directly reachable${clients.length > 0 ? relaying : ''}`)
+}
+
+const loggedTypes = new WeakMap<object, Connectivity['type']>()
+
+/** Logs when this node first has a relay, and every later change of the type of its connection. */
+export function logConnectivity(shell: Ports & Pick<Shell, 'events'>): void {
+  const logged = loggedTypes.get(shell.core)
+  if (logged === undefined && shell.core.membership.reservations.held.size === 0) return
+  const { type, message } = connectivityOf(shell)
+  if (type === logged) return
+  loggedTypes.set(shell.core, type)
+  const level = type === 'outbound' ? 'warn' : 'info'
+  shell.events.emit({
+    type: 'log',
+    level,
+    text: `this node is ${message}`,
+    connection: type,
+    atMs: Date.now()
+  })
+}
+
+/** Relays matter only between two sites behind NAT. Offline nodes count: they may only lack a relay. */
+function relayWarning({ core, nameOf }: Ports, own: Member, others: readonly Member[]): string | undefined {
+  const hidden = [own, ...others].filter((one) => one.state !== 'left' && isBehindNat(one))
+  const online = hidden.filter(({ state }) => isOnline(state))
+  if (online.length === 0 || new Set(hidden.map((one) => siteOf(one) ?? one.id)).size < 2) return undefined
+  const [first, second] = new Set(online.flatMap((one) => onlineRelaysOf(core.membership, one)))
+  if (second !== undefined) return undefined
+  return first === undefined
+    ? 'no relay is available, so nodes behind different routers cannot connect: ' +
+        'start a node with an open port, or raise its --lend limit'
+    : `${nameOf(first)} is the only relay, and nodes behind different routers cannot connect without it: ` +
+        'add a second node with an open port'
+}

@@ -1,0 +1,50 @@
+/**
+ * Changes of the path to a peer behind NAT. A direct connection replaces a relayed one, and a new connection
+ * replaces those that the peer has lost without notice, as when its router restarts.
+ */
+import type { ConnectionPath, PeerId } from '@cairn/core'
+import type { Connection } from '@libp2p/interface'
+import { relayIn } from '../channels/address.ts'
+import { isPublicAddress } from '../channels/public-addresses.ts'
+import { bestConnection, ensurePeer, isRelayed, type LinkState, type Peer } from './peers.ts'
+
+/** Connections that open within this time of each other may stem from concurrent dials, ms. */
+const CONCURRENT_MS = 10_000
+/** Time for requests on a relayed connection to finish once there is a direct one, ms. */
+const DRAIN_MS = 10_000
+/** Interval between attempts to replace a relayed connection, ms. Routers seldom change. */
+const DIRECT_RETRY_MS = 300_000
+
+/** Call before a control connection is added. A peer dials only if it has none, or only a relayed one. */
+export function dropLostConnections(peer: Peer, fresh: Connection): void {
+  const nowMs = performance.now()
+  const isRedial = peer.isHidden && fresh.direction === 'inbound' && nowMs > peer.admittedMs + CONCURRENT_MS
+  peer.admittedMs = nowMs
+  if (!isRedial) return
+  for (const old of [...peer.connections.control, ...peer.connections.bulk])
+    if (isRelayed(fresh) || !isRelayed(old)) old.abort(new Error('the peer has connected again'))
+}
+
+/** Call after a control connection was added or removed. */
+export function reviewPath(state: LinkState, id: PeerId): void {
+  const peer = ensurePeer(state, id)
+  const best = bestConnection(peer, 'control')
+  clearTimeout(peer.pathTimer)
+  if (best === undefined) return
+  state.on.path?.(id, pathOf(best))
+  const relayed = peer.connections.control.filter(isRelayed)
+  if (isRelayed(best)) {
+    state.tryDirect(id)
+    peer.pathTimer = setTimeout(() => state.closed || reviewPath(state, id), DIRECT_RETRY_MS).unref()
+  } else if (relayed.length > 0) {
+    peer.pathTimer = setTimeout(() => {
+      for (const connection of relayed) connection.abort(new Error('replaced by a direct connection'))
+    }, DRAIN_MS).unref()
+  }
+}
+
+function pathOf({ remoteAddr, direction }: Connection): ConnectionPath {
+  const relay = relayIn(remoteAddr)
+  if (relay !== undefined) return { type: 'relayed', relay }
+  return { type: direction === 'inbound' && isPublicAddress(remoteAddr) ? 'inbound' : 'direct' }
+}
