@@ -39,6 +39,7 @@ const SITES: { upMbit: number; downMbit: number; rttMs: number; loss?: number; n
 const OUTAGES_MS = [3_000, 20_000, 60_000]
 /** The pause between the last fault and the restores. */
 const SETTLE_MS = 60_000
+const START_TRIES = 3
 
 const flags = flagsOf({ minutes: 60, 'write-every': 180, 'fault-every': 120, seed: 1 })
 if (!Object.values(flags).every((value) => value > 0)) throw new Error('each flag takes a number above 0')
@@ -76,10 +77,20 @@ async function ownersAt(sites: readonly Site[], directory: string): Promise<Owne
   return owners
 }
 
+/** Tries again as an owner would, and counts each failure. */
+async function start(member: Member, ...args: string[]): Promise<void> {
+  for (let tries = 0; tries < START_TRIES; tries++) {
+    if (await member.start(...args)) return
+    fail('nodes: failed starts', member.name, false)
+  }
+  throw new Error(`${member.name} does not start: see its node.log`)
+}
+
 async function found(owners: readonly Owner[]): Promise<void> {
   let invite: string | undefined
   for (const { member } of owners) {
-    await member.start(
+    await start(
+      member,
       ...(invite === undefined ? ['start', '--testnet'] : ['join', invite]),
       '--capacity',
       '4GB'
@@ -131,7 +142,7 @@ async function keepRestarting(owners: readonly Owner[], endMs: number): Promise<
     const restartNode = async () => {
       await member.stop(signal)
       await wait(downMs)
-      await member.start('start').catch((error) => fail('nodes: did not restart', `${error}`))
+      await start(member, 'start').catch((error) => fail('nodes: did not restart', `${error}`))
     }
     const outage = router?.restartRouter(downMs) ?? restartNode()
     for (const one of router ? owners.filter(({ home }) => home === router) : [owner]) one.outage = outage

@@ -17,7 +17,8 @@ export interface Member {
   readonly folder: string
   /** Exits that nobody asked for. */
   crashes: number
-  start(...args: string[]): Promise<void>
+  /** Returns false if the node exits instead. */
+  start(...args: string[]): Promise<boolean>
   stop(signal: NodeJS.Signals): Promise<void>
   /** Returns the fields of all lines of output. @throws Error unless the command did its work */
   cairn<T>(...args: string[]): Promise<T & { exit: number }>
@@ -52,13 +53,17 @@ export function createMember(name: string, { command }: Namespace, directory: st
         stdio: ['ignore', log, log]
       })
       closeSync(log)
+      let isUp = false
       child = started.on('exit', () => {
         if (child !== started) return
-        member.crashes++
+        if (isUp) member.crashes++
         child = undefined
       })
-      await until(`${name} is up`, async () => {
+      return await until(`${name} is up`, async () => {
+        if (child !== started) return false
         if (JSON.parse(read('running.json')).pid !== started.pid) throw new Error('it is starting')
+        isUp = true
+        return true
       })
     },
     async stop(signal) {
