@@ -49,6 +49,7 @@ export function scheduleSend(uplink: Uplink, flow: SendFlow, message: Outgoing, 
   flow.queue.push({ message, size: undefined, writtenBytes: 0 })
   uplink.active.add(flow)
   sendSlices(uplink, nowMs)
+  uplink.onScheduled?.()
 }
 
 export function onDeliveryReport(

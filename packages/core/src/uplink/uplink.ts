@@ -79,6 +79,8 @@ export interface Uplink {
   /** Set by the driver, which must call `resumeSending` after this delay. One call is due at a time. */
   resumeAfter(ms: number): void
   isResumeDue: boolean
+  /** Called after a message was queued, so that the driver can start its ticks. */
+  onScheduled?(): void
   readonly paths: Map<PeerId, PeerPath>
   /** The flows with bytes queued or in flight. */
   readonly active: Set<SendFlow>

@@ -9,9 +9,7 @@ import {
   type PeerId,
   RESERVATION_RENEWAL_MS,
   scheduleSend,
-  UPLINK_TICK_MS,
-  type Uplink,
-  uplinkTick
+  type Uplink
 } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -49,11 +47,10 @@ interface State extends RelayServerOptions {
   /** The bytes that wait in the scheduler for each stream. */
   queues: Map<Stream, Uint8ArrayList>
   uncheckedBytes: number
-  tick: NodeJS.Timeout | undefined
 }
 
 export function createRelayServer(options: RelayServerOptions): HopServer {
-  const state: State = { ...options, queues: new Map(), uncheckedBytes: 0, tick: undefined }
+  const state: State = { ...options, queues: new Map(), uncheckedBytes: 0 }
   const hostIn = (address: Multiaddr | undefined) => address?.getComponents()[0]?.value
   let server: Promise<HopServer> | undefined
   return {
@@ -72,7 +69,6 @@ export function createRelayServer(options: RelayServerOptions): HopServer {
       await (await server).serve(stream, connection)
     },
     async close() {
-      clearTimeout(state.tick)
       await (await server)?.close()
     }
   }
@@ -120,7 +116,6 @@ function scheduleWrites(state: State, stream: Stream, to: PeerId): void {
       scheduleSend(uplink, flow, { priority: 'large', begin, write }, performance.now())
     }
     limitQueues(state, byteLength)
-    if (queue.byteLength > 0) armTick(state)
     return true
   }
 }
@@ -139,13 +134,4 @@ function limitQueues(state: State, addedBytes: number): void {
     excess -= longest.bytes
     longest.bytes = 0
   }
-}
-
-/** Bytes that wait for the owner's rate limit leave only with a tick. */
-function armTick(state: State): void {
-  state.tick ??= setTimeout(() => {
-    state.tick = undefined
-    uplinkTick(state.uplink, performance.now())
-    if ([...state.queues.values()].some(({ byteLength }) => byteLength > 0)) armTick(state)
-  }, UPLINK_TICK_MS).unref()
 }

@@ -49,17 +49,15 @@ export function createChannelScheduler(uplink: Uplink, stallMs: number): Channel
     isTickDue = true
     setTimeout(tick, UPLINK_TICK_MS).unref()
   }
+  uplink.onScheduled = armTick
   return (channel, peer) => {
     const flow = createSendFlow(uplink, peer, false)
     channels.set(flow, channel)
-    return scheduledChannel(channel, { uplink, flow, armTick })
+    return scheduledChannel(channel, uplink, flow)
   }
 }
 
-function scheduledChannel(
-  channel: ByteChannel,
-  { uplink, flow, armTick }: { uplink: Uplink; flow: SendFlow; armTick(): void }
-): ScheduledChannel {
+function scheduledChannel(channel: ByteChannel, uplink: Uplink, flow: SendFlow): ScheduledChannel {
   const unfinished = new Set<() => void>()
   let isReceiver = false
   channel.gone.addEventListener('abort', () => {
@@ -89,7 +87,6 @@ function scheduledChannel(
       }
       unfinished.add(fail)
       scheduleSend(uplink, flow, { priority, onProgress, begin, write }, performance.now())
-      armTick()
     })
   return {
     ...channel,
