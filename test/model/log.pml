@@ -25,8 +25,12 @@ byte root = 1, folded = 1;
 
 byte length[MEMBERS] = 1;
 byte sealed, restored;
-/* The leader: its last entry, the members that have synced it, and the end of the checkpoint in flight. */
-byte sent = 1, synced, committed = 1, checkpoint;
+/*
+ * The leader: its last entry, how many each member has acknowledged, and the end of the checkpoint in flight.
+ * Any number of entries may be in flight.
+ */
+byte sent = 1, committed = 1, checkpoint;
+byte acknowledged[MEMBERS] = 1;
 /* Whether the leader's compare-and-swap would fail. */
 bool isOutdated;
 /* The closing that has read the latest record. Any other can only seal, as a restart does. */
@@ -50,17 +54,28 @@ inline endLog() {
   observed = LATER
 }
 
-inline append(member) {
 #ifdef APPENDS_WHEN_SEALED
-  IF length[member] + 1 == sent THEN
+#define ACCEPTS(member) true
 #else
-  IF length[member] + 1 == sent && !HAS(sealed, member) THEN
+#define ACCEPTS(member) (!HAS(sealed, member))
 #endif
+
+inline append(member) {
+  IF length[member] < sent && ACCEPTS(member) THEN
     WITNESS(append_during_checkpoint, checkpoint > 0);
-    length[member] = sent;
-    IF sent > committed THEN synced = synced | BIT(member) FI
+    WITNESS(pipelined_append, length[member] > committed);
+    length[member]++;
+#ifdef ACKNOWLEDGES_ACROSS_GAP
+    acknowledged[member] = sent
+#else
+    acknowledged[member] = MAX(acknowledged[member], length[member])
+#endif
   FI
 }
+
+/* The members that have acknowledged the next entry. */
+#define HAS_NEXT(member) (member < MEMBERS && acknowledged[member % MEMBERS] > committed)
+#define SYNCED (HAS_NEXT(0) + HAS_NEXT(1) + HAS_NEXT(2) + HAS_NEXT(3) + HAS_NEXT(4))
 
 inline seal(member) {
   sealed = sealed | BIT(member);
@@ -87,7 +102,10 @@ inline restart(member) {
 #define MAY_CLOSE (COUNT(intact) > MEMBERS - QUORUM || answered == ALL)
 #endif
 
-/* Seals only accumulate, so a read that finds a quorum unsealed could have done so when it began. */
+/*
+ * Seals only accumulate, so a read that finds a quorum unsealed could have done so when it began. It may
+ * therefore ask the leader and the other members in any order.
+ */
 #ifdef READS_WITHOUT_QUORUM
 #define IS_CONFIRMED (!HAS(sealed, 0))
 #else
@@ -109,8 +127,14 @@ active proctype log() {
   /* A settlement supersedes the opening, and seals nothing. */
   :: d_step { record == OPENING -> root = 0; endLog(); WITNESS(opening_superseded, true) }
 
-  :: d_step { isLeading && sent == committed && sent < WRITES -> sent++ }
-  :: d_step { COUNT(synced) >= QUORUM -> committed = sent; synced = 0; observe(committed) }
+  :: d_step { isLeading && sent < WRITES -> sent++ }
+  :: d_step { SYNCED >= QUORUM -> committed++; observe(committed) }
+  /* A refusal reveals all entries that it was decided on. */
+#ifdef REFUSES_BEFORE_COMMIT
+  :: d_step { MAY_READ -> observe(sent) }
+#else
+  :: d_step { MAY_READ && sent == committed -> observe(sent) }
+#endif
   :: d_step {
        MAY_READ ->
        INVARIANT(real_time_order, committed >= observed);
@@ -118,7 +142,7 @@ active proctype log() {
        observe(committed)
      }
 
-  :: d_step { !isOutdated && checkpoint == 0 && sent == committed && folded < committed -> checkpoint = committed }
+  :: d_step { !isOutdated && checkpoint == 0 && folded < committed -> checkpoint = committed }
   :: d_step {
        checkpoint > 0 ->
        WITNESS(checkpoint_after_closing, record == CLOSED);
@@ -139,8 +163,8 @@ active proctype log() {
 
   :: d_step {
        record == OPEN && MAY_CLOSE ->
-       WITNESS(minority_entry_folded, longest > committed && COUNT(synced) < QUORUM);
-       WITNESS(minority_entry_dropped, longest < sent && synced != 0);
+       WITNESS(minority_entry_folded, longest > committed && SYNCED < QUORUM);
+       WITNESS(minority_entry_dropped, longest < sent && SYNCED > 0);
        WITNESS(closed_without_leader, !HAS(sealed, 0));
        WITNESS(closed_after_restore, (answered & restored) != 0);
        /* The entries after the mark's extend the root only if no write lies between them. */

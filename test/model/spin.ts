@@ -25,7 +25,8 @@ const SMALL: Record<string, string[]> = {
   directory: ['refusal', 'restarted_lookup', 'creation_in_transition', 'found_after_handover'],
   log: [
     ...['minority_entry_folded', 'minority_entry_dropped', 'closed_without_leader', 'closed_after_restore'],
-    ...['append_during_checkpoint', 'closing_overtaken', 'checkpoint_after_closing', 'opening_superseded']
+    ...['append_during_checkpoint', 'closing_overtaken', 'checkpoint_after_closing', 'opening_superseded'],
+    'pipelined_append'
   ],
   dedup: ['replay_answered', 'replay_after_eviction', 'restamp'],
   collector: ['claimed_once', 'upload_overtaken', 'late_commit', 'late_tombstone', 'all_collected']
@@ -68,6 +69,8 @@ const MORE_BUGS: Record<string, RegExp> = {
   'directory UNFENCED_ADOPTION': /existence|agreement/,
   'directory SKIPS_ADOPTION': /existence|agreement/,
   'log SEALS_TOO_FEW': /durability|real_time_order/,
+  'log ACKNOWLEDGES_ACROSS_GAP': /durability/,
+  'log REFUSES_BEFORE_COMMIT': /durability|real_time_order/,
   'log RESTART_UNSEALS': /durability|real_time_order/,
   'log MARKS_LATER_ENTRIES': /durability/,
   'log APPENDS_WHEN_SEALED': /durability|real_time_order/,
